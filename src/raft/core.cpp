@@ -243,6 +243,9 @@ void Core::persisted(PersistToken token) {
     durable_term_ = std::max(durable_term_, pending_[confirmed].term);
     ++confirmed;
   }
+  if (auto* leader = std::get_if<Leader>(&role_); leader != nullptr && confirmed > 0) {
+    leader->flush_us = std::min(leader->flush_us, elapsed_us(pending_.front().since, now_));
+  }
   pending_.erase(pending_.begin(), pending_.begin() + static_cast<std::ptrdiff_t>(confirmed));
   if (confirmed > 0 && !pending_.empty()) {
     pending_.front().since = now_;  // a disk that confirms does not hang, however much waits for it.

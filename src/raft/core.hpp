@@ -212,6 +212,8 @@ class Core {
   // election.cpp
   void tick_follower(Follower& follower, std::int64_t jump_us, bool has_heard);
   void tick_candidate(Candidate& candidate);
+  void note_late_voter(Candidate& candidate, NodeId voter, Term term) const;
+  [[nodiscard]] bool awaits_late_voter(const Candidate& candidate) const;
   void campaign(bool is_pre, bool is_transfer);
   void ask_for_votes(const Candidate& candidate);
   void count_own_vote();
@@ -262,7 +264,6 @@ class Core {
   void align_peers(Leader& leader);
   void advance_commit();
   void settle_commit(Leader& leader);
-  [[nodiscard]] bool is_stalled() const;
   [[nodiscard]] Progress* find_peer(NodeId id);
   Result<void> on(NodeId from, const AppendReply& reply);
   Result<void> on(NodeId from, const HeartbeatReply& reply);
@@ -278,6 +279,8 @@ class Core {
   void drive_transfer(Leader& leader);
   [[nodiscard]] const Progress* find_heir(const Leader& leader) const;
   void name_successor(const Leader& leader);
+  [[nodiscard]] std::int64_t patience_for_disk(const Leader& leader) const;
+  [[nodiscard]] bool is_stalled(const Leader& leader) const;
   void give_up_stalled_leadership(Leader& leader);
   void note_service(Leader& leader) const;
   [[nodiscard]] bool is_in_the_way(const Leader& leader) const;

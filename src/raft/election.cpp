@@ -17,6 +17,10 @@ constexpr std::int64_t doubt_rounds = 3;
 constexpr std::int64_t doubt_rounds_max = 9;
 constexpr std::uint64_t terms_forgotten_max = 1000;  // In one write.
 
+bool has_answered(const Candidate& candidate, NodeId voter) {
+  return std::ranges::any_of(candidate.answers, [voter](const auto& answer) { return answer.first == voter; });
+}
+
 }  // namespace
 
 // how much longer a low priority waits than others do, who wait for about `wait_us`.
@@ -72,7 +76,7 @@ void Core::tick_follower(Follower& follower, std::int64_t jump_us, bool has_hear
 void Core::tick_candidate(Candidate& candidate) {
   ensure(candidate.is_pre || hard_state_.vote == config_.self, "a candidate votes for itself (R-205)");
   const bool has_asked = candidate.is_pre || durable_term_ == hard_state_.term;
-  if (now_ < candidate.deadline || !has_asked) {
+  if (now_ < candidate.deadline || !has_asked || awaits_late_voter(candidate)) {
     return;
   }
   count_loss(true);
@@ -81,6 +85,27 @@ void Core::tick_candidate(Candidate& candidate) {
   } else {
     become_follower(hard_state_.term, NodeId{});
   }
+}
+
+// F-308: whose vote came when its election was over has a disk that takes longer than one lasts, and each new term
+// would only give it another write to do. It gets as long again as the elections since have lasted.
+void Core::note_late_voter(Candidate& candidate, NodeId voter, Term term) const {
+  ensure(term < hard_state_.term && !candidate.is_pre, "a vote is late when another election has begun");
+  const auto is_known = [voter](const auto& late) { return late.first == voter; };
+  if (!electorate_.contains(voter) || std::ranges::any_of(candidate.late_voters, is_known)) {
+    return;
+  }
+  const auto elections = std::min<std::uint64_t>(raw(hard_state_.term) - raw(term) + 1, slow_disk_timeouts_max);
+  const std::int64_t wait_us = static_cast<std::int64_t>(elections) * elapsed_us(candidate.since, candidate.deadline);
+  const MonoTime latest = after_us(candidate.since, slow_disk_timeouts_max * config_.timing.election_us);
+  candidate.late_voters.emplace_back(voter, std::min(after_us(now_, wait_us), latest));
+}
+
+bool Core::awaits_late_voter(const Candidate& candidate) const {
+  ensure(!candidate.is_pre || candidate.late_voters.empty(), "pre-votes wait for no disk (R-211)");
+  return std::ranges::any_of(candidate.late_voters, [&](const auto& late) {
+    return now_ < late.second && !has_answered(candidate, late.first);
+  });
 }
 
 // The committed configuration counts too: who is to be removed may be needed until that is committed (K-42).
@@ -201,10 +226,9 @@ void Core::ask_for_votes(const Candidate& candidate) {
 void Core::count_own_vote() {
   auto& candidate = std::get<Candidate>(role_);
   ensure(durable_term_ <= hard_state_.term, "terms never fall, on disk neither (R-201)");
-  const bool has_counted =
-      std::ranges::any_of(candidate.answers, [this](const auto& answer) { return answer.first == config_.self; });
-  if (!candidate.is_pre && !has_counted && durable_term_ == hard_state_.term) {
-    const std::int64_t took_us = std::min(elapsed_us(candidate.since, now_), 2 * config_.timing.election_us);
+  if (!candidate.is_pre && !has_answered(candidate, config_.self) && durable_term_ == hard_state_.term) {
+    candidate.flush_us = elapsed_us(candidate.since, now_);
+    const std::int64_t took_us = std::min(candidate.flush_us, 2 * config_.timing.election_us);
     candidate.deadline = std::max(candidate.deadline, after_us(now_, 2 * took_us));
     candidate.answers.emplace_back(config_.self, true);
     count_votes();
@@ -260,6 +284,7 @@ void Core::become_leader() {
   count_uncommitted();
   Leader leader;
   leader.term_start = next(log_.last().index);
+  leader.flush_us = std::get<Candidate>(role_).flush_us;
   leader.next_heartbeat = after_us(now_, config_.timing.heartbeat_us);
   role_ = std::move(leader);
   role_changed_ = true;
@@ -401,11 +426,14 @@ Result<void> Core::on(NodeId from, const VoteRequest& request) {
 
 Result<void> Core::on(NodeId from, const VoteReply& reply) {
   auto* candidate = std::get_if<Candidate>(&role_);
+  const bool is_late_vote = !reply.is_pre && reply.is_granted && reply.term < hard_state_.term;
+  if (is_late_vote && candidate != nullptr && !candidate->is_pre) {
+    note_late_voter(*candidate, from, reply.term);
+  }
   if (candidate == nullptr || reply.campaign != candidate->campaign || reply.is_pre != candidate->is_pre) {
     return {};  // an answer to another campaign.
   }
-  const auto is_from = [from](const auto& answer) { return answer.first == from; };
-  if (std::ranges::none_of(candidate->answers, is_from)) {
+  if (!has_answered(*candidate, from)) {
     candidate->answers.emplace_back(from, reply.is_granted);
     ensure(from != config_.self, "the own vote is counted when it is on disk (R-207)");
     count_votes();

@@ -39,7 +39,7 @@ void Core::tick_leader(Leader& leader) {
     make_way();
     return;
   }
-  if (is_stalled()) {
+  if (is_stalled(leader)) {
     give_up_stalled_leadership(leader);
     if (role() != Role::leader) {
       return;
@@ -382,12 +382,6 @@ void Core::settle_commit(Leader& leader) {
     name_successor(leader);
     become_follower(hard_state_.term, NodeId{});
   }
-}
-
-// A single voter has nobody to hand over to.
-bool Core::is_stalled() const {
-  return !pending_.empty() && !electorate_.is_alone(config_.self) &&
-         elapsed_us(pending_.front().since, now_) > std::max(config_.timing.stall_us, config_.timing.election_us);
 }
 
 }  // namespace quorate::raft

@@ -33,6 +33,9 @@ struct Candidate {
   MonoTime since{};
   MonoTime deadline{};
   std::vector<std::pair<NodeId, bool>> answers;  // One for each voter that spoke, this server among them.
+  std::int64_t flush_us = 0;                     // How long its own vote took to become durable.
+  // Whose vote in an earlier election came during this one, and until when its next one is waited for (F-308).
+  std::vector<std::pair<NodeId, MonoTime>> late_voters = {};
 };
 
 // Leadership on its way to another server.
@@ -71,6 +74,7 @@ struct Leader {
   std::optional<Transfer> transfer;
   std::optional<MemberChange> change;
   bool has_spoiled_lease = false;  // for the rest of the term.
+  std::int64_t flush_us = 0;       // Its quickest write, from its vote for itself on.
   // When a commitment came last, or nothing waited for one; and how far it went.
   MonoTime served{};
   Index committed{};

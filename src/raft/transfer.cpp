@@ -78,12 +78,27 @@ Result<void> Core::on(NodeId from, const TimeoutNow& message) {
   return {};
 }
 
+// Who was elected although its disk is slow had no quicker rival: where all disks are, each leader would give up
+// before its first write has ended. So a disk hangs only when it takes twice as long as its quickest write did.
+std::int64_t Core::patience_for_disk(const Leader& leader) const {
+  ensure(leader.flush_us >= 0, "a write ends after it began");
+  const Timing& timing = config_.timing;
+  const std::int64_t usual_us = std::min(2 * leader.flush_us, slow_disk_timeouts_max * timing.election_us);
+  return std::max({timing.stall_us, timing.election_us, usual_us});
+}
+
+// A single voter has nobody to hand over to.
+bool Core::is_stalled(const Leader& leader) const {
+  ensure(pending_.empty() || pending_.front().since <= now_, "no write began in the future");
+  return !pending_.empty() && !electorate_.is_alone(config_.self) &&
+         elapsed_us(pending_.front().since, now_) > patience_for_disk(leader);
+}
+
 // A leader with a hung disk would block the cluster for ever by its heartbeats (K-03).
 void Core::give_up_stalled_leadership(Leader& leader) {
-  ensure(is_stalled(), "leadership is given up for a disk that hangs (R-113)");
+  ensure(is_stalled(leader), "leadership is given up for a disk that hangs (R-113)");
   const std::int64_t silent_us = elapsed_us(pending_.front().since, now_);
-  const std::int64_t patience_us = std::max(config_.timing.stall_us, config_.timing.election_us);
-  if (silent_us > patience_us + config_.timing.election_us) {
+  if (silent_us > patience_for_disk(leader) + config_.timing.election_us) {
     become_follower(hard_state_.term, NodeId{});
     return;
   }

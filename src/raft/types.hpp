@@ -118,6 +118,9 @@ struct Timing {
   std::int64_t catch_up_us = 30'000'000;  // A learner without any progress for longer aborts its promotion.
 };
 
+// F-308: so many election time-outs at most are spent waiting for a disk that is known to be slow.
+inline constexpr std::int64_t slow_disk_timeouts_max = 8;
+
 // The stated bound under which leases are safe.
 struct LeaseBound {
   std::int64_t drift_ppm = 20'000;  // Between any two servers' monotonic clocks.

@@ -56,7 +56,10 @@ void Server::judge_duties() {
   const bool has_heirs = std::ranges::any_of(core().configuration().members, [this](const raft::Member& member) {
     return member.id != id_ && member.role == raft::MemberRole::voter;
   });
-  if (has_heirs && is_over(process.written, 4 * timing.election_us + timing.stall_us)) {
+  // Longer where it was elected with a disk that was slow then, and has been since.
+  const std::int64_t slow_us =
+      leader == nullptr ? 0 : std::min(2 * leader->flush_us, raft::slow_disk_timeouts_max * timing.election_us);
+  if (has_heirs && is_over(process.written, 4 * timing.election_us + std::max(timing.stall_us, slow_us))) {
     around_.judges.violate("R-113", fmt::format("server {} leads, and its disk takes nothing", raw(id_)));
   }
 }

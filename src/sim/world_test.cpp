@@ -125,6 +125,19 @@ TEST(World, slow_disks_keep_nobody_from_leading) {
   }
 }
 
+// F-308, R-113: each flush takes longer than a leader waits for a disk that was quick once.
+TEST(World, disks_that_are_all_slow_are_waited_for) {
+  Plan plan = make_plan(2, PlanOptions{.profile = "calm", .servers = 3, .seconds = 90});
+  plan.knobs.is_calm = false;
+  for (const NodeId server : {NodeId{1}, NodeId{2}, NodeId{3}}) {
+    plan.faults.push_back(
+        Fault{.kind = Fault::Kind::slow_disk, .at_us = 1, .for_us = 80'000'000, .server = server, .amount = 3'000'000});
+  }
+  const Report report = run(plan);
+  EXPECT_FALSE(report.violation) << report.violation->invariant << " " << report.violation->words;
+  EXPECT_EQ(report.leaders, 1U);
+}
+
 // I-402: in `calm` nothing excuses a write that takes long.
 TEST(World, a_write_that_takes_too_long_is_found_out) {
   Plan plan = make_plan(2, PlanOptions{.profile = "calm", .servers = 3, .seconds = 20});

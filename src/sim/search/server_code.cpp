@@ -19,6 +19,7 @@ void put_role(Code& code, const raft::Follower& follower) {
 }
 
 void put_role(Code& code, const raft::Candidate& candidate) {
+  ensure(candidate.late_voters.empty(), "a late vote only moves a time-out, so the search drops it");
   code.put(candidate.is_pre);
   code.put(candidate.is_transfer);
   code.put(candidate.campaign);
