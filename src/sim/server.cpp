@@ -99,7 +99,7 @@ std::uint64_t Server::log_room() const {
 }
 
 bool Server::waits_for_disk() const {
-  return process_->flush && flush_ends_ > after_us(around_.scheduler.now(), 2 * around_.knobs.flush_max_us);
+  return process_->writes_end > after_us(around_.scheduler.now(), 2 * around_.knobs.flush_max_us);
 }
 
 std::int64_t Server::pause_left_us() const {

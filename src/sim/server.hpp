@@ -237,7 +237,6 @@ class Server {
   bool is_hung_ = false;
   std::int64_t speed_percent_ = 100;
   std::optional<Disk> former_disk_;
-  MonoTime flush_ends_{};
   std::unique_ptr<Process> process_;
   Conduct conduct_;
   Counters counters_;

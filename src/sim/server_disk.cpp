@@ -55,8 +55,10 @@ void Server::Process::end_snapshot() {
 
 std::int64_t Server::draw_flush_us() {
   constexpr std::int64_t for_ever_us = 1'000'000'000'000;
-  return prng_.between(around_.knobs.flush_min_us, around_.knobs.flush_max_us) + flush_lag_us_ +
-         (is_hung_ ? for_ever_us : 0);
+  const std::int64_t lag_us = prng_.between(around_.knobs.flush_min_us, around_.knobs.flush_max_us) + flush_lag_us_ +
+                              (is_hung_ ? for_ever_us : 0);
+  process_->writes_end = std::max(process_->writes_end, after_us(around_.scheduler.now(), lag_us));
+  return lag_us;
 }
 
 void Server::begin_flush() {
@@ -64,9 +66,7 @@ void Server::begin_flush() {
   const bool is_free = !process.flush && !process.install && !process.wal->flush_under_way();
   if (is_free && process.wal->has_staged()) {
     process.flush.emplace(process.wal->take_flush());
-    const std::int64_t lag_us = draw_flush_us();
-    flush_ends_ = after_us(around_.scheduler.now(), lag_us);
-    later(lag_us, &Server::end_flush);
+    later(draw_flush_us(), &Server::end_flush);
   }
 }
 
@@ -114,6 +114,7 @@ void Server::keep_house() {
 void Server::look_for_space() {
   if (is_low_on_space()) {
     keep_house();
+    begin_flush();  // Where no segment is missing, what found no space is tried again as it is.
   }
   later(retry_us, &Server::look_for_space);
 }

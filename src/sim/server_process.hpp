@@ -64,6 +64,7 @@ struct Server::Process {
   Index snapshot_index{};   // Of the newest one that was begun or loaded.
   Index unreadable{};       // What peers need and the disk does not read stands before this.
   Index closed_through{};   // Entries up to here stand in earlier segments of the log than the newest one.
+  MonoTime writes_end{};    // Of all that were begun: of the log, and of a snapshot that comes in.
 
   std::array<std::uint64_t, Network::servers_max> heard{};  // Each peer's incarnation, as it spoke last.
 
