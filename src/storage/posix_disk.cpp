@@ -115,16 +115,19 @@ class PosixFile final : public File {
     return static_cast<std::uint64_t>(status.st_size);
   }
 
+  // Asked after each flush of the log, so without the times: once somebody has seen them, Linux 6.13 and later give the
+  // next write a new one at once, and the next flush an inode to write.
   Result<bool> is_at(const std::string& path) override {
-    struct stat own{};
-    struct stat there{};
-    if (::fstat(descriptor_.value(), &own) != 0) {
+    struct statx own{};
+    struct statx there{};
+    if (::statx(descriptor_.value(), "", AT_EMPTY_PATH, STATX_INO, &own) != 0) {
       return system_failure("inspect", path_);
     }
-    if (::lstat(path.c_str(), &there) != 0) {
+    if (::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_INO, &there) != 0) {
       return errno == ENOENT || errno == ENOTDIR ? Result<bool>{false} : system_failure("inspect", path);
     }
-    return own.st_dev == there.st_dev && own.st_ino == there.st_ino;
+    return own.stx_dev_major == there.stx_dev_major && own.stx_dev_minor == there.stx_dev_minor &&
+           own.stx_ino == there.stx_ino;
   }
 
  private:
