@@ -18,6 +18,7 @@ namespace {
 
 constexpr std::size_t touches_a_message = 4096;  // Heartbeats wait behind them.
 constexpr std::int64_t mark_interval_us = 100'000;
+constexpr std::int64_t lag_report_us = 250'000;
 constexpr std::size_t marks_max = 256;  // Enough for the longest half of a session's timeout.
 
 }  // namespace
@@ -156,13 +157,32 @@ void Replica::State::report_again() {
   expiry.list_again(now, touched);
 }
 
+wire::StateDigest Replica::State::own_state() const {
+  return {.index = applied.index, .digest = tree.digest() ^ streams.digest()};
+}
+
+// heartbeats tell nobody of more than it has acknowledged. So whom entries do not reach, or whose answers are
+// lost, would take itself for up to date until a digest is due, which on a quiet cluster may be hours away.
+void Replica::State::tell_who_lags() {
+  if (elapsed_us(lag_reported, now) < lag_report_us) {
+    return;
+  }
+  lag_reported = now;
+  const Index overdue = std::exchange(applied_at_lag_report, applied.index);
+  for (const raft::Progress& peer : core.peers()) {
+    if (peer.match() < overdue) {
+      outbox.push_back(wire::PeerEnvelope{.to = peer.id(), .message = own_state()});
+    }
+  }
+}
+
 // everybody tells everybody, so that each can judge itself.
 void Replica::State::tell_own_state() {
   const std::vector<raft::Member>& members = core.configuration().members;
   if (members.size() == 1) {
     return;
   }
-  const wire::StateDigest digest{.index = applied.index, .digest = tree.digest() ^ streams.digest()};
+  const wire::StateDigest digest = own_state();
   state_digests.note(core.self(), digest);
   for (const raft::Member& member : members) {
     if (member.id != core.self()) {

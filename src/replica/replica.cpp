@@ -313,6 +313,7 @@ void Replica::tick(MonoTime now, WallTime wall) {
     state.propose_cleaning();
     state.propose_level();
     state.drive_change();
+    state.tell_who_lags();
     return;
   }
   state.overlook_silence();

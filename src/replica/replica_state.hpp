@@ -104,6 +104,8 @@ struct Replica::State {
   void report_touches(std::vector<wire::PeerEnvelope>& into);
   void report_again();
   void note_contact();
+  [[nodiscard]] wire::StateDigest own_state() const;
+  void tell_who_lags();
   void tell_own_state();
   void compare_states(Index index);
 
@@ -241,6 +243,8 @@ struct Replica::State {
   std::optional<MonoTime> removed_since;  // This server is no member any more.
   Ring<ContactMark> contact_marks;        // Each takes its place when it is applied.
   Index leader_applied{};                 // As it said last: heartbeats tell only what is committed here.
+  MonoTime lag_reported{};                // A leader's: when it last looked who lags,
+  Index applied_at_lag_report{};          // and how far it was then.
   WallTime clock_base{};  // The log's time at clock_anchor; it moves on with the monotonic clock at least.
   MonoTime clock_anchor{};
   WallTime log_time{};
