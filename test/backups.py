@@ -30,6 +30,13 @@ def names(server):
     return found
 
 
+def voters(member):
+    client = synced(member)
+    count = client.get("/zookeeper/config").body[0].count(b":participant")
+    client.close_session()
+    return count
+
+
 def named(name, count):
     return {f"{name}{number}" for number in range(count)}
 
@@ -202,6 +209,43 @@ def copy_of_a_former_self(options):
         cases.same(names(struck), named("late", 50), "what it has")
 
 
+def image_from_alone(options):
+    """F-706: a volume's snapshot from before the cluster grew. Nothing marks it as a copy, and nobody else can lead without it."""
+    cluster = Cluster(options)
+    first, second, _ = cluster
+    try:
+        lines = {name: value for name, value in first.settings.items() if name.startswith("server.")}
+        first.settings = {name: value for name, value in first.settings.items() if name not in lines}
+        first.start()
+        first.stop()
+        image = first.data.rename(first.home / "image")  # The very files: the server goes on with the copy.
+        subprocess.run(["cp", "-a", image, first.data], check=True)
+        first.settings.update(lines)
+        for member in cluster:
+            member.launch()
+        for member in cluster:
+            member.wait_until_serving(60)
+        waiting.until(lambda: voters(second) == 3, 30, "all three vote")
+        write(first, "late", 50)
+        synced(second).close_session()
+        for member in cluster:
+            member.kill()
+        shutil.rmtree(first.data)
+        image.rename(first.data)
+        second.launch()
+        waiting.until(lambda: second.log_tail(999).count("data in") == 2, 30, "the second one runs")
+        first.launch()
+        for member in (first, second):
+            member.wait_until_serving(60)
+            synced(member).close_session()
+            cases.same(names(member), named("late", 50), f"what server {member.number} has")
+    except Exception:
+        print(cluster.log_tails())
+        raise
+    finally:
+        cluster.destroy()
+
+
 def main():
     options = servers.arguments(__doc__.splitlines()[0]).parse_args()
     report = cases.Report(options.only)
@@ -214,6 +258,7 @@ def main():
     report.run("the identity alone is gone", without_identity, options)
     report.run("an older copy of a member", older_copy, options)
     report.run("a copy of a former self", copy_of_a_former_self, options)
+    report.run("an image from the time alone", image_from_alone, options)
     if may_mount():
         report.run("a read-only file system", read_only, options)
     else:

@@ -4,12 +4,14 @@
 One client asks for everything, at the leader: no change of the others may cost it its connection.
 """
 
+import pathlib
+
 from kazoo import exceptions
 from kazoo.client import KazooClient
 
 from harness import cases, servers, waiting
 from harness.cases import check, same
-from harness.cluster import Cluster, synced
+from harness.cluster import Cluster, running, synced
 from harness.cluster_load import ClusterLoad
 
 CONFIG = "/zookeeper/config"
@@ -117,6 +119,34 @@ class Reconfig:
         same(self.states, [], "what the client saw of its connection")
 
 
+def connections_to(port):
+    rows = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:]]
+    return sum(row[2].endswith(f":{port:04X}") and row[3] == "01" for row in rows)  # 01: established.
+
+
+def moved(options):
+    """A member gets another address, and the files of the others still name the old one. They find it all the same, and so they
+    notice at once when its process is gone (R-221)."""
+    with running(Cluster(options, 3, SETTINGS)) as cluster:
+        leader = cluster.leader()
+        member, other = cluster.followers(leader)
+        name, port = f"server.{member.number}", servers.free_port()
+        member.kill()
+        member.settings[name] = f"127.0.0.1:{port}:{servers.free_port()}"
+        member.start()
+        boss = KazooClient(f"127.0.0.1:{leader.port}", timeout=30, auth_data=[("digest", "super:secret")])
+        boss.start(30)
+        boss.reconfig(f"{name}={member.settings[name]}:participant;{member.port}", None, None)
+        boss.stop()
+        boss.close()
+        waiting.until(lambda: connections_to(port) >= 4, 30, "both others have their two links to the new address")
+        synced(member).close_session()
+        gone = f"server {member.number} is gone"
+        before = other.log_tail(999).count(gone)
+        member.kill()
+        waiting.until(lambda: other.log_tail(999).count(gone) > before, 10, "its death is noticed")
+
+
 def main():
     options = servers.arguments(__doc__.splitlines()[0]).parse_args()
     report = cases.Report(options.only)
@@ -128,6 +158,7 @@ def main():
     reconfig.boss.stop()
     reconfig.boss.close()
     reconfig.cluster.destroy()
+    report.run("another address than the files know", moved, options)
     report.finish()
 
 

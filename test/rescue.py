@@ -195,6 +195,10 @@ def put_back(options):
         waiting.until(lambda: not last.is_running(), 30, "the server that has everything stops")
         cases.same(last.process.returncode, DIVERGED, "its exit code")
         check("was committed here" in last.log_tail(20), f"it does not say why: {last.log_tail(20)}")
+        last.launch()  # As a supervisor would.
+        waiting.until(lambda: not last.is_running(), 30, "it does not start again")
+        cases.same(last.process.returncode, DIVERGED, "the exit code of the next start")
+        check("was found to differ" in last.log_tail(3), f"it has forgotten why: {last.log_tail(20)}")
         done = subprocess.run([options.quorate, "rescue", str(last.data), str(last.home / "new"), "--yes"], capture_output=True, text=True, timeout=60)
         cases.same(done.returncode, 0, f"exit code of rescue: {done.stdout}{done.stderr}")
         reader = synced(others[0])

@@ -72,23 +72,28 @@ void say_how_to_use(const server::Config& config, std::uint16_t port) {
 }
 
 server::ExitCode serve_with(server::Config config, storage::Disk& disk, server::Signals& signals) {
-  for (;;) {
+  for (bool is_first = true;; is_first = false) {
     server::Started<std::unique_ptr<server::Server>> server = server::Server::start(config, disk, &signals);
     if (!server) {
       const bool is_wanted = server.error().code == server::ExitCode::stopped;
       is_wanted ? server::log_info(server.error().message) : server::log_error(server.error().message);
       return server.error().code;
     }
-    if (!config.begins_anew) {
+    if (is_first) {
       say_how_to_use(config, (*server)->port());
     }
     const server::ExitCode code = (*server)->run();
-    if (code != server::ExitCode::stopped || !(*server)->must_begin_anew()) {
+    const server::Sequel sequel = (*server)->sequel();
+    if (code != server::ExitCode::stopped || sequel == server::Sequel::none) {
       // The process ends: nothing waits for a snapshot that its disk does not take.
       [[maybe_unused]] const server::Server* const left = server->release();
       return code;
     }
-    config.begins_anew = true;
+    config.begins_anew = sequel == server::Sequel::begin_anew;
+    if (sequel == server::Sequel::start_again) {
+      server::log_warning(
+          "the cluster knows a later start of this server, so its disk was an old image: it starts again");
+    }
   }
 }
 

@@ -434,6 +434,9 @@ const std::set<NodeId>& Replica::refused_joiners() const {
 MonoTime Replica::leader_contact() const {
   return state_->contact;
 }
+bool Replica::is_outdated() const {
+  return state_->streams.next(state_->own.id()) == 0;
+}
 tree::Tree& Replica::tree() {
   return state_->tree;
 }

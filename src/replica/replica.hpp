@@ -211,6 +211,8 @@ class Replica {
   // When this server was last in contact with a leader, itself with a quorum behind it included. Clients whose sessions
   // are at risk are let go by it.
   [[nodiscard]] MonoTime leader_contact() const;
+  // The log knows a later start of this server, whose disk is an old image (F-706): no write of this start counts.
+  [[nodiscard]] bool is_outdated() const;
   [[nodiscard]] tree::Tree& tree();
   [[nodiscard]] const tree::Tree& tree() const;
   [[nodiscard]] const raft::Core& core() const;

@@ -18,4 +18,11 @@ enum class ExitCode : int {
   diverged = 25,       // This server's state is not that of its cluster: somebody has to look into it.
 };
 
+// What the process does with a server that has stopped without being asked to.
+enum class Sequel {
+  none,
+  start_again,  // With a start counter beyond the one that its log has shown (F-706).
+  begin_anew,   // The cluster has removed it and wants another one in its place: Config::begins_anew.
+};
+
 }  // namespace quorate::server

@@ -95,14 +95,14 @@ Started<bool> avoid_second_cluster(const Config& config, storage::DataDirectory&
   desk.set_led(true);  // It needs nobody else for that: the others in this stage have to know.
   const MonoTime began = net::monotonic_now();
   bool has_met = false;
-  bool is_led = false;
+  bool has_grown = false;
   const Started<void> done = speak(desk, lane, [&, began](MonoTime now) {
     const paxos::Report report = desk.report();
     const bool is_another = report.objection == paxos::Objection::two_clusters;
     // A member of one that was lost, and has no leader, keeps nobody from its successor. Who has one may be
     // silent for a while, and counts until it says something else.
     has_met = has_met || report.is_other_led;
-    is_led = report.is_led && !report.is_other_led;
+    has_grown = std::ranges::any_of(report.told, [&cluster](const auto& each) { return each.second == cluster.id; });
     const std::int64_t patience_ms =
         is_another ? std::max(election_patience_ms, elections * config.cluster.election_ms) : silence_ms;
     return !(is_another && has_met) && ((!is_another && report.silent.empty()) || now >= after_ms(began, patience_ms));
@@ -111,7 +111,7 @@ Started<bool> avoid_second_cluster(const Config& config, storage::DataDirectory&
     return std::unexpected(done.error());
   }
   listeners = lane.take_listeners();
-  return is_led;
+  return has_grown;
 }
 
 }  // namespace quorate::server

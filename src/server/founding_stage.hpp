@@ -24,8 +24,8 @@ Started<paxos::Cluster> find_cluster(const Config& config, storage::DataDirector
 
 // For the only voter of a cluster whose configuration lists more: they may have run alone as well, with data of their
 // own. While one of them belongs to another cluster, nobody here serves clients (F-704). Who does not answer within a
-// second keeps nobody from starting. Otherwise as find_cluster(). Returns whether the others of its own cluster follow
-// a leader.
+// second keeps nobody from starting. Otherwise as find_cluster(). Returns whether another one belongs to its own
+// cluster.
 Started<bool> avoid_second_cluster(const Config& config, storage::DataDirectory& directory,
                                    const paxos::Cluster& cluster, std::vector<net::Listener>& listeners,
                                    Signals* signals, Doorkeeper* door);

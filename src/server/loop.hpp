@@ -52,7 +52,7 @@ class Loop {
   [[nodiscard]] const std::vector<net::Listener>& listeners() const { return door_.listeners(); }
   [[nodiscard]] Index applied() const { return replica_.applied(); }
   // See Server.
-  [[nodiscard]] bool must_begin_anew() const;
+  [[nodiscard]] Sequel sequel() const;
 
  private:
   // loop.cpp: a turn.

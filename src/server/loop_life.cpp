@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "net/clock.hpp"
+#include "server/divergence_mark.hpp"
 #include "server/logging.hpp"
 #include "server/loop.hpp"
 #include "server/loop_config.hpp"
@@ -30,6 +31,11 @@ ExitCode Loop::run() {
       turn();
     }
     finish();
+  }
+  if (divergence_) {
+    if (const Result<void> marked = mark_diverged(*directory_, *divergence_); !marked) {
+      log_error("nothing keeps this server from being started again: " + marked.error().message);
+    }
   }
   return exit_code();
 }
@@ -130,8 +136,7 @@ void Loop::announce_service() {
 // A reconfig may have given this server another port for its clients (protocol 12). Where members may be moved, what
 // clients read in /zookeeper/config counts, and not the file.
 void Loop::follow_client_port() {
-  const bool may_move = replica_.tree().switches().reconfig_enabled && config_.cluster.reconfig_moves;
-  const std::uint16_t wanted = may_move ? peers_->client_port() : std::uint16_t{0};
+  const std::uint16_t wanted = peers_->may_reconfig_move() ? peers_->client_port() : std::uint16_t{0};
   const std::uint16_t present = listeners().front().address().port();
   if (wanted == 0 || wanted == present || !replica_.is_serving()) {
     return;
@@ -149,12 +154,18 @@ void Loop::follow_client_port() {
   }
 }
 
-bool Loop::must_begin_anew() const {
-  return !stop_asked_ && peers_ && peers_->must_begin_anew();
+Sequel Loop::sequel() const {
+  if (stop_asked_ || !peers_) {
+    return Sequel::none;
+  }
+  if (peers_->must_begin_anew()) {
+    return Sequel::begin_anew;
+  }
+  return replica_.is_outdated() ? Sequel::start_again : Sequel::none;
 }
 
 bool Loop::is_over() {
-  if (disk_failure() || divergence_ || must_begin_anew()) {
+  if (disk_failure() || divergence_ || sequel() != Sequel::none) {
     return true;
   }
   return stop_asked_ && !hands_over();

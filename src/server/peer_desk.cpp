@@ -13,6 +13,7 @@ namespace quorate::server {
 namespace {
 
 constexpr std::int64_t hurried_tick_ms = 5;
+constexpr std::int64_t look_ms = 4'000;  // At one address: longer than a name may take to be resolved.
 constexpr std::ptrdiff_t said_max = 16;
 constexpr std::int64_t difference_patience_ms = 30'000;
 
@@ -102,13 +103,34 @@ void PeerDesk::follow_configuration(MonoTime now) {
   const raft::Core& core = replica_.core();
   remember_members(core.configuration_at(core.commit_index()).configuration);
   remember_members(core.configuration());
-  PeerList list = peers_of(core.configuration(), {.peers = core.peers(), .leader = core.leader(), .seats = seen_},
-                           config_.cluster, config_.node);
+  const Served served{.peers = core.peers(), .leader = core.leader(), .seats = seen_, .elsewhere = elsewhere_};
+  PeerList list = peers_of(core.configuration(), served, config_.cluster, config_.node);
   add_wanted(list.peers, replica_.wanted_members(), config_.node);
   departed_ = replica_.departed();
   add_wanted(list.peers, lines_of(departed_), config_.node);
   port_.set_peers(std::move(list.peers), std::move(list.removed), now);
   followed_ = core.configuration_id();
+}
+
+bool PeerDesk::may_reconfig_move() const {
+  return replica_.tree().switches().reconfig_enabled && config_.cluster.reconfig_moves;
+}
+
+// A reconfig may have moved a member since the files were written, or an operator since the log was: who is not found
+// at one place is looked for at the other.
+void PeerDesk::look_elsewhere(MonoTime now) {
+  if (now < next_look_ || !may_reconfig_move()) {
+    return;
+  }
+  next_look_ = after_ms(now, look_ms);
+  std::vector<NodeId> elsewhere;
+  for (const raft::Member& member : replica_.core().configuration().members) {
+    const bool was_elsewhere = std::ranges::find(elsewhere_, member.id) != elsewhere_.end();
+    if (port_.is_reached(member.id) == was_elsewhere) {
+      elsewhere.push_back(member.id);
+    }
+  }
+  elsewhere_ = std::move(elsewhere);
 }
 
 void PeerDesk::remember_members(const raft::Configuration& configuration) {
@@ -185,6 +207,7 @@ void PeerDesk::take_founding(MonoTime now) {
 }
 
 void PeerDesk::tick(MonoTime now) {
+  look_elsewhere(now);
   follow_configuration(now);  // Who was removed is served for a while only.
   port_.set_feature_level(replica_.feature_level());
   port_.set_wanted(wanted_anew());
@@ -260,7 +283,7 @@ void PeerDesk::admit(MonoTime now) {
   joiners_.set_refused(replica_.refused_joiners());
   std::optional<replica::Joiners::Step> step =
       joiners_.next(replica_.core().configuration(), [this](NodeId id) { return port_.is_connected(id); }, now);
-  if (!step && !(replica_.tree().switches().reconfig_enabled && config_.cluster.reconfig_moves)) {
+  if (!step && !may_reconfig_move()) {
     step = joiners_.follow_files(replica_.core().configuration());
   }
   if (!step) {

@@ -54,6 +54,8 @@ class PeerDesk {
   // When this server began to lead, if it leads.
   [[nodiscard]] MonoTime led_since() const { return led_since_; }
   [[nodiscard]] const PeerPortStats& link_stats() const { return port_.stats(); }
+  // Whether the log, and not the files, may know best where a member is (reconfigEnabled, reconfigMovesServers).
+  [[nodiscard]] bool may_reconfig_move() const;
   // Where clients find this server, by the committed configuration; 0: it does not say.
   [[nodiscard]] std::uint16_t client_port() const;
   // The follower that has most of the log, to hand leadership to; 0: there is none.
@@ -65,6 +67,7 @@ class PeerDesk {
 
  private:
   void follow_configuration(MonoTime now);
+  void look_elsewhere(MonoTime now);
   void remember_members(const raft::Configuration& configuration);
   [[nodiscard]] paxos::Seats wanted_anew() const;
   [[nodiscard]] std::uint32_t common_level() const;
@@ -92,6 +95,8 @@ class PeerDesk {
   std::map<NodeId, raft::Member> former_;           // The same as a member, and never one that is still awaited.
   std::map<NodeId, std::string> departed_;          // Replica::departed(), as the port knows it.
   std::map<NodeId, paxos::Incarnation> returning_;  // Who answers where a change of the members looks for a server.
+  std::vector<NodeId> elsewhere_;                   // Served::elsewhere,
+  MonoTime next_look_{};                            // and when that is thought over.
   MonoTime hurries_until_{};                        // Somebody is known to be dead: an election is due.
   std::optional<Term> led_term_;
   MonoTime led_since_{};

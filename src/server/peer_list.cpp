@@ -13,8 +13,8 @@ void place(Peer& peer, const wire::ServerLine& line) {
 }
 
 // The own list comes first: an operator who moves a server changes files, not the log.
-void locate(Peer& peer, const std::string& address, const ClusterConfig& listed) {
-  if (const wire::ServerLine* line = listed.find(peer.id)) {
+void locate(Peer& peer, const std::string& address, const wire::ServerLine* line) {
+  if (line != nullptr) {
     place(peer, *line);
   } else if (const auto parsed = wire::parse_server_line(fmt::format("server.{}", raw(peer.id)), address)) {
     place(peer, *parsed);
@@ -66,7 +66,8 @@ PeerList peers_of(const raft::Configuration& configuration, const Served& served
   for (const raft::Member& member : configuration.members) {
     if (member.id != self) {
       Peer peer{.id = member.id, .incarnation = {member.incarnation_high, member.incarnation_low}, .host = {}};
-      locate(peer, member.address, listed);
+      const bool is_elsewhere = std::ranges::find(served.elsewhere, member.id) != served.elsewhere.end();
+      locate(peer, member.address, is_elsewhere ? nullptr : listed.find(member.id));
       add(list.peers, std::move(peer));
     }
   }
@@ -74,7 +75,7 @@ PeerList peers_of(const raft::Configuration& configuration, const Served& served
     const paxos::Incarnation incarnation{gone.incarnation_high, gone.incarnation_low};
     if (gone.id != self && is_served(gone, configuration, served)) {
       Peer peer{.id = gone.id, .incarnation = incarnation, .host = {}};
-      locate(peer, {}, listed);
+      locate(peer, {}, listed.find(gone.id));
       add(list.peers, std::move(peer));
     } else {
       list.removed.push_back({.id = gone.id, .incarnation = incarnation});

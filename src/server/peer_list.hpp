@@ -35,6 +35,8 @@ struct Served {
   NodeId leader = {};
   // By id, the data directory that was a member last: of several removed ones that is who is served.
   std::span<const paxos::Seat> seats = {};
+  // Members that are looked for where the log has them, whatever the server lines say.
+  std::span<const NodeId> elsewhere = {};
 };
 [[nodiscard]] PeerList peers_of(const raft::Configuration& configuration, const Served& served,
                                 const ClusterConfig& listed, NodeId self);

@@ -141,6 +141,8 @@ class PeerPort {
 
   // Whether a link with the member of this id stands, in either direction. Guests do not count.
   [[nodiscard]] bool is_connected(NodeId peer) const;
+  // Whether one stands that this side has made: then the member is where it is looked for.
+  [[nodiscard]] bool is_reached(NodeId peer) const;
   // Who answers, under a member's id, where that member should be.
   [[nodiscard]] paxos::Seats strangers() const;
   // The highest feature level that the member of this id can read, as it says itself; 0: no link with it stands.

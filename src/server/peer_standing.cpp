@@ -74,6 +74,11 @@ bool PeerPort::is_connected(NodeId peer) const {
   return neighbour != nullptr && is_member(*neighbour, route(*neighbour, wire::Lane::control));
 }
 
+bool PeerPort::is_reached(NodeId peer) const {
+  const Neighbour* const neighbour = find_neighbour(peer);
+  return neighbour != nullptr && is_member(*neighbour, neighbour->own[at(wire::Lane::control)]);
+}
+
 std::uint32_t PeerPort::feature_level_of(NodeId peer) const {
   const Neighbour* const neighbour = find_neighbour(peer);
   const Link* const link = neighbour != nullptr ? route(*neighbour, wire::Lane::control) : nullptr;

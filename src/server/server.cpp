@@ -259,8 +259,8 @@ void Server::stop() {
   loop_->ask_to_stop();
 }
 
-bool Server::must_begin_anew() const {
-  return loop_->must_begin_anew();
+Sequel Server::sequel() const {
+  return loop_->sequel();
 }
 
 std::uint16_t Server::port() const {

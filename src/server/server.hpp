@@ -28,9 +28,8 @@ class Server {
   // From any thread.
   void stop();
 
-  // After run(): the cluster has removed this server and wants another one in its place. To be started with
-  // begins_anew.
-  [[nodiscard]] bool must_begin_anew() const;
+  // After run().
+  [[nodiscard]] Sequel sequel() const;
 
   [[nodiscard]] std::uint16_t port() const;  // The real one, where the configuration said 0.
 

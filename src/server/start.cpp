@@ -13,6 +13,7 @@
 
 #include "base/ensure.hpp"
 #include "net/clock.hpp"
+#include "server/divergence_mark.hpp"
 #include "server/founding_desk.hpp"
 #include "server/founding_stage.hpp"
 #include "server/logging.hpp"
@@ -242,10 +243,6 @@ std::optional<StartFailure> refuse(const Config& config, const storage::DataDire
                     "here (F-706)",
                     directory.paths().data));
   }
-  if (recovery.log.recovered.may_lack_last) {
-    log_info(
-        "this server votes when a leader has told it that it lacks nothing, or after three election time-outs (R-123)");
-  }
   if (const std::optional<Error> role = refuse_role(config, directory, voters)) {
     return failed(*role).error();
   }
@@ -333,14 +330,17 @@ Started<OpenedData> read_back(const Config& config, std::unique_ptr<storage::Dat
     }
   }
   if (voters.is_self_alone() && lists_others(config)) {
-    const Started<bool> is_led = avoid_second_cluster(config, *directory, *cluster, peers, signals, door);
-    if (!is_led) {
-      return std::unexpected(is_led.error());
+    const Started<bool> has_grown = avoid_second_cluster(config, *directory, *cluster, peers, signals, door);
+    if (!has_grown) {
+      return std::unexpected(has_grown.error());
     }
-    // The others follow somebody else, or this server until a moment ago: perhaps its disk is an old one, from the time
-    // when it was alone (F-706).
-    recovery->log.recovered.may_lack_last = recovery->log.recovered.may_lack_last || *is_led;
+    // The others may have votes by now: perhaps its disk is an old one, from the time when it was alone (F-706).
+    recovery->log.recovered.may_lack_last = recovery->log.recovered.may_lack_last || *has_grown;
     recovery->log.position.may_lack_last = recovery->log.recovered.may_lack_last;
+  }
+  if (recovery->log.recovered.may_lack_last) {
+    log_info(
+        "this server votes when a leader has told it that it lacks nothing, or after three election time-outs (R-123)");
   }
   Started<std::unique_ptr<storage::Wal>> wal = continue_log(config, *directory, *recovery);
   if (!wal) {
@@ -412,6 +412,9 @@ Started<OpenedData> open_data(const Config& config, storage::Disk& disk, std::ve
       }
     }
     return std::unexpected(failure);
+  }
+  if (std::optional<std::string> words = find_divergence(**directory)) {
+    return std::unexpected(StartFailure{.code = ExitCode::diverged, .message = std::move(*words)});
   }
   if (config.begins_anew) {
     if (const Result<void> begun = (*directory)->begin_anew(fresh_identity(config)); !begun) {
