@@ -156,10 +156,11 @@ void LeaderConduct::says(const raft::Core& core, NodeId to, const raft::Message&
     return;
   }
   Peer& peer = peers_[to];
-  if (peer.has_refused) {
+  const bool is_known = term_ == core.term();  // A reign's first words leave before it is seen to have begun.
+  if (is_known && peer.has_refused) {
     violate(core, "R-608", fmt::format("begins anew at once with server {}, which takes no snapshot now", raw(to)));
   }
-  if (is_asked && peer.repeats_itself) {
+  if (is_known && is_asked && peer.repeats_itself) {
     violate(core, "R-305", fmt::format("asks server {} again for each stale refusal", raw(to)));
   }
   if (is_asked) {
