@@ -45,7 +45,7 @@ class Faults:
         return sum(int(figures(member)[name]) for member in self.cluster if member is not besides)
 
     def leader_dies(self):
-        """HA-01: a pause, and nothing else, for everybody who is not connected to the leader."""
+        """HA-01, RAFT-23: a pause, and nothing else, for everybody who is not connected to the leader."""
         leader = self.cluster.leader()
         load = self.load([leader])
         before = self.count("looking_count", leader)
@@ -144,7 +144,7 @@ class Faults:
         return load.judge(self.options.quorate)
 
     def follower_is_wiped(self):
-        """An empty data directory: the server gets everything from the others and votes again."""
+        """SNAP-05: an empty data directory; the server gets everything from the others and votes again."""
         follower = self.follower()
         load = self.load([follower])
         before = self.count("snap_count", follower)
@@ -359,7 +359,7 @@ def misplace(segment, _earlier):
 
 
 def forms(cluster):
-    """An unchanged ZooKeeper configuration directory for each is enough; they agree on what is written anywhere."""
+    """An unchanged ZooKeeper configuration directory for each is enough; they agree on what is written anywhere (RAFT-15)."""
     first, *others = cluster
     first.launch()  # Who starts servers one after the other asks each whether it runs.
     waiting.until(lambda: first.four_letter_word("ruok\n", quiet=True) == b"imok", 20, "the first server answers ruok")
@@ -411,7 +411,7 @@ def leaders_log_rots(options):
 
 
 def power_fails(options):
-    """kill -9 for all in one moment, and what they had not synced is gone as well."""
+    """RAFT-25: kill -9 for all in one moment, and what they had not synced is gone as well."""
     disk = power.Disk()
     settings = {"preAllocSize": "4096", "snapCount": "5000"}
     cluster = Cluster(options, settings=settings, directories={number: disk.mount / f"data{number}" for number in (1, 2, 3)})

@@ -105,7 +105,7 @@ class Links:
         return self.finish(load)
 
     def slow_follower(self):
-        """F-108, R-610: it falls behind, and nobody waits for it."""
+        """F-108, R-610, RAFT-26: it falls behind, and nobody waits for it."""
         leader = self.cluster.leader()
         follower = self.chance.choice(self.cluster.followers(leader))
         load = self.load([follower])

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Hours of writes, with snapshots and compaction all the while: disk and memory of each server stay bounded (I-406)."""
+"""Hours of writes, with snapshots and compaction all the while: disk and memory of each server stay bounded (I-406, SNAP-01)."""
 
 import contextlib
 import subprocess
