@@ -199,6 +199,8 @@ def put_back(options):
         waiting.until(lambda: not last.is_running(), 30, "it does not start again")
         cases.same(last.process.returncode, DIVERGED, "the exit code of the next start")
         check("was found to differ" in last.log_tail(3), f"it has forgotten why: {last.log_tail(20)}")
+        done = subprocess.run([options.quorate, "verify", str(last.data)], capture_output=True, text=True, timeout=60)
+        cases.same(done.returncode, DIVERGED, f"exit code of verify: {done.stdout}{done.stderr}")
         done = subprocess.run([options.quorate, "rescue", str(last.data), str(last.home / "new"), "--yes"], capture_output=True, text=True, timeout=60)
         cases.same(done.returncode, 0, f"exit code of rescue: {done.stdout}{done.stderr}")
         reader = synced(others[0])

@@ -8,6 +8,7 @@
 
 #include "cli/commands.hpp"
 #include "cli/storage_exit.hpp"
+#include "server/divergence_mark.hpp"
 #include "server/exit_codes.hpp"
 #include "server/worker.hpp"
 #include "storage/posix_disk.hpp"
@@ -27,6 +28,10 @@ int run_verify(storage::Paths paths) {
     return exit_code_of(report.error());
   }
   std::fputs(report->text.c_str(), stdout);
+  if (const auto words = server::find_divergence(disk, paths.data)) {
+    std::printf("whatever its files are like, no server starts: %s\n", words->c_str());
+    return static_cast<int>(server::ExitCode::diverged);
+  }
   switch (report->verdict) {
     case storage::Verdict::sound:
       return static_cast<int>(server::ExitCode::stopped);
@@ -44,7 +49,8 @@ void add_verify(CLI::App& app, int& exit_code) {
   CLI::App* command = app.add_subcommand(
       "verify",
       "Read a stopped server's data directory whole and say what is damaged; changes nothing. Exit 0: sound; "
-      "1: damaged without loss; 21: acknowledged writes may be missing; 3: it could not be read");
+      "1: damaged without loss; 21: acknowledged writes may be missing; 25: its state differed from its cluster's; "
+      "3: it could not be read");
   auto paths = std::make_shared<storage::Paths>();
   command->add_option("directory", paths->data, "The data directory (dataDir)")->required();
   command->add_option("--log-dir", paths->log, "The log's directory, if it is another one (dataLogDir)");

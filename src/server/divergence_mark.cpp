@@ -18,9 +18,9 @@ Result<void> mark_diverged(const storage::DataDirectory& directory, std::string_
   return written ? Result<void>{} : std::unexpected(written.error());
 }
 
-std::optional<std::string> find_divergence(const storage::DataDirectory& directory) {
-  const std::string path = fmt::format("{}/{}", directory.paths().data, mark_name);
-  if (!directory.disk().exists(path).value_or(false)) {
+std::optional<std::string> find_divergence(storage::Disk& disk, const std::string& directory) {
+  const std::string path = fmt::format("{}/{}", directory, mark_name);
+  if (!disk.exists(path).value_or(false)) {
     return std::nullopt;
   }
   return fmt::format(

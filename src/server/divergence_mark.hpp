@@ -15,7 +15,7 @@ namespace quorate::server {
 // Leaves `reason` in the file `diverged` of the directory, durably. Errors: the disk's.
 Result<void> mark_diverged(const storage::DataDirectory& directory, std::string_view reason);
 
-// What to tell the operator, if that file is there.
-[[nodiscard]] std::optional<std::string> find_divergence(const storage::DataDirectory& directory);
+// What to tell the operator, if that file is in this data directory.
+[[nodiscard]] std::optional<std::string> find_divergence(storage::Disk& disk, const std::string& directory);
 
 }  // namespace quorate::server

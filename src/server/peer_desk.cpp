@@ -122,11 +122,15 @@ void PeerDesk::look_elsewhere(MonoTime now) {
   if (now < next_look_ || !may_reconfig_move()) {
     return;
   }
-  next_look_ = after_ms(now, look_ms);
+  if (std::exchange(next_look_, after_ms(now, look_ms)) == MonoTime{}) {
+    return;  // The files' addresses have had no time yet.
+  }
   std::vector<NodeId> elsewhere;
   for (const raft::Member& member : replica_.core().configuration().members) {
     const bool was_elsewhere = std::ranges::find(elsewhere_, member.id) != elsewhere_.end();
-    if (port_.is_reached(member.id) == was_elsewhere) {
+    const auto line = wire::parse_server_line(fmt::format("server.{}", raw(member.id)), member.address);
+    const bool has_place = line && !wire::is_wildcard(line->addresses.front().host);
+    if (has_place && port_.is_reached(member.id) == was_elsewhere) {
       elsewhere.push_back(member.id);
     }
   }

@@ -401,6 +401,9 @@ std::uint64_t true_random() {
 
 Started<OpenedData> open_data(const Config& config, storage::Disk& disk, std::vector<net::Listener>& peers,
                               Signals* signals, Doorkeeper* door) {
+  if (std::optional<std::string> words = find_divergence(disk, config.data_directory)) {
+    return std::unexpected(StartFailure{.code = ExitCode::diverged, .message = std::move(*words)});
+  }
   Started<std::unique_ptr<storage::DataDirectory>> directory = open_directory(config, disk);
   if (!directory) {
     const StartFailure& failure = directory.error();
@@ -412,9 +415,6 @@ Started<OpenedData> open_data(const Config& config, storage::Disk& disk, std::ve
       }
     }
     return std::unexpected(failure);
-  }
-  if (std::optional<std::string> words = find_divergence(**directory)) {
-    return std::unexpected(StartFailure{.code = ExitCode::diverged, .message = std::move(*words)});
   }
   if (config.begins_anew) {
     if (const Result<void> begun = (*directory)->begin_anew(fresh_identity(config)); !begun) {

@@ -8,12 +8,15 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <linux/fs.h>
+#include <optional>
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/sysmacros.h>
 #include <system_error>
 #include <unistd.h>
+#include <utility>
 
 #include "base/ensure.hpp"
 
@@ -48,6 +51,21 @@ class Descriptor {
  private:
   int value_;
 };
+
+using FileId = std::pair<dev_t, ino_t>;
+
+// Asked after each flush of the log, so without the times: once somebody has seen them, Linux 6.13 and later give the
+// next write a new one at once, and the next flush an inode to write. nullopt: see errno.
+std::optional<FileId> identify(int directory, const char* path, int flags) {
+  if (struct statx status{}; ::statx(directory, path, flags, STATX_INO, &status) == 0) {
+    return FileId{makedev(status.stx_dev_major, status.stx_dev_minor), status.stx_ino};
+  }
+  // The filters of older containers forbid statx().
+  if (struct stat status{}; errno == EPERM && ::fstatat(directory, path, &status, flags) == 0) {
+    return FileId{status.st_dev, status.st_ino};
+  }
+  return std::nullopt;
+}
 
 class PosixFile final : public File {
  public:
@@ -115,19 +133,16 @@ class PosixFile final : public File {
     return static_cast<std::uint64_t>(status.st_size);
   }
 
-  // Asked after each flush of the log, so without the times: once somebody has seen them, Linux 6.13 and later give the
-  // next write a new one at once, and the next flush an inode to write.
   Result<bool> is_at(const std::string& path) override {
-    struct statx own{};
-    struct statx there{};
-    if (::statx(descriptor_.value(), "", AT_EMPTY_PATH, STATX_INO, &own) != 0) {
+    const std::optional<FileId> own = identify(descriptor_.value(), "", AT_EMPTY_PATH);
+    if (!own) {
       return system_failure("inspect", path_);
     }
-    if (::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_INO, &there) != 0) {
+    const std::optional<FileId> there = identify(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW);
+    if (!there) {
       return errno == ENOENT || errno == ENOTDIR ? Result<bool>{false} : system_failure("inspect", path);
     }
-    return own.stx_dev_major == there.stx_dev_major && own.stx_dev_minor == there.stx_dev_minor &&
-           own.stx_ino == there.stx_ino;
+    return own == there;
   }
 
  private:
