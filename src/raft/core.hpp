@@ -148,6 +148,8 @@ class Core {
   [[nodiscard]] const StoredConfiguration& configuration_at(Index index) const { return configurations_.at(index); }
   // Of a leader; empty otherwise.
   [[nodiscard]] std::span<const Progress> peers() const;
+  // Where the log on disk has to begin for the followers that are alive; `otherwise` at the latest.
+  [[nodiscard]] Index first_needed(Index otherwise) const;
   // Whether reads may be answered from the state of commit_index() without a round, at `now`.
   [[nodiscard]] bool holds_lease(MonoTime now) const;
   [[nodiscard]] std::uint64_t reads_by_lease() const { return reads_by_lease_; }

@@ -162,6 +162,21 @@ Result<void> Core::on(NodeId from, const SnapshotReply& reply) {
   return {};
 }
 
+Index Core::first_needed(Index otherwise) const {
+  Index first = otherwise;
+  for (const Progress& peer : peers()) {
+    // Who is sent a snapshot goes on behind that one; were the log gone by then, it would need the next one, and so on.
+    const bool has_snapshot = peer.snapshot && peer.snapshot->id;
+    const bool has_spoken = raw(peer.match()) > 0;  // Else it is asked for what it had last, or whatever it has.
+    const Index lacked = has_snapshot ? next(peer.snapshot->id->point.index)
+                         : has_spoken ? next(peer.match())
+                                      : peer.next_index();
+    ensure(raw(lacked) > 0, "a log begins with the index 1");
+    first = answers(peer) ? std::min(first, lacked) : first;
+  }
+  return first;
+}
+
 // ---- The follower.
 
 Result<void> Core::on(NodeId from, SnapshotChunk& chunk) {

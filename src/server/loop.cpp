@@ -371,8 +371,7 @@ void Loop::look_after_snapshot() {
 //
 Index Loop::release_before() const {
   const bool has_room = !log_.is_disk_full() && wal_->segments() < segments_for_followers_max;
-  const Index wanted = peers_ && has_room ? peers_->wanted_by_followers(now_) : Index{};
-  return raw(wanted) == 0 ? release_ : std::min(wanted, release_);
+  return peers_ && has_room ? replica_.core().first_needed(release_) : release_;
 }
 
 // Before the turn's tick, so that no session is judged silent whose request has just arrived.

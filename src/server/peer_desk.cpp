@@ -364,23 +364,6 @@ void PeerDesk::tell_other_cluster(MonoTime now) {
   }
 }
 
-Index PeerDesk::wanted_by_followers(MonoTime now) const {
-  Index lowest{};
-  for (const raft::Progress& peer : replica_.core().peers()) {
-    const bool is_alive = elapsed_us(peer.heard, now) < config_.cluster.election_ms * 1000;
-    // Who is sent a snapshot goes on behind that one; were the log gone by then, it would need the next one, and so on.
-    const bool has_snapshot = peer.snapshot && peer.snapshot->id;
-    const bool has_spoken = raw(peer.match()) > 0;  // Else it is asked for what it had last, or whatever it has.
-    const Index lacked = has_snapshot ? next(peer.snapshot->id->point.index)
-                         : has_spoken ? next(peer.match())
-                                      : peer.next_index();
-    if (is_alive) {
-      lowest = raw(lowest) == 0 ? lacked : std::min(lowest, lacked);
-    }
-  }
-  return lowest;
-}
-
 // A word of somebody else's would not be enough to set data aside: the own log says the same. But an old copy that was
 // put back knows nothing of what came later (F-706): that its disk was lost, and another self took its place.
 bool PeerDesk::must_begin_anew() const {

@@ -49,8 +49,6 @@ class PeerDesk {
   [[nodiscard]] const PeerPort& port() const { return port_; }
   // A write or sync failed: the process must stop.
   [[nodiscard]] const std::optional<Error>& failed() const { return failed_; }
-  // Entries from here on may still be wanted by a follower that is alive; 0: by none.
-  [[nodiscard]] Index wanted_by_followers(MonoTime now) const;
   // When this server began to lead, if it leads.
   [[nodiscard]] MonoTime led_since() const { return led_since_; }
   [[nodiscard]] const PeerPortStats& link_stats() const { return port_.stats(); }

@@ -223,7 +223,8 @@ bool Server::purge() {
     fail_stop(purged.error());
     return false;
   }
-  process_->wal->release(purged->release);
+  // Under faults followers lose what they need, as they do at a server that would have to keep too much.
+  process_->wal->release(is_spared_ ? core().first_needed(purged->release) : purged->release);
   return true;
 }
 
