@@ -196,8 +196,13 @@ void World::heal() {
   // when it lost its disk is waited for.
   std::int64_t deadline_us = 100 * plan_.knobs.timing.election_us + 10'000'000;
   deadline_us += plan_.knobs.spares > 0 ? plan_.knobs.timing.catch_up_us : 0;
+  constexpr std::int64_t asking_us = 1'000'000;  // Who is no member and stands still may ask to join when it wakes.
+  MonoTime awake{};
   for (const auto& server : servers_) {
     deadline_us += server->pause_left_us();
+    if (server->is_paused()) {
+      awake = std::max(awake, after_us(scheduler_.now(), server->pause_left_us() + asking_us));
+    }
   }
   const std::vector<std::uint64_t> installed = installations();
   // What the faults delayed goes first on its link, before all that is sent now.
@@ -210,7 +215,7 @@ void World::heal() {
   }
   const MonoTime deadline = after_us(settled, deadline_us);
   workload_->stop();
-  while (!judges_.violation() && !has_converged() && !nemesis_->is_beyond_repair()) {
+  while (!judges_.violation() && (scheduler_.now() < awake || !has_converged()) && !nemesis_->is_beyond_repair()) {
     if (scheduler_.now() >= deadline) {
       const std::string why = why_not_converged();
       judges_.violate("I-401", "after everything was healed: " + (why.empty() ? "a change of members goes on" : why));
