@@ -325,8 +325,12 @@ void Core::unreachable(NodeId id, bool is_undelivered) {
   if (peer != nullptr && is_undelivered) {
     peer->undelivered = now_;
   }
-  if (peer != nullptr && peer->snapshot) {  // What was under way is lost, however long it would have taken.
-    peer->snapshot->deadline = std::min(peer->snapshot->deadline, after_us(now_, config_.timing.election_us));
+  const MonoTime soon = after_us(now_, config_.timing.election_us);
+  if (peer != nullptr && peer->snapshot && soon < peer->snapshot->deadline) {
+    // What was under way is lost, however long it would have taken. Its repetition doubles the patience, which a link
+    // that breaks is no reason for.
+    peer->snapshot->deadline = soon;
+    peer->snapshot->patience_us = std::max(peer->snapshot->patience_us / 2, config_.timing.election_us);
   }
   if (peer != nullptr && peer->state() == ProgressState::replicate) {
     peer->become_probe();
