@@ -120,10 +120,13 @@ def read_only(options):
 def tidied_away(options):
     """Whatever a job that cleans up takes from a running server, it goes on, and starts again with everything."""
     server = servers.tested(options, SETTINGS).start()
-    write(server, "first", 1500)
-    segments = sorted((server.data / "log").glob("*.log"))
-    check(len(segments) > 1, f"one segment is not enough to take one away: {segments}")
-    segments[0].unlink()
+    segments, rounds = [], 0
+    while len(segments) < 2:  # The server lets old ones go by itself, and may have been quicker.
+        rounds += 1
+        check(rounds <= 100, f"one segment is not enough to take one away: {segments}")
+        write(server, f"first{rounds}-", 250)
+        segments = sorted((server.data / "log").glob("*.log"))
+    segments[0].unlink(missing_ok=True)
     write(server, "second", 3000)
     check(server.is_running(), f"the server ended:\n{server.log_tail()}")
     (server.data / "snapshots").rename(server.home / "gone")  # At once: the server may be writing one.
@@ -135,7 +138,7 @@ def tidied_away(options):
     waiting.until(has_snapshots, 30, "snapshots are written again")
     cases.same(server.stop(), 0, "exit code")
     server.start()
-    cases.same(len(names(server)), 7500, "znodes after the restart")
+    cases.same(len(names(server)), 250 * rounds + 6000, "znodes after the restart")
 
 
 def without_identity(options):
