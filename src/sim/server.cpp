@@ -199,7 +199,7 @@ void Server::start() {
       is_out_ = true;
       ++counters_.refused_starts;
       tell("refuses", opened.error().message);
-      if (!may_refuse_) {
+      if (!may_refuse_ && !disk_.has_bad_sectors()) {
         around_.judges.violate("I-107", "after a crash alone " + opened.error().message);
       }
     } else {

@@ -215,6 +215,7 @@ void World::heal() {
   }
   const MonoTime deadline = after_us(settled, deadline_us);
   workload_->stop();
+  Index members_changed{};
   while (!judges_.violation() && (scheduler_.now() < awake || !has_converged()) && !nemesis_->is_beyond_repair()) {
     if (scheduler_.now() >= deadline) {
       const std::string why = why_not_converged();
@@ -224,6 +225,11 @@ void World::heal() {
     run_until(after_us(scheduler_.now(), converge_step_us));
     watch_leadership();
     watch_catch_up();
+    const Server* leading = nemesis_->leader();
+    if (leading != nullptr && leading->core().configuration_id().index > members_changed) {
+      members_changed = leading->core().configuration_id().index;
+      awake = std::max(awake, after_us(scheduler_.now(), asking_us));  // The next one may wait for its turn.
+    }
   }
   if (nemesis_->is_beyond_repair() && !judges_.violation()) {
     judge_end();
@@ -436,6 +442,12 @@ void World::judge_quiet() {
   judges_.expect_quiet(company());
   run_until(after_us(scheduler_.now(), quiet_us));
   judges_.expect_quiet({});
+  // A snapshot that was due and put off for some seconds may have begun meanwhile.
+  const MonoTime rested = after_us(scheduler_.now(), walk_us);
+  while (!judges_.violation() && nemesis_->leader() != nullptr && disk_work().ends_with("writes a snapshot") &&
+         scheduler_.now() < rested) {
+    run_until(after_us(scheduler_.now(), converge_step_us));
+  }
   if (judges_.violation()) {
     return;
   }
