@@ -4,7 +4,7 @@
 
 #include <cstddef>
 
-#include "replica/front.hpp"
+#include "replica/submission.hpp"
 #include "tree/tree.hpp"
 #include "wire/requests.hpp"
 

@@ -23,7 +23,7 @@
 #include "raft/core.hpp"
 #include "raft/types.hpp"
 #include "replica/expiry.hpp"
-#include "replica/front.hpp"
+#include "replica/submission.hpp"
 #include "replica/mailbox.hpp"
 #include "replica/pump.hpp"
 #include "tree/tree.hpp"

@@ -8,7 +8,7 @@
 #include "base/ensure.hpp"
 #include "net/clock.hpp"
 #include "server/loop_tags.hpp"
-#include "server/start.hpp"
+#include "server/true_random.hpp"
 
 namespace quorate::server {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "server/logging.hpp"
-#include "server/start.hpp"
+#include "server/true_random.hpp"
 #include "storage/founding_file.hpp"
 #include "wire/server_line.hpp"
 

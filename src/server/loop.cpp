@@ -7,6 +7,7 @@
 #include "base/ensure.hpp"
 #include "net/clock.hpp"
 #include "server/logging.hpp"
+#include "server/true_random.hpp"
 #include "server/loop_config.hpp"
 #include "server/loop_tags.hpp"
 

@@ -5,7 +5,7 @@
 
 #include "admin/four_letter_words.hpp"
 #include "server/process_facts.hpp"
-#include "server/start.hpp"
+#include "server/true_random.hpp"
 
 namespace quorate::server {
 

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <utility>
 
-#include "server/start.hpp"
+#include "server/true_random.hpp"
 #include "server/stored_state.hpp"
 #include "server/survivor.hpp"
 #include "storage/verify.hpp"

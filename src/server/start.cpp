@@ -6,7 +6,6 @@
 #include <memory>
 #include <optional>
 #include <sys/mman.h>
-#include <sys/random.h>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -19,6 +18,7 @@
 #include "server/logging.hpp"
 #include "server/rejoin_stage.hpp"
 #include "server/stored_state.hpp"
+#include "server/true_random.hpp"
 #include "server/worker.hpp"
 #include "storage/posix_disk.hpp"
 #include "storage/recovery.hpp"
@@ -391,13 +391,6 @@ Started<OpenedData> begin_anew(const Config& config, const StartFailure& damage,
 }
 
 }  // namespace
-
-std::uint64_t true_random() {
-  std::uint64_t value = 0;
-  ensure(::getrandom(&value, sizeof(value), 0) == static_cast<ssize_t>(sizeof(value)),
-         "the operating system has chance to give");
-  return value;
-}
 
 Started<OpenedData> open_data(const Config& config, storage::Disk& disk, std::vector<net::Listener>& peers,
                               Signals* signals, Doorkeeper* door) {

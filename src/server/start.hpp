@@ -59,7 +59,4 @@ struct OpenedData {
 Started<OpenedData> open_data(const Config& config, storage::Disk& disk, std::vector<net::Listener>& peers,
                               Signals* signals = nullptr, Doorkeeper* door = nullptr);
 
-// 64 bits from the operating system's source.
-std::uint64_t true_random();
-
 }  // namespace quorate::server

@@ -9,7 +9,7 @@
 #include "net/clock.hpp"
 #include "server/config.hpp"
 #include "server/loop_config.hpp"
-#include "server/start.hpp"
+#include "server/true_random.hpp"
 #include "storage/snapshots.hpp"
 #include "wire/configuration.hpp"
 
