@@ -6,18 +6,18 @@
 set(QUORATE_TOGETHER 1 CACHE STRING "Compile so many files of a room at a time")
 
 set(QUORATE_ALONE
-  sim/explore raft/reference_test raft/roles_test raft/testing/cluster paxos/describe paxos/founding_test paxos/decree_search_test
+  sim/search/explore raft/reference_test raft/roles_test raft/testing/cluster paxos/describe paxos/founding_test paxos/decree_search_test
   tree/quota_test tree/tree_test tree/watch_table_test tree/watch_model_test
   wire/snapshot_format wire/command wire/founding_record wire/peer_frame wire/peer_hello wire/snapshot_items
   wire/configuration_test wire/entry_check_test wire/peer_hello_test wire/command_test
-  replica/cluster_sessions_test replica/cluster_test replica/expiry_test replica/stream_intake_test
+  replica/tests/cluster_sessions_test replica/tests/cluster_test replica/expiry_test replica/stream/stream_intake_test
   storage/snapshot_files storage/snapshot_writer storage/data_directory
   client/load/preparation admin/metrics
-  sim/decree_judge_test sim/witness sim/search/server sim/faults sim/founding_storm sim/history_core sim/nemesis sim/nemesis_relapse sim/scenes
-  sim/linearizability sim/sequential sim/named_histories_test sim/causal_events sim/register_steps sim/sequential_test sim/storage_recovery_test
-  sim/storage_repair_test sim/storage_snapshots_test sim/storage_space_test sim/storage_transfer_test
-  sim/linearizability_test sim/storage_crash_test sim/storage_damage_test sim/storage_member_test
-  server/peer_dialing server/survivor server/client_loop server/peer_list_test cli/up/probe)
+  sim/founding/decree_judge_test sim/zookeeper/witness sim/search/server sim/plan/faults sim/founding/founding_storm sim/history/history_core sim/cluster/nemesis sim/cluster/nemesis_relapse sim/plan/scenes
+  sim/history/linearizability sim/history/sequential sim/history/named_histories_test sim/history/causal_events sim/history/register_steps sim/history/sequential_test sim/storage_tests/storage_recovery_test
+  sim/storage_tests/storage_repair_test sim/storage_tests/storage_snapshots_test sim/storage_tests/storage_space_test sim/storage_tests/storage_transfer_test
+  sim/history/linearizability_test sim/storage_tests/storage_crash_test sim/storage_tests/storage_damage_test sim/storage_tests/storage_member_test
+  server/peers/peer_dialing server/startup/survivor server/clients/client_loop server/peers/peer_list_test cli/up/probe)
 
 function(quorate_unite target)
   if(QUORATE_TOGETHER GREATER 1)

@@ -42,7 +42,7 @@ def requests():
                 yield frame[8:]
 
 
-# What the first byte of a step asks of src/replica/front_fuzz.cpp, in its upper half.
+# What the first byte of a step asks of src/replica/front/front_fuzz.cpp, in its upper half.
 HEAL_DISK, LATER, HANG_UP, RUN, SEND = 1, 2, 3, 5, 7
 FRAMED = 1
 
@@ -188,7 +188,7 @@ def snapshots():
 
 
 def directories():
-    """The first byte says what src/sim/recovery_fuzz.cpp makes of the rest."""
+    """The first byte says what src/sim/storage_tests/recovery_fuzz.cpp makes of the rest."""
     from_chunks, snapshot_alone, log_alone, from_items, both = 0, 1, 2, 3, 7
     for log, files in landings():
         yield bytes([log_alone]) + log[: BLOCK * 9]  # The header and some records: short inputs are quick ones.

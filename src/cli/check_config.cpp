@@ -9,9 +9,9 @@
 
 #include "cli/commands.hpp"
 #include "cli/config_flags.hpp"
-#include "server/config.hpp"
-#include "server/exit_codes.hpp"
-#include "server/settings.hpp"
+#include "server/config/config.hpp"
+#include "server/config/settings.hpp"
+#include "server/process/exit_codes.hpp"
 
 namespace quorate::cli {
 

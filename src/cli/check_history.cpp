@@ -5,8 +5,8 @@
 #include <fstream>
 #include <iterator>
 
-#include "sim/history.hpp"
-#include "sim/linearizability.hpp"
+#include "sim/history/history.hpp"
+#include "sim/history/linearizability.hpp"
 
 namespace quorate::cli {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "net/address.hpp"
-#include "server/settings.hpp"
+#include "server/config/settings.hpp"
 
 namespace quorate::cli {
 

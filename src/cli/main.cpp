@@ -10,8 +10,8 @@
 
 #include "cli/commands.hpp"
 #include "cli/help_format.hpp"
-#include "server/exit_codes.hpp"
-#include "server/version.hpp"
+#include "server/process/exit_codes.hpp"
+#include "server/process/version.hpp"
 
 namespace {
 

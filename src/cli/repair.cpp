@@ -8,8 +8,8 @@
 
 #include "cli/commands.hpp"
 #include "cli/storage_exit.hpp"
-#include "server/exit_codes.hpp"
-#include "server/worker.hpp"
+#include "server/process/exit_codes.hpp"
+#include "server/process/worker.hpp"
 #include "storage/posix_disk.hpp"
 
 namespace quorate::cli {

@@ -1,6 +1,6 @@
 // quorate rescue: a new cluster out of what one server of a lost one still has.
 
-#include "server/rescue.hpp"
+#include "server/startup/rescue.hpp"
 
 #include <CLI/CLI.hpp>
 #include <cstdio>
@@ -8,7 +8,7 @@
 
 #include "cli/commands.hpp"
 #include "cli/storage_exit.hpp"
-#include "server/exit_codes.hpp"
+#include "server/process/exit_codes.hpp"
 #include "storage/posix_disk.hpp"
 
 namespace quorate::cli {

@@ -10,12 +10,12 @@
 
 #include "cli/commands.hpp"
 #include "cli/config_flags.hpp"
-#include "server/config.hpp"
-#include "server/exit_codes.hpp"
-#include "server/logging.hpp"
+#include "server/config/config.hpp"
+#include "server/process/exit_codes.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/signals.hpp"
+#include "server/process/version.hpp"
 #include "server/server.hpp"
-#include "server/signals.hpp"
-#include "server/version.hpp"
 #include "storage/posix_disk.hpp"
 
 namespace quorate::cli {

@@ -16,8 +16,8 @@
 #include "cli/sim_options.hpp"
 #include "cli/sim_words.hpp"
 #include "cli/sim_workers.hpp"
-#include "server/exit_codes.hpp"
-#include "server/version.hpp"
+#include "server/process/exit_codes.hpp"
+#include "server/process/version.hpp"
 #include "sim/campaign.hpp"
 
 namespace quorate::cli {

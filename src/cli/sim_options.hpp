@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cli/sim_workers.hpp"
-#include "sim/faults.hpp"
+#include "sim/plan/faults.hpp"
 
 namespace CLI {
 class App;

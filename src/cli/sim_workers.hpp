@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "sim/faults.hpp"
+#include "sim/plan/faults.hpp"
 #include "sim/world.hpp"
 
 namespace quorate::cli {

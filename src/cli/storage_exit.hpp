@@ -3,7 +3,7 @@
 // The exit codes of the commands that work on a data directory.
 
 #include "base/result.hpp"
-#include "server/exit_codes.hpp"
+#include "server/process/exit_codes.hpp"
 
 namespace quorate::cli {
 

@@ -18,11 +18,11 @@
 #include "cli/up/order.hpp"
 #include "cli/up/supervisor.hpp"
 #include "net/listener.hpp"
-#include "replica/digest.hpp"
-#include "server/config.hpp"
-#include "server/exit_codes.hpp"
-#include "server/signals.hpp"
-#include "server/version.hpp"
+#include "replica/front/digest.hpp"
+#include "server/config/config.hpp"
+#include "server/process/exit_codes.hpp"
+#include "server/process/signals.hpp"
+#include "server/process/version.hpp"
 
 namespace quorate::cli {
 

@@ -8,9 +8,9 @@
 
 #include "cli/commands.hpp"
 #include "cli/storage_exit.hpp"
-#include "server/divergence_mark.hpp"
-#include "server/exit_codes.hpp"
-#include "server/worker.hpp"
+#include "server/process/exit_codes.hpp"
+#include "server/process/worker.hpp"
+#include "server/startup/divergence_mark.hpp"
 #include "storage/posix_disk.hpp"
 
 namespace quorate::cli {

@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "base/ensure.hpp"
-#include "replica/read_answers.hpp"
+#include "replica/common/read_answers.hpp"
 #include "replica/replica_state.hpp"
 #include "tree/status.hpp"
 #include "wire/configuration.hpp"

@@ -4,7 +4,7 @@
 
 #include <cstddef>
 
-#include "replica/submission.hpp"
+#include "replica/common/submission.hpp"
 #include "tree/tree.hpp"
 #include "wire/requests.hpp"
 

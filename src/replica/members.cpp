@@ -13,8 +13,8 @@
 #include "base/ensure.hpp"
 #include "base/limits.hpp"
 #include "raft/membership.hpp"
+#include "replica/members/server_list.hpp"
 #include "replica/replica_state.hpp"
-#include "replica/server_list.hpp"
 #include "wire/replies.hpp"
 
 namespace quorate::replica {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "replica/server_list.hpp"
+#include "replica/members/server_list.hpp"
 #include "replica/testing/cluster.hpp"
 
 namespace quorate::replica::testing {

@@ -21,8 +21,8 @@
 #include <vector>
 
 #include "net/descriptor.hpp"
-#include "server/logging.hpp"
-#include "server/stored_state.hpp"
+#include "server/process/logging.hpp"
+#include "server/startup/stored_state.hpp"
 #include "server/testing/faulty_disk.hpp"
 #include "server/testing/raw_client.hpp"
 #include "storage/snapshots.hpp"

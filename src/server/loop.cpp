@@ -6,10 +6,10 @@
 
 #include "base/ensure.hpp"
 #include "net/clock.hpp"
-#include "server/logging.hpp"
-#include "server/true_random.hpp"
-#include "server/loop_config.hpp"
-#include "server/loop_tags.hpp"
+#include "server/config/loop_config.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/loop_tags.hpp"
+#include "server/process/true_random.hpp"
 
 namespace quorate::server {
 

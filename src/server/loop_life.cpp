@@ -6,10 +6,10 @@
 #include <variant>
 
 #include "net/clock.hpp"
-#include "server/divergence_mark.hpp"
-#include "server/logging.hpp"
+#include "server/config/loop_config.hpp"
 #include "server/loop.hpp"
-#include "server/loop_config.hpp"
+#include "server/process/logging.hpp"
+#include "server/startup/divergence_mark.hpp"
 
 namespace quorate::server {
 

@@ -14,11 +14,11 @@
 #include "net/listener.hpp"
 #include "net/poller.hpp"
 #include "net/waker.hpp"
-#include "server/logging.hpp"
+#include "server/config/loop_config.hpp"
 #include "server/loop.hpp"
-#include "server/loop_config.hpp"
-#include "server/loop_tags.hpp"
-#include "server/peer_names.hpp"
+#include "server/peers/peer_names.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/loop_tags.hpp"
 #include "tree/address.hpp"
 
 namespace quorate::server {

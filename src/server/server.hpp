@@ -6,10 +6,10 @@
 #include <cstdint>
 #include <memory>
 
-#include "server/config.hpp"
-#include "server/exit_codes.hpp"
-#include "server/signals.hpp"
-#include "server/start.hpp"
+#include "server/config/config.hpp"
+#include "server/process/exit_codes.hpp"
+#include "server/process/signals.hpp"
+#include "server/startup/start.hpp"
 #include "storage/disk.hpp"
 
 namespace quorate::server {

@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "server/loop.hpp"
-#include "server/signals.hpp"
-#include "server/start.hpp"
+#include "server/process/signals.hpp"
+#include "server/startup/start.hpp"
 #include "server/testing/raw_client.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/recovery.hpp"

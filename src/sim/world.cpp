@@ -11,12 +11,12 @@
 #include <utility>
 
 #include "raft/describe.hpp"
-#include "sim/founding_program.hpp"
-#include "sim/majority.hpp"
-#include "sim/nemesis.hpp"
-#include "sim/place.hpp"
-#include "sim/register_workload.hpp"
-#include "sim/replica_workload.hpp"
+#include "sim/cluster/nemesis.hpp"
+#include "sim/cluster/place.hpp"
+#include "sim/founding/founding_program.hpp"
+#include "sim/judges/majority.hpp"
+#include "sim/registers/register_workload.hpp"
+#include "sim/zookeeper/replica_workload.hpp"
 
 namespace quorate::sim {
 namespace {

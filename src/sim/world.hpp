@@ -9,14 +9,14 @@
 #include <vector>
 
 #include "raft/configuration.hpp"
-#include "sim/faults.hpp"
-#include "sim/judges.hpp"
-#include "sim/network.hpp"
-#include "sim/report.hpp"
-#include "sim/scheduler.hpp"
-#include "sim/server.hpp"
-#include "sim/trace.hpp"
-#include "sim/workload.hpp"
+#include "sim/cluster/network.hpp"
+#include "sim/cluster/server.hpp"
+#include "sim/cluster/trace.hpp"
+#include "sim/cluster/workload.hpp"
+#include "sim/judges/judges.hpp"
+#include "sim/judges/report.hpp"
+#include "sim/kernel/scheduler.hpp"
+#include "sim/plan/faults.hpp"
 
 namespace quorate::sim {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "net/descriptor.hpp"
-#include "server/true_random.hpp"
+#include "server/process/true_random.hpp"
 
 namespace quorate::cli::up {
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "server/config.hpp"
+#include "server/config/config.hpp"
 
 namespace quorate::cli::up {
 namespace {

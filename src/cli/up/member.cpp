@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "server/exit_codes.hpp"
+#include "server/process/exit_codes.hpp"
 
 namespace quorate::cli::up {
 

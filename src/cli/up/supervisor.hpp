@@ -11,8 +11,8 @@
 #include "cli/up/order.hpp"
 #include "cli/up/terminal.hpp"
 #include "net/poller.hpp"
-#include "server/exit_codes.hpp"
-#include "server/signals.hpp"
+#include "server/process/exit_codes.hpp"
+#include "server/process/signals.hpp"
 
 namespace quorate::cli::up {
 

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "base/ensure.hpp"
-#include "replica/front.hpp"
+#include "replica/front/front.hpp"
 #include "replica/replica.hpp"
 #include "wire/jute.hpp"
 #include "wire/opcodes.hpp"

@@ -19,8 +19,8 @@
 #include "net/clock.hpp"
 #include "net/listener.hpp"
 #include "net/poller.hpp"
-#include "server/loop_tags.hpp"
-#include "server/peer_port.hpp"
+#include "server/peers/peer_port.hpp"
+#include "server/process/loop_tags.hpp"
 
 namespace quorate::server::testing {
 

@@ -5,7 +5,7 @@
 #include <span>
 #include <string_view>
 
-#include "sim/explore.hpp"
+#include "sim/search/explore.hpp"
 
 namespace {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "sim/explore.hpp"
+#include "sim/search/explore.hpp"
 
 namespace quorate::sim {
 namespace {

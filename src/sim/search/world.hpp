@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/explore.hpp"
+#include "sim/search/explore.hpp"
 #include "sim/search/judge.hpp"
 #include "sim/search/key_index.hpp"
 #include "sim/search/server.hpp"

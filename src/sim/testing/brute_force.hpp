@@ -2,7 +2,7 @@
 
 // The dumb twins of the checkers: every order of the operations is tried. For histories of a few operations.
 
-#include "sim/history.hpp"
+#include "sim/history/history.hpp"
 
 namespace quorate::sim {
 

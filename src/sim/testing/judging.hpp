@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/prng.hpp"
-#include "sim/history.hpp"
+#include "sim/history/history.hpp"
 #include "sim/testing/random_histories.hpp"
 
 namespace quorate::sim {

@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "base/prng.hpp"
-#include "sim/history.hpp"
+#include "sim/history/history.hpp"
 
 namespace quorate::sim {
 

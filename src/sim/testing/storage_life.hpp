@@ -16,7 +16,7 @@
 
 #include "base/checksum.hpp"
 #include "base/testing/backwards.hpp"
-#include "sim/disk.hpp"
+#include "sim/kernel/disk.hpp"
 #include "storage/recovery.hpp"
 #include "storage/snapshots.hpp"
 #include "storage/wal.hpp"

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "raft/entry.hpp"
-#include "sim/chronicle.hpp"
+#include "sim/zookeeper/chronicle.hpp"
 #include "wire/command.hpp"
 
 namespace quorate::sim::testing {

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "replica/common/mailbox.hpp"
+#include "tree/tree.hpp"
+#include "wire/command.hpp"
+#include "wire/opcodes.hpp"
+
+namespace quorate::replica {
+
+// A write on its way to the replica; or, of the kind abandoned, the news that nobody waits for those of this connection
+// any more. Views are valid until Front::clear_submissions().
+struct Submission {
+  wire::CommandKind kind{};
+  ConnectionRef connection{};
+  SessionId session{};
+  std::uint32_t generation = 0;
+  tree::CredentialsView credentials{};
+  std::size_t credentials_bytes = 0;  // In the entry (wire::credentials_bytes).
+  std::int32_t xid = 0;
+  wire::Opcode opcode{};
+  ByteView request;
+  std::size_t reads_behind = 0;  // So many go with it, each a frame in `reads` (replica/common/read_answers.hpp).
+  ByteView reads = {};
+  bool with_read_only_flag = false;  // create_session, resume_session: the reply's form.
+  std::uint64_t ordinal = 0;         // How many writes of the connection came before it; for refused().
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,77 @@
+#include "replica/front/amplification.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <variant>
+
+#include "tree/quota.hpp"
+
+namespace quorate::replica {
+namespace {
+
+using tree::Status;
+
+class Scales {
+ public:
+  explicit Scales(const CredentialsSize& credentials) : credentials_(credentials) {}
+
+  Status weigh(const tree::Create& create) {
+    const std::size_t longest = tree::is_ephemeral(create.mode) ? ephemeral_path_bytes_max : path_bytes_max;
+    if (create.path.size() > longest || is_long_quota(create.path, create.data)) {
+      return Status::bad_arguments;
+    }
+    return weigh(create.acl);
+  }
+  Status weigh(const tree::SetData& set) {
+    return is_long_quota(set.path, set.data) ? Status::bad_arguments : Status::ok;
+  }
+  Status weigh(const tree::SetAcl& set) { return weigh(set.acl); }
+  Status weigh(const wire::MultiReadRequest& multi) const { return judge_searches(multi.operations.size()); }
+  Status weigh(const wire::MultiRequest& multi) {
+    if (const Status status = judge_searches(multi.operations.size()); status != Status::ok) {
+      return status;
+    }
+    for (const tree::Operation& operation : multi.operations) {
+      const Status status = std::visit([this](const auto& each) { return weigh(each); }, operation);
+      if (status != Status::ok) {
+        return status;
+      }
+    }
+    return Status::ok;
+  }
+  template <class Other>
+  Status weigh(const Other& /*other*/) {
+    return Status::ok;
+  }
+
+ private:
+  static bool is_long_quota(std::string_view path, ByteView data) {
+    return data.size() > quota_text_bytes_max && path.starts_with(tree::quota_root_path);
+  }
+  [[nodiscard]] Status judge_searches(std::size_t operations) const {
+    return operations * credentials_.count > searches_max ? Status::bad_arguments : Status::ok;
+  }
+  Status weigh(tree::AclView acl) {
+    std::size_t entries = 0;
+    for (const tree::AclEntry& entry : acl) {
+      const bool is_expanded = entry.identity.scheme == "auth";
+      entries += is_expanded ? credentials_.count : 1;
+      expanded_bytes_ += is_expanded ? credentials_.bytes : 0;
+    }
+    return std::max(entries, acl.size()) > acl_entries_max || expanded_bytes_ > expansion_bytes_max
+               ? Status::invalid_acl
+               : Status::ok;
+  }
+
+  CredentialsSize credentials_;
+  std::size_t expanded_bytes_ = 0;
+};
+
+}  // namespace
+
+tree::Status judge_amplification(const wire::Request& request, const CredentialsSize& credentials) {
+  Scales scales(credentials);
+  return std::visit([&scales](const auto& decoded) { return scales.weigh(decoded); }, request);
+}
+
+}  // namespace quorate::replica

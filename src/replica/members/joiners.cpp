@@ -1,0 +1,224 @@
+#include "replica/members/joiners.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace quorate::replica {
+
+namespace {
+
+// Who joins asks everybody at least every three seconds. Who has stopped asking replaces nobody: it may have been
+// started by mistake, without its disk.
+constexpr std::int64_t forget_ms = 5'000;
+// the former self may be alive, and only cut off for a moment. But not where its successor answers at its
+// address.
+constexpr std::int64_t election_timeouts_unseen = 10;
+constexpr std::int64_t election_timeouts_replaced = 1;
+
+bool is_incarnation(const paxos::Incarnation& incarnation, std::uint64_t high, std::uint64_t low) {
+  return incarnation.high == high && incarnation.low == low;
+}
+
+Result<wire::ServerLine> line_of(NodeId id, const std::string& address) {
+  return wire::parse_server_line("server." + std::to_string(raw(id)), address);
+}
+
+// Its line says that it votes, and it does not yet: whoever led when it was admitted did not come to that.
+bool waits_for_its_vote(const raft::Member& member) {
+  const auto line = line_of(member.id, member.address);
+  return member.role == raft::MemberRole::learner && line && !line->observer;
+}
+
+}  // namespace
+
+const wire::ServerLine* Joiners::find_listed(NodeId id) const {
+  const auto found = std::ranges::find(listed_, raw(id), &wire::ServerLine::id);
+  return found == listed_.end() ? nullptr : &*found;
+}
+
+// A link that only seems to stand breaks sooner than that. So this is no successor, and the member may come back from a
+// restart (F-702).
+void Joiners::asked(const paxos::Seat& seat, bool is_twin, MonoTime now) {
+  Joiner& joiner = joiners_[seat.id];
+  const bool is_known = joiner.seat == seat;
+  const std::optional<MonoTime> since = is_known ? joiner.twin_since : std::nullopt;
+  joiner = Joiner{.seat = seat, .asked = now, .twin_since = is_twin ? since.value_or(now) : std::optional<MonoTime>()};
+  if (is_twin && now >= after_ms(*joiner.twin_since, election_timeouts_unseen * election_ms_)) {
+    twins_[seat.id] = seat.incarnation;
+  }
+}
+
+std::optional<Joiners::Step> Joiners::next(const raft::Configuration& current,
+                                           const std::function<bool(NodeId)>& is_connected, MonoTime now) {
+  std::erase_if(joiners_, [now](const auto& each) { return after_ms(each.second.asked, forget_ms) < now; });
+  const auto is_forgotten = [this](const auto& each) { return !joiners_.contains(each.first); };
+  std::erase_if(unseen_since_, is_forgotten);
+  std::erase_if(at_home_, is_forgotten);
+  if (raft::is_joint(current)) {
+    return std::nullopt;
+  }
+  if (std::exchange(is_promotion_next_, false)) {
+    if (std::optional<Step> step = promote(current, is_connected)) {
+      return step;
+    }
+  }
+  const auto middle = joiners_.upper_bound(begin_behind_);
+  for (const auto& [begin, end] : {std::pair(middle, joiners_.end()), std::pair(joiners_.begin(), middle)}) {
+    for (auto place = begin; place != end; ++place) {
+      if (std::optional<Step> step = step_for(current, place->second, is_connected, now)) {
+        last_ = place->first;
+        was_promotion_ = false;
+        return step;
+      }
+    }
+  }
+  return promote(current, is_connected);
+}
+
+void Joiners::put_off() {
+  if (was_promotion_) {
+    promoted_ = promoted_before_;
+  } else {
+    begin_behind_ = last_;
+  }
+  is_promotion_next_ = !was_promotion_;
+}
+
+std::optional<Joiners::Step> Joiners::step_for(const raft::Configuration& current, const Joiner& joiner,
+                                               const std::function<bool(NodeId)>& is_connected, MonoTime now) {
+  const NodeId id = joiner.seat.id;
+  const paxos::Incarnation& incarnation = joiner.seat.incarnation;
+  const bool is_removed = std::ranges::any_of(current.removed, [&](const raft::RemovedMember& gone) {
+    return gone.id == id && is_incarnation(incarnation, gone.incarnation_high, gone.incarnation_low);
+  });
+  if (is_removed) {
+    return std::nullopt;
+  }
+  if (const raft::Member* member = raft::find_member(current, id)) {
+    if (raft::is_awaited(*member)) {
+      return welcome(current, joiner);
+    }
+    const bool is_it = is_incarnation(incarnation, member->incarnation_high, member->incarnation_low);
+    return is_it ? std::nullopt : replace(current, *member, incarnation, is_connected, now);
+  }
+  // The files say where it is, and who was a member comes back as what it was. Whoever is neither listed nor was a
+  // member until it lost its disk waits for the operator.
+  const wire::ServerLine* listed = find_listed(id);
+  const auto departed = departed_.find(id);
+  const auto former = departed == departed_.end() ? failure(ErrorCode::not_found, "") : line_of(id, departed->second);
+  if (listed == nullptr) {
+    return former ? std::optional(admit(current, joiner, *former)) : std::nullopt;
+  }
+  wire::ServerLine line = *listed;
+  line.observer = former ? former->observer : line.observer;
+  return admit(current, joiner, line);
+}
+
+std::optional<Joiners::Step> Joiners::promote(const raft::Configuration& current,
+                                              const std::function<bool(NodeId)>& is_connected) {
+  NodeId first{};
+  NodeId next{};  // Behind the last one: who does not catch up must not keep the others from it.
+  for (const raft::Member& member : current.members) {
+    // Whom a reconfig named that was refused, and nobody else, is a learner of neither kind: its vote is the
+    // operator's.
+    const bool was_there =
+        std::ranges::find(current.removed, member.id, &raft::RemovedMember::id) != current.removed.end();
+    const bool is_meant = find_listed(member.id) != nullptr || (was_there && !refused_.contains(member.id));
+    if (waits_for_its_vote(member) && is_meant && is_connected(member.id)) {
+      first = first == NodeId{} ? member.id : first;
+      next = next == NodeId{} && member.id > promoted_ ? member.id : next;
+    }
+  }
+  if (first == NodeId{}) {
+    return std::nullopt;
+  }
+  promoted_before_ = std::exchange(promoted_, next == NodeId{} ? first : next);
+  was_promotion_ = true;
+  Step step{.target = current.members,
+            .words = "server " + std::to_string(raw(promoted_)) + " gets its vote as soon as it has caught up"};
+  std::ranges::find(step.target, promoted_, &raft::Member::id)->role = raft::MemberRole::voter;
+  return step;
+}
+
+// As the files have it now, in the role that the member has. Who listens everywhere has a better one in the log.
+std::string Joiners::address_of(const raft::Member& member) const {
+  const wire::ServerLine* listed = find_listed(member.id);
+  const auto former = line_of(member.id, member.address);
+  if (listed == nullptr || !former || wire::is_wildcard(listed->addresses.front().host)) {
+    return member.address;
+  }
+  wire::ServerLine now = *listed;
+  now.observer = former->observer;
+  const std::string address = wire::canonical_value(now);
+  return address == wire::canonical_value(*former) ? member.address : address;
+}
+
+// A member may have moved and left its address to somebody else: its files say so, and the log does not.
+void Joiners::make_way(std::vector<raft::Member>& members, const std::string& address) const {
+  for (raft::Member& member : members) {
+    member.address = member.address == address ? address_of(member) : member.address;
+  }
+}
+
+std::optional<Joiners::Step> Joiners::follow_files(const raft::Configuration& current) const {
+  Step step{.target = current.members, .words = "/zookeeper/config follows the server lines, which have changed"};
+  for (raft::Member& member : step.target) {
+    member.address = address_of(member);
+  }
+  return raft::is_joint(current) || step.target == current.members ? std::nullopt : std::optional(std::move(step));
+}
+
+// It was added before it ran.
+Joiners::Step Joiners::welcome(const raft::Configuration& current, const Joiner& joiner) {
+  Step step{.target = current.members,
+            .words = "server " + std::to_string(raw(joiner.seat.id)) + ", a member that never ran, has come as " +
+                     paxos::describe(joiner.seat.incarnation).substr(0, 8)};
+  raft::Member& member = *std::ranges::find(step.target, joiner.seat.id, &raft::Member::id);
+  member.incarnation_high = joiner.seat.incarnation.high;
+  member.incarnation_low = joiner.seat.incarnation.low;
+  return step;
+}
+
+Joiners::Step Joiners::admit(const raft::Configuration& current, const Joiner& joiner,
+                             const wire::ServerLine& line) const {
+  Step step{.target = current.members,
+            .words = "server " + std::to_string(line.id) + " is listed and asks to join: it is admitted as " +
+                     (line.observer ? "an observer " : "a voter, once it has caught up, ") +
+                     paxos::describe(joiner.seat.incarnation).substr(0, 8)};
+  make_way(step.target, wire::canonical_value(line));
+  step.target.push_back(raft::Member{.id = joiner.seat.id,
+                                     .incarnation_high = joiner.seat.incarnation.high,
+                                     .incarnation_low = joiner.seat.incarnation.low,
+                                     .role = line.observer ? raft::MemberRole::learner : raft::MemberRole::voter,
+                                     .address = wire::canonical_value(line)});
+  std::ranges::sort(step.target, {}, &raft::Member::id);
+  return step;
+}
+
+std::optional<Joiners::Step> Joiners::replace(const raft::Configuration& current, const raft::Member& former,
+                                              const paxos::Incarnation& successor,
+                                              const std::function<bool(NodeId)>& is_connected, MonoTime now) {
+  if (is_connected(former.id)) {
+    unseen_since_.erase(former.id);
+    at_home_.erase(former.id);
+    return std::nullopt;
+  }
+  const MonoTime since = unseen_since_.try_emplace(former.id, now).first->second;
+  const auto home = at_home_.find(former.id);
+  const bool is_at_home = home != at_home_.end() && home->second == successor;
+  const std::int64_t timeouts = is_at_home ? election_timeouts_replaced : election_timeouts_unseen;
+  if (now < after_ms(since, timeouts * election_ms_) ||
+      (!is_at_home && is_twin({.id = former.id, .incarnation = successor}))) {
+    return std::nullopt;
+  }
+  Step step{.target = current.members,
+            .words = "server " + std::to_string(raw(former.id)) +
+                     " has come back with an empty data directory: its former self is removed (if that one still has "
+                     "its disk, another server uses its number)",
+            .is_warning = true};
+  std::erase_if(step.target, [&](const raft::Member& member) { return member.id == former.id; });
+  return step;
+}
+
+}  // namespace quorate::replica

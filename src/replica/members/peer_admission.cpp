@@ -1,0 +1,68 @@
+#include "replica/members/peer_admission.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace quorate::replica {
+
+using wire::Verdict;
+
+Verdict judge_identity(const Acquaintance& known, const wire::PeerIdentity& other, std::uint32_t feature_level,
+                       wire::Lane lane) {
+  if (lane == wire::Lane::founding) {
+    return Verdict::welcome;  // Founding judges by itself who belongs to what, and has to hear everybody for that.
+  }
+  constexpr paxos::ClusterId none;
+  if (known.self.cluster == none || other.cluster == none) {
+    return Verdict::no_cluster;
+  }
+  if (other.cluster != known.self.cluster) {
+    return Verdict::foreign_cluster;
+  }
+  if (feature_level < known.feature_level) {
+    return Verdict::feature_level;
+  }
+  if (other.incarnation == known.incarnation) {
+    return other.start < known.start ? Verdict::outdated : Verdict::welcome;
+  }
+  if (std::ranges::find(known.removed, paxos::Seat{.id = other.server, .incarnation = other.incarnation}) !=
+      known.removed.end()) {
+    return known.is_wanted ? Verdict::wanted_anew : Verdict::removed;
+  }
+  return known.is_here ? Verdict::incarnation : Verdict::welcome;
+}
+
+Verdict judge_hello(const Acquaintance& known, const wire::Hello& hello) {
+  if (!wire::common_version(wire::known_versions, hello.versions)) {
+    return Verdict::version;
+  }
+  if (hello.receiver != known.self.server) {
+    return Verdict::wrong_receiver;
+  }
+  return judge_identity(known, hello.sender, hello.feature_level, hello.lane);
+}
+
+Verdict judge_answer(const Acquaintance& known, const wire::HelloAnswer& answer, NodeId receiver, wire::Lane lane) {
+  if (answer.verdict != Verdict::welcome) {
+    return answer.verdict;
+  }
+  if (!wire::common_version(wire::known_versions, answer.versions)) {
+    return Verdict::version;
+  }
+  if (answer.sender.server != receiver) {
+    return Verdict::wrong_receiver;
+  }
+  return judge_identity(known, answer.sender, answer.feature_level, lane);
+}
+
+bool may_come_from_guest(const wire::PeerMessage& message) {
+  const auto* const from_core = std::get_if<raft::Message>(&message);
+  return from_core != nullptr && (std::holds_alternative<raft::VoteRequest>(*from_core) ||
+                                  std::holds_alternative<raft::AppendRequest>(*from_core) ||
+                                  std::holds_alternative<raft::Heartbeat>(*from_core) ||
+                                  std::holds_alternative<raft::SnapshotChunk>(*from_core) ||
+                                  std::holds_alternative<raft::TimeoutNow>(*from_core) ||
+                                  std::holds_alternative<raft::ReadRequest>(*from_core));
+}
+
+}  // namespace quorate::replica

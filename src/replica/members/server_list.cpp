@@ -1,0 +1,214 @@
+#include "replica/members/server_list.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <optional>
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "base/limits.hpp"
+#include "raft/quorum.hpp"
+#include "wire/configuration.hpp"
+
+namespace quorate::replica {
+namespace {
+
+constexpr std::string_view version_key = "version=";
+constexpr std::string_view line_key = "server.";
+
+// Calls visit with each part that is not blank, until it returns false.
+template <class Visit>
+bool for_each_part(std::string_view text, std::string_view separators, Visit visit) {
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find_first_of(separators), text.size());
+    std::string_view part = text.substr(0, end);
+    text.remove_prefix(std::min(end + 1, text.size()));
+    const std::size_t first = part.find_first_not_of(" \t\r");
+    if (first == std::string_view::npos) {
+      continue;
+    }
+    part = part.substr(first, part.find_last_not_of(" \t\r") + 1 - first);
+    if (!visit(part)) {
+      return false;
+    }
+  }
+  return true;
+}
+
+std::optional<wire::ServerLine> parse_line(std::string_view line) {
+  const std::size_t equals = line.find('=');
+  if (equals == std::string_view::npos || !line.starts_with(line_key)) {
+    return std::nullopt;
+  }
+  Result<wire::ServerLine> parsed = wire::parse_server_line(line.substr(0, equals), line.substr(equals + 1));
+  const bool is_sound = parsed && wire::canonical_value(*parsed).size() <= wire::member_address_bytes_max;
+  return is_sound ? std::optional(std::move(*parsed)) : std::nullopt;
+}
+
+void remove_server(ServerList& servers, std::uint64_t id) {
+  std::erase_if(servers, [id](const wire::ServerLine& line) { return line.id == id; });
+}
+
+void put_server(ServerList& servers, wire::ServerLine line) {
+  remove_server(servers, line.id);
+  const auto behind = std::ranges::upper_bound(servers, line.id, {}, &wire::ServerLine::id);
+  servers.insert(behind, std::move(line));
+}
+
+bool shares_an_address(const wire::ServerLine& one, const wire::ServerLine& other) {
+  const bool says_where = !one.client_host.empty() && !wire::is_wildcard(one.client_host);
+  const bool client = one.has_client && other.has_client && one.client_port == other.client_port &&
+                      one.client_host == other.client_host && says_where;
+  return client || std::ranges::any_of(one.addresses, [&other](const wire::ServerAddress& mine) {
+           return std::ranges::any_of(other.addresses, [&mine](const wire::ServerAddress& theirs) {
+             return mine.host == theirs.host &&
+                    (mine.quorum_port == theirs.quorum_port || mine.quorum_port == theirs.election_port ||
+                     mine.election_port == theirs.quorum_port || mine.election_port == theirs.election_port);
+           });
+         });
+}
+
+bool has_clash(const ServerList& servers) {
+  for (auto one = servers.begin(); one != servers.end(); ++one) {
+    if (std::any_of(std::next(one), servers.end(),
+                    [one](const wire::ServerLine& other) { return shares_an_address(*one, other); })) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// The whole membership, in lines or with commas between; the version that getConfig shows may be there.
+bool read_members(std::string_view text, ServerList& servers) {
+  servers.clear();
+  return for_each_part(text, ",\n", [&servers](std::string_view line) {
+    if (line.starts_with(version_key) || line.starts_with('#')) {
+      return true;
+    }
+    std::optional<wire::ServerLine> parsed = parse_line(line);
+    if (parsed) {
+      put_server(servers, std::move(*parsed));
+    }
+    return parsed.has_value();
+  });
+}
+
+// Whether the znode's text can say it: a host may hold what separates hosts there.
+bool can_be_described(const ServerList& servers) {
+  ServerList read;
+  return read_members(describe(servers), read) && read == servers;
+}
+
+// Ids that are no members change nothing.
+bool remove_leaving(std::string_view text, Reconfiguration& result) {
+  return for_each_part(text, ",", [&result](std::string_view part) {
+    std::uint64_t id = 0;
+    const auto [end, error] = std::from_chars(part.data(), part.data() + part.size(), id);
+    const bool is_number = error == std::errc{} && end == part.data() + part.size();
+    if (is_number) {
+      remove_server(result.servers, id);
+      result.leaving.push_back(id);
+    }
+    return is_number;
+  });
+}
+
+// Clients must be able to find them, so their port for clients has to be there.
+bool add_joining(std::string_view text, ServerList& servers) {
+  return for_each_part(text, ",", [&servers](std::string_view part) {
+    std::optional<wire::ServerLine> parsed = parse_line(part);
+    if (!parsed || !parsed->has_client) {
+      return false;
+    }
+    put_server(servers, std::move(*parsed));
+    return true;
+  });
+}
+
+}  // namespace
+
+ServerList servers_of(const raft::Configuration& configuration) {
+  ServerList servers;
+  for (const raft::Member& member : configuration.members) {
+    const std::optional<wire::ServerLine> line =
+        parse_line(std::string(line_key) + std::to_string(raw(member.id)) + "=" + member.address);
+    const raft::MemberRole role = line && line->observer ? raft::MemberRole::learner : raft::MemberRole::voter;
+    if (line && member.role == role) {
+      servers.push_back(*line);
+    }
+  }
+  return servers;
+}
+
+std::string describe(const ServerList& servers) {
+  std::string text;
+  for (const wire::ServerLine& line : servers) {
+    text += text.empty() ? "" : "\n";
+    text += line_key;
+    text += std::to_string(line.id) + "=" + wire::canonical_value(line);
+  }
+  return text;
+}
+
+ServerList parse_servers(std::string_view text) {
+  ServerList servers;
+  ensure(read_members(text, servers), "what was written here can be read here");
+  return servers;
+}
+
+std::string with_version(std::string_view servers, Zxid version) {
+  std::array<char, 16> digits{};
+  const char* end =
+      std::to_chars(digits.data(), digits.data() + digits.size(), static_cast<std::uint64_t>(raw(version)), 16).ptr;
+  std::string text(servers);
+  text += "\n";
+  text += version_key;
+  return text.append(static_cast<const char*>(digits.data()), end);
+}
+
+VersionedServers split_version(ByteView data) {
+  const std::size_t newline = data.rfind('\n');
+  const std::string_view last = newline == ByteView::npos ? std::string_view() : data.substr(newline + 1);
+  if (!last.starts_with(version_key)) {
+    return {.servers = data, .version = {}};
+  }
+  const std::string_view digits = last.substr(version_key.size());
+  std::uint64_t version = 0;
+  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), version, 16);
+  if (error != std::errc{} || end != digits.data() + digits.size()) {
+    return {.servers = data, .version = {}};
+  }
+  return {.servers = data.substr(0, newline), .version = Zxid{static_cast<std::int64_t>(version)}};
+}
+
+bool has_possible_ids(const ServerList& servers) {
+  return std::ranges::all_of(
+      servers, [](const wire::ServerLine& line) { return line.id >= 1 && line.id <= limits::node_id_max; });
+}
+
+Reconfiguration reconfigure(const ServerList& current, const wire::ReconfigRequest& request) {
+  constexpr std::size_t voters_min = 2;
+  const bool is_whole = !is_null(request.new_members);
+  Reconfiguration result{.status = tree::Status::ok, .servers = current, .leaving = {}, .is_whole = is_whole};
+  if (is_whole && request.new_members.empty()) {
+    result.status = tree::Status::marshalling_error;
+    return result;
+  }
+  const bool is_sound = is_whole
+                            ? read_members(request.new_members, result.servers)
+                            : remove_leaving(request.leaving, result) && add_joining(request.joining, result.servers);
+  for (std::uint64_t id = 1; is_whole && id <= limits::node_id_max; ++id) {
+    if (std::ranges::find(result.servers, id, &wire::ServerLine::id) == result.servers.end()) {
+      result.leaving.push_back(id);
+    }
+  }
+  const auto voters = static_cast<std::size_t>(std::ranges::count(result.servers, false, &wire::ServerLine::observer));
+  if (!is_sound || !can_be_described(result.servers) || has_clash(result.servers) || voters < voters_min ||
+      voters > raft::voters_max) {
+    result.status = tree::Status::bad_arguments;
+  }
+  return result;
+}
+
+}  // namespace quorate::replica

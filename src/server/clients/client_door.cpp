@@ -1,0 +1,130 @@
+#include "server/clients/client_door.hpp"
+
+#include <fmt/format.h>
+#include <optional>
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/loop_tags.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+constexpr int accepts_a_turn = 64;
+
+}  // namespace
+
+ClientDoor::ClientDoor(net::Poller& poller, ClientLimits& limits, std::vector<net::Listener> listeners, bool keep_alive,
+                       std::function<void(NewClient&&)> let_in)
+    : poller_(poller),
+      limits_(limits),
+      listeners_(std::move(listeners)),
+      keep_alive_(keep_alive),
+      let_in_(std::move(let_in)) {}
+
+void ClientDoor::open() {
+  if (limits_.is_tight()) {
+    log_warning(fmt::format("only {} descriptors may be open (ulimit -n), so no more than {} clients are served",
+                            limits_.descriptors_max(), limits_.descriptors_max() - limits_.kept_descriptors()));
+  }
+  ensure(watch(listeners_), "listeners are watched before clients can exhaust anything");
+}
+
+bool ClientDoor::watch(const std::vector<net::Listener>& listeners) {
+  for (std::size_t position = 0; position < listeners.size(); ++position) {
+    const net::Tag tag = make_tag(TagKind::listener, static_cast<std::uint32_t>(position));
+    if (!poller_.add(listeners[position].number(), net::Interest::input_level, tag)) {
+      return false;
+    }
+  }
+  return true;
+}
+
+Result<void> ClientDoor::move(std::uint16_t port, int backlog) {
+  std::vector<net::Listener> moved;
+  for (const net::Listener& listener : listeners_) {
+    net::Address address = listener.address();
+    address.set_port(port);
+    Result<net::Listener> opened = net::Listener::open(address, backlog);
+    if (!opened) {
+      return std::unexpected(opened.error());
+    }
+    moved.push_back(std::move(*opened));
+  }
+  if (!watch(moved)) {
+    return failure(ErrorCode::io, "the system cannot watch one more listener");
+  }
+  listeners_ = std::move(moved);
+  return {};
+}
+
+// Level-triggered reports of clients that cannot be accepted would keep the loop from waiting. A change, unlike
+// removing and adding again, asks the system for no memory.
+void ClientDoor::pause() {
+  if (!std::exchange(paused_, true)) {
+    report_clients(net::Interest::input_edge);
+  }
+}
+
+void ClientDoor::report_clients(net::Interest interest) {
+  for (std::size_t position = 0; position < listeners_.size(); ++position) {
+    poller_.change(listeners_[position].number(), interest,
+                   make_tag(TagKind::listener, static_cast<std::uint32_t>(position)));
+  }
+}
+
+void ClientDoor::tick() {
+  if (std::exchange(paused_, false)) {
+    report_clients(net::Interest::input_level);
+  }
+}
+
+void ClientDoor::on_ready(const net::Ready& ready, MonoTime now) {
+  const std::uint32_t position = slot_of(ready.tag);
+  if (position >= listeners_.size()) {
+    return;
+  }
+  for (int count = 0; count < accepts_a_turn; ++count) {
+    net::Listener::Accepted accepted;
+    switch (listeners_[position].accept(accepted)) {
+      case net::Listener::Outcome::none:
+        return;
+      case net::Listener::Outcome::exhausted:
+        note_refusal("a client", "the system has no memory for its connection", now);
+        pause();
+        return;
+      case net::Listener::Outcome::refused:
+        note_refusal("a client", "no descriptor is left", now);
+        break;
+      case net::Listener::Outcome::accepted:
+        admit(std::move(accepted), now);
+        break;
+    }
+  }
+}
+
+// At a limit the connection is closed hard, without a byte (protocol 14.1).
+void ClientDoor::admit(net::Listener::Accepted&& accepted, MonoTime now) {
+  std::string host = accepted.peer.host();
+  if (const char* limit = limits_.enter(host)) {
+    note_refusal(host, limit, now);
+    accepted.stream.abort();
+    return;
+  }
+  if (keep_alive_) {
+    accepted.stream.keep_alive();
+  }
+  let_in_(NewClient{.stream = std::move(accepted.stream), .host = std::move(host), .port = accepted.peer.port()});
+}
+
+// One line a second, however many there are.
+void ClientDoor::note_refusal(const std::string& host, const char* why, MonoTime now) {
+  ++refused_;
+  if (const std::optional<std::uint64_t> unsaid = refusal_lines_.admit(now)) {
+    log_warning(fmt::format("refused {}: {} ({} more since the last such line)", host, why, *unsaid));
+  }
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,66 @@
+#include "server/clients/client_limits.hpp"
+
+#include <algorithm>
+
+#include "base/ensure.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+// Descriptors that clients never get: files, wakers, and what a snapshot opens.
+constexpr std::size_t descriptors_kept = 64;
+// Without these a server cannot go on at all.
+constexpr std::size_t descriptors_needed = 48;
+
+}  // namespace
+
+// A small limit must not lock every client out.
+std::size_t ClientLimits::kept_descriptors() const {
+  return std::min(descriptors_kept + config_.descriptors_for_others,
+                  std::max(config_.descriptors_max / 4, std::min(descriptors_needed, config_.descriptors_max / 4 * 3)));
+}
+
+bool ClientLimits::is_tight() const {
+  return config_.descriptors_max < 2 * (descriptors_kept + config_.descriptors_for_others);
+}
+
+const char* ClientLimits::enter(const std::string& host) {
+  const std::lock_guard lock(mutex_);
+  const auto same_host = per_host_.find(host);
+  if (config_.per_address_max != 0 && same_host != per_host_.end() && same_host->second >= config_.per_address_max) {
+    return "maxClientCnxns is reached for this address";
+  }
+  if (config_.total_max != 0 && open_ >= config_.total_max) {
+    return "maxCnxns is reached";
+  }
+  if (open_ + lingering_ + kept_descriptors() >= config_.descriptors_max) {
+    return "the limit of open descriptors is near";
+  }
+  ++per_host_[host];
+  ++open_;
+  return nullptr;
+}
+
+void ClientLimits::left(const std::string& host) {
+  const std::lock_guard lock(mutex_);
+  const auto same_host = per_host_.find(host);
+  ensure(same_host != per_host_.end() && open_ > 0, "who leaves has entered");
+  if (--same_host->second == 0) {
+    per_host_.erase(same_host);
+  }
+  --open_;
+}
+
+void ClientLimits::lingers() {
+  const std::lock_guard lock(mutex_);
+  ++lingering_;
+}
+
+void ClientLimits::lingers_no_more() {
+  const std::lock_guard lock(mutex_);
+  ensure(lingering_ > 0, "who goes was there");
+  --lingering_;
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,96 @@
+// One client loop without a server around it: the test is the replica's loop.
+
+#include "server/clients/client_loop.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <gtest/gtest.h>
+#include <memory>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "net/address.hpp"
+#include "net/clock.hpp"
+#include "net/listener.hpp"
+#include "server/testing/raw_client.hpp"
+#include "tree/tree.hpp"
+
+namespace quorate::server {
+namespace {
+
+using testing::patience_ms;
+
+constexpr std::size_t arriving_clients = 32;
+
+// Who accepts them, and what they say before the loop reads any of it.
+struct Arrivals {
+  net::Listener listener = net::Listener::open(net::resolve("127.0.0.1", 0).value().front(), arriving_clients).value();
+  std::vector<net::Stream> theirs;
+
+  void send_to(ClientLoop& loop, ClientLimits& limits) {
+    const std::string connect = testing::frame_of_connect();
+    while (theirs.size() < arriving_clients) {
+      theirs.push_back(net::Stream::connect(listener.address()).value());
+      net::Listener::Accepted accepted;
+      while (listener.accept(accepted) == net::Listener::Outcome::none) {
+      }
+      EXPECT_EQ(theirs.back().send(connect).bytes, connect.size());
+      EXPECT_EQ(limits.enter("127.0.0.1"), nullptr);
+      loop.let_in({.stream = std::move(accepted.stream), .host = "127.0.0.1"});
+    }
+  }
+};
+
+// How many portions the first turn serves of a loop that stood still after it looked at the time.
+std::size_t portions_of_a_late_turn() {
+  tree::Tree tree(0);
+  TreeLock lock(true);
+  ClientLimits limits({});
+  std::atomic<std::size_t> first_writes{0};
+  replica::FrontConfig config;
+  config.requests_a_call = 1;  // A portion is one client's.
+  ClientLoop loop(config, {.tree = tree,
+                           .lock = lock,
+                           .limits = limits,
+                           .leader_contact = nullptr,
+                           .to_replica = [&first_writes](std::unique_ptr<Handover> handover) {
+                             std::size_t none = 0;
+                             first_writes.compare_exchange_strong(none, handover->writes.size());
+                           }});
+  Arrivals arrivals;
+  arrivals.send_to(loop, limits);
+  // Turn by turn, until it has taken them in and read nothing.
+  loop.ask_to_pause();
+  loop.start();
+  const MonoTime deadline = after_ms(net::monotonic_now(), patience_ms);
+  std::unique_lock<std::mutex> paused = loop.pause();
+  while (loop.port().connections() < arriving_clients && net::monotonic_now() < deadline) {
+    loop.ask_to_pause();
+    paused.unlock();
+    paused = loop.pause();
+  }
+  EXPECT_EQ(first_writes, 0U);
+  // It looks at the time when its sockets are ready, and then waits for us.
+  const MonoTime long_after = after_ms(net::monotonic_now(), 100);
+  while (net::monotonic_now() < long_after) {
+  }
+  paused.unlock();
+  while (first_writes == 0 && net::monotonic_now() < deadline) {
+  }
+  loop.stop();
+  return first_writes;
+}
+
+// A turn has an end, which is counted from where serving begins: reading much, or standing still for a four-letter
+// word, must not leave the clients one portion a turn. A busy machine may cut a turn short, but not each time.
+TEST(client_loop, a_turn_that_began_long_ago_still_serves_more_than_one_portion) {
+  std::size_t portions = 0;
+  for (int turn = 0; turn < 20 && portions < 2; ++turn) {
+    portions = portions_of_a_late_turn();
+  }
+  EXPECT_GT(portions, 1U);
+}
+
+}  // namespace
+}  // namespace quorate::server

@@ -1,0 +1,109 @@
+#include "server/clients/client_loops.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/config/loop_config.hpp"
+#include "server/process/process_facts.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+// Beyond them the replica's loop has no time for more.
+constexpr std::size_t loops_by_themselves_max = 6;
+
+// Of a front that others wait for: the tree does not change while it serves.
+replica::FrontConfig in_portions(replica::FrontConfig config) {
+  config.requests_a_call = 64;
+  config.mail_a_call = 256;
+  return config;
+}
+
+}  // namespace
+
+std::size_t client_loops(const Config& config) {
+  if (config.client_loops) {
+    return *config.client_loops;
+  }
+  const std::size_t processors = usable_processors();
+  // Each may have one write of any size under way, and all of them together what the log takes at a time.
+  const std::size_t by_frames = replica::FrontConfig{}.outstanding_bytes_max / config.frame_bytes_max;
+  return processors <= 2 ? 0 : std::min({processors - 2, loops_by_themselves_max, by_frames});
+}
+
+ClientLoops::ClientLoops(const Config& config, std::size_t count, tree::Tree& tree, ClientLimits& limits,
+                         const std::function<void(std::uint32_t front, std::unique_ptr<Handover>)>& to_replica)
+    : lock_(count > 0) {
+  for (std::uint32_t front = 1; front <= count; ++front) {
+    loops_.push_back(std::make_unique<ClientLoop>(
+        in_portions(front_config(config, count)),
+        ClientLoop::Surroundings{.tree = tree,
+                                 .lock = lock_,
+                                 .limits = limits,
+                                 .leader_contact = config.cluster.is_alone() ? nullptr : &leader_contact_,
+                                 .to_replica = [to_replica, front](std::unique_ptr<Handover> handover) {
+                                   to_replica(front, std::move(handover));
+                                 }}));
+  }
+}
+
+void ClientLoops::start() {
+  for (const std::unique_ptr<ClientLoop>& loop : loops_) {
+    loop->start();
+  }
+}
+
+void ClientLoops::let_in(NewClient&& client) {
+  (*std::ranges::min_element(loops_, {}, &ClientLoop::clients))->let_in(std::move(client));
+}
+
+bool ClientLoops::has_pending() const {
+  return std::ranges::any_of(loops_, &ClientLoop::has_pending);
+}
+
+bool ClientLoops::deliver() {
+  bool has_room = true;
+  for (const std::unique_ptr<ClientLoop>& loop : loops_) {
+    has_room = loop->deliver() && has_room;
+  }
+  is_full_ = !has_room;
+  return has_room;
+}
+
+void ClientLoops::note_news() {
+  to_wake_.clear();
+  for (const std::unique_ptr<ClientLoop>& loop : loops_) {
+    if (loop->has_news()) {
+      to_wake_.push_back(loop.get());
+    }
+  }
+}
+
+void ClientLoops::wake() {
+  std::ranges::for_each(to_wake_, &ClientLoop::wake);
+  to_wake_.clear();
+}
+
+void ClientLoops::finish() {
+  for (const std::unique_ptr<ClientLoop>& loop : loops_) {
+    loop->finish();
+  }
+}
+
+void ClientLoops::stop() {
+  for (const std::unique_ptr<ClientLoop>& loop : loops_) {
+    loop->stop();
+  }
+}
+
+std::vector<std::unique_lock<std::mutex>> ClientLoops::pause() {
+  for (const std::unique_ptr<ClientLoop>& loop : loops_) {
+    loop->ask_to_pause();
+  }
+  std::vector<std::unique_lock<std::mutex>> paused;
+  std::ranges::transform(loops_, std::back_inserter(paused), &ClientLoop::pause);
+  return paused;
+}
+
+}  // namespace quorate::server

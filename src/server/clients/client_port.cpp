@@ -1,0 +1,359 @@
+#include "server/clients/client_port.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <malloc.h>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/loop_tags.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+constexpr std::size_t block_bytes = 128U << 10;
+constexpr std::int64_t linger_ms = 2000;
+// A closing connection whose other side takes nothing for this long is cut off: the front counts it no more, and what
+// it still holds (a descriptor, a buffer, a place among its address's connections) must not stay for ever (S-203).
+constexpr std::int64_t close_patience_ms = 10'000;
+// And one that takes a few bytes now and then is cut off all the same.
+constexpr std::int64_t close_total_ms = 60'000;
+
+// Behind all that it has not read yet a client would hear of it long after others hold its locks.
+bool may_have_lost_session(const replica::Front::Action& action) {
+  using enum replica::CloseReason;
+  return action.close && (action.reason == session_expired || action.reason == session_moved ||
+                          action.reason == no_leader || action.reason == state_replaced);
+}
+
+}  // namespace
+
+ClientPort::ClientPort(ClientLimits& limits, net::Poller& poller, replica::Front& front)
+    : limits_(limits),
+      poller_(poller),
+      front_(front),
+      block_(block_bytes, '\0'),
+      close_lines_(front.config().frame_bytes_max) {}
+
+std::string_view ClientPort::host_of(replica::ConnectionRef connection) const {
+  const bool is_here = connection.slot < connections_.size() && connections_[connection.slot].life == connection.life;
+  return is_here ? std::string_view(connections_[connection.slot].host) : std::string_view();
+}
+
+void ClientPort::on_ready(const net::Ready& ready, MonoTime now) {
+  const std::uint32_t slot = slot_of(ready.tag);
+  now_ = now;
+  if (kind_of(ready.tag) == TagKind::lingering) {
+    drain(slot);
+    return;
+  }
+  if (slot >= connections_.size() || !connections_[slot].stream.is_open() ||
+      tag_of(ref_of(slot, connections_[slot])) != ready.tag) {
+    return;  // It was closed earlier in this turn.
+  }
+  Connection& connection = connections_[slot];
+  if (ready.broken && (connection.parked || connection.has_finished)) {
+    forget(slot);  // What waits in the socket is not read first, as it is from others.
+    return;
+  }
+  connection.broken = connection.broken || ready.broken;
+  connection.hangup = connection.hangup || ready.hangup;
+  if (ready.input) {
+    enqueue(slot);
+  }
+  if (ready.output && connection.blocked) {
+    connection.blocked = false;
+    poller_.change(connection.stream.number(), net::Interest::input_edge, ready.tag);
+    send(slot);
+  }
+}
+
+void ClientPort::take(NewClient&& client, MonoTime now) {
+  const replica::ConnectionRef ref = front_.open(client.host, client.port, now);
+  if (ref.slot >= connections_.size()) {
+    connections_.resize(ref.slot + 1U);
+  }
+  Connection& connection = connections_[ref.slot];
+  ensure(!connection.stream.is_open(), "the front reuses a slot only after it was told that its socket is gone");
+  connection = Connection{
+      .stream = std::move(client.stream), .life = ref.life, .host = std::move(client.host), .port = client.port};
+  if (!poller_.add(connection.stream.number(), net::Interest::input_edge, tag_of(ref))) {
+    front_.closed(ref);
+    limits_.left(connection.host);
+    connection.stream.abort();
+    return;
+  }
+  ++open_;
+  log_debug(fmt::format("connection from {}:{}", connection.host, connection.port));
+}
+
+void ClientPort::enqueue(std::uint32_t slot) {
+  Connection& connection = connections_[slot];
+  if (!connection.queued) {
+    connection.queued = true;
+    readable_.push_back(slot);
+  }
+}
+
+void ClientPort::read(MonoTime now) {
+  now_ = now;
+  std::swap(readable_, batch_);
+  for (const std::uint32_t slot : batch_) {
+    connections_[slot].queued = false;
+    read_one(slot);
+  }
+  batch_.clear();
+}
+
+void ClientPort::read_one(std::uint32_t slot) {
+  Connection& connection = connections_[slot];
+  if (!connection.stream.is_open() || connection.closing) {
+    return;
+  }
+  const replica::ConnectionRef ref = ref_of(slot, connection);
+  if (!front_.wants_input(ref)) {
+    if (connection.broken) {
+      forget(slot);
+      return;
+    }
+    parked_ += std::exchange(connection.parked, true) ? 0U : 1U;  // The front announces when that changes.
+    if (!connection.has_finished) {
+      front_.heard(ref, now_);
+    }
+    return;
+  }
+  const net::Transfer got = connection.stream.read(std::span(block_));
+  if (got.bytes > 0) {
+    front_.receive(ref, ByteView(block_.data(), got.bytes), now_);
+  }
+  if (got.ended) {
+    log_debug(fmt::format("the client at {}:{} closed its connection", connection.host, connection.port));
+    got.broken || connection.broken ? forget(slot) : finish(slot);
+  } else if (!got.blocked || connection.hangup) {
+    enqueue(slot);
+  }
+}
+
+void ClientPort::obey() {
+  front_.take_actions(actions_);
+  for (const replica::Front::Action& action : actions_) {
+    const std::uint32_t slot = action.connection.slot;
+    if (slot >= connections_.size() || !connections_[slot].stream.is_open() ||
+        connections_[slot].life != action.connection.life) {
+      continue;
+    }
+    Connection& connection = connections_[slot];
+    if (action.close && !connection.closing) {
+      begin_close(slot, action);
+    }
+    if (action.abort || (connection.blocked && may_have_lost_session(action))) {
+      // With a reset if the kernel still holds bytes, so that they go too; else with an end, as ZooKeeper's (1.8).
+      if (connection.blocked) {
+        connection.stream.abort();
+      }
+      forget(slot);
+      continue;
+    }
+    if (connection.parked && front_.wants_input(action.connection)) {
+      unpark(slot);
+    }
+    if (!connection.blocked) {
+      send(slot);
+      if (connection.stream.is_open() && connection.blocked && may_have_lost_session(action)) {
+        connection.stream.abort();  // More was left to be sent than the socket holds.
+        forget(slot);
+      }
+    }
+  }
+}
+
+void ClientPort::unpark(std::uint32_t slot) {
+  connections_[slot].parked = false;
+  --parked_;
+  enqueue(slot);
+}
+
+void ClientPort::begin_close(std::uint32_t slot, const replica::Front::Action& action) {
+  Connection& connection = connections_[slot];
+  connection.closing = true;
+  connection.close_deadline = after_ms(now_, close_patience_ms);
+  connection.close_end = after_ms(now_, close_total_ms);
+  ++closing_;
+  if (const std::optional<EventLine> line = close_lines_.line_for(action, connection.host, connection.port, now_)) {
+    log_line(*line);
+  }
+}
+
+void ClientPort::send(std::uint32_t slot) {
+  Connection& connection = connections_[slot];
+  const replica::ConnectionRef ref = ref_of(slot, connection);
+  for (std::string_view bytes = front_.outgoing(ref); !bytes.empty(); bytes = front_.outgoing(ref)) {
+    const net::Transfer sent = connection.stream.send(bytes);
+    front_.sent(ref, sent.bytes);
+    connection.sent += sent.bytes;
+    if (sent.bytes > 0) {
+      front_.listens(ref, now_);
+      connection.close_deadline = std::min(after_ms(now_, close_patience_ms), connection.close_end);
+    }
+    if (sent.ended) {
+      forget(slot);
+      return;
+    }
+    if (sent.blocked) {
+      connection.blocked = true;
+      poller_.change(connection.stream.number(), net::Interest::input_or_output, tag_of(ref));
+      return;
+    }
+  }
+  if (connection.closing) {
+    linger(slot);
+  } else {
+    end_if_through(slot);
+  }
+}
+
+// No more comes; the other side may still read.
+void ClientPort::finish(std::uint32_t slot) {
+  connections_[slot].has_finished = true;
+  front_.finished(ref_of(slot, connections_[slot]));
+  end_if_through(slot);
+}
+
+void ClientPort::end_if_through(std::uint32_t slot) {
+  if (connections_[slot].has_finished && front_.is_through(ref_of(slot, connections_[slot]))) {
+    forget(slot);
+  }
+}
+
+void ClientPort::forget(std::uint32_t slot) {
+  Connection& connection = connections_[slot];
+  connection.stream.close();
+  front_.closed(ref_of(slot, connection));
+  closing_ -= connection.closing ? 1U : 0U;
+  parked_ -= std::exchange(connection.parked, false) ? 1U : 0U;
+  limits_.left(connection.host);
+  --open_;
+}
+
+void ClientPort::linger(std::uint32_t slot) {
+  Connection& connection = connections_[slot];
+  connection.stream.finish();
+  limits_.lingers();
+  std::uint32_t position = 0;
+  if (free_lingering_.empty()) {
+    position = static_cast<std::uint32_t>(lingering_.size());
+    lingering_.emplace_back();
+  } else {
+    position = free_lingering_.back();
+    free_lingering_.pop_back();
+  }
+  lingering_[position].deadline = after_ms(now_, linger_ms);
+  poller_.change(connection.stream.number(), net::Interest::input_edge, make_tag(TagKind::lingering, position));
+  lingering_[position].stream = std::move(connection.stream);
+  forget(slot);
+  drain(position);
+}
+
+void ClientPort::drain(std::uint32_t position) {
+  net::Stream& stream = lingering_[position].stream;
+  if (!stream.is_open()) {
+    return;
+  }
+  // A few blocks a report: who goes on sending is cut off by the deadline, or here.
+  for (int count = 0; count < 4; ++count) {
+    const net::Transfer got = stream.read(std::span(block_));
+    if (got.ended) {
+      end_lingering(position);
+      return;
+    }
+    if (got.bytes == 0) {
+      return;
+    }
+  }
+  stream.abort();
+  end_lingering(position);
+}
+
+void ClientPort::end_lingering(std::uint32_t position) {
+  lingering_[position].stream.close();
+  free_lingering_.push_back(position);
+  limits_.lingers_no_more();
+}
+
+void ClientPort::tick(MonoTime now) {
+  now_ = now;
+  go_on_reading();
+  hear_readers();
+  end_deaf_ones();
+  end_lingering_ones();
+  give_memory_back();
+}
+
+// What others made room for is announced to nobody.
+void ClientPort::go_on_reading() {
+  for (std::uint32_t slot = 0; slot < connections_.size() && parked_ > 0; ++slot) {
+    Connection& connection = connections_[slot];
+    if (connection.parked && connection.stream.is_open() && front_.wants_input(ref_of(slot, connection))) {
+      unpark(slot);
+    }
+  }
+}
+
+// Whoever takes his replies lives, though nothing that he says gets through: his own requests fill the socket, because
+// none is read while so many replies wait.
+void ClientPort::hear_readers() {
+  for (std::uint32_t slot = 0; slot < connections_.size(); ++slot) {
+    Connection& connection = connections_[slot];
+    if ((connection.parked || connection.blocked || connection.has_finished) && connection.stream.is_open()) {
+      const std::uint64_t arrived = connection.sent - connection.stream.unacknowledged();
+      if (std::exchange(connection.arrived, arrived) < arrived) {
+        front_.listens(ref_of(slot, connection), now_);
+        if (connection.parked || connection.has_finished) {
+          front_.heard(ref_of(slot, connection), now_);
+        }
+      }
+    }
+  }
+}
+
+// What many replies took that nobody read, or thousands of buffers, the allocator keeps for the next ones: a gigabyte,
+// perhaps, for good.
+void ClientPort::give_memory_back() {
+  constexpr std::size_t flood_bytes = 64U << 20;
+  const std::size_t most = front_.take_most_waiting();
+  given_up_bytes_ += front_.take_given_up();
+  const bool is_flood = most > flood_bytes || given_up_bytes_ > flood_bytes;
+  if (std::exchange(had_flood_, had_flood_ || is_flood) && most < flood_bytes / 8) {
+    had_flood_ = false;
+    given_up_bytes_ = 0;
+    (void)::malloc_trim(0);
+  }
+}
+
+void ClientPort::end_deaf_ones() {
+  for (std::uint32_t slot = 0; slot < connections_.size() && closing_ > 0; ++slot) {
+    Connection& connection = connections_[slot];
+    if (connection.stream.is_open() && connection.closing && connection.close_deadline <= now_) {
+      connection.stream.abort();
+      forget(slot);
+    }
+  }
+}
+
+void ClientPort::end_lingering_ones() {
+  if (free_lingering_.size() == lingering_.size()) {
+    return;
+  }
+  for (std::uint32_t position = 0; position < lingering_.size(); ++position) {
+    Lingering& each = lingering_[position];
+    if (each.stream.is_open() && each.deadline <= now_) {
+      end_lingering(position);
+    }
+  }
+}
+
+}  // namespace quorate::server

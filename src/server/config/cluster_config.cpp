@@ -1,0 +1,42 @@
+#include "server/config/cluster_config.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+
+#include "base/limits.hpp"
+#include "raft/quorum.hpp"
+
+namespace quorate::server {
+
+const wire::ServerLine* ClusterConfig::find(NodeId id) const {
+  const auto found = std::ranges::find(servers, raw(id), &wire::ServerLine::id);
+  return found == servers.end() ? nullptr : &*found;
+}
+
+std::vector<ListFault> faults_of(const std::vector<wire::ServerLine>& lines) {
+  std::vector<ListFault> faults;
+  std::map<std::pair<std::string_view, std::uint16_t>, std::uint64_t> places;
+  std::size_t voters = 0;
+  for (const wire::ServerLine& line : lines) {
+    if (line.id == 0 || line.id > limits::node_id_max) {
+      faults.push_back({line.id, "the server's number must be 1 to " + std::to_string(limits::node_id_max)});
+    }
+    for (const wire::ServerAddress& address : line.addresses) {
+      const auto [place, is_new] = places.try_emplace({address.host, address.quorum_port}, line.id);
+      if (!is_new) {
+        faults.push_back({line.id, "server." + std::to_string(line.id) + " and server." +
+                                       std::to_string(place->second) + " have the same address " + address.host + ":" +
+                                       std::to_string(address.quorum_port)});
+      }
+    }
+    voters += line.observer ? 0U : 1U;
+    if (!line.observer && voters == raft::voters_max + 1) {
+      faults.push_back({line.id, "more than " + std::to_string(raft::voters_max) +
+                                     " servers would vote; make the others observers: host:port:port:observer"});
+    }
+  }
+  return faults;
+}
+
+}  // namespace quorate::server

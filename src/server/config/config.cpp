@@ -1,0 +1,502 @@
+#include "server/config/config.hpp"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "admin/four_letter_words.hpp"
+#include "base/ensure.hpp"
+#include "base/limits.hpp"
+#include "replica/front/digest.hpp"
+#include "server/config/config_servers.hpp"
+#include "server/config/config_values.hpp"
+#include "server/config/properties.hpp"
+#include "wire/server_line.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+using Severity = Finding::Severity;
+
+constexpr std::string_view property_prefix = "zookeeper.";
+
+class Reader {
+ public:
+  explicit Reader(const ConfigInput& input) : input_(input) {}
+
+  ConfigReading read() {
+    read_file();
+    for (const FlagValue& flag : input_.flags) {
+      take(flag.key, flag.value, flag.flag, true);
+    }
+    read_dynamic_file();
+    read_servers(servers_, values_, input_, reading_);
+    fill_config();
+    list_effective();
+    return std::move(reading_);
+  }
+
+ private:
+  void report(Severity severity, std::string origin, std::string text) {
+    reading_.findings.push_back(Finding{.severity = severity, .origin = std::move(origin), .text = std::move(text)});
+  }
+
+  void read_file() {
+    if (!input_.file_text) {
+      return;
+    }
+    Result<std::vector<Property>> properties = parse_properties(*input_.file_text);
+    if (!properties) {
+      report(Severity::error, input_.file_name, properties.error().message);
+      return;
+    }
+    for (const Property& property : *properties) {
+      take(property.key, property.value, input_.file_name + ":" + std::to_string(property.line), false);
+    }
+  }
+
+  void take(const std::string& key, const std::string& value, const std::string& origin, bool is_flag) {
+    if (is_flag && key.starts_with(property_prefix)) {
+      take(key.substr(property_prefix.size()), value, origin, is_flag);  // As after Java's -D.
+    } else if (key.starts_with(property_prefix) && find_setting(key.substr(property_prefix.size())) != nullptr) {
+      // Of a line that did nothing for years nobody expects that it switches off ACLs after a move.
+      report(Severity::warning, origin,
+             key + " has no effect in a file, with ZooKeeper neither, where it is a property of Java; write " +
+                 key.substr(property_prefix.size()) + " to set it");
+    } else if (const Setting* setting = find_setting(key); setting != nullptr) {
+      take_setting(*setting, value, origin, is_flag);
+    } else if (is_numbered(key, "server")) {
+      take_server(key, value, origin);
+    } else if (is_numbered(key, "authProvider")) {
+      take_provider(value, origin);
+    } else if (is_numbered(key, "group") || is_numbered(key, "weight")) {
+      take_share(key, value, origin);
+    } else if (is_numbered(key, "superUser")) {
+      report(Severity::warning, origin, key + " has no effect: SASL comes later");
+    } else if (is_java_setting(key)) {
+      report(Severity::warning, origin,
+             key + " has no meaning here: it is about ZooKeeper's threads, virtual machine or libraries");
+    } else {
+      const std::string nearest = nearest_setting(key);
+      report(Severity::warning, origin,
+             "unknown setting \"" + key + "\" is ignored" +
+                 (nearest.empty() ? std::string() : "; did you mean " + nearest + "?"));
+    }
+  }
+
+  // Operations 8.5: other majorities than ZooKeeper's would be a surprise when a server fails.
+  void take_share(const std::string& key, const std::string& value, const std::string& origin) {
+    const bool is_weight = is_numbered(key, "weight");
+    if (is_weight ? value == "1" : !std::exchange(has_group_, true)) {
+      report(Severity::warning, origin, key + " has no effect: every server that votes has one vote");
+    } else {
+      report(Severity::error, origin,
+             key + "=" + value + ": every server that votes has one vote, and a majority of all decides; " +
+                 (is_weight ? "leave the line out, and give a server without weight the role observer"
+                            : "leave the groups out"));
+    }
+  }
+
+  void take_setting(const Setting& setting, const std::string& value, const std::string& origin, bool is_flag) {
+    if (const GivenValue* earlier = values_.find(setting); earlier != nullptr && !is_flag) {
+      report(Severity::warning, origin,
+             std::string(setting.name) + " was already set at " + earlier->origin + "; the last one wins");
+    }
+    if (!is_well_formed(setting, value, origin)) {
+      malformed_.insert(setting.name);
+      return;
+    }
+    values_.set(setting, GivenValue{.text = within_range(setting, value), .origin = origin});
+    judge_effect(setting, value, origin);
+  }
+
+  // Nobody must believe in a limit or a promise that is not kept. What asks for nothing but the default is kept.
+  void judge_effect(const Setting& setting, const std::string& value, const std::string& origin) {
+    const bool asks_for_it =
+        !value.empty() && value != setting.standard && (lower(value) != "false" || setting.effect == Effect::ignored);
+    const std::string name(setting.name);
+    if (setting.effect == Effect::upcoming && asks_for_it) {
+      report(Severity::warning, origin, name + " has no effect in this version: " + std::string(setting.meaning));
+    } else if (setting.effect == Effect::ignored && asks_for_it) {
+      report(Severity::warning, origin, name + " has no meaning here: " + std::string(setting.meaning));
+    } else if (setting.effect == Effect::implied) {
+      report(Severity::note, origin, name + " changes nothing: " + std::string(setting.meaning));
+    } else if (setting.effect == Effect::ignored) {
+      report(Severity::note, origin, name + " is accepted without effect");
+    }
+  }
+
+  bool is_well_formed(const Setting& setting, const std::string& value, const std::string& origin) {
+    const std::string name(setting.name);
+    const std::string folded = lower(value);
+    switch (setting.kind) {
+      case Kind::integer:
+      case Kind::size:
+        return is_number_in_range(setting, value, origin);
+      case Kind::decimal:
+        if (!parse_fraction(value)) {
+          report(Severity::error, origin, name + ": \"" + value + "\" is not a number; write one like 0.33");
+          return false;
+        }
+        return true;
+      case Kind::boolean:
+        if (folded != "true" && folded != "false") {
+          report(Severity::error, origin,
+                 name + ": \"" + value + "\" is neither true nor false" + remedy(folded, "true", "false"));
+          return false;
+        }
+        return true;
+      case Kind::lenient:
+        if (folded != "true" && folded != "false") {
+          report(Severity::warning, origin,
+                 name + ": \"" + value + "\" is read as false, as ZooKeeper does; write true or false");
+        }
+        return true;
+      case Kind::yes_no:
+        if (value != "yes" && value != "no" && folded != setting.standard) {
+          report(Severity::warning, origin,
+                 name + ": \"" + value + "\" is read as " + std::string(setting.standard) +
+                     ", as ZooKeeper does; write yes or no in small letters");
+        }
+        return true;
+      case Kind::text:
+      case Kind::secret:
+        return true;
+    }
+    fail("a kind is one of those");
+  }
+
+  bool is_number_in_range(const Setting& setting, const std::string& value, const std::string& origin) {
+    const std::optional<std::int64_t> number = parse_integer(value, setting.kind == Kind::size);
+    if (!number) {
+      report(Severity::error, origin,
+             std::string(setting.name) + ": \"" + value + "\" is not a whole decimal number" +
+                 (setting.unit.empty() ? std::string() : " (" + std::string(setting.unit) + ")") +
+                 (setting.standard.empty() ? std::string() : "; the default is " + std::string(setting.standard)));
+      return false;
+    }
+    if (*number < setting.minimum || *number > setting.maximum) {
+      const std::int64_t nearest = std::clamp(*number, setting.minimum, setting.maximum);
+      report(setting.takes_nearest ? Severity::warning : Severity::error, origin,
+             std::string(setting.name) + ": " + value + " is out of range (" + std::to_string(setting.minimum) +
+                 " to " + std::to_string(setting.maximum) + "); the nearest value" +
+                 (setting.takes_nearest ? " is taken: " : " is ") + std::to_string(nearest));
+      return setting.takes_nearest;
+    }
+    return true;
+  }
+
+  // The value as it takes effect: the nearest one where ZooKeeper would start with what was written.
+  static std::string within_range(const Setting& setting, const std::string& value) {
+    if (!setting.takes_nearest) {
+      return value;
+    }
+    const std::int64_t number = parse_integer(value, setting.kind == Kind::size).value_or(setting.minimum);
+    const std::int64_t nearest = std::clamp(number, setting.minimum, setting.maximum);
+    return nearest == number ? value : std::to_string(nearest);
+  }
+
+  void take_server(const std::string& key, const std::string& value, const std::string& origin) {
+    Result<wire::ServerLine> line = wire::parse_server_line(key, value);
+    if (!line) {
+      report(Severity::error, origin, key + ": " + line.error().message);
+      return;
+    }
+    servers_.insert_or_assign(line->id, GivenServer{.line = *line, .origin = origin});
+  }
+
+  // Classes are recognised by their last part (operations 1.9); an unknown one would leave ACLs that nobody can match.
+  void take_provider(const std::string& value, const std::string& origin) {
+    const std::string name = value.substr(value.rfind('.') + 1);
+    if (name == "DigestAuthenticationProvider" || name == "IPAuthenticationProvider") {
+      report(Severity::note, origin, name + " is built in");
+    } else if (name == "SASLAuthenticationProvider" || name == "X509AuthenticationProvider" ||
+               name == "EnsembleAuthenticationProvider" || name == "KeyAuthenticationProvider") {
+      report(Severity::warning, origin, name + " has no effect in this version: it comes later");
+    } else {
+      report(Severity::error, origin,
+             "the authentication provider \"" + value + "\" is not known; Java classes cannot be loaded");
+    }
+  }
+
+  void read_dynamic_file() {
+    const GivenValue* named = values_.find("dynamicConfigFile");
+    if (named == nullptr) {
+      return;
+    }
+    if (!servers_.empty()) {
+      report(Severity::error, named->origin, "server lines stand either here or in dynamicConfigFile, not in both");
+      return;
+    }
+    Result<std::string> text = input_.read_file
+                                   ? input_.read_file(named->text)
+                                   : Result<std::string>(failure(ErrorCode::not_found, "it cannot be read"));
+    if (!text) {
+      report(Severity::error, named->origin, "dynamicConfigFile " + named->text + ": " + text.error().message);
+      return;
+    }
+    Result<std::vector<Property>> properties = parse_properties(*text);
+    if (!properties) {
+      report(Severity::error, named->text, properties.error().message);
+      return;
+    }
+    for (const Property& property : *properties) {
+      const std::string origin = named->text + ":" + std::to_string(property.line);
+      if (is_numbered(property.key, "server")) {
+        take_server(property.key, property.value, origin);
+      } else if (is_numbered(property.key, "group") || is_numbered(property.key, "weight")) {
+        take_share(property.key, property.value, origin);
+      } else if (property.key != "version") {
+        report(Severity::error, origin, "\"" + property.key + "\" does not belong here: only server, group and weight");
+      }
+    }
+  }
+
+  void fill_config() {
+    fill_places();
+    fill_times_and_limits();
+    judge_patience();
+    fill_storage_and_tree();
+    fill_access();
+  }
+
+  void fill_places() {
+    Config& config = reading_.config;
+    const bool from_file = input_.file_text.has_value();
+    if (from_file && values_.find("dataDir") == nullptr && !malformed_.contains("dataDir")) {
+      report(Severity::error, input_.file_name, "dataDir is missing; add a line like dataDir=/var/lib/quorate");
+    }
+    // Which line is this server's has been asked for then, and that one may name the port.
+    const bool is_own_line_unknown = servers_.size() > 1 && config.cluster.servers.empty();
+    if (from_file && values_.find("clientPort") == nullptr && !malformed_.contains("clientPort") &&
+        !is_own_line_unknown) {
+      const GivenValue* host = values_.find("clientPortAddress");
+      report(Severity::error, host != nullptr ? host->origin : input_.file_name,
+             values_.find("secureClientPort") != nullptr
+                 ? "clientPort is missing, and TLS comes later: with the line clientPort=2181 clients are served "
+                   "without encryption"
+                 : "clientPort is missing; add the line clientPort=2181");
+    }
+    config.data_directory = values_.text("dataDir");
+    config.log_directory = values_.find("dataLogDir") != nullptr ? values_.text("dataLogDir") : config.data_directory;
+    for (const char* name : {"dataDir", "dataLogDir"}) {
+      if (const GivenValue* value = values_.find(name); value != nullptr && value->text.empty()) {
+        report(Severity::error, value->origin, std::string(name) + " is empty; write a directory");
+      }
+    }
+    if (values_.find("clientPortAddress") != nullptr) {
+      config.listen_host = wire::without_brackets(values_.text("clientPortAddress"));
+      if (wire::is_wildcard(config.listen_host)) {
+        config.listen_host.clear();  // Both families, as Java's wildcard.
+      }
+    } else {
+      config.listen_host = from_file ? "" : "127.0.0.1";
+    }
+    config.port = static_cast<std::uint16_t>(values_.number("clientPort"));
+    config.listen_backlog = static_cast<int>(values_.number("clientPortListenBacklog"));
+    config.create_directories = values_.is_true("datadir.autocreate");
+  }
+
+  // Between two heartbeats a server does not know whether it is cut off, and lets sessions go in time.
+  void judge_patience() {
+    const Config& config = reading_.config;
+    const std::int64_t patience =
+        std::min<std::int64_t>(config.min_session_timeout_ms / 2, config.cluster.leader_silence_ms);
+    if (!config.cluster.servers.empty() && patience < 3 * config.cluster.heartbeat_ms) {
+      report(Severity::warning, values_.origin_of("heartbeatInterval"),
+             "heartbeatInterval is " + std::to_string(config.cluster.heartbeat_ms) +
+                 " ms, and clients lose their connections when nothing is heard of the leader for " +
+                 std::to_string(patience) +
+                 " ms; raise minSessionTimeout, tickTime or syncLimit, or lower heartbeatInterval");
+    }
+  }
+
+  void fill_times_and_limits() {
+    Config& config = reading_.config;
+    config.tick_ms = static_cast<std::int32_t>(values_.number("tickTime"));
+    const std::int64_t minimum = values_.number("minSessionTimeout");
+    const std::int64_t maximum = values_.number("maxSessionTimeout");
+    for (const char* name : {"minSessionTimeout", "maxSessionTimeout"}) {
+      // A timeout of 0 is how a refused session is told from a granted one (protocol 1.5).
+      if (values_.number(name) == 0) {
+        report(Severity::error, values_.origin_of(name),
+               std::string(name) + ": 0 is no session timeout; write at least 1, or -1 for the default");
+      }
+    }
+    const std::int64_t shortest = minimum == -1 ? std::int64_t{2} * config.tick_ms : minimum;
+    const std::int64_t longest = maximum == -1 ? std::int64_t{20} * config.tick_ms : maximum;
+    if (shortest > longest) {
+      report(Severity::error,
+             minimum != -1 ? values_.origin_of("minSessionTimeout") : values_.origin_of("maxSessionTimeout"),
+             "minSessionTimeout is " + std::to_string(shortest) + " ms, above maxSessionTimeout with " +
+                 std::to_string(longest) + " ms");
+    }
+    config.min_session_timeout_ms = static_cast<std::int32_t>(shortest);
+    config.max_session_timeout_ms = static_cast<std::int32_t>(longest);
+    config.handshake_timeout_ms = static_cast<std::int32_t>(values_.number("nio.sessionlessCnxnTimeout"));
+    config.connections_per_address_max =
+        static_cast<std::size_t>(std::max<std::int64_t>(values_.number("maxClientCnxns"), 0));
+    config.connections_max = static_cast<std::size_t>(values_.number("maxCnxns"));
+    config.frame_bytes_max = static_cast<std::size_t>(values_.number("jute.maxbuffer"));
+    config.outstanding_max = static_cast<std::size_t>(values_.number("globalOutstandingLimit"));
+    config.keep_alive = values_.is_true("clientTcpKeepAlive");
+    if (const auto level = replica::parse_read_level(values_.text("readLevel"))) {
+      config.read_level = *level;
+    } else {
+      report(Severity::error, values_.origin_of("readLevel"),
+             "readLevel: \"" + values_.text("readLevel") + "\" is none; write session, linearizable or lease");
+    }
+    config.throttled_op_wait_ms = values_.number("throttledOpWaitTime");
+    config.large_request_threshold = values_.number("largeRequestThreshold");
+    config.large_request_bytes_max = static_cast<std::size_t>(values_.number("largeRequestMaxBytes"));
+    config.request_throttle_max = static_cast<std::size_t>(values_.number("requestThrottleLimit"));
+    config.drops_late_requests =
+        values_.is_true("requestThrottleDropStale") && values_.is_true("requestStaleLatencyCheck");
+    config.connection_throttle = {.tokens_max = values_.number("connectionMaxTokens"),
+                                  .fill_ms = values_.number("connectionTokenFillTime"),
+                                  .fill_count = values_.number("connectionTokenFillCount"),
+                                  .freeze_ms = values_.number("connectionFreezeTime"),
+                                  .drop_increase = values_.fraction("connectionDropIncrease"),
+                                  .drop_decrease = values_.fraction("connectionDropDecrease"),
+                                  .decrease_ratio = values_.fraction("connectionDecreaseRatio")};
+    if (values_.is_true("connection_throttle_weight_enabled")) {
+      config.connection_throttle.new_session_weight = values_.number("connection_throttle_global_session_weight");
+      config.connection_throttle.renewed_session_weight = values_.number("connection_throttle_renew_session_weight");
+    }
+  }
+
+  void fill_storage_and_tree() {
+    Config& config = reading_.config;
+    config.force_sync = values_.text("forceSync") != "no";
+    if (!config.force_sync) {
+      report(Severity::warning, values_.origin_of("forceSync"),
+             "forceSync=no: writes are acknowledged before they are on disk; a crash of the machine loses them");
+    }
+    config.sync_warning_us = values_.number("fsync.warningthresholdms") * 1000;
+    config.snapshot_entries = static_cast<std::uint64_t>(std::max<std::int64_t>(values_.number("snapCount"), 2));
+    config.snapshots_kept = static_cast<std::size_t>(values_.number("autopurge.snapRetainCount"));
+    const std::int64_t volume = values_.number("snapSizeLimitInKb");
+    config.snapshot_log_bytes = volume <= 0 ? UINT64_MAX : static_cast<std::uint64_t>(volume) * 1024;
+    if (const std::int64_t budget = values_.number("treeMemoryLimitInMb"); budget >= 0) {
+      config.tree_bytes_max = static_cast<std::size_t>(budget) << 20;
+    }
+    config.segment_bytes = static_cast<std::uint64_t>(values_.number("preAllocSize")) * 1024;
+    if (const std::int64_t loops = values_.number("clientLoops"); loops >= 0) {
+      config.client_loops = static_cast<std::size_t>(loops);
+    }
+    config.tail_entries_max = static_cast<std::size_t>(values_.number("commitLogCount"));
+    config.checks_acls_early = values_.is_true("enableEagerACLCheck");
+    config.skip_acl = values_.text("skipACL") == "yes";
+    if (config.skip_acl) {
+      report(Severity::warning, values_.origin_of("skipACL"), "skipACL=yes: no ACL is checked");
+    }
+    config.enforce_quota = values_.is_true("enforceQuota");
+    config.extended_types = values_.is_true("extendedTypesEnabled");
+    config.reconfig_enabled = values_.is_true("reconfigEnabled");
+    config.has_leases = values_.is_true("leaseReads");
+    config.serves_read_only = values_.is_true("readonlymode.enabled");
+    config.container_check_ms = values_.number("znode.container.checkIntervalMs");
+    config.container_never_used_ms = values_.number("znode.container.maxNeverUsedIntervalMs");
+    config.containers_per_minute_max = static_cast<std::size_t>(values_.number("znode.container.maxPerMinute"));
+  }
+
+  void fill_access() {
+    Config& config = reading_.config;
+    config.super_digest = values_.text("DigestAuthenticationProvider.superDigest");
+    if (!config.super_digest.empty() && !config.super_digest.starts_with("super:")) {
+      report(Severity::warning, values_.origin_of("DigestAuthenticationProvider.superDigest"),
+             "superDigest should be super:<base64>; as it is, nobody can match it");
+    }
+    config.digest_enabled = values_.is_true("DigestAuthenticationProvider.enabled");
+    config.digest_algorithm = values_.text("DigestAuthenticationProvider.digestAlg");
+    if (!replica::is_digest_algorithm(config.digest_algorithm)) {
+      report(Severity::error, values_.origin_of("DigestAuthenticationProvider.digestAlg"),
+             "digestAlg: no hash function \"" + config.digest_algorithm + "\"; SHA1, SHA-256 and SHA-512 are some");
+    }
+    fill_four_letter_words();
+    if (values_.is_true("sslQuorum") && !reading_.config.cluster.is_alone()) {
+      report(Severity::error, values_.origin_of("sslQuorum"),
+             "TLS between servers comes later, so all that they say to each other would be readable; remove it if that "
+             "is acceptable on their network");
+    }
+    if (values_.is_true("sessionRequireClientSASLAuth")) {
+      report(Severity::error, values_.origin_of("sessionRequireClientSASLAuth"),
+             "SASL comes later, so this would lock every client out; remove it or keep ZooKeeper for now");
+    }
+    if (!values_.is_true("enforce.auth.enabled")) {
+      return;
+    }
+    config.enforced_schemes = split_list(values_.text("enforce.auth.schemes"));
+    if (config.enforced_schemes.empty()) {
+      report(Severity::error, values_.origin_of("enforce.auth.enabled"),
+             "enforce.auth.schemes is missing; write digest or ip");
+    }
+    for (const std::string& scheme : config.enforced_schemes) {
+      if (scheme != "digest" && scheme != "ip") {
+        report(Severity::error, values_.origin_of("enforce.auth.schemes"),
+               "there is no provider for the scheme \"" + scheme + "\"; this version knows digest and ip");
+      }
+    }
+  }
+
+  void fill_four_letter_words() {
+    reading_.config.four_letter_words = split_list(values_.text("4lw.commands.whitelist"));
+    for (const std::string& word : reading_.config.four_letter_words) {
+      if (word != "*" && !admin::recognise(word)) {
+        report(Severity::warning, values_.origin_of("4lw.commands.whitelist"),
+               "there is no four-letter word \"" + word + "\"; separate words with commas");
+      }
+    }
+  }
+
+  // -1 stands for a value that depends on others.
+  [[nodiscard]] std::string effective_value(const Setting& setting, const std::string& text) const {
+    const Config& config = reading_.config;
+    if (text == "-1" && setting.name == "minSessionTimeout") {
+      return std::to_string(config.min_session_timeout_ms);
+    }
+    return text == "-1" && setting.name == "maxSessionTimeout" ? std::to_string(config.max_session_timeout_ms) : text;
+  }
+
+  void list_effective() {
+    for (const Setting& setting : settings()) {
+      const GivenValue* found = values_.find(setting);
+      const std::string value =
+          effective_value(setting, found != nullptr ? found->text : std::string(setting.standard));
+      if (found == nullptr && (value.empty() || setting.effect != Effect::active)) {
+        continue;
+      }
+      reading_.effective.push_back(
+          Effective{.setting = &setting,
+                    .value = setting.kind == Kind::secret && !value.empty() ? "(hidden)" : value,
+                    .origin = found != nullptr ? found->origin : "default"});
+    }
+  }
+
+  const ConfigInput& input_;
+  ConfigReading reading_;
+  GivenValues values_;
+  std::set<std::string_view> malformed_;  // Given, but unusable.
+  bool has_group_ = false;
+  GivenServers servers_;
+};
+
+}  // namespace
+
+std::string describe(const Finding& finding) {
+  constexpr std::array<std::string_view, 3> words = {"note", "warning", "error"};
+  return finding.origin + ": " + std::string(words[static_cast<std::size_t>(finding.severity)]) + ": " + finding.text;
+}
+
+bool ConfigReading::is_usable() const {
+  return std::ranges::none_of(findings, [](const Finding& finding) { return finding.severity == Severity::error; });
+}
+
+ConfigReading read_config(const ConfigInput& input) {
+  return Reader(input).read();
+}
+
+}  // namespace quorate::server

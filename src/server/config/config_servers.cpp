@@ -1,0 +1,237 @@
+#include "server/config/config_servers.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/limits.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+using Severity = Finding::Severity;
+
+std::string first_line(const std::string& text) {
+  return std::string(trimmed(std::string_view(text).substr(0, text.find('\n'))));
+}
+
+class ServersReader {
+ public:
+  ServersReader(const GivenServers& servers, GivenValues& values, const ConfigInput& input, ConfigReading& into)
+      : servers_(servers), values_(values), input_(input), reading_(into) {}
+
+  void read() {
+    for (const auto& [id, server] : servers_) {
+      lines_.push_back(server.line);
+      judge_addresses(server);
+    }
+    for (const ListFault& fault : faults_of(lines_)) {
+      report(Severity::error, servers_.at(fault.server).origin, fault.text);
+    }
+    const std::string type = lower(values_.text("peerType"));
+    if (type != "participant" && type != "observer") {
+      report(Severity::error, values_.origin_of("peerType"),
+             "peerType: \"" + type + "\" is neither participant nor observer");
+    }
+    const auto voters = std::ranges::count(lines_, false, &wire::ServerLine::observer);
+    if (voters == 0) {
+      judge_no_voters();
+    } else if (voters == 1 && values_.is_true("standaloneEnabled")) {
+      run_alone();
+    } else {
+      run_together(voters);
+    }
+  }
+
+ private:
+  void report(Severity severity, std::string origin, std::string text) {
+    reading_.findings.push_back(Finding{.severity = severity, .origin = std::move(origin), .text = std::move(text)});
+  }
+
+  void judge_addresses(const GivenServer& server) {
+    if (server.line.addresses.size() < 2) {
+      return;
+    }
+    const std::string name = "server." + std::to_string(server.line.id);
+    if (!values_.is_true("multiAddress.enabled")) {
+      report(Severity::error, server.origin,
+             name + " has several addresses, but multiAddress.enabled is not set; add multiAddress.enabled=true");
+    } else {
+      report(Severity::warning, server.origin, name + " has several addresses: only the first one is used");
+    }
+  }
+
+  void judge_no_voters() {
+    if (!servers_.empty()) {
+      report(Severity::error, servers_.begin()->second.origin, "only observers are listed; list the servers that vote");
+    } else if (!values_.is_true("standaloneEnabled")) {
+      report(Severity::error, values_.origin_of("standaloneEnabled"),
+             "standaloneEnabled=false, but no server line is there; add one for this server, or remove it");
+    } else {
+      take_number();
+    }
+  }
+
+  // What becomes one of several later begins with its number. Until then nothing depends on it, so nothing is wrong.
+  void take_number() {
+    reading_.config.is_node_free = true;
+    const std::string path = values_.text("dataDir") + "/myid";
+    const Result<std::string> file =
+        input_.read_file ? input_.read_file(path) : Result<std::string>(failure(ErrorCode::not_found, "no files"));
+    const std::string text = values_.find("myid") != nullptr ? values_.text("myid") : first_line(file.value_or(""));
+    const std::int64_t number = parse_integer(text, false).value_or(0);
+    if (number >= 1 && number <= limits::node_id_max) {
+      reading_.config.node = NodeId{static_cast<std::uint32_t>(number)};
+    } else if (!text.empty()) {
+      report(Severity::warning, path,
+             "\"" + text.substr(0, 40) + "\" is not a server's number, 1 to " + std::to_string(limits::node_id_max) +
+                 ": this server runs alone, as number 1");
+    }
+  }
+
+  void run_alone() {
+    const auto& [line, origin] = servers_.begin()->second;
+    if (lines_.size() > 1) {
+      report(Severity::error, origin,
+             "one server votes, and observers need a cluster; add standaloneEnabled=false for a cluster of one voter");
+      return;
+    }
+    report(Severity::warning, origin, "one server line: this server runs alone");
+    reading_.config.node = NodeId{static_cast<std::uint32_t>(line.id)};
+    take_client_part(line, origin);
+  }
+
+  void run_together(std::ptrdiff_t voters) {
+    const std::optional<std::uint64_t> id = read_id();
+    if (!id) {
+      return;
+    }
+    const auto own = servers_.find(*id);
+    if (own == servers_.end()) {
+      report(Severity::error, id_origin_,
+             "this server is number " + std::to_string(*id) + ", but there is no line server." + std::to_string(*id));
+      return;
+    }
+    if (voters % 2 == 0) {
+      report(Severity::warning, servers_.begin()->second.origin,
+             std::to_string(voters) + " servers vote: one fewer would outlast as many failures; list an odd number");
+    }
+    judge_peer_type(own->second.line);
+    reading_.config.node = NodeId{static_cast<std::uint32_t>(*id)};
+    take_client_part(own->second.line, own->second.origin);
+    ClusterConfig& cluster = reading_.config.cluster;
+    cluster.servers = lines_;
+    cluster.listens_everywhere = values_.is_true("quorumListenOnAllIPs");
+    cluster.reconfig_moves = values_.is_true("reconfigMovesServers");
+    fill_times(cluster);
+  }
+
+  // Operations 1.7: the file's first line.
+  std::optional<std::uint64_t> read_id() {
+    id_origin_ = values_.text("dataDir") + "/myid";
+    std::string text = values_.text("myid");
+    if (values_.find("myid") != nullptr) {
+      id_origin_ = values_.origin_of("myid");
+    } else {
+      const Result<std::string> file = input_.read_file
+                                           ? input_.read_file(id_origin_)
+                                           : Result<std::string>(failure(ErrorCode::not_found, "cannot be read"));
+      if (!file) {
+        report(Severity::error, id_origin_,
+               file.error().message + "; write this server's number into it, as in its server line");
+        return std::nullopt;
+      }
+      text = first_line(*file);
+    }
+    const std::optional<std::int64_t> number = parse_integer(text, false);
+    if (!number || *number < 0) {
+      report(Severity::error, id_origin_, "\"" + text.substr(0, 40) + "\" is not a server's number");
+      return std::nullopt;
+    }
+    return static_cast<std::uint64_t>(*number);
+  }
+
+  void judge_peer_type(const wire::ServerLine& own) {
+    const std::string type = lower(values_.text("peerType"));
+    if (values_.find("peerType") != nullptr && (type == "observer") != own.observer) {
+      report(Severity::warning, values_.origin_of("peerType"),
+             "peerType is " + type + ", but this server's line says " + (own.observer ? "observer" : "participant") +
+                 ": that counts");
+    }
+  }
+
+  void fill_times(ClusterConfig& cluster) {
+    const std::int64_t tick = values_.number("tickTime");
+    cluster.heartbeat_ms = values_.number("heartbeatInterval");
+    cluster.election_ms = values_.number("electionTimeout");
+    cluster.priority = static_cast<unsigned>(values_.number("electionPriority"));
+    cluster.catch_up_ms = values_.number("initLimit") * tick;
+    cluster.leader_silence_ms = values_.number("syncLimit") * tick;
+    // A lost heartbeat or two must not cost a leader.
+    if (cluster.election_ms < 4 * cluster.heartbeat_ms) {
+      report(Severity::error, values_.origin_of("electionTimeout"),
+             "electionTimeout is " + std::to_string(cluster.election_ms) +
+                 " ms; write at least four times heartbeatInterval, which is " + std::to_string(cluster.heartbeat_ms) +
+                 " ms");
+    }
+  }
+
+  void take_client_part(const wire::ServerLine& line, const std::string& origin) {
+    if (!line.has_client) {
+      return;
+    }
+    if (const GivenValue* given = values_.find("clientPort"); given != nullptr) {
+      if (parse_integer(given->text, false) != line.client_port) {
+        report(Severity::error, origin,
+               "the client port " + std::to_string(line.client_port) + " here differs from clientPort at " +
+                   given->origin);
+      }
+      take_client_host(line, origin);
+      return;
+    }
+    if (const GivenValue* address = values_.find("clientPortAddress"); address != nullptr) {
+      report(Severity::error, address->origin,
+             "clientPortAddress needs clientPort beside it; add clientPort, or write the address into the server line");
+      return;
+    }
+    values_.set("clientPort", GivenValue{.text = std::to_string(line.client_port), .origin = origin});
+    if (!wire::is_wildcard(line.client_host)) {
+      values_.set("clientPortAddress", GivenValue{.text = line.client_host, .origin = origin});
+    }
+  }
+
+  // Operations 1.5: the same address, or that of the line where clientPort alone would bind to all.
+  void take_client_host(const wire::ServerLine& line, const std::string& origin) {
+    const GivenValue* address = values_.find("clientPortAddress");
+    const std::string host = address != nullptr ? wire::without_brackets(address->text) : std::string();
+    if (address == nullptr || wire::is_wildcard(host)) {
+      if (!wire::is_wildcard(line.client_host)) {
+        values_.set("clientPortAddress", GivenValue{.text = line.client_host, .origin = origin});
+      }
+      return;
+    }
+    if (may_be_one_host(host, line.client_host)) {
+      return;
+    }
+    report(Severity::error, origin,
+           "the client address " + line.client_host + " here differs from clientPortAddress=" + address->text + " at " +
+               address->origin + "; write the same in both, or leave one out");
+  }
+
+  const GivenServers& servers_;
+  GivenValues& values_;
+  const ConfigInput& input_;
+  ConfigReading& reading_;
+  std::vector<wire::ServerLine> lines_;  // Ascending by id.
+  std::string id_origin_;
+};
+
+}  // namespace
+
+void read_servers(const GivenServers& servers, GivenValues& values, const ConfigInput& input, ConfigReading& into) {
+  ServersReader(servers, values, input, into).read();
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,138 @@
+#include "server/config/config_values.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <charconv>
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "wire/server_line.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+const Setting& setting_named(std::string_view name) {
+  const Setting* setting = find_setting(name);
+  ensure(setting != nullptr, "every name used here stands in the table");
+  return *setting;
+}
+
+}  // namespace
+
+std::string lower(std::string_view text) {
+  std::string out(text);
+  std::ranges::transform(out, out.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  return out;
+}
+
+std::optional<std::int64_t> parse_integer(std::string_view text, bool hexadecimal) {
+  int base = 10;
+  if (hexadecimal && (text.starts_with("0x") || text.starts_with("0X"))) {
+    text.remove_prefix(2);
+    base = 16;
+  }
+  if (text.starts_with('+')) {
+    text.remove_prefix(1);
+  }
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
+  if (text.empty() || error != std::errc{} || end != text.data() + text.size()) {
+    return std::nullopt;
+  }
+  return number;
+}
+
+std::optional<double> parse_fraction(std::string_view text) {
+  double number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (text.empty() || error != std::errc{} || end != text.data() + text.size() ||
+      !(number >= -1e18 && number <= 1e18)) {
+    return std::nullopt;
+  }
+  return number;
+}
+
+std::string_view trimmed(std::string_view text) {
+  const auto is_space = [](char c) { return static_cast<unsigned char>(c) <= ' '; };
+  while (!text.empty() && is_space(text.front())) {
+    text.remove_prefix(1);
+  }
+  while (!text.empty() && is_space(text.back())) {
+    text.remove_suffix(1);
+  }
+  return text;
+}
+
+std::vector<std::string> split_list(std::string_view text) {
+  std::vector<std::string> parts;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find(','), text.size());
+    const std::string_view part = trimmed(text.substr(0, end));
+    if (!part.empty()) {
+      parts.emplace_back(part);
+    }
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return parts;
+}
+
+std::string remedy(std::string_view folded, std::string_view yes, std::string_view no) {
+  constexpr std::array<std::string_view, 6> agreeing = {"yes", "true", "on", "1", "y", "enabled"};
+  constexpr std::array<std::string_view, 6> denying = {"no", "false", "off", "0", "n", "disabled"};
+  if (std::ranges::find(agreeing, folded) != agreeing.end()) {
+    return "; write " + std::string(yes);
+  }
+  if (std::ranges::find(denying, folded) != denying.end()) {
+    return "; write " + std::string(no);
+  }
+  return "; write " + std::string(yes) + " or " + std::string(no);
+}
+
+bool may_be_one_host(std::string_view first, std::string_view second) {
+  const auto is_number = [](std::string_view host) {
+    return host.contains(':') || host.find_first_not_of("0123456789.") == std::string_view::npos;
+  };
+  if (wire::is_wildcard(first) || wire::is_wildcard(second) || is_number(first) == is_number(second)) {
+    return lower(first) == lower(second);
+  }
+  return true;
+}
+
+void GivenValues::set(std::string_view name, GivenValue value) {
+  set(setting_named(name), std::move(value));
+}
+
+const GivenValue* GivenValues::find(const Setting& setting) const {
+  const auto found = given_.find(&setting);
+  return found == given_.end() ? nullptr : &found->second;
+}
+
+const GivenValue* GivenValues::find(std::string_view name) const {
+  return find(setting_named(name));
+}
+
+std::string GivenValues::text(std::string_view name) const {
+  const GivenValue* value = find(name);
+  return value != nullptr ? value->text : std::string(setting_named(name).standard);
+}
+
+std::int64_t GivenValues::number(std::string_view name) const {
+  return parse_integer(text(name), true).value_or(0);
+}
+
+double GivenValues::fraction(std::string_view name) const {
+  return parse_fraction(text(name)).value_or(0);
+}
+
+bool GivenValues::is_true(std::string_view name) const {
+  return lower(text(name)) == "true";
+}
+
+std::string GivenValues::origin_of(std::string_view name) const {
+  const GivenValue* value = find(name);
+  return value != nullptr ? value->origin : "default";
+}
+
+}  // namespace quorate::server

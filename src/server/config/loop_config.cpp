@@ -1,0 +1,131 @@
+#include "server/config/loop_config.hpp"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "admin/four_letter_words.hpp"
+#include "server/process/process_facts.hpp"
+#include "server/process/true_random.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+raft::Timing timing_of(const ClusterConfig& cluster) {
+  raft::Timing timing;
+  timing.heartbeat_us = cluster.heartbeat_ms * 1000;
+  timing.election_us = cluster.election_ms * 1000;
+  timing.stall_us = 2 * timing.election_us;
+  timing.catch_up_us = cluster.catch_up_ms * 1000;
+  return timing;
+}
+
+// What limits all clients together.
+void share_out(replica::FrontConfig& config, std::size_t fronts) {
+  for (std::size_t* limit : {&config.outstanding_max, &config.outstanding_bytes_max, &config.queued_bytes_max,
+                             &config.watches.all_bytes_max}) {
+    *limit = std::max<std::size_t>(*limit / fronts, 1);
+  }
+  // What went through alone still does.
+  config.large_request_bytes_max = std::max(config.large_request_bytes_max / fronts,
+                                            std::min(config.large_request_bytes_max, config.frame_bytes_max));
+  config.request_throttle_max = (config.request_throttle_max + fronts - 1) / fronts;  // 0 is none.
+  replica::ConnectionThrottleConfig& throttle = config.connection_throttle;
+  const auto share = static_cast<std::int64_t>(fronts);
+  const std::int64_t dearest = std::max(throttle.new_session_weight, throttle.renewed_session_weight);
+  throttle.tokens_max = std::min(throttle.tokens_max, std::max(throttle.tokens_max / share, dearest));
+  throttle.fill_ms *= share;
+}
+
+// 32 bytes.
+std::string draw_secret() {
+  std::string secret;
+  for (int word = 0; word < 4; ++word) {
+    const std::uint64_t drawn = true_random();
+    secret.append(reinterpret_cast<const char*>(&drawn), sizeof(drawn));
+  }
+  return secret;
+}
+
+}  // namespace
+
+Config for_this_machine(Config config) {
+  // Who gets another server's snapshot has two trees for a moment.
+  const std::uint64_t percent = config.cluster.is_alone() ? 75 : 40;
+  config.memory_bytes = usable_memory();
+  // On a small machine the rest of the process needs more than a share of it.
+  const std::uint64_t beside = std::min(config.memory_bytes * 3 / 4, std::uint64_t{192} << 20);
+  config.tree_bytes_max =
+      config.tree_bytes_max.value_or(std::min(config.memory_bytes / 100 * percent, config.memory_bytes - beside));
+  return config;
+}
+
+replica::ReplicaConfig replica_config(const Config& config, const storage::Identity& identity) {
+  replica::ReplicaConfig made;
+  made.raft.self = identity.node;
+  made.raft.incarnation = raft::Incarnation{.high = identity.incarnation_high, .low = identity.incarnation_low};
+  made.raft.limits.tail_entries_max = config.tail_entries_max;
+  made.raft.timing = timing_of(config.cluster);
+  made.raft.priority = config.cluster.priority;
+  made.stream =
+      wire::StreamId{.server = identity.node, .incarnation = identity.incarnation_high, .start = identity.starts};
+  made.term_start.leader = identity.node;
+  made.term_start.switches = tree::Switches{.skip_acl = config.skip_acl,
+                                            .enforce_quota = config.enforce_quota,
+                                            .extended_types = config.extended_types,
+                                            .reconfig_enabled = config.reconfig_enabled,
+                                            .leases = config.has_leases};
+  made.term_start.hash_secret = true_random();
+  made.tick_ms = config.tick_ms;
+  made.container_check_ms = config.container_check_ms;
+  made.container_never_used_ms = config.container_never_used_ms;
+  made.containers_per_minute_max = config.containers_per_minute_max;
+  made.snapshot_entries = config.snapshot_entries;
+  made.snapshot_log_bytes = config.snapshot_log_bytes;
+  made.tree_bytes_max = config.tree_bytes_max.value_or(0);
+  made.memory_bytes = config.memory_bytes;
+  return made;
+}
+
+int client_backlog(const Config& config) {
+  constexpr int standard = 4096;  // The system lowers it to its own bound.
+  return config.listen_backlog <= 0 ? standard : config.listen_backlog;
+}
+
+replica::FrontConfig front_config(const Config& config, std::size_t fronts) {
+  replica::FrontConfig made;
+  static const std::string shared = draw_secret();
+  made.local_secret = shared;
+  made.password_secret = draw_secret();
+  made.frame_bytes_max = config.frame_bytes_max;
+  if (config.memory_bytes > 0) {
+    made.queued_bytes_max = std::min<std::size_t>(made.queued_bytes_max, config.memory_bytes / 16);
+    made.watches.all_bytes_max = std::min<std::size_t>(made.watches.all_bytes_max, config.memory_bytes / 8);
+  }
+  made.min_session_timeout_ms = config.min_session_timeout_ms;
+  made.max_session_timeout_ms = config.max_session_timeout_ms;
+  made.handshake_timeout_ms = config.handshake_timeout_ms;
+  made.read_level = config.read_level;
+  made.sync_limit_ms = static_cast<std::int32_t>(std::min<std::int64_t>(config.cluster.leader_silence_ms, INT32_MAX));
+  // More would be refused while there is no leader, and not wait.
+  made.outstanding_max = std::min(config.outstanding_max, raft::Limits{}.uncommitted_entries_max / 2);
+  made.super_digest = config.super_digest;
+  made.digest_enabled = config.digest_enabled;
+  made.digest_algorithm = config.digest_algorithm;
+  made.enforced_schemes = config.enforced_schemes;
+  made.throttled_op_wait_ms = config.throttled_op_wait_ms;
+  made.large_request_threshold = config.large_request_threshold;
+  made.large_request_bytes_max = config.large_request_bytes_max;
+  made.connection_throttle = config.connection_throttle;
+  made.request_throttle_max = config.request_throttle_max;
+  made.drops_late_requests = config.drops_late_requests;
+  made.checks_acls_early = config.checks_acls_early;
+  made.serves_read_only = config.serves_read_only;
+  made.stmk_is_allowed = admin::Whitelist(config.four_letter_words, config.serves_read_only).allows(admin::Word::stmk);
+  if (fronts > 1) {
+    share_out(made, fronts);
+  }
+  return made;
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,113 @@
+#include "server/peers/founding_desk.hpp"
+
+#include <fmt/format.h>
+#include <iterator>
+#include <string>
+
+#include "server/process/logging.hpp"
+#include "server/process/true_random.hpp"
+#include "storage/founding_file.hpp"
+#include "wire/server_line.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+std::string address_of(const ClusterConfig& cluster, NodeId id) {
+  const wire::ServerLine* line = cluster.find(id);
+  return line != nullptr ? wire::canonical_value(*line) : std::string();
+}
+
+paxos::Incarnation incarnation_of(const storage::Identity& identity) {
+  return {.high = identity.incarnation_high, .low = identity.incarnation_low};
+}
+
+// Who has set data aside belonged to a cluster, and must not help to found another one: it is as one that is
+// not listed, which can only join.
+paxos::FoundingConfig founding_config(const Config& config, const storage::DataDirectory& directory) {
+  const storage::Identity& identity = directory.identity();
+  const bool may_found = !storage::has_set_aside(directory);
+  paxos::FoundingConfig made;
+  made.self = identity.node;
+  made.incarnation = incarnation_of(identity);
+  made.fresh_cluster_id.high = true_random();
+  made.fresh_cluster_id.low = true_random();
+  made.is_told_to_found = may_found && config.cluster.is_told_to_found;
+  for (const wire::ServerLine& line : config.cluster.servers) {
+    const NodeId id{static_cast<std::uint32_t>(line.id)};
+    if (!line.observer && (may_found || id != config.node)) {
+      made.listed.push_back(paxos::Listed{.id = id, .address = wire::canonical_value(line)});
+    }
+  }
+  return made;
+}
+
+}  // namespace
+
+FoundingDesk::FoundingDesk(const Config& config, storage::DataDirectory& directory, paxos::FoundingState state)
+    : directory_(directory), founding_(founding_config(config, directory), std::move(state), Prng(true_random())) {}
+
+Result<void> FoundingDesk::turn(MonoTime now) {
+  founding_.tick(now);
+  while (founding_.has_output()) {
+    founding_.take_output(output_);
+    if (output_.persist) {
+      if (Result<void> written = storage::write_founding(directory_, *output_.persist); !written) {
+        return written;
+      }
+      founding_.persisted(*output_.token);
+    }
+    std::ranges::move(output_.send, std::back_inserter(outgoing_));
+    std::ranges::move(output_.send_after_sync, std::back_inserter(outgoing_));
+  }
+  return {};
+}
+
+void FoundingDesk::take_outgoing(std::vector<paxos::FoundingEnvelope>& into) {
+  into.clear();
+  into.swap(outgoing_);
+}
+
+void FoundingDesk::follow(const raft::Configuration& committed) {
+  paxos::Seats seats;
+  for (const raft::Member& member : committed.members) {
+    seats.push_back({.id = member.id, .incarnation = {.high = member.incarnation_high, .low = member.incarnation_low}});
+  }
+  founding_.set_members(std::move(seats));
+}
+
+Result<paxos::FoundingState> founding_state(const Config& config, const storage::DataDirectory& directory) {
+  Result<std::optional<paxos::FoundingState>> read = storage::read_founding(directory);
+  if (!read) {
+    return std::unexpected(read.error());
+  }
+  paxos::FoundingState state = std::move(*read).value_or(paxos::FoundingState{});
+  const storage::Identity& identity = directory.identity();
+  const paxos::ClusterId cluster{.high = identity.cluster_high, .low = identity.cluster_low};
+  if (state.cluster && cluster != paxos::ClusterId{} && state.cluster->id != cluster) {
+    return failure(ErrorCode::corrupt, directory.paths().data +
+                                           " holds the record of one cluster and the identity of " +
+                                           "another: files of two directories were mixed");
+  }
+  if (!state.cluster && cluster != paxos::ClusterId{}) {
+    state = paxos::FoundingState{};
+    state.cluster = paxos::Cluster{.id = cluster,
+                                   .founders = {{.seat = {.id = identity.node, .incarnation = incarnation_of(identity)},
+                                                 .address = address_of(config.cluster, identity.node)}}};
+  }
+  return state;
+}
+
+raft::Configuration founders_configuration(const paxos::Cluster& cluster) {
+  raft::Configuration configuration;
+  for (const paxos::Founder& founder : cluster.founders) {
+    configuration.members.push_back(raft::Member{.id = founder.seat.id,
+                                                 .incarnation_high = founder.seat.incarnation.high,
+                                                 .incarnation_low = founder.seat.incarnation.low,
+                                                 .role = raft::MemberRole::voter,
+                                                 .address = founder.address});
+  }
+  return configuration;
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,137 @@
+// The others' connections: who is let in. Until it has said who it is, a connection costs a descriptor, a small
+// buffer and a deadline, and there is a bound on how many do.
+
+#include <algorithm>
+#include <fmt/format.h>
+
+#include "server/peers/peer_port.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/loop_tags.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+constexpr int accepts_a_turn = 16;
+constexpr std::ptrdiff_t greetings_max = 32;
+constexpr std::size_t strangers_max = 32;  // That found or ask to join, beside those that are listed.
+constexpr std::int64_t greeting_ms = 3000;
+
+}  // namespace
+
+void PeerPort::accept(net::Listener& listener) {
+  for (int count = 0; count < accepts_a_turn; ++count) {
+    net::Listener::Accepted accepted;
+    const net::Listener::Outcome outcome = listener.accept(accepted);
+    if (outcome == net::Listener::Outcome::refused) {
+      complain(NodeId{}, false, "a connection to the peer port was refused: no descriptor is left");
+      continue;
+    }
+    if (outcome == net::Listener::Outcome::exhausted) {
+      report_arrivals(net::Interest::input_edge);  // Or the same report would keep the loop from waiting.
+      is_exhausted_ = true;
+    }
+    if (outcome != net::Listener::Outcome::accepted) {
+      return;
+    }
+    make_room_for_arrivals();
+    if (Link* const link = add_link(std::move(accepted.stream), false, net::Interest::input_edge)) {
+      link->address = accepted.peer;
+      link->deadline = after_ms(now_, greeting_ms);
+    }
+  }
+}
+
+void PeerPort::report_arrivals(net::Interest interest) {
+  for (std::size_t position = 0; position < listeners_.size(); ++position) {
+    poller_.change(listeners_[position].number(), interest,
+                   make_tag(TagKind::peer_listener, static_cast<std::uint32_t>(position)));
+  }
+}
+
+// Who waits longest has had his chance: strangers must not keep members out.
+void PeerPort::make_room_for_arrivals() {
+  const auto is_unknown = [](const auto& each) { return !each.second.is_own && each.second.stage != Stage::open; };
+  if (std::ranges::count_if(links_, is_unknown) >= greetings_max) {
+    close_link(std::ranges::find_if(links_, is_unknown)->second, "too many connections have not said who they are");
+  }
+}
+
+wire::Verdict PeerPort::judge_arrival(const wire::Hello& hello) {
+  const NodeId peer = hello.sender.server;
+  const Neighbour* const neighbour = find_neighbour(peer);
+  replica::Acquaintance known = acquaintance(neighbour);
+  known.is_wanted = paxos::holds(wanted_, {.id = peer, .incarnation = hello.sender.incarnation});
+  const wire::Verdict verdict = replica::judge_hello(known, hello);
+  if (verdict != wire::Verdict::welcome) {
+    return verdict;
+  }
+  const auto is_founding = [](const auto& each) {
+    return !each.second.is_own && each.second.lane == wire::Lane::founding;
+  };
+  const auto is_listed = [](const auto& each) { return !each.second.peer.host.empty(); };
+  const std::size_t founding_max =
+      strangers_max + static_cast<std::size_t>(std::ranges::count_if(neighbours_, is_listed));
+  if (hello.lane == wire::Lane::founding &&
+      static_cast<std::size_t>(std::ranges::count_if(links_, is_founding)) >= founding_max) {
+    return wire::Verdict::busy;
+  }
+  // of two connections of one process for one lane the later one counts, in whatever order they arrive. Who
+  // founds hears both of two servers that use one id: that is how it finds them out.
+  const auto is_rival = [&hello](const Link& link) {
+    return !link.is_own && link.stage == Stage::open && link.lane == hello.lane &&
+           (link.lane != wire::Lane::founding || link.incarnation == hello.sender.incarnation);
+  };
+  const bool is_old = std::ranges::any_of(links_, [&](const auto& each) {
+    const Link& link = each.second;
+    return link.peer == peer && is_rival(link) && link.incarnation == hello.sender.incarnation &&
+           std::pair(link.start, link.connection) >= std::pair(hello.sender.start, hello.connection);
+  });
+  if (is_old) {
+    return wire::Verdict::outdated;
+  }
+  close_links(peer, "the server has connected anew", is_rival);
+  return wire::Verdict::welcome;
+}
+
+// False: the link is closed.
+bool PeerPort::take_hello(Link& link) {
+  const auto greeting = wire::decode_hello(link.pipe.greeting());
+  if (greeting && !*greeting) {
+    return true;
+  }
+  const std::string from = link.address.host();
+  if (!greeting) {
+    ++stats_.refused;
+    complain(NodeId{}, false,
+             fmt::format("a connection from {} to the peer port was refused: {}", from, greeting.error().message));
+    close_link(link, greeting.error().message);
+    return false;
+  }
+  const wire::Hello& hello = (*greeting)->value;
+  const wire::Verdict verdict = judge_arrival(hello);
+  wire::encode_hello_answer(
+      link.pipe.outgoing(),
+      wire::HelloAnswer{.versions = wire::known_versions, .sender = config_.self, .verdict = verdict});
+  if (verdict != wire::Verdict::welcome) {
+    ++stats_.refused;
+    // Of two connections of one process that have crossed, as when a path is mended, the newer one stands: no trouble.
+    const Neighbour* const known = find_neighbour(hello.sender.server);
+    if (verdict != wire::Verdict::outdated || known == nullptr || known->start != hello.sender.start) {
+      complain(hello.sender.server, false,
+               fmt::format("server {} at {} was refused: {}. There is {}, here {}", raw(hello.sender.server), from,
+                           wire::describe(verdict), wire::describe(hello.sender), wire::describe(config_.self)));
+    }
+    (void)link.pipe.flush();
+    close_link(link, wire::describe(verdict));
+    return false;
+  }
+  link.peer = hello.sender.server;
+  link.lane = hello.lane;
+  link.connection = hello.connection;
+  open_link(link, (*greeting)->bytes, hello.sender, hello.feature_level);
+  list(link);
+  return true;
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,400 @@
+#include "server/peers/peer_desk.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+#include <variant>
+
+#include "server/peers/peer_list.hpp"
+#include "server/process/logging.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+constexpr std::int64_t hurried_tick_ms = 5;
+constexpr std::int64_t look_ms = 4'000;  // At one address: longer than a name may take to be resolved.
+constexpr std::ptrdiff_t said_max = 16;
+constexpr std::int64_t difference_patience_ms = 30'000;
+
+paxos::FoundingState member_of(const paxos::Cluster& cluster) {
+  paxos::FoundingState state;
+  state.cluster = cluster;
+  return state;
+}
+
+bool is_same_place(const wire::ServerLine& a, const wire::ServerLine& b) {
+  return a.addresses.front().host == b.addresses.front().host &&
+         a.addresses.front().quorum_port == b.addresses.front().quorum_port;
+}
+
+std::vector<wire::ServerLine> lines_of(const std::map<NodeId, std::string>& members) {
+  std::vector<wire::ServerLine> lines;
+  for (const auto& [id, address] : members) {
+    if (auto line = wire::parse_server_line(fmt::format("server.{}", raw(id)), address)) {
+      lines.push_back(*std::move(line));
+    }
+  }
+  return lines;
+}
+
+}  // namespace
+
+PeerDesk::PeerDesk(const Config& config, storage::DataDirectory& directory, const paxos::Cluster& cluster,
+                   net::Poller& poller, std::vector<net::Listener> listeners, replica::Replica& replica,
+                   LastWords& last_words)
+    : config_(config),
+      replica_(replica),
+      last_words_(last_words),
+      self_(identity_of(directory.identity())),
+      is_copy_(directory.is_copy()),
+      port_(
+          PeerPortConfig{
+              .self = self_, .feature_level = replica.feature_level(), .election_ms = config.cluster.election_ms},
+          poller, std::move(listeners)),
+      founding_(config, directory, member_of(cluster)),
+      joiners_(config_.cluster.servers, config_.cluster.election_ms) {}
+
+void PeerDesk::receive(MonoTime now) {
+  if (replica_.core().configuration_id() != followed_ || replica_.departed() != departed_) {
+    follow_configuration(now);
+  }
+  port_.read(now);
+  port_.tick(now);
+  if (!port_.has_work()) {
+    return;
+  }
+  port_.take_events(events_);
+  for (const LinkEvent& event : events_) {
+    switch (event.change) {
+      case LinkChange::connected:
+        replica_.connected(event.peer);
+        break;
+      case LinkChange::lost:
+      case LinkChange::undelivered:
+        replica_.unreachable(event.peer, event.change == LinkChange::undelivered);
+        break;
+      case LinkChange::gone:
+        replica_.process_is_gone(event.peer);
+        hurries_until_ = after_ms(now, config_.cluster.election_ms);
+        break;
+    }
+  }
+  port_.take_messages(messages_);
+  for (PeerPort::Received& received : messages_) {
+    last_words_.heard(received.from, received.message, now);
+    if (const Result<void> taken = replica_.step(received.from, std::move(received.message)); !taken) {
+      port_.reject(received.from, taken.error().message);
+    }
+  }
+  messages_.clear();
+  take_founding(now);
+}
+
+void PeerDesk::send(const std::vector<wire::PeerEnvelope>& messages) {
+  for (const wire::PeerEnvelope& envelope : messages) {
+    port_.send(envelope.to, envelope.message);
+  }
+  port_.flush();
+}
+
+// The newest configuration of the log rules from its append on.
+void PeerDesk::follow_configuration(MonoTime now) {
+  const raft::Core& core = replica_.core();
+  remember_members(core.configuration_at(core.commit_index()).configuration);
+  remember_members(core.configuration());
+  const Served served{.peers = core.peers(), .leader = core.leader(), .seats = seen_, .elsewhere = elsewhere_};
+  PeerList list = peers_of(core.configuration(), served, config_.cluster, config_.node);
+  add_wanted(list.peers, replica_.wanted_members(), config_.node);
+  departed_ = replica_.departed();
+  add_wanted(list.peers, lines_of(departed_), config_.node);
+  port_.set_peers(std::move(list.peers), std::move(list.removed), now);
+  followed_ = core.configuration_id();
+}
+
+bool PeerDesk::may_reconfig_move() const {
+  return replica_.tree().switches().reconfig_enabled && config_.cluster.reconfig_moves;
+}
+
+// A reconfig may have moved a member since the files were written, or an operator since the log was: who is not found
+// at one place is looked for at the other.
+void PeerDesk::look_elsewhere(MonoTime now) {
+  if (now < next_look_ || !may_reconfig_move()) {
+    return;
+  }
+  if (std::exchange(next_look_, after_ms(now, look_ms)) == MonoTime{}) {
+    return;  // The files' addresses have had no time yet.
+  }
+  std::vector<NodeId> elsewhere;
+  for (const raft::Member& member : replica_.core().configuration().members) {
+    const bool was_elsewhere = std::ranges::find(elsewhere_, member.id) != elsewhere_.end();
+    const auto line = wire::parse_server_line(fmt::format("server.{}", raw(member.id)), member.address);
+    const bool has_place = line && !wire::is_wildcard(line->addresses.front().host);
+    if (has_place && port_.is_reached(member.id) == was_elsewhere) {
+      elsewhere.push_back(member.id);
+    }
+  }
+  elsewhere_ = std::move(elsewhere);
+}
+
+void PeerDesk::remember_members(const raft::Configuration& configuration) {
+  for (const raft::Member& member : configuration.members) {
+    std::erase_if(seen_, [&member](const paxos::Seat& seat) { return seat.id == member.id; });
+    seen_.push_back({.id = member.id, .incarnation = {member.incarnation_high, member.incarnation_low}});
+    if (!raft::is_awaited(member)) {
+      former_[member.id] = member;
+    }
+  }
+}
+
+// Under a removed server's number another machine may be meant: who is asked for is the last one, where it was.
+paxos::Seats PeerDesk::wanted_anew() const {
+  paxos::Seats wanted;
+  for (const wire::ServerLine& line : replica_.wanted_members()) {
+    const auto former = former_.find(NodeId{static_cast<std::uint32_t>(line.id)});
+    const auto place = former == former_.end()
+                           ? failure(ErrorCode::not_found, "")
+                           : wire::parse_server_line(fmt::format("server.{}", line.id), former->second.address);
+    const auto returning = returning_.find(NodeId{static_cast<std::uint32_t>(line.id)});
+    if (place && is_same_place(*place, line)) {
+      const raft::Member& member = former->second;
+      wanted.push_back({.id = member.id, .incarnation = {member.incarnation_high, member.incarnation_low}});
+    } else if (returning != returning_.end()) {
+      wanted.push_back({.id = returning->first, .incarnation = returning->second});
+    }
+  }
+  return wanted;
+}
+
+// What all members can read by their own word; 0: one is not heard.
+std::uint32_t PeerDesk::common_level() const {
+  std::uint32_t level = wire::known_feature_level();
+  for (const raft::Member& member : replica_.core().configuration().members) {
+    // Who has never run is judged when it comes.
+    if (member.id != config_.node && !raft::is_awaited(member)) {
+      level = std::min(level, port_.feature_level_of(member.id));
+    }
+  }
+  return level;
+}
+
+MonoTime PeerDesk::deadline(MonoTime now) const {
+  const std::int64_t tick_ms =
+      now < hurries_until_ ? hurried_tick_ms : std::max<std::int64_t>(config_.cluster.heartbeat_ms / 2, 1);
+  return std::min(port_.deadline(), after_ms(now, tick_ms));
+}
+
+void PeerDesk::take_founding(MonoTime now) {
+  port_.take_founding(questions_);
+  founding_.set_led(elapsed_us(replica_.leader_contact(), now) < config_.cluster.election_ms * 1000);
+  for (const auto& [from, message] : questions_) {
+    const auto* ask = std::get_if<paxos::Ask>(&message.content);
+    const auto* answer = std::get_if<paxos::Answer>(&message.content);
+    if ((ask != nullptr && !ask->cluster) || (answer != nullptr && !answer->cluster)) {
+      const paxos::Seat seat{.id = from, .incarnation = message.sender};
+      const bool has_namesake = is_namesake_of_member(seat);
+      const bool is_twin = has_namesake && port_.is_connected(from);
+      joiners_.asked(seat, is_twin, now);
+      if (is_twin || (has_namesake && joiners_.is_twin(seat))) {
+        tell_of_twin(from, is_twin);
+      }
+      replica_.set_candidate(from, raft::Incarnation{.high = message.sender.high, .low = message.sender.low});
+    }
+    if (answer != nullptr && answer->cluster && answer->cluster->id == self_.cluster) {
+      note_return(paxos::Seat{.id = from, .incarnation = message.sender});
+    }
+    founding_.receive(from, message);
+  }
+  if (!questions_.empty()) {
+    answer_founding(now);
+  }
+}
+
+void PeerDesk::tick(MonoTime now) {
+  look_elsewhere(now);
+  follow_configuration(now);  // Who was removed is served for a while only.
+  port_.set_feature_level(replica_.feature_level());
+  port_.set_wanted(wanted_anew());
+  replica_.set_common_level(common_level());
+  const raft::Core& core = replica_.core();
+  is_copy_ = is_copy_ && raw(core.leader()) == 0;
+  founding_.follow(core.configuration_at(core.commit_index()).configuration);
+  answer_founding(now);
+  admit(now);
+  if (const std::optional<std::string> why = replica_.take_change_refusal()) {
+    log_warning("a change of the members is refused: " + *why);
+  }
+  tell_difference(now);
+  tell_other_cluster(now);
+}
+
+void PeerDesk::answer_founding(MonoTime now) {
+  if (const Result<void> turned = founding_.turn(now); !turned) {
+    failed_ = turned.error();
+    return;
+  }
+  founding_.take_outgoing(answers_);
+  for (const paxos::FoundingEnvelope& answer : answers_) {
+    port_.send(answer.to, answer.message);
+  }
+  if (!answers_.empty()) {
+    port_.flush();
+  }
+}
+
+// Who belongs to no cluster asks the voters in its own files, and this server may not be one of them. So whoever is
+// missed here is asked as well: an answer that names no cluster says that it would join.
+void PeerDesk::ask_absent() {
+  const paxos::FoundingMessage question{.sender = self_.incarnation,
+                                        .content = paxos::Ask{.nonce = 1, .cluster = self_.cluster}};
+  for (const raft::Member& member : replica_.core().configuration().members) {
+    if (member.id != config_.node && !port_.is_connected(member.id)) {
+      port_.send_home(member.id, question);
+    }
+  }
+  const std::vector<wire::ServerLine> wanted = replica_.wanted_members();
+  std::erase_if(returning_, [&wanted](const auto& each) {
+    return std::ranges::find(wanted, raw(each.first), &wire::ServerLine::id) == wanted.end();
+  });
+  for (const wire::ServerLine& line : wanted) {
+    if (line.id != raw(config_.node)) {
+      port_.send_home(NodeId{static_cast<std::uint32_t>(line.id)}, question);
+    }
+  }
+  for (const auto& [id, address] : departed_) {  // It may know none of those who can lead by now.
+    if (!port_.is_connected(id)) {
+      port_.send_home(id, question);
+    }
+  }
+  port_.flush();
+}
+
+void PeerDesk::admit(MonoTime now) {
+  if (replica_.core().role() != raft::Role::leader) {
+    joiners_.pause();
+    led_term_.reset();
+    return;
+  }
+  if (std::exchange(led_term_, replica_.core().term()) != replica_.core().term()) {
+    joiners_.pause();
+    led_since_ = now;
+  }
+  for (const paxos::Seat& seat : port_.strangers()) {
+    joiners_.found_at_home(seat);
+  }
+  ask_absent();
+  joiners_.set_departed(replica_.departed());
+  joiners_.set_refused(replica_.refused_joiners());
+  std::optional<replica::Joiners::Step> step =
+      joiners_.next(replica_.core().configuration(), [this](NodeId id) { return port_.is_connected(id); }, now);
+  if (!step && !may_reconfig_move()) {
+    step = joiners_.follow_files(replica_.core().configuration());
+  }
+  if (!step) {
+    return;
+  }
+  const Result<void> taken = replica_.change_members(std::move(step->target));
+  if (!taken) {
+    // While another change is under way, or the term has only begun, or for good: the next tick tries the next one.
+    joiners_.put_off();
+    step->words += fmt::format("; not now: {}", taken.error().message);
+  }
+  say(std::move(step->words), step->is_warning);
+}
+
+// What was not said of late.
+void PeerDesk::say(std::string words, bool is_warning) {
+  if (std::ranges::find(said_, words) == said_.end()) {
+    is_warning ? log_warning(words) : log_info(words);
+    said_.push_back(std::move(words));
+    said_.erase(said_.begin(), said_.end() - std::min<std::ptrdiff_t>(std::ssize(said_), said_max));
+  }
+}
+
+// It was removed, and this server may not have known its place then: who answers there now tells as well.
+void PeerDesk::note_return(const paxos::Seat& seat) {
+  if (!port_.is_at_home(seat)) {
+    return;  // It has come by itself, from wherever it is.
+  }
+  for (const wire::ServerLine& line : replica_.wanted_members()) {
+    const wire::ServerLine* listed = config_.cluster.find(seat.id);  // Where it was asked.
+    if (line.id == raw(seat.id) && (listed == nullptr || is_same_place(*listed, line))) {
+      returning_[seat.id] = seat.incarnation;
+    }
+  }
+}
+
+// F-702: another data directory than the member's asks under its number.
+bool PeerDesk::is_namesake_of_member(const paxos::Seat& seat) const {
+  const raft::Member* member = raft::find_member(replica_.core().configuration(), seat.id);
+  return member != nullptr && seat.incarnation != paxos::Incarnation{member->incarnation_high, member->incarnation_low};
+}
+
+// It waits for ever, and its own log cannot say why.
+void PeerDesk::tell_of_twin(NodeId id, bool is_member_here) {
+  say(fmt::format("two servers use the number {0}: the member {1}, and one with an empty data directory asks to join. "
+                  "Give that one a myid of its own; or, if it is to take the member's place, let the member go: "
+                  "quorate members remove {0}",
+                  raw(id), is_member_here ? "is here" : "is away, and may come back"),
+      true);
+}
+
+// Servers that are listed join within seconds, if they run.
+void PeerDesk::tell_difference(MonoTime now) {
+  std::string difference = difference_between(config_.cluster, replica_.core().configuration());
+  if (difference != difference_) {
+    difference_ = std::move(difference);
+    differs_since_ = now;
+    is_difference_told_ = difference_.empty();
+  } else if (!is_difference_told_ && now >= after_ms(differs_since_, difference_patience_ms)) {
+    log_warning("the server lines differ from the cluster's members, which count (quorate members changes them): " +
+                difference_);
+    is_difference_told_ = true;
+  }
+}
+
+// F-704: who serves already goes on, and whoever runs it has to know.
+void PeerDesk::tell_other_cluster(MonoTime now) {
+  if (now < look_for_others_) {
+    return;
+  }
+  look_for_others_ = after_ms(now, difference_patience_ms);
+  if (const paxos::Report report = founding_.report(); report.objection == paxos::Objection::two_clusters) {
+    log_error(paxos::describe(report));
+  }
+}
+
+// A word of somebody else's would not be enough to set data aside: the own log says the same. But an old copy that was
+// put back knows nothing of what came later (F-706): that its disk was lost, and another self took its place.
+bool PeerDesk::must_begin_anew() const {
+  const raft::Core& core = replica_.core();
+  const raft::RemovedMember self{
+      .id = self_.server, .incarnation_high = self_.incarnation.high, .incarnation_low = self_.incarnation.low};
+  const std::vector<raft::RemovedMember>& removed = core.configuration_at(core.commit_index()).configuration.removed;
+  const bool is_known = std::ranges::find(removed, self) != removed.end();
+  return is_known ? port_.is_wanted_anew() : is_copy_ && port_.is_removed();
+}
+
+std::uint16_t PeerDesk::client_port() const {
+  const raft::Core& core = replica_.core();
+  const raft::Member* own = raft::find_member(core.configuration_at(core.commit_index()).configuration, config_.node);
+  const auto line = wire::parse_server_line(fmt::format("server.{}", raw(config_.node)), own ? own->address : "");
+  return line && line->has_client ? line->client_port : std::uint16_t{0};
+}
+
+NodeId PeerDesk::successor(NodeId last) const {
+  const raft::Core& core = replica_.core();
+  NodeId best{};
+  Index most{};
+  for (const raft::Progress& peer : core.peers()) {
+    const raft::Member* member = raft::find_member(core.configuration(), peer.id());
+    const bool can_lead = member != nullptr && member->role == raft::MemberRole::voter && port_.is_connected(peer.id());
+    if (can_lead && (raw(best) == 0 || best == last || (peer.match() > most && peer.id() != last))) {
+      best = peer.id();
+      most = peer.match();
+    }
+  }
+  return best;
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,259 @@
+// What the links with a server say about it: connected, lost, gone.
+
+#include <algorithm>
+#include <fmt/format.h>
+
+#include "server/peers/peer_port.hpp"
+#include "server/process/logging.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+constexpr std::int64_t trouble_again_ms = 60'000;
+// A link that lived as long as this is made anew at once when it ends.
+constexpr std::int64_t proven_ms = 1000;
+// A lost connection is made anew within this time, or not at all soon.
+constexpr std::int64_t expected_ms = 200;
+
+}  // namespace
+
+PeerPort::Neighbour* PeerPort::find_neighbour(NodeId id) {
+  const auto found = neighbours_.find(id);
+  return found == neighbours_.end() ? nullptr : &found->second;
+}
+
+const PeerPort::Neighbour* PeerPort::find_neighbour(NodeId id) const {
+  const auto found = neighbours_.find(id);
+  return found == neighbours_.end() ? nullptr : &found->second;
+}
+
+replica::Acquaintance PeerPort::acquaintance(const Neighbour* neighbour) const {
+  replica::Acquaintance known{.self = config_.self,
+                              .feature_level = config_.feature_level,
+                              .incarnation = {},
+                              .start = 0,
+                              .is_here = false,
+                              .removed = removed_};
+  if (neighbour != nullptr) {
+    known.incarnation = neighbour->peer.incarnation;
+    known.start = neighbour->start;
+    known.is_here = is_member(*neighbour, route(*neighbour, wire::Lane::control)) ||
+                    is_member(*neighbour, route(*neighbour, wire::Lane::bulk));
+  }
+  return known;
+}
+
+// Whether the member itself is at the other end, not a guest; nobody is at the end of none.
+bool PeerPort::is_member(const Neighbour& neighbour, const Link* link) {
+  return link != nullptr && link->stage == Stage::open && link->incarnation == neighbour.peer.incarnation;
+}
+
+// Where messages of the lane leave; nullptr: nowhere.
+PeerPort::Link* PeerPort::route(const Neighbour& neighbour, wire::Lane lane) {
+  Link* const theirs = neighbour.theirs[at(lane)];
+  Link* const own = neighbour.own[at(lane)];
+  if (lane == wire::Lane::founding && theirs != nullptr) {
+    return theirs;  // An answer goes back to who asked, even if two servers use one id.
+  }
+  return own != nullptr && own->stage == Stage::open ? own : theirs;
+}
+
+paxos::Seats PeerPort::strangers() const {
+  paxos::Seats seats;
+  for (const auto& [id, neighbour] : neighbours_) {
+    if (neighbour.stranger != paxos::Incarnation{} && !is_connected(id)) {
+      seats.push_back({.id = id, .incarnation = neighbour.stranger});
+    }
+  }
+  return seats;
+}
+
+bool PeerPort::is_connected(NodeId peer) const {
+  const Neighbour* const neighbour = find_neighbour(peer);
+  return neighbour != nullptr && is_member(*neighbour, route(*neighbour, wire::Lane::control));
+}
+
+bool PeerPort::is_reached(NodeId peer) const {
+  const Neighbour* const neighbour = find_neighbour(peer);
+  return neighbour != nullptr && is_member(*neighbour, neighbour->own[at(wire::Lane::control)]);
+}
+
+std::uint32_t PeerPort::feature_level_of(NodeId peer) const {
+  const Neighbour* const neighbour = find_neighbour(peer);
+  const Link* const link = neighbour != nullptr ? route(*neighbour, wire::Lane::control) : nullptr;
+  return link != nullptr && is_member(*neighbour, link) ? link->feature_level : 0;
+}
+
+std::string PeerPort::trouble_with(NodeId peer) const {
+  const Neighbour* const neighbour = find_neighbour(peer);
+  if (neighbour == nullptr) {
+    return {};
+  }
+  const auto& [with_theirs, with_own] = neighbour->troubles;
+  return with_own.text.empty() ? with_theirs.text : with_own.text;
+}
+
+// The greetings are over, and both sides are content.
+void PeerPort::open_link(Link& link, std::size_t greeting_bytes, const wire::PeerIdentity& identity,
+                         std::uint32_t feature_level) {
+  Neighbour& neighbour = neighbours_[link.peer];
+  neighbour.peer.id = link.peer;
+  link.incarnation = identity.incarnation;
+  link.start = identity.start;
+  link.feature_level = feature_level;
+  link.pipe.begin_frames(greeting_bytes, link.lane, link.connection);
+  link.stage = Stage::open;
+  link.opened = link.heard = link.used = now_;
+  if (link.lane != wire::Lane::founding && is_member(neighbour, &link)) {
+    neighbour.home = link.pipe.stream().peer_address().host();
+  }
+  neighbour.troubles[link.is_own ? 1 : 0] = {};
+  if (!link.is_own) {
+    neighbour.theirs[at(link.lane)] = &link;
+  }
+  if (!link.is_own && neighbour.rejected_until <= now_) {
+    // Who connects lives: this side need not wait any longer either.
+    for (Dialing& dialing : neighbour.dialing) {
+      dialing.next = now_;
+      dialing.pause_ms = 0;
+    }
+    schedule(now_);
+  }
+  if (link.lane != wire::Lane::founding) {
+    welcome_member(neighbour);
+    neighbour.is_alive = true;
+    tell_connection(neighbour, false, {});
+  }
+}
+
+// Guests go when the member itself has come, or one of them turns out to be it.
+void PeerPort::welcome_member(Neighbour& neighbour) {
+  neighbour.stranger = {};
+  std::uint64_t start = 0;
+  for (const auto& [number, link] : links_) {
+    const bool is_its = link.peer == neighbour.peer.id && link.lane != wire::Lane::founding;
+    start = is_its && is_member(neighbour, &link) ? std::max(start, link.start) : start;
+  }
+  if (start != 0) {
+    close_links(neighbour.peer.id, "the member of this id has come", [&neighbour](const Link& link) {
+      return link.stage == Stage::open && link.lane != wire::Lane::founding && !is_member(neighbour, &link);
+    });
+    note_start(neighbour, start);
+  }
+}
+
+// The link is about to go.
+void PeerPort::forget_link(Neighbour& neighbour, const Link& link, std::string_view why) {
+  const std::size_t lane = at(link.lane);
+  const bool was_route = link.stage == Stage::open && route(neighbour, link.lane) == &link;
+  if (neighbour.theirs[lane] == &link) {
+    neighbour.theirs[lane] = nullptr;
+  }
+  if (neighbour.own[lane] == &link) {
+    neighbour.own[lane] = nullptr;
+    Dialing& dialing = neighbour.dialing[lane];
+    if (link.stage == Stage::open && after_ms(link.opened, proven_ms) <= now_) {
+      dialing = {};  // at once.
+      schedule(now_);
+    } else {
+      plan_again(dialing, 0);
+    }
+    if (link.stage == Stage::open) {
+      dialing.expected = after_ms(now_, expected_ms);
+      schedule(dialing.expected);
+    }
+  }
+  if (link.lane != wire::Lane::founding) {
+    tell_connection(neighbour, was_route, why);
+  }
+}
+
+// A later start of the same server is proof that the one before is dead, whatever its connections look like.
+void PeerPort::note_start(Neighbour& neighbour, std::uint64_t start) {
+  const std::uint64_t before = std::exchange(neighbour.start, std::max(neighbour.start, start));
+  if (before == 0 || start <= before) {
+    return;
+  }
+  close_links(neighbour.peer.id, "the server was started anew", [&neighbour](const Link& link) {
+    return link.lane != wire::Lane::founding && is_member(neighbour, &link) && link.start < neighbour.start;
+  });
+  if (std::exchange(neighbour.is_alive, false)) {
+    log_info(fmt::format("server {} was started anew", raw(neighbour.peer.id)));
+    end_process(neighbour.peer.id);
+  }
+}
+
+// What it had said last, and nobody has heard yet, may not count any more: events are taken before messages.
+void PeerPort::end_process(NodeId peer) {
+  std::erase_if(messages_, [peer](const Received& received) { return received.from == peer; });
+  events_.push_back(LinkEvent{.peer = peer, .change = LinkChange::gone});
+}
+
+// A process that dies takes one connection after the other with it: the one that still stands is no sign of life, until
+// it has outlived this side's by a while.
+bool PeerPort::takes_messages(const Neighbour& neighbour, wire::Lane lane) const {
+  const Link* const link = route(neighbour, lane);
+  return is_member(neighbour, link) && !link->is_choked &&
+         (link->is_own || neighbour.is_connected || neighbour.dialing[at(lane)].expected <= now_);
+}
+
+// `is_cut`: something that was sent may be lost.
+void PeerPort::tell_connection(Neighbour& neighbour, bool is_cut, std::string_view why) {
+  const auto is_whole = [&] {
+    return takes_messages(neighbour, wire::Lane::control) && takes_messages(neighbour, wire::Lane::bulk);
+  };
+  if (neighbour.is_connected && (is_cut || !is_whole())) {
+    neighbour.is_connected = false;
+    log_info(fmt::format("the link with server {} is lost: {}", raw(neighbour.peer.id), why));
+    events_.push_back(LinkEvent{.peer = neighbour.peer.id, .change = LinkChange::lost});
+  }
+  if (!neighbour.is_connected && is_whole()) {
+    neighbour.is_connected = true;
+    log_info(fmt::format("linked with server {}", raw(neighbour.peer.id)));
+    events_.push_back(LinkEvent{.peer = neighbour.peer.id, .change = LinkChange::connected});
+  }
+}
+
+// Nobody listens where it was reached. If none of its connections stands either, there is no process any more; if one
+// does, the next attempt tells.
+void PeerPort::tell_death(Neighbour& neighbour) {
+  const auto stands = [](const Link* link) { return link != nullptr && link->stage == Stage::open; };
+  if (!neighbour.is_alive || std::ranges::any_of(neighbour.own, stands) ||
+      std::ranges::any_of(neighbour.theirs, stands)) {
+    return;
+  }
+  neighbour.is_alive = false;
+  log_info(fmt::format("server {} is gone: nobody listens at its address any more", raw(neighbour.peer.id)));
+  end_process(neighbour.peer.id);
+}
+
+void PeerPort::close_links(NodeId peer, std::string_view why, const std::function<bool(const Link&)>& which) {
+  for (auto place = links_.begin(); place != links_.end();) {
+    Link& link = (place++)->second;
+    if (link.peer == peer && which(link)) {
+      close_link(link, why);
+    }
+  }
+}
+
+// Once, and then once a minute: what stays wrong is tried again every second.
+void PeerPort::complain(NodeId peer, bool is_own, std::string text) {
+  Neighbour* const neighbour = find_neighbour(peer);
+  if (neighbour == nullptr) {
+    if (const std::optional<std::uint64_t> unsaid = stranger_lines_.admit(now_)) {
+      log_warning(fmt::format("{} ({} more since the last such line)", text, *unsaid));
+    }
+    return;
+  }
+  Trouble& trouble = neighbour->troubles[is_own ? 1 : 0];
+  if ((trouble.text == text || trouble.former == text) && now_ < trouble.said_again) {
+    return;
+  }
+  log_warning(text);
+  trouble = Trouble{.text = std::move(text),
+                    .former = std::exchange(trouble.text, {}),
+                    .said_again = after_ms(now_, trouble_again_ms)};
+}
+
+}  // namespace quorate::server

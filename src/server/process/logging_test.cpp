@@ -1,0 +1,80 @@
+// S-504: what clients say never reaches a terminal or a log parser as anything but text.
+
+#include "server/process/logging.hpp"
+
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <fcntl.h>
+#include <future>
+#include <gtest/gtest.h>
+#include <string>
+#include <unistd.h>
+#include <vector>
+
+namespace quorate::server {
+namespace {
+
+TEST(logging, control_characters_and_broken_text_are_escaped) {
+  struct Case {
+    std::string line;
+    std::string text;
+    std::string json;
+  };
+  const std::vector<Case> cases = {
+      {"plain /path", "plain /path", "plain /path"},
+      {"a\nb\r\t", "a\\x0ab\\x0d\\x09", "a\\\\x0ab\\\\x0d\\\\x09"},
+      {"\x1b[31mred", "\\x1b[31mred", "\\\\x1b[31mred"},
+      {std::string("nul\0", 4), "nul\\x00", "nul\\\\x00"},
+      {"\x7f", "\\x7f", "\\\\x7f"},
+      {"say \"hi\" \\", "say \"hi\" \\", "say \\\"hi\\\" \\\\"},
+      {"\xC3\xA4\xE2\x82\xAC", "\xC3\xA4\xE2\x82\xAC", "\xC3\xA4\xE2\x82\xAC"},
+      {"\xC2\x9B", "\\xc2\\x9b", "\\\\xc2\\\\x9b"},  // A C1 control: some terminals obey it.
+      {"\xFF\xC3", "\\xff\\xc3", "\\\\xff\\\\xc3"},
+  };
+  for (const Case& sample : cases) {
+    EXPECT_EQ(escape_line(sample.line, LogFormat::text), sample.text);
+    EXPECT_EQ(escape_line(sample.line, LogFormat::json), sample.json);
+  }
+}
+
+TEST(logging, overlong_lines_are_cut) {
+  for (const LogFormat format : {LogFormat::text, LogFormat::json}) {
+    const std::string line = escape_line(std::string(1'000'000, '\n'), format);
+    EXPECT_LT(line.size(), 4000U);
+    EXPECT_TRUE(line.ends_with("..."));
+  }
+}
+
+// R-005, F-608, K-20: lines are lost, and nobody waits for them.
+TEST(logging, a_reader_that_has_stopped_reading_holds_nobody_up) {
+  std::array<int, 2> pipe{};
+  ASSERT_EQ(::pipe2(pipe.data(), O_CLOEXEC), 0);
+  const int before = ::dup(STDERR_FILENO);
+  ASSERT_EQ(::dup2(pipe[1], STDERR_FILENO), STDERR_FILENO);
+  ::close(pipe[1]);
+  constexpr std::size_t lines = 1000;
+  constexpr std::size_t line_bytes = 1000;  // Far more than a pipe holds.
+  std::future<void> done = std::async(std::launch::async, [] {
+    start_logging(LogLevel::info, LogFormat::text);
+    for (std::size_t line = 0; line < lines; ++line) {
+      log_info(std::string(line_bytes, 'x'));
+    }
+    stop_logging();
+  });
+  EXPECT_EQ(done.wait_for(std::chrono::seconds(20)), std::future_status::ready);
+  ASSERT_EQ(::dup2(before, STDERR_FILENO), STDERR_FILENO);
+  ::close(before);
+  std::size_t read = 0;  // Whoever is stuck goes on now.
+  std::array<char, 4096> buffer{};
+  for (ssize_t got = 1; got > 0; read += static_cast<std::size_t>(got)) {
+    got = ::read(pipe[0], buffer.data(), buffer.size());
+    ASSERT_GE(got, 0);
+  }
+  ::close(pipe[0]);
+  EXPECT_GT(read, line_bytes);
+  EXPECT_LT(read, lines * line_bytes);
+}
+
+}  // namespace
+}  // namespace quorate::server

@@ -1,0 +1,31 @@
+#include "server/process/signals.hpp"
+
+#include <csignal>
+#include <pthread.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#include "base/ensure.hpp"
+
+namespace quorate::server {
+
+Signals::Signals() {
+  (void)std::signal(SIGPIPE, SIG_IGN);
+  (void)std::signal(SIGHUP, SIG_IGN);
+  (void)std::signal(SIGQUIT, SIG_IGN);  // Who administers ZooKeeper asks for a list of threads with it.
+  (void)std::signal(SIGXFSZ, SIG_IGN);  // A write beyond the limit of files' sizes fails, as on a full disk.
+  sigset_t wanted;
+  ::sigemptyset(&wanted);
+  ::sigaddset(&wanted, SIGTERM);
+  ::sigaddset(&wanted, SIGINT);
+  (void)::pthread_sigmask(SIG_BLOCK, &wanted, nullptr);
+  events_ = net::Descriptor(::signalfd(-1, &wanted, SFD_CLOEXEC | SFD_NONBLOCK));
+  ensure(events_.is_open(), "a start takes the few descriptors it needs before clients can");
+}
+
+bool Signals::take_stop() {
+  signalfd_siginfo information{};
+  return ::read(events_.number(), &information, sizeof(information)) == static_cast<ssize_t>(sizeof(information));
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,16 @@
+#include "server/process/true_random.hpp"
+
+#include <sys/random.h>
+
+#include "base/ensure.hpp"
+
+namespace quorate::server {
+
+std::uint64_t true_random() {
+  std::uint64_t value = 0;
+  ensure(::getrandom(&value, sizeof(value), 0) == static_cast<ssize_t>(sizeof(value)),
+         "the operating system has chance to give");
+  return value;
+}
+
+}  // namespace quorate::server

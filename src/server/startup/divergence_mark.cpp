@@ -1,0 +1,32 @@
+#include "server/startup/divergence_mark.hpp"
+
+#include <fmt/format.h>
+
+#include "storage/whole_file.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+constexpr const char* mark_name = "diverged";
+
+}  // namespace
+
+Result<void> mark_diverged(const storage::DataDirectory& directory, std::string_view reason) {
+  const auto written =
+      storage::write_whole_file(directory.disk(), directory.paths().data, mark_name, fmt::format("{}\n", reason));
+  return written ? Result<void>{} : std::unexpected(written.error());
+}
+
+std::optional<std::string> find_divergence(storage::Disk& disk, const std::string& directory) {
+  const std::string path = fmt::format("{}/{}", directory, mark_name);
+  if (!disk.exists(path).value_or(false)) {
+    return std::nullopt;
+  }
+  return fmt::format(
+      "the state of this server was found to differ from that of the others (R-907; {} says how). Start it with an "
+      "empty directory; or, if it is the others that were wrong and they are gone, remove that file",
+      path);
+}
+
+}  // namespace quorate::server

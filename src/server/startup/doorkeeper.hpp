@@ -1,0 +1,40 @@
+#pragma once
+
+// The clients' port while a server looks for its cluster: it answers four-letter words, above all `ruok`. Whoever
+// starts servers one after the other may wait for that before the next one, and a cluster is founded only when all are
+// there. Everybody else is closed at once, and finds another server.
+
+#include <string>
+#include <vector>
+
+#include "admin/four_letter_words.hpp"
+#include "base/ids.hpp"
+#include "net/listener.hpp"
+#include "net/stream.hpp"
+#include "server/config/config.hpp"
+
+namespace quorate::server {
+
+class Doorkeeper {
+ public:
+  // `clients` are bound, and outlive this.
+  Doorkeeper(const Config& config, std::vector<net::Listener>& clients);
+  // Several times a second, from the first time on that a server has to wait for others.
+  void attend(MonoTime now);
+
+ private:
+  struct Visitor {
+    net::Stream stream;
+    std::string said;
+    MonoTime leaves{};
+  };
+  // False: it has been answered, or has gone.
+  [[nodiscard]] bool stays(Visitor& visitor, MonoTime now) const;
+
+  std::vector<net::Listener>& clients_;
+  admin::Whitelist words_;
+  bool is_open_ = false;
+  std::vector<Visitor> visitors_;
+};
+
+}  // namespace quorate::server

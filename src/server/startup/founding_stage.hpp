@@ -1,0 +1,33 @@
+#pragma once
+
+// The stages of a start that end when it is clear which cluster this server belongs to.
+
+#include <vector>
+
+#include "net/listener.hpp"
+#include "paxos/cluster.hpp"
+#include "paxos/founding.hpp"
+#include "server/config/config.hpp"
+#include "server/process/signals.hpp"
+#include "server/startup/doorkeeper.hpp"
+#include "server/startup/start.hpp"
+#include "storage/data_directory.hpp"
+
+namespace quorate::server {
+
+// For a server that belongs to none yet: looks for one among those that are listed, founds one with them, or waits to
+// be admitted. Over when it belongs to one, durably. Logs what it waits for. `listeners`, of the peers' port, are used
+// meanwhile and given back. A stop that is asked for ends it: a failure with ExitCode::stopped.
+Started<paxos::Cluster> find_cluster(const Config& config, storage::DataDirectory& directory,
+                                     paxos::FoundingState state, std::vector<net::Listener>& listeners,
+                                     Signals* signals, Doorkeeper* door);
+
+// For the only voter of a cluster whose configuration lists more: they may have run alone as well, with data of their
+// own. While one of them belongs to another cluster, nobody here serves clients (F-704). Who does not answer within a
+// second keeps nobody from starting. Otherwise as find_cluster(). Returns whether another one belongs to its own
+// cluster.
+Started<bool> avoid_second_cluster(const Config& config, storage::DataDirectory& directory,
+                                   const paxos::Cluster& cluster, std::vector<net::Listener>& listeners,
+                                   Signals* signals, Doorkeeper* door);
+
+}  // namespace quorate::server

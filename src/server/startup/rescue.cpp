@@ -1,0 +1,182 @@
+#include "server/startup/rescue.hpp"
+
+#include <algorithm>
+#include <ctime>
+#include <fmt/format.h>
+#include <utility>
+
+#include "server/process/true_random.hpp"
+#include "server/startup/stored_state.hpp"
+#include "server/startup/survivor.hpp"
+#include "storage/verify.hpp"
+#include "storage/whole_file.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+std::string describe_time(WallTime time) {
+  const std::time_t seconds = raw(time) / 1000;
+  std::tm parts{};
+  ::gmtime_r(&seconds, &parts);
+  return fmt::format("{:04}-{:02}-{:02} {:02}:{:02}:{:02} UTC", parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday,
+                     parts.tm_hour, parts.tm_min, parts.tm_sec);
+}
+
+// The end of what can be used, which carrying it out takes away.
+struct End {
+  Zxid zxid_base{};
+  raft::LogId last;
+  Index acknowledged{};  // Up to here it is known: the log says so.
+  std::string damage;    // What follows it here.
+};
+
+End end_of(const storage::Recovery& recovery) {
+  const raft::Recovered& log = recovery.log.recovered;
+  End end{.zxid_base = recovery.header ? recovery.header->zxid_base : Zxid{},
+          .last = log.entries.empty() ? log.snapshot
+                                      : raft::LogId{.term = log.entries.back().term, .index = log.entries.back().index},
+          .acknowledged = std::max(log.commit_hint, log.snapshot.index),
+          .damage = {}};
+  if (!recovery.may_start()) {
+    end.damage = recovery.log.last_seen > end.last.index
+                     ? fmt::format("entries {} to {} at least, which are damaged here, and ", raw(end.last.index) + 1,
+                                   raw(recovery.log.last_seen))
+                     : "what is damaged here, however much it is, and ";
+  }
+  return end;
+}
+
+std::string describe(const End& end, const tree::Tree& tree, std::size_t sessions) {
+  return fmt::format(
+      "kept: {} znodes, as of entry {} of term {} (zxid 0x{:x}) of {}; the cluster had acknowledged everything up to "
+      "entry {} for certain\n"
+      "lost: {}whatever the cluster acknowledged without this server, behind those entries\n"
+      "ended: {} sessions, with their ephemeral znodes; their clients are told so and begin new ones\n"
+      "if several servers are left, rescue the one with the highest term, and of those the one with the highest "
+      "entry\n",
+      tree.znode_count(), raw(end.last.index), raw(end.last.term),
+      raw(end.zxid_base) + static_cast<std::int64_t>(raw(end.last.index)), describe_time(tree.last_time()),
+      raw(end.acknowledged), end.damage, sessions);
+}
+
+std::string describe_next(const std::string& to, NodeId node) {
+  return fmt::format(
+      "how to go on:\n"
+      "1. stop what is left of the old cluster: its members are refused, and never may both serve at a time\n"
+      "2. let server.{0} stand in every server's configuration, as a participant and not as an observer\n"
+      "3. start server {0} with dataDir={1}, then the others with empty data directories: they join it\n"
+      "   where a configuration has dataLogDir, let it name an empty directory, too;\n"
+      "   where the servers run as a user of their own, give {1} to that one first (chown -R)\n",
+      raw(node), to);
+}
+
+// Under another name until it is whole: half of it would look like a server that lost the rest.
+Result<void> write_directory(storage::Disk& disk, const std::string& to, Survivor& survivor, NodeId node) {
+  const std::string unfinished = to + ".unfinished";
+  const storage::Identity identity{.cluster_high = true_random(),
+                                   .cluster_low = true_random(),
+                                   .node = node,
+                                   .incarnation_high = true_random(),
+                                   .incarnation_low = true_random()};
+  {
+    auto directory = storage::DataDirectory::open(disk, storage::Paths{.data = unfinished, .log = {}}, identity);
+    if (!directory) {
+      return std::unexpected(directory.error());
+    }
+    if (Result<void> written = survivor.write(*directory); !written) {
+      return written;
+    }
+    if (const auto named = storage::write_whole_file(disk, unfinished, "myid", fmt::format("{}\n", raw(node)));
+        !named) {
+      return std::unexpected(named.error());
+    }
+  }
+  if (Result<void> named = disk.rename(unfinished, to); !named) {
+    return named;
+  }
+  const std::size_t slash = to.find_last_of('/');
+  return disk.sync_directory(slash == std::string::npos ? "." : to.substr(0, std::max<std::size_t>(slash, 1)));
+}
+
+Result<void> refuse_to_overwrite(storage::Disk& disk, const std::string& to) {
+  for (const std::string& path : {to, to + ".unfinished"}) {
+    const Result<bool> exists = disk.exists(path);
+    if (!exists) {
+      return std::unexpected(exists.error());
+    }
+    if (*exists) {
+      return failure(ErrorCode::refused,
+                     fmt::format("{} exists: name a directory that does not, or move that one away", path));
+    }
+  }
+  return {};
+}
+
+// Nothing usable, or a log that lies elsewhere and would be given up unawares.
+Result<void> refuse_to_rescue(const storage::DataDirectory& directory, const storage::Recovery& recovery) {
+  if (storage::lacks_whole_log(directory, recovery) && directory.paths().log == directory.paths().data) {
+    return failure(ErrorCode::refused,
+                   fmt::format("{} holds no log, though this server had one: name its directory (dataLogDir) with "
+                               "--log-dir, or an empty one if it is lost",
+                               directory.paths().data));
+  }
+  if (!recovery.snapshot && recovery.log.recovered.entries.empty()) {
+    return failure(ErrorCode::refused, storage::describe(directory, recovery) + "there is nothing to rescue");
+  }
+  return {};
+}
+
+// Of a server whose identity is lost: the members know it by its incarnation. Whoever ran alone is the first.
+NodeId number_of(const storage::Identity& identity, const storage::Recovery& recovery) {
+  const std::vector<raft::Member>& members = recovery.log.recovered.configuration.members;
+  const auto self = std::ranges::find(members, identity.incarnation_high, &raft::Member::incarnation_high);
+  return raw(identity.node) != 0 ? identity.node : self != members.end() ? self->id : NodeId{1};
+}
+
+}  // namespace
+
+Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std::string to, bool act) {
+  while (to.size() > 1 && to.ends_with('/')) {
+    to.pop_back();
+  }
+  if (Result<void> free = refuse_to_overwrite(disk, to); !free) {
+    return std::unexpected(free.error());
+  }
+  auto directory = storage::DataDirectory::inspect(disk, from);
+  if (!directory && directory.error().code == ErrorCode::corrupt) {
+    // Its identity is lost, and the log tells enough of it for a new cluster.
+    directory = storage::DataDirectory::open_nameless(disk, from, NodeId{});
+  }
+  if (!directory) {
+    return std::unexpected(directory.error());
+  }
+  StopWatch stop(nullptr);
+  tree::Tree tree = tree::Tree::for_loading();
+  MonoTime snapshot_read{};
+  auto recovery = read_state(*directory, stop, tree, snapshot_read);
+  if (!recovery) {
+    return std::unexpected(recovery.error());
+  }
+  if (Result<void> possible = refuse_to_rescue(*directory, *recovery); !possible) {
+    return std::unexpected(possible.error());
+  }
+  RescueReport report{.done = act, .text = storage::describe(*directory, *recovery)};
+  const End end = end_of(*recovery);
+  const NodeId node = number_of(directory->identity(), *recovery);
+  Survivor survivor(assemble(*directory, paxos::Cluster{}, *recovery, std::move(tree)));
+  const Result<std::size_t> sessions = survivor.end_sessions();
+  if (!sessions) {
+    return std::unexpected(sessions.error());
+  }
+  report.text += describe(end, survivor.tree(), *sessions);
+  if (act) {
+    if (Result<void> written = write_directory(disk, to, survivor, node); !written) {
+      return std::unexpected(written.error());
+    }
+    report.text += describe_next(to, node);
+  }
+  return report;
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,62 @@
+#pragma once
+
+// What a start does before there is a server: opens the data directory, reads snapshot and log back, and continues the
+// log. Refuses to start on damage that may have cost acknowledged writes.
+
+#include <expected>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/result.hpp"
+#include "net/listener.hpp"
+#include "paxos/cluster.hpp"
+#include "replica/replica.hpp"
+#include "server/config/config.hpp"
+#include "server/disk/snapshotter.hpp"
+#include "server/process/exit_codes.hpp"
+#include "server/process/signals.hpp"
+#include "server/startup/doorkeeper.hpp"
+#include "storage/data_directory.hpp"
+#include "storage/disk.hpp"
+#include "storage/wal.hpp"
+
+namespace quorate::server {
+
+struct StartFailure {
+  ExitCode code = ExitCode::unexpected;
+  std::string message;
+};
+
+template <class T>
+class [[nodiscard]] Started : public std::expected<T, StartFailure> {
+ public:
+  using std::expected<T, StartFailure>::expected;
+};
+
+// What the start cost; nothing where it did not take place. The log's part includes carrying its entries out.
+struct StartFigures {
+  std::optional<std::uint64_t> snapshot_us;
+  std::optional<std::uint64_t> log_us;
+  std::optional<std::uint64_t> entries;  // Of the log.
+  std::optional<std::uint64_t> whole_us;
+};
+
+struct OpenedData {
+  std::unique_ptr<storage::DataDirectory> directory;
+  std::unique_ptr<storage::Wal> wal;
+  replica::Restored restored;
+  paxos::Cluster cluster;  // That this server belongs to.
+  KnownSnapshots snapshots;
+  StartFigures figures;  // Until the log was read.
+};
+
+// A server that is to be one of several, and belongs to no cluster yet, finds one first, over `peers`, where the others
+// connect. With `signals`, a stop that is asked for meanwhile, or while snapshot or log are read, ends it: a failure
+// with ExitCode::stopped. `door` is kept while others are waited for.
+Started<OpenedData> open_data(const Config& config, storage::Disk& disk, std::vector<net::Listener>& peers,
+                              Signals* signals = nullptr, Doorkeeper* door = nullptr);
+
+}  // namespace quorate::server

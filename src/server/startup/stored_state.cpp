@@ -1,0 +1,79 @@
+#include "server/startup/stored_state.hpp"
+
+#include <fmt/format.h>
+#include <utility>
+
+#include "net/clock.hpp"
+#include "server/peers/founding_desk.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/worker.hpp"
+#include "storage/snapshots.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+constexpr std::int64_t line_ms = 5000;
+
+}  // namespace
+
+StopWatch::StopWatch(Signals* signals)
+    : signals_(signals), began_(net::monotonic_now()), next_line_(after_ms(began_, line_ms)) {}
+
+bool StopWatch::look() {
+  const MonoTime now = net::monotonic_now();
+  MonoTime due = next_line_;
+  if (now >= due && next_line_.compare_exchange_strong(due, after_ms(now, line_ms))) {
+    log_info(fmt::format("reading the data, since {} s", elapsed_us(began_, now) / 1'000'000));
+  }
+  if (!asked_ && signals_ != nullptr && signals_->take_stop()) {
+    asked_ = true;
+  }
+  return asked_;
+}
+
+Result<storage::Recovery> read_state(storage::DataDirectory& directory, StopWatch& stop, tree::Tree& tree,
+                                     MonoTime& snapshot_read) {
+  const storage::SnapshotSink sink{.reset = [&tree] { tree = tree::Tree::for_loading(); },
+                                   .item = [&tree, &stop](const tree::SnapshotItem& item) -> Result<void> {
+                                     if (stop.is_asked_for()) {
+                                       return failure(ErrorCode::refused, "a stop was asked for");
+                                     }
+                                     return tree.load(item);
+                                   },
+                                   .finish =
+                                       [&tree, &snapshot_read] {
+                                         auto finished = tree.finish_loading(run_in_parallel);
+                                         snapshot_read = net::monotonic_now();
+                                         return finished;
+                                       }};
+  Result<storage::Recovery> recovery = storage::recover(
+      directory, sink, run_in_parallel, storage::RecoverOptions{.should_stop = [&stop] { return stop.look(); }});
+  if (recovery && !recovery->header) {
+    tree = tree::Tree(0);  // The log's first entry brings the secret.
+  }
+  return recovery;
+}
+
+replica::Restored assemble(const storage::DataDirectory& directory, const paxos::Cluster& cluster,
+                           storage::Recovery& recovery, tree::Tree&& tree) {
+  const storage::Identity& identity = directory.identity();
+  recovery.log.recovered.time = tree.last_time();
+  replica::Restored restored{.log = std::move(recovery.log.recovered),
+                             .tree = std::move(tree),
+                             .streams = {},
+                             .cluster_high = identity.cluster_high,
+                             .cluster_low = identity.cluster_low};
+  if (recovery.header) {
+    restored.zxid_base = recovery.header->zxid_base;
+    restored.streams = recovery.header->streams;
+    restored.feature_level = recovery.header->feature_level;
+    restored.pending_change = recovery.header->pending_change;
+  }
+  if (restored.log.configuration_entry == raft::LogId{}) {
+    restored.log.configuration = founders_configuration(cluster);
+  }
+  return restored;
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,118 @@
+#pragma once
+
+// Carries a plan's faults out, and does what operators do: starts what is down, replaces what is lost, changes
+// the members. Damage that only peers can mend is done to a minority at a time (F-004).
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "base/prng.hpp"
+#include "sim/cluster/server.hpp"
+#include "sim/cluster/workload.hpp"
+#include "sim/plan/faults.hpp"
+
+namespace quorate::sim {
+
+class Nemesis {
+ public:
+  Nemesis(const Surroundings& around, std::vector<std::unique_ptr<Server>>& servers, const Workload& workload,
+          Prng prng);
+
+  void begin(const std::vector<Fault>& faults);
+  // Everything is well again from now on, as far as machines and links go; but for the outcasts, if there are any.
+  void heal();
+
+  // Operators leave the members as they are from now on.
+  void rest() { is_at_rest_ = true; }
+
+  // So many disks are damaged that those who are left are no majority, and nobody may replace the others (F-004).
+  [[nodiscard]] bool is_beyond_repair() const;
+  // Most disks have forgotten what was committed (F-706): nothing is as it should be any more, but for R-907.
+  [[nodiscard]] bool has_relapsed() const { return has_relapsed_; }
+  // Who leads the highest term, if anybody does.
+  [[nodiscard]] Server* leader() const;
+  [[nodiscard]] const std::vector<std::uint64_t>& counts() const { return counts_; }
+
+ private:
+  void strike(const Fault& drawn);
+  // These tell whether there was something to strike.
+  bool strike(const Fault& fault, Server& server);
+  void strike_weather(const Fault& fault);
+  bool strike_links(const Fault& fault, Server& server);
+  bool strike_process(const Fault& fault, Server& server);
+  bool strike_disk(const Fault& fault, Server& server);
+  bool strike_clock(const Fault& fault, Server& server);
+  bool strike_road(const Fault& fault, NodeId from);
+  bool be_late(const Fault& fault, NodeId id);
+  void open_gap(NodeId from, NodeId to, std::int64_t for_us, MonoTime end);
+  bool let_operators(const Fault& fault, Server& server);
+  bool strike_members(const Fault& fault);
+  bool strike_rivals(const Fault& fault);
+  bool strike_amid_change(const Fault& fault);
+  void lie_in_wait(NodeId leader);
+  void spring(const Fault& fault, Server& leading);
+  void insist(std::uint64_t seed, MonoTime end);
+  [[nodiscard]] Server* who_changes_members() const;
+  [[nodiscard]] std::vector<raft::Member> draw_change(const Server& leading, std::uint64_t seed) const;
+  [[nodiscard]] std::vector<raft::Member> draw_exchange(const Server& leading, std::uint64_t seed) const;
+  [[nodiscard]] std::vector<raft::Member> draw_members(const Server& leading, std::uint64_t seed) const;
+  bool lose_joiner(const Fault& fault);
+  bool exchange_directories(const Fault& fault, Server& server);
+  bool put_back(const Fault& fault, Server& server);
+  bool lose_some(const Fault& fault, Server& server, std::optional<Server::Damage> damage);
+  [[nodiscard]] bool may_join_lost(const raft::Core& leading) const;
+  bool cut_for(const Fault& fault, const std::function<bool(NodeId from, NodeId to)>& is_cut);
+  void thin_out(NodeId id, std::int64_t for_us);
+  void flap(Server& server, std::int64_t every_us, MonoTime end);
+  void harass(Server& server);
+  void storm(Server& server, std::int64_t every_us, MonoTime end);
+  void starve(Server& server, std::int64_t pause_max_us, MonoTime end);
+  void strobe(Server& server, std::int64_t jump_ms, MonoTime end);
+  void down(Server& server, bool power, std::int64_t for_us);
+  void end_hang(Server& server);
+  void notice_death(const Server& dead);
+  void ruin(std::uint64_t of);
+  bool relapse(Server& witness);
+  void meet_again(Server& witness, Index until, MonoTime deadline);
+  void supervise();
+  void replace_lost();
+  [[nodiscard]] bool may_lose(const Server& server) const;
+  [[nodiscard]] bool is_followed(const Server& leading) const;
+  [[nodiscard]] Server& chosen(NodeId id) const;
+  [[nodiscard]] Server* find(NodeId id) const;
+  [[nodiscard]] NodeId neighbour(NodeId id, int step) const;
+  // What is put right when its time is over, unless everything was healed before.
+  void until(std::int64_t for_us, std::function<void()> undo);
+
+  // Its incarnation is never a member again.
+  [[nodiscard]] static bool was_removed(const raft::Configuration& now, const Server& server);
+  [[nodiscard]] static bool is_settled(const raft::Core& core) {
+    return !raft::is_joint(core.configuration()) && core.configuration_id().index <= core.commit_index();
+  }
+
+  static constexpr std::int64_t start_us = 20'000;  // A start takes so long at least.
+
+  Surroundings around_;
+  std::vector<std::unique_ptr<Server>>& servers_;
+  const Workload& workload_;
+  Prng prng_;
+  bool is_healed_ = false;
+  bool is_at_rest_ = false;
+  bool is_ruined_ = false;
+  bool has_relapsed_ = false;
+  std::vector<MonoTime> down_until_;
+  // F-502: waits for so many configurations more that a leader appends, until then.
+  struct Ambush {
+    Fault fault;
+    std::uint64_t steps = 0;
+    MonoTime until{};
+  };
+  std::optional<Ambush> ambush_;
+  MonoTime disk_lost_{};               // The newest time, which the leader may not know of yet.
+  std::vector<std::uint64_t> counts_;  // By kind.
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,127 @@
+// Changes of the members that are struck on their way (F-502), or asked for too early.
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/cluster/nemesis.hpp"
+
+namespace quorate::sim {
+namespace {
+
+constexpr std::int64_t patience_us = 5'000'000;  // Until the step comes at which a change is struck.
+constexpr std::int64_t insist_us = 500;          // Between two requests.
+constexpr std::size_t voters_left = 3;
+
+bool contains(const std::vector<NodeId>& ids, NodeId id) {
+  return std::ranges::find(ids, id) != ids.end();
+}
+
+// The smallest majority of the newest voters, with its leader: first who comes, then who stays.
+std::vector<NodeId> new_side(const raft::Configuration& newest, NodeId leader) {
+  std::vector<NodeId> side;
+  for (const raft::Member& member : newest.members) {
+    if (member.role == raft::MemberRole::voter) {
+      side.push_back(member.id);
+    }
+  }
+  const std::size_t majority = side.size() / 2 + 1;
+  std::ranges::sort(side, {}, [&](NodeId id) {
+    const int rank = id == leader ? 0 : contains(newest.outgoing, id) ? 2 : 1;
+    return std::pair(rank, id);
+  });
+  side.resize(majority);
+  if (!contains(side, leader)) {
+    side.push_back(leader);
+  }
+  return side;
+}
+
+}  // namespace
+
+// All who can come, for all but as many of the others as are needed: the new majority could do without the old one.
+std::vector<raft::Member> Nemesis::draw_exchange(const Server& leading, std::uint64_t seed) const {
+  const raft::Configuration& now = leading.core().configuration();
+  std::vector<raft::Member> target;
+  std::vector<raft::Member> others;
+  for (const auto& server : servers_) {
+    const raft::Member* member = raft::find_member(now, server->id());
+    if (member != nullptr) {
+      (server->id() == leading.id() ? target : others).push_back(*member);
+    } else if (server->is_serving() && !was_removed(now, *server)) {
+      target.push_back(server->as_member(raft::MemberRole::voter));
+    }
+  }
+  Prng choice(seed);
+  while (target.size() < voters_left && !others.empty()) {
+    const auto next = others.begin() + static_cast<std::ptrdiff_t>(choice.below(others.size()));
+    target.push_back(*next);
+    others.erase(next);
+  }
+  std::ranges::sort(target, {}, &raft::Member::id);
+  return target;
+}
+
+std::vector<raft::Member> Nemesis::draw_change(const Server& leading, std::uint64_t seed) const {
+  return seed % 2 == 0 ? draw_exchange(leading, seed) : draw_members(leading, seed);
+}
+
+bool Nemesis::strike_amid_change(const Fault& fault) {
+  Server* from = who_changes_members();
+  if (from == nullptr) {
+    return false;
+  }
+  const auto seed = static_cast<std::uint64_t>(fault.amount);
+  ambush_ = Ambush{.fault = fault, .steps = seed % 3, .until = after_us(around_.scheduler.now(), patience_us)};
+  return from->change_members(draw_change(*from, seed)).has_value() || workload_.changes_members();
+}
+
+// A leader has appended a configuration, and nobody else has heard of it.
+void Nemesis::lie_in_wait(NodeId leader) {
+  if (!ambush_ || ambush_->until < around_.scheduler.now()) {
+    return;
+  }
+  if (ambush_->steps > 0) {
+    --ambush_->steps;
+    return;
+  }
+  around_.scheduler.after(0, [this, fault = std::exchange(ambush_, std::nullopt)->fault, leader] {
+    Server& leading = *find(leader);
+    if (!is_healed_ && leading.is_serving()) {
+      spring(fault, leading);
+    }
+  });
+}
+
+void Nemesis::spring(const Fault& fault, Server& leading) {
+  const NodeId id = leading.id();
+  const NodeId confidant = neighbour(id, 1);
+  const std::vector<NodeId> side = new_side(leading.core().configuration(), id);
+  around_.trace.event(id, "amid", "a change of the members");
+  switch (fault.amount / 6 % 4) {
+    case 0:  // It is the only one who has that configuration.
+      (void)cut_for(fault, [id](NodeId from, NodeId to) { return (from == id) != (to == id); });
+      break;
+    case 1:  // One more has it.
+      (void)cut_for(fault, [id, confidant](NodeId from, NodeId to) {
+        return (from == id) != (to == id) && from != confidant && to != confidant;
+      });
+      break;
+    case 2:  // The others do, and it is gone.
+      down(leading, false, fault.for_us);
+      break;
+    default:  // A majority of the new ones has it, and is alone.
+      (void)cut_for(fault, [side](NodeId from, NodeId to) { return contains(side, from) != contains(side, to); });
+      break;
+  }
+}
+
+// As an operator in a hurry does, who does not read why he is refused.
+void Nemesis::insist(std::uint64_t seed, MonoTime end) {
+  Server* from = who_changes_members();
+  const bool is_taken = from != nullptr && from->change_members(draw_change(*from, seed)).has_value();
+  if (!is_taken && around_.scheduler.now() < end) {
+    until(insist_us, [this, seed, end] { insist(seed, end); });
+  }
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,284 @@
+// What operators do: they change the members, start what is down, replace what is lost, and in the end heal everything.
+
+#include <algorithm>
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "sim/cluster/nemesis.hpp"
+
+namespace quorate::sim {
+namespace {
+
+constexpr std::int64_t supervision_us = 200'000;
+constexpr std::uint64_t awaited_looks = 10;  // Until a removed server's disk is cleared, on average.
+
+}  // namespace
+
+bool Nemesis::let_operators(const Fault& fault, Server& server) {
+  switch (fault.kind) {
+    case Fault::Kind::members:
+      return strike_members(fault);
+    case Fault::Kind::rivals:
+      return strike_rivals(fault);
+    case Fault::Kind::amid_change:
+      return strike_amid_change(fault);
+    case Fault::Kind::insist:
+      insist(static_cast<std::uint64_t>(fault.amount), after_us(around_.scheduler.now(), fault.for_us));
+      return true;
+    case Fault::Kind::lose_joiner:
+      return lose_joiner(fault);
+    case Fault::Kind::copy:
+      return exchange_directories(fault, server);
+    case Fault::Kind::put_back:
+      return put_back(fault, server);
+    case Fault::Kind::twin:
+      server.set_twin(true);
+      until(fault.for_us, [&server] { server.set_twin(false); });
+      return true;
+    case Fault::Kind::transfer: {
+      Server* from = leader();
+      return from != nullptr && (fault.amount == 0 || server.id() != from->id()) &&
+             from->transfer(server.id() == from->id() ? neighbour(from->id(), 1) : server.id()).has_value();
+    }
+    case Fault::Kind::snapshot: {
+      const bool may_write = server.is_serving() && !server.is_paused();
+      if (may_write) {
+        server.take_snapshot();
+      }
+      return may_write;
+    }
+    default:
+      fail("operators do nothing else");
+  }
+}
+
+// The leader may still take a lost joiner for a healthy one, and give it its vote: the others have to be able to do
+// without it then.
+bool Nemesis::may_join_lost(const raft::Core& leading) const {
+  const auto& change = std::get<raft::Leader>(leading.role_state()).change;
+  std::ptrdiff_t voters = 0;
+  std::ptrdiff_t sound = 0;
+  for (const raft::Member& member : change ? change->target : leading.configuration().members) {
+    const Server* server = find(member.id);
+    const bool is_sound = server != nullptr && server->is_serving() && !server->is_in_doubt() &&
+                          server->incarnation() == member.incarnation_high;
+    voters += member.role == raft::MemberRole::voter ? 1 : 0;
+    sound += member.role == raft::MemberRole::voter && is_sound ? 1 : 0;
+  }
+  return sound - 1 > voters / 2;
+}
+
+// Who is no voter yet has promised nothing that counts: it may lose its disk at any time.
+bool Nemesis::lose_joiner(const Fault& fault) {
+  const Server* leading = leader();
+  if (leading == nullptr || !is_followed(*leading) || !may_join_lost(leading->core()) || workload_.changes_members()) {
+    return false;
+  }
+  const raft::Core& core = leading->core();
+  const raft::Configuration& committed = core.configuration_at(core.commit_index()).configuration;
+  for (const auto& server : servers_) {
+    const raft::Member* member = raft::find_member(core.configuration(), server->id());
+    const bool has_voice =
+        raft::is_voter(core.configuration(), server->id()) || raft::is_voter(committed, server->id());
+    if (member != nullptr && member->incarnation_high == server->incarnation() && !has_voice) {
+      down(*server, false, fault.for_us);
+      server->wipe();
+      disk_lost_ = around_.scheduler.now();
+      return true;
+    }
+  }
+  return false;
+}
+
+// F-706: whoever is started there is not who the others know by that id, and has to say so.
+bool Nemesis::exchange_directories(const Fault& fault, Server& server) {
+  const Server* other = find(neighbour(server.id(), 1));
+  if (other == nullptr || other == &server || !other->is_serving() || other->is_in_doubt() || server.is_out()) {
+    return false;
+  }
+  down(server, false, fault.for_us);
+  if (server.serves_from(*other)) {
+    around_.judges.violate("F-706", "a server runs with another one's directory");
+  }
+  return true;
+}
+
+// F-706: it has forgotten votes and entries, so the others have to be able to do without it (docs/backups.md).
+bool Nemesis::put_back(const Fault& fault, Server& server) {
+  if (!may_lose(server)) {
+    return false;
+  }
+  down(server, false, fault.for_us);
+  return server.put_back_copy();
+}
+
+// The leader, once it knows of every disk that was lost.
+Server* Nemesis::who_changes_members() const {
+  const MonoTime known = after_us(disk_lost_, 2 * around_.knobs.timing.election_us);
+  return raw(disk_lost_) != 0 && around_.scheduler.now() < known ? nullptr : leader();
+}
+
+bool Nemesis::strike_members(const Fault& fault) {
+  Server* from = who_changes_members();
+  return from != nullptr &&
+         from->change_members(draw_members(*from, static_cast<std::uint64_t>(fault.amount))).has_value();
+}
+
+// F-506: the first one wins, and every other one is told so, wherever he asks.
+bool Nemesis::strike_rivals(const Fault& fault) {
+  if (!strike_members(fault)) {
+    return false;
+  }
+  const Server* first = leader();
+  if (first == nullptr || first->core().role() != raft::Role::leader ||
+      !std::get<raft::Leader>(first->core().role_state()).change) {
+    return false;
+  }
+  const std::vector<raft::Member> wanted = draw_members(*first, static_cast<std::uint64_t>(fault.amount) + 1);
+  for (const auto& server : servers_) {
+    const bool may_take_it =
+        server->is_serving() && server.get() != first && server->core().role() == raft::Role::leader;
+    if (!may_take_it && server->change_members(wanted)) {
+      around_.judges.violate("F-506", "two changes of the members are taken at once");
+    }
+  }
+  return true;
+}
+
+// Each machine flips with some chance: out of the cluster, or into it as voter or learner, or from one to the other.
+std::vector<raft::Member> Nemesis::draw_members(const Server& leading, std::uint64_t seed) const {
+  std::vector<raft::Member> target = leading.core().configuration().members;
+  Prng choice(seed);
+  const std::uint64_t rarity = 2 + choice.below(4);
+  for (const auto& server : servers_) {
+    if (!choice.chance(1, rarity)) {
+      continue;
+    }
+    const auto at = std::ranges::find(target, server->id(), &raft::Member::id);
+    if (at == target.end()) {
+      target.push_back(server->as_member(choice.chance(1, 4) ? raft::MemberRole::learner : raft::MemberRole::voter));
+    } else if (raft::is_awaited(*at)) {
+      *at = server->as_member(raft::MemberRole::voter);
+    } else if (at->role == raft::MemberRole::learner) {
+      at->role = raft::MemberRole::voter;
+    } else if (choice.chance(1, 3)) {
+      at->role = raft::MemberRole::learner;
+    } else {
+      target.erase(at);
+    }
+  }
+  std::ranges::sort(target, {}, &raft::Member::id);
+  return target;
+}
+
+// Somebody starts what is down, and takes care of what cannot start or is not who it was.
+void Nemesis::supervise() {
+  const Server* leading = leader();
+  const bool may_replace = !is_ruined_ || (leading != nullptr && is_followed(*leading));
+  for (const auto& server : servers_) {
+    if (server->is_out() && may_replace && !has_relapsed_) {
+      down(*server, false, start_us);
+      server->wipe();
+    }
+    if (!server->is_up() && !server->is_out() && around_.scheduler.now() >= down_until_[raw(server->id()) - 1]) {
+      server->start();
+    }
+  }
+  replace_lost();
+  around_.scheduler.after(supervision_us, [this] { supervise(); });
+}
+
+bool Nemesis::was_removed(const raft::Configuration& now, const Server& server) {
+  return std::ranges::any_of(now.removed, [&server](const raft::RemovedMember& removed) {
+    return removed.id == server.id() && removed.incarnation_high == server.incarnation();
+  });
+}
+
+void Nemesis::replace_lost() {
+  Server* from = leader();
+  if (is_at_rest_ || from == nullptr || !is_settled(from->core())) {
+    return;
+  }
+  const raft::Configuration& now = from->core().configuration();
+  for (const auto& server : servers_) {
+    const raft::Member* member = raft::find_member(now, server->id());
+    const bool is_gone = was_removed(now, *server);
+    const bool is_awaited = member != nullptr && raft::is_awaited(*member);
+    const bool is_another = member != nullptr && member->incarnation_high != server->incarnation();  // F-702.
+    // F-504: it may run on, unless somebody waits for that machine.
+    const std::uint64_t looks = is_awaited || is_another ? awaited_looks : around_.knobs.removed_looks;
+    if ((member == nullptr || is_awaited || is_another) && is_gone && prng_.chance(1, looks) && !server->is_paused()) {
+      // Whoever wants the machine back begins with an empty disk.
+      down(*server, false, start_us);
+      server->wipe();
+      return;
+    }
+    if (workload_.admits_members()) {
+      continue;
+    }
+    std::vector<raft::Member> target = now.members;
+    if (is_awaited && !is_gone && server->is_serving()) {  // It was added before it was heard of, and has come.
+      *std::ranges::find(target, server->id(), &raft::Member::id) = server->as_member(member->role);
+    } else if (member != nullptr && !is_awaited && member->incarnation_high != server->incarnation()) {
+      std::erase_if(target, [&server](const raft::Member& each) { return each.id == server->id(); });
+    } else if (member == nullptr && server->incarnation() != raw(server->id()) && !is_gone && server->is_serving()) {
+      const bool is_learner = raw(server->id()) > around_.knobs.servers && around_.knobs.spares == 0;
+      target.push_back(server->as_member(is_learner ? raft::MemberRole::learner : raft::MemberRole::voter));
+      std::ranges::sort(target, {}, &raft::Member::id);
+    } else {
+      continue;
+    }
+    // Refused, for who may not come back (there are enough voters, say): the next one may be the one who has to go.
+    if (from->change_members(std::move(target))) {
+      return;
+    }
+  }
+}
+
+// F-003: for ever, whatever else is healed. Between two blows it is well for a moment.
+void Nemesis::harass(Server& server) {
+  const std::int64_t election = around_.knobs.timing.election_us;
+  const std::int64_t for_us = prng_.between(election / 2, 4 * election);
+  const std::uint64_t blow = prng_.below(5);
+  const auto cut = [this, for_us](NodeId from, NodeId to) {
+    around_.network.cut(from, to);
+    around_.scheduler.after(for_us, [this, from, to] { around_.network.mend(from, to); });
+  };
+  if (blow == 0 && server.is_up()) {
+    server.pause(for_us);
+  } else if (blow == 1) {
+    down(server, prng_.chance(1, 2), for_us);
+  } else {
+    for (const auto& other : servers_) {
+      if (other.get() != &server && blow != 2) {
+        cut(server.id(), other->id());
+      }
+      if (other.get() != &server && blow != 3) {
+        cut(other->id(), server.id());
+      }
+    }
+  }
+  around_.scheduler.after(for_us + prng_.between(0, election / 2), [this, &server] { harass(server); });
+}
+
+void Nemesis::heal() {
+  is_healed_ = true;
+  around_.network.mend_all();
+  around_.network.weather() = Weather{};
+  for (const auto& server : servers_) {
+    around_.network.set_lag(server->id(), 0);
+    around_.network.set_pace(server->id(), 0);
+    server->heal();
+    if (server->is_hung()) {
+      end_hang(*server);
+    }
+    down_until_[raw(server->id()) - 1] = MonoTime{};
+  }
+  for (const auto& server : servers_) {
+    if (around_.knobs.is_outcast(server->id())) {
+      harass(*server);
+    }
+  }
+}
+
+}  // namespace quorate::sim

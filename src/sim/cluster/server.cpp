@@ -1,0 +1,597 @@
+#include "sim/cluster/server.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+#include <variant>
+
+#include "base/ensure.hpp"
+#include "raft/describe.hpp"
+#include "replica/members/peer_admission.hpp"
+#include "sim/cluster/place.hpp"
+#include "sim/cluster/server_process.hpp"
+#include "wire/configuration.hpp"
+
+namespace quorate::sim {
+namespace {
+
+const storage::Paths paths{.data = "data", .log = "data"};
+constexpr std::uint64_t cluster_high = 7;
+constexpr std::uint64_t cluster_low = 8;
+
+// Which incarnation a message is meant for: the member's, or the removed one's, who is told of that for a while.
+std::uint64_t incarnation_of(const raft::Configuration& configuration, NodeId id) {
+  if (const raft::Member* member = raft::find_member(configuration, id)) {
+    return member->incarnation_high;
+  }
+  std::uint64_t newest = 0;
+  for (const raft::RemovedMember& removed : configuration.removed) {
+    newest = removed.id == id ? std::max(newest, removed.incarnation_high) : newest;
+  }
+  return newest;
+}
+
+// Answers count in quorums; requests do not, and who speaks first may know more of the members than this server
+//
+bool is_answer(const wire::PeerMessage& message) {
+  const auto* known = std::get_if<raft::Message>(&message);
+  return known != nullptr &&
+         (std::holds_alternative<raft::VoteReply>(*known) || std::holds_alternative<raft::AppendReply>(*known) ||
+          std::holds_alternative<raft::HeartbeatReply>(*known) || std::holds_alternative<raft::SnapshotReply>(*known));
+}
+
+// F-405: now and then a counter of milliseconds with 31 or 32 bits would end in this run.
+std::int64_t draw_uptime_us(Prng& prng) {
+  const std::int64_t end_ms = std::int64_t{1} << prng.between(31, 32);
+  const auto usual_us = static_cast<std::int64_t>(prng.below(1'000'000'000));
+  return prng.chance(1, 8) ? end_ms * 1000 - usual_us % 60'000'000 : usual_us;
+}
+
+}  // namespace
+
+Server::Server(NodeId id, const Surroundings& around, const raft::Configuration& founding, bool is_founder,
+               std::uint64_t seed)
+    : id_(id),
+      around_(around),
+      founding_(founding),
+      is_founder_(is_founder),
+      prng_(seed),
+      clock_(draw_uptime_us(prng_)),
+      incarnation_(raw(id)),
+      conduct_(around.judges) {
+  if (is_founder) {
+    around_.judges.begins_at(id, around_.knobs.first_term);
+  }
+  set_version(1 + static_cast<std::uint32_t>(seed % 2));
+  if (around_.knobs.mixes_priorities && seed % 3 == 0) {
+    priority_ = 1 + static_cast<unsigned>(seed % raft::priority_default);
+  }
+}
+
+Server::~Server() = default;
+
+void Server::tell(std::string_view what, std::string_view words) {
+  around_.trace.event(id_, what, words);
+}
+
+raft::Member Server::as_member(raft::MemberRole role) const {
+  return raft::Member{.id = id_,
+                      .incarnation_high = incarnation_,
+                      .incarnation_low = raw(id_),
+                      .role = role,
+                      .address = place_of(id_, role)};
+}
+
+const raft::Core& Server::core() const {
+  return process_->program->core();
+}
+
+bool Server::takes_clients() const {
+  return process_->program->takes_clients();
+}
+
+bool Server::is_low_on_space() const {
+  return process_->wal->low_on_space();
+}
+
+std::uint64_t Server::log_room() const {
+  return process_->wal->room();
+}
+
+bool Server::waits_for_disk() const {
+  return process_->writes_end > after_us(around_.scheduler.now(), 2 * around_.knobs.flush_max_us);
+}
+
+std::int64_t Server::pause_left_us() const {
+  return std::max<std::int64_t>(0, elapsed_us(around_.scheduler.now(), paused_until_));
+}
+
+// ---- Start.
+
+raft::Config Server::config() {
+  const Knobs& knobs = around_.knobs;
+  const auto has = [&](bool it) { return (!knobs.mixes_switches || prng_.chance(1, 2)) && it; };
+  return raft::Config{.self = id_,
+                      .incarnation = raft::Incarnation{.high = incarnation_, .low = raw(id_)},
+                      .limits = around_.knobs.limits,
+                      .timing = around_.knobs.timing,
+                      .has_pre_vote = has(knobs.has_pre_vote),
+                      .has_check_quorum = has(knobs.has_check_quorum),
+                      .has_stickiness = has(knobs.has_stickiness),
+                      .has_leases = around_.knobs.has_leases,
+                      .lease = around_.knobs.lease,
+                      .priority = priority_,
+                      .codec = wire::configuration_codec()};
+}
+
+// What storage makes of the disk; the program gets it from `restart`, once the judges have seen it.
+Result<std::unique_ptr<Server::Process>> Server::open(Restart& restart) {
+  auto process = std::make_unique<Process>(boot(counters_));
+  const storage::Identity fresh{.cluster_high = cluster_high,
+                                .cluster_low = cluster_low,
+                                .node = id_,
+                                .incarnation_high = incarnation_,
+                                .incarnation_low = raw(id_)};
+  Result<storage::DataDirectory> directory = storage::DataDirectory::open(disk_, paths, fresh);
+  if (!directory) {
+    return std::unexpected(directory.error());
+  }
+  process->directory = std::make_unique<storage::DataDirectory>(std::move(*directory));
+  Result<storage::Recovery> recovery = storage::recover(*process->directory, process->program->sink(), {});
+  if (!recovery) {
+    return std::unexpected(recovery.error());
+  }
+  for (const storage::Damage& damage : recovery->damage) {
+    tell("damage", storage::describe(damage));
+    counters_.torn_tails += damage.kind == storage::Damage::Kind::torn_tail ? 1U : 0U;
+  }
+  if (!recovery->may_start()) {
+    return failure(ErrorCode::corrupt, storage::describe(recovery->damage.front()));
+  }
+  if (Result<void> begun = process->directory->begin_start(recovery->starts); !begun) {
+    return std::unexpected(begun.error());
+  }
+  Result<std::unique_ptr<storage::Wal>> wal =
+      storage::Wal::open(*process->directory,
+                         storage::WalConfig{.segment_bytes = around_.knobs.segment_bytes,
+                                            .recycled_segments_max = around_.knobs.recycled_segments},
+                         recovery->log.position);
+  if (!wal) {
+    return std::unexpected(wal.error());
+  }
+  process->wal = std::move(*wal);
+  process->keeper.emplace(*process->directory);
+  process->sender.emplace(*process->directory);
+  process->receiver.emplace(*process->directory);
+  if (recovery->snapshot) {
+    process->keeper->trust(recovery->snapshot->index);
+    process->snapshot_index = recovery->snapshot->index;
+  }
+  restart.log = std::move(recovery->log.recovered);
+  restart.header = std::move(recovery->header);
+  restart.identity = process->directory->identity();
+  return process;
+}
+
+void Server::start() {
+  ensure(process_ == nullptr && !is_out_, "only what is down is started");
+  ++lives_;
+  ++counters_.starts;
+  if (around_.knobs.forgets_everything) {
+    disk_.replace();
+  }
+  if (std::exchange(may_be_purged_, false) && !disk_.has_bad_sectors()) {
+    may_refuse_ = false;
+    may_lack_end_ = false;
+  }
+  tempt_fate();
+  Restart restart;
+  restart.config = config();
+  Result<std::unique_ptr<Process>> opened = open(restart);
+  if (has_met_fate()) {  // In the midst of its recovery (F-206).
+    ++counters_.cut_short_recoveries;
+    return;
+  }
+  if (!opened) {
+    // Bad sectors are for the operator as well: whoever cannot read its disk does not write to it either.
+    const bool is_unreadable = opened.error().code == ErrorCode::io && disk_.has_bad_sectors();
+    if (opened.error().code == ErrorCode::corrupt || is_unreadable) {
+      is_out_ = true;
+      ++counters_.refused_starts;
+      tell("refuses", opened.error().message);
+      if (!may_refuse_ && !disk_.has_bad_sectors()) {
+        around_.judges.violate("I-107", "after a crash alone " + opened.error().message);
+      }
+    } else {
+      tell("exits", opened.error().message);
+      crash(false);
+    }
+    return;
+  }
+  process_ = std::move(*opened);
+  process_->version = version_;
+  newest_version_ = std::max(newest_version_, version_);
+  around_.network.begin_anew(id_);
+  if (restart.log.configuration.members.empty() && is_founder_) {
+    restart.log.configuration = founding_;
+    restart.log.hard_state.term = std::max(restart.log.hard_state.term, around_.knobs.first_term);
+  }
+  const bool has_all = around_.judges.recovered(id_, restart.log, may_lack_end_);
+  is_in_doubt_ = !has_all || disk_.has_bad_sectors();  // A later start may look where this one did not.
+  if (!is_in_doubt_) {  // The damage has cost nothing, and is no excuse for what comes later.
+    may_refuse_ = false;
+    may_lack_end_ = false;
+  }
+  tell("start", fmt::format("life {} at {} with {} entries", lives_, raft::describe(restart.log.snapshot),
+                            restart.log.entries.size()));
+  restart.prng = Prng(prng_.next_u64());
+  process_->program->begin(std::move(restart));
+  conduct_.begins(core());
+  process_->role = core().role();
+  look_for_space();
+  tick();
+}
+
+// ---- End.
+
+void Server::crash(bool power) {
+  if (process_) {
+    conduct_.ends(core());
+    process_->cut_short(around_.knobs.tears_writes, prng_, disk_, counters_);
+  }
+  tell(power ? "power" : "kill");
+  process_.reset();
+  ended(power);
+  if (power) {
+    disk_.lose_power(prng_.next_u64());
+  } else {
+    disk_.restart();
+  }
+  if (is_paused()) {  // Perhaps with its clock (F-403), which goes on before anything is started there.
+    clock_.set_drift(around_.scheduler.now(), 0);
+  }
+  paused_until_ = MonoTime{};
+}
+
+void Server::heal() {
+  is_spared_ = true;
+  flush_lag_us_ = 0;
+  speed_percent_ = 100;
+  is_crowded_ = false;
+  set_twin(false);
+  disk_.set_capacity(UINT64_MAX);
+  disk_.set_read_only(false);
+  disk_.set_failing(false);
+  disk_.fail_no_more();
+  clock_.set_drift(around_.scheduler.now(), 0);
+}
+
+void Server::fail_stop(const Error& error) {
+  if (has_met_fate()) {
+    return;
+  }
+  ++counters_.failed_disks;
+  tell("exits", error.message);
+  crash(false);
+}
+
+void Server::pause(std::int64_t microseconds) {
+  tell("pause", std::to_string(microseconds) + " us");
+  paused_until_ = std::max(paused_until_, after_us(around_.scheduler.now(), microseconds));
+}
+
+void Server::wipe() {
+  ensure(process_ == nullptr, "a disk is replaced while the machine is down");
+  tell("wipe");
+  disk_.replace();
+  incarnation_ += 100;
+  is_founder_ = false;
+  former_disk_.reset();
+  is_hung_ = false;
+  is_out_ = false;
+  was_damaged_ = false;
+  may_refuse_ = false;
+  may_lack_end_ = false;
+  is_in_doubt_ = false;
+  around_.judges.wiped(id_, incarnation_);
+  conduct_ = Conduct(around_.judges);
+}
+
+// ---- Time.
+
+void Server::set_version(std::uint32_t feature_level) {
+  version_ = std::min(feature_level, wire::known_feature_level());
+}
+
+// R-121, as the server's desk for peers does it. False: the cluster writes what this version cannot read, so it ends,
+// and somebody puts the newer one in its place.
+bool Server::agree_on_version() {
+  Process& process = *process_;
+  if (process.program->feature_level() > process.version) {
+    tell("exits", "the cluster has gone on to a newer version");
+    version_ = process.program->feature_level();
+    crash(false);
+    return false;
+  }
+  std::uint32_t common = process.version;
+  for (const raft::Member& member : core().configuration().members) {
+    common = member.id == id_ ? common : std::min(common, process.versions[raw(member.id)]);
+  }
+  process.program->set_common_level(common);
+  const std::uint32_t level = process.program->feature_level();
+  const std::uint32_t before = std::exchange(process.feature_level, level);
+  counters_.raised_levels += before != 0 && level > before && core().role() == raft::Role::leader ? 1U : 0U;
+  return true;
+}
+
+void Server::tick() {
+  if (!agree_on_version()) {
+    return;
+  }
+  conduct_.ticks(core(), now());
+  process_->program->tick(now(), clock_.wall(around_.scheduler.now()));
+  judge_leadership();
+  judge_duties();
+  later(clock_.world_us(around_.knobs.tick_us) * 100 / speed_percent_, &Server::tick);
+  turn();
+  prove_last_record();
+}
+
+// ---- What comes in.
+
+// As the peer port asks, of who uses a member's id and address and belongs to another cluster (F-111).
+bool Server::lets_in(const Speaker& stranger) const {
+  const auto identity = [](std::uint64_t cluster, NodeId id, std::uint64_t incarnation, std::uint64_t life) {
+    return wire::PeerIdentity{.cluster = {.high = cluster, .low = cluster_low},
+                              .server = id,
+                              .incarnation = {.high = incarnation, .low = raw(id)},
+                              .start = life};
+  };
+  const std::uint64_t cluster = stranger.is_of_another_cluster ? cluster_high + 1 : cluster_high;
+  const replica::Acquaintance known{
+      .self = identity(cluster_high, id_, incarnation_, lives_),
+      .feature_level = process_->feature_level,
+      .incarnation = {.high = incarnation_of(core().configuration(), stranger.id), .low = raw(stranger.id)},
+      .removed = {}};
+  const wire::Hello hello{.feature_level = stranger.version,
+                          .sender = identity(cluster, stranger.id, stranger.incarnation, stranger.life),
+                          .receiver = id_};
+  return replica::judge_hello(known, hello) == wire::Verdict::welcome;
+}
+
+void Server::deliver(Speaker from, wire::PeerMessage&& message) {
+  if (!is_serving()) {
+    return;
+  }
+  if (is_paused()) {
+    ++process_->unread;
+    around_.scheduler.at(paused_until_, [this, life = lives_, from, message = std::move(message)]() mutable {
+      if (process_ != nullptr && lives_ == life) {
+        --process_->unread;
+        deliver(from, std::move(message));
+      }
+    });
+    return;
+  }
+  if (from.is_of_another_cluster && !lets_in(from)) {
+    ++counters_.refused_strangers;
+    return;
+  }
+  const std::uint64_t known = incarnation_of(core().configuration(), from.id);
+  const bool is_foreign =
+      (from.expects != 0 && from.expects != incarnation_) || (is_answer(message) && known != from.incarnation);
+  if (is_foreign) {
+    ++counters_.foreign_messages;
+    return;
+  }
+  process_->heard[raw(from.id)] = from.incarnation;
+  process_->spoke[raw(from.id)] = around_.scheduler.now();
+  process_->versions[raw(from.id)] = from.version;
+  if (from.life > process_->lives[raw(from.id)]) {
+    note_life(from.id, from.life);
+  }
+  const auto* known_message = std::get_if<raft::Message>(&message);
+  if (known_message != nullptr) {
+    ++counters_.messages[std::to_underlying(core().role())][known_message->index()];
+    conduct_.hears(core(), from.id, *known_message, now());
+  }
+  around_.trace.receive(from.id, id_, message);
+  const Result<void> taken = process_->program->step(from.id, std::move(message));
+  if (known_message != nullptr) {
+    conduct_.has_heard(core(), !taken);
+  }
+  if (!taken) {
+    refuse(taken.error());
+    return;
+  }
+  if (!around_.knobs.reads_all_first || process_->unread == 0) {
+    turn();
+  }
+}
+
+void Server::lost(NodeId peer) {
+  if (is_serving() && !is_paused()) {
+    process_->versions[raw(peer)] = 0;
+    process_->program->unreachable(peer);
+    turn();
+  }
+}
+
+// A later start of a peer is proof that the one before is dead, and what was on its way there is lost.
+void Server::note_life(NodeId peer, std::uint64_t life) {
+  if (std::exchange(process_->lives[raw(peer)], life) != 0) {
+    conduct_.learns_of_death(core(), peer);
+    process_->program->process_is_gone(peer);
+    process_->program->unreachable(peer);
+  }
+}
+
+void Server::meets_anew(NodeId peer, std::uint64_t life) {
+  constexpr std::int64_t notice_us = 500;
+  later(notice_us, [this, peer, life] {
+    if (process_->lives[raw(peer)] < life) {
+      note_life(peer, life);
+      turn();
+    }
+  });
+}
+
+void Server::gone(NodeId peer) {
+  if (is_serving() && !is_paused()) {
+    tell("gone", std::to_string(raw(peer)));
+    conduct_.learns_of_death(core(), peer);
+    process_->program->process_is_gone(peer);
+    turn();
+  }
+}
+
+Result<void> Server::change_members(std::vector<raft::Member> target) {
+  if (!is_serving() || is_paused()) {
+    return failure(ErrorCode::refused, "it is down");
+  }
+  for (raft::Member& member : target) {
+    member.address = place_of(member.id, member.role);
+  }
+  Result<void> begun = process_->program->change_members(std::move(target));
+  turn();
+  return begun;
+}
+
+Result<void> Server::transfer(NodeId target) {
+  if (!is_serving() || is_paused()) {
+    return failure(ErrorCode::refused, "it is down");
+  }
+  Result<void> begun = process_->program->transfer_leadership(target);
+  turn();
+  return begun;
+}
+
+// ---- A turn.
+
+void Server::turn() {
+  while (process_ != nullptr && !process_->is_amid_turn && process_->program->has_output()) {
+    obey();
+  }
+  if (process_ != nullptr && !process_->is_amid_turn) {
+    conduct_.rests(core(), now());
+  }
+}
+
+// F-205: now and then the processor is somebody else's for up to ten ticks, after what went to the disk and before the
+// rest; nothing comes in meanwhile.
+bool Server::is_held_up() {
+  constexpr std::uint64_t rarity = 100;
+  if (speed_percent_ >= 100 || !prng_.chance(1, rarity)) {
+    return false;
+  }
+  const std::int64_t held_us = prng_.between(0, 10 * around_.knobs.tick_us * 100 / speed_percent_);
+  pause(held_us + 1);  // What has come by then is behind the rest.
+  process_->is_amid_turn = true;
+  around_.scheduler.after(held_us, [this, life = lives_] {
+    if (process_ != nullptr && lives_ == life) {
+      process_->is_amid_turn = false;
+      speak();
+      turn();
+    }
+  });
+  return true;
+}
+
+// The fields of an output, in their order.
+void Server::obey() {
+  Process& process = *process_;
+  const raft::Core& core = process.program->core();
+  replica::Output& output = process.output;
+  process.program->take_output(output);
+  stage();
+  if (output.role) {
+    around_.trace.role(id_, core.role(), core.term());
+  }
+  if (core.role() == raft::Role::leader &&
+      std::pair(process.role, process.term) != std::pair(core.role(), core.term())) {
+    process.led_since = around_.scheduler.now();
+    around_.judges.led(core, around_.scheduler.now());
+  }
+  const bool leads = core.role() == raft::Role::leader;
+  counters_.deposed_full += process.role == raft::Role::leader && !leads && process.has_full_window ? 1U : 0U;
+  process.has_full_window = leads && std::ranges::any_of(core.peers(), [this](const raft::Progress& peer) {
+                              return peer.inflight_messages() == around_.knobs.limits.inflight_messages_max;
+                            });
+  process.role = core.role();
+  process.term = core.term();
+  if (core.commit_index() != process.commit) {
+    process.commit = core.commit_index();
+    around_.trace.commit(id_, process.commit);
+  }
+  around_.judges.turned(core);
+  conduct_.obeys(core, output);
+  begin_flush();
+  if (!is_held_up()) {
+    speak();
+  }
+}
+
+// The second half of an output: what others hear of it.
+void Server::speak() {
+  Process& process = *process_;
+  replica::Output& output = process.output;
+  for (auto& envelope : output.send) {
+    send(envelope.to, std::move(envelope.message));
+  }
+  if (output.can_apply) {
+    process.program->apply();
+  }
+  take_snapshot_in_time();
+  process.program->answer_reads(output);
+  serve_peers();
+  if (output.change) {
+    ++(output.change->done ? counters_.changes_done : counters_.changes_failed);
+    tell("members", output.change->done ? "changed" : output.change->reason);
+  }
+}
+
+void Server::send(NodeId to, wire::PeerMessage&& message) {
+  around_.trace.send(id_, to, message);
+  if (const auto* known = std::get_if<raft::Message>(&message)) {
+    around_.judges.sent(id_, to, *known);
+    conduct_.says(core(), to, *known);
+  }
+  // An answer goes back over the link that brought the request.
+  const Speaker speaker{
+      .id = id_,
+      .incarnation = incarnation_,
+      .expects = is_answer(message) ? process_->heard[raw(to)] : incarnation_of(core().configuration(), to),
+      .life = lives_,
+      .other_life = process_->lives[raw(to)],
+      .version = process_->version};
+  around_.network.send(speaker, to, std::move(message));
+}
+
+void Server::stage() {
+  Process& process = *process_;
+  const replica::Output& output = process.output;
+  if (!output.token) {
+    return;
+  }
+  if (output.hard_state) {
+    around_.trace.vote(id_, *output.hard_state);
+  }
+  for (const raft::Entry& entry : output.append) {
+    around_.trace.append(id_, entry);
+  }
+  if (!output.append.empty() && output.append.front().index <= process.closed_through) {
+    process.closed_through = previous(output.append.front().index);
+    ++counters_.deep_truncations;
+  }
+  around_.judges.staged(process.program->core(), *output.token, output.hard_state, output.append);
+  process.wal->stage(output.hard_state, output.append, output.commit_hint, *output.token);
+}
+
+void Server::take_snapshot_in_time() {
+  const Index newest = process_->snapshot_index;
+  if (process_->program->wants_snapshot(newest) || newest < process_->unreadable) {
+    take_snapshot();
+  }
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,245 @@
+#pragma once
+
+// One machine of the simulated cluster: a disk and a clock that stay, and a process that comes and goes. The process is
+// made of what runs in production: the storage, and over it a program, of which there are two.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/prng.hpp"
+#include "raft/core.hpp"
+#include "sim/cluster/network.hpp"
+#include "sim/cluster/program.hpp"
+#include "sim/cluster/surroundings.hpp"
+#include "sim/judges/conduct.hpp"
+#include "sim/kernel/clock.hpp"
+#include "sim/kernel/disk.hpp"
+#include "wire/feature_level.hpp"
+
+namespace quorate::sim {
+
+class Server {
+ public:
+  // `founding`: the members that the cluster was founded with; this machine is one of them or not.
+  Server(NodeId id, const Surroundings& around, const raft::Configuration& founding, bool is_founder,
+         std::uint64_t seed);
+
+  virtual ~Server();
+  Server(const Server&) = delete;
+  Server& operator=(const Server&) = delete;
+
+  // ---- Its life.
+  void start();
+  // The process ends; with `power` everything that was not synced may go too. An I/O that is under way may be cut
+  // short.
+  void crash(bool power);
+  void pause(std::int64_t microseconds);
+  // The disk is replaced by an empty one: another incarnation (F-311). It is down.
+  void wipe();
+  [[nodiscard]] bool is_up() const { return process_ != nullptr; }
+  [[nodiscard]] bool is_serving() const { return is_up() && !is_out_; }
+  // Its disk is damaged so that it does not start without help.
+  [[nodiscard]] bool is_out() const { return is_out_; }
+  [[nodiscard]] bool is_paused() const { return paused_until_ > around_.scheduler.now(); }
+  [[nodiscard]] std::int64_t pause_left_us() const;
+  // A flush that began while its disk hung (F-308) is not over: it can promise nothing.
+  [[nodiscard]] bool waits_for_disk() const;
+
+  // ---- What comes in.
+  void deliver(Speaker from, wire::PeerMessage&& message);
+  void lost(NodeId peer);
+  // Its link with this peer was made with an earlier process than the one that is there now.
+  void meets_anew(NodeId peer, std::uint64_t life);
+  // A reconnect to this peer was refused: its process is gone.
+  void gone(NodeId peer);
+  Result<void> change_members(std::vector<raft::Member> target);
+  Result<void> transfer(NodeId target);
+  void take_snapshot();
+
+  // ---- Faults of disk and clock.
+  [[nodiscard]] Disk& disk() { return disk_; }
+  [[nodiscard]] const Disk& disk() const { return disk_; }
+  [[nodiscard]] Clock& clock() { return clock_; }
+  void set_flush_lag(std::int64_t microseconds) { flush_lag_us_ = microseconds; }
+  // What is written from now on does not end while its process lives (F-308).
+  void set_hung(bool is_hung) { is_hung_ = is_hung; }
+  [[nodiscard]] bool is_hung() const { return is_hung_; }
+  // Its process gets so many per cent of the time that it wants: less than 100 also hold it up between any two of its
+  // acts (F-205).
+  void set_speed(std::int64_t percent) { speed_percent_ = percent; }
+  // No other client finds a descriptor here (F-208).
+  void set_crowded(bool is_crowded) { is_crowded_ = is_crowded; }
+  // Another machine uses its number, and asks to be let in (F-702).
+  void set_twin(bool is_there) { twin_ = is_there ? incarnation_ + 50 : 0; }
+  [[nodiscard]] std::uint64_t twin() const { return twin_; }  // Its incarnation; 0: there is none.
+  // From its next start on it runs the version that knows this feature level (F-207), as far as this binary has it.
+  void set_version(std::uint32_t feature_level);
+  // Disk and clock are well from now on, and nothing more happens to them.
+  void heal();
+  enum class Damage : std::uint8_t {
+    bit,     // F-304: one is another one.
+    sector,  // F-304: it cannot be read any more, nor what follows it.
+    block,   // F-305: one has the contents of another one.
+    stale,   // F-305: one is as it was when the disk was remembered, for the write was lost or the read brings old
+             // bytes.
+    file,    // F-707: one is gone.
+  };
+  // Of the log or a snapshot; the machine is down. `but_end`: not where a log ends, which a crash may have torn as well
+  // . False: there is nothing to damage.
+  bool damage(Damage how, bool but_end, Prng& prng);
+  void remember_disk() { former_disk_ = disk_; }
+  // F-706: the machine is put back to an image, of when the disk was remembered. It is down. False: there is none.
+  bool goes_back();
+  // F-706: it is started with a copy of that server's directory in place of its own, and gets its own back. Whether it
+  // served. It is down.
+  bool serves_from(const Server& other);
+  // F-706: the disk as it was remembered takes the place of what is there, copied file by file. It is down. False:
+  // nobody has remembered it since it was new.
+  bool put_back_copy();
+  // Some of what it promised may be missing, until a start has shown that all is there.
+  [[nodiscard]] bool is_in_doubt() const { return is_in_doubt_; }
+
+  // ---- What can be seen.
+  [[nodiscard]] NodeId id() const { return id_; }
+  [[nodiscard]] std::uint64_t lives() const { return lives_; }
+  // The highest feature level that a process of this machine has known.
+  [[nodiscard]] std::uint32_t newest_version() const { return newest_version_; }
+  // Whether a message is for an earlier process than this one.
+  [[nodiscard]] bool is_another(Speaker from) const {
+    return is_serving() && from.other_life != 0 && from.other_life != lives_;
+  }
+  // Bits of its disk have rotted, once: it may lack something that its earlier process acknowledged.
+  [[nodiscard]] bool was_damaged() const { return was_damaged_; }
+  [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
+  [[nodiscard]] raft::Member as_member(raft::MemberRole role) const;
+  [[nodiscard]] const raft::Core& core() const;  // It is up and serving.
+  [[nodiscard]] bool takes_clients() const;      // The same.
+  [[nodiscard]] const Counters& counters() const { return counters_; }
+  // What its process, which serves, has under way on the disk; empty: nothing.
+  [[nodiscard]] std::string work() const;
+
+ protected:
+  // What a new process runs. It lives as long as that, and the counters longer.
+  virtual std::unique_ptr<Program> boot(Counters& counters) = 0;
+  // That process has ended, by a loss of power or not.
+  virtual void ended(bool /*power*/) {}
+
+  // What happens later, if this process still lives then; after a pause, when it is over.
+  template <class Call>
+  void later(std::int64_t microseconds, Call call) {
+    around_.scheduler.after(microseconds, [this, life = lives_, call] {
+      if (process_ == nullptr || lives_ != life) {
+        return;
+      }
+      if (is_paused()) {
+        // Behind the messages that waited meanwhile.
+        later(elapsed_us(around_.scheduler.now(), paused_until_) + 1, call);
+        return;
+      }
+      call();
+    });
+  }
+
+  // Carries out what the program wants; after each time that something came in.
+  void turn();
+  // The log takes no writes of clients now.
+  [[nodiscard]] bool is_low_on_space() const;
+  [[nodiscard]] std::uint64_t log_room() const;
+  [[nodiscard]] bool is_crowded() const { return is_crowded_; }
+  [[nodiscard]] const Surroundings& around() const { return around_; }
+  [[nodiscard]] const Clock& clock() const { return clock_; }
+  // By its own clock.
+  [[nodiscard]] MonoTime now() const { return clock_.monotonic(around_.scheduler.now()); }
+  [[nodiscard]] MonoTime paused_until() const { return paused_until_; }
+
+ private:
+  struct Process;
+
+  void later(std::int64_t microseconds, void (Server::*what)()) {
+    later(microseconds, [this, what] { (this->*what)(); });
+  }
+  [[nodiscard]] bool lets_in(const Speaker& stranger) const;
+  void refuse(const Error& message);
+  void note_life(NodeId peer, std::uint64_t life);
+  bool agree_on_version();
+  void tick();
+  void prove_last_record();
+  void judge_leadership() const;
+  void judge_duties();
+  void obey();
+  void speak();
+  [[nodiscard]] bool is_held_up();
+  void judge_files() const;
+  void judge_parts(const Error& error) const;
+  void send(NodeId to, wire::PeerMessage&& message);
+  void stage();
+  void begin_flush();
+  void end_flush();
+  void keep_house();
+  void look_for_space();
+  void end_house_keeping();
+  void take_snapshot_in_time();
+  void serve_peers();
+  void end_log_reading();
+  void end_snapshot_reading();
+  void end_snapshot_writing();
+  void install();
+  // Now and then the process dies in the midst of the disk's operations that follow (F-202), or one of them fails.
+  void tempt_fate();
+  // It did.
+  [[nodiscard]] bool has_met_fate();
+  void work_on_snapshot();
+  bool purge();
+  void fail_stop(const Error& error);
+  [[nodiscard]] Result<std::unique_ptr<Process>> open(Restart& restart);
+  [[nodiscard]] raft::Config config();
+  [[nodiscard]] std::vector<std::string> written_files();
+  [[nodiscard]] std::uint64_t sound_bytes(const std::string& path, bool but_end);
+  [[nodiscard]] std::string damage_bit(const std::string& path, std::uint64_t bytes, Prng& prng);
+  [[nodiscard]] std::string lose_sectors(const std::string& path, std::uint64_t bytes, Prng& prng);
+  [[nodiscard]] std::string age_block(const std::string& path, Prng& prng);
+  [[nodiscard]] std::string newest_remembered(const std::vector<std::string>& files) const;
+  [[nodiscard]] std::string misplace_block(const std::string& path, std::uint64_t bytes, const std::string& source,
+                                           Prng& prng);
+  [[nodiscard]] std::int64_t draw_flush_us();
+  void tell(std::string_view what, std::string_view words = {});
+
+  NodeId id_;
+  Surroundings around_;
+  const raft::Configuration& founding_;
+  bool is_founder_;
+  Prng prng_;
+  Disk disk_;
+  Clock clock_;
+  std::uint64_t incarnation_ = 0;
+  std::uint64_t lives_ = 0;
+  bool is_out_ = false;
+  bool was_damaged_ = false;    // Some file of this disk rotted, once.
+  bool may_refuse_ = false;     // No start has shown since that nothing is missing.
+  bool may_be_purged_ = false;  // That damage: it came while the server ran on.
+  bool may_lack_end_ = false;   // The same, and the damage was where its log ended.
+  bool is_in_doubt_ = false;
+  bool is_spared_ = false;
+  bool is_crowded_ = false;
+  std::uint64_t twin_ = 0;
+  unsigned priority_ = raft::priority_default;
+  std::uint32_t version_ = wire::first_feature_level;
+  std::uint32_t newest_version_ = 0;
+  MonoTime paused_until_{};
+  std::int64_t flush_lag_us_ = 0;
+  bool is_hung_ = false;
+  std::int64_t speed_percent_ = 100;
+  std::optional<Disk> former_disk_;
+  std::unique_ptr<Process> process_;
+  Conduct conduct_;
+  Counters counters_;
+};
+
+}  // namespace quorate::sim

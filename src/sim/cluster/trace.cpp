@@ -1,0 +1,190 @@
+#include "sim/cluster/trace.hpp"
+
+#include <fmt/format.h>
+#include <iterator>
+#include <variant>
+
+#include "raft/describe.hpp"
+#include "wire/configuration.hpp"
+
+namespace quorate::sim {
+namespace {
+
+// All text here is made by the program; quotes, backslashes and ends of lines are all that could stand in it.
+std::string quoted(std::string_view text) {
+  std::string out = "\"";
+  for (const char c : text) {
+    if (c == '"' || c == '\\' || c == '\n') {
+      out += '\\';
+    }
+    out += c == '\n' ? 'n' : c;
+  }
+  return out + '"';
+}
+
+std::string id_fields(Term term, Index index) {
+  return fmt::format(R"("term":{},"index":{})", raw(term), raw(index));
+}
+
+std::string_view name_of(raft::EntryKind kind) {
+  switch (kind) {
+    case raft::EntryKind::noop:
+      return "noop";
+    case raft::EntryKind::command:
+      return "command";
+    case raft::EntryKind::configuration:
+      return "configuration";
+  }
+  return "?";
+}
+
+std::string describe(const wire::StreamId& stream) {
+  return fmt::format("{}.{}", raw(stream.server), stream.start);
+}
+
+std::string describe(const wire::PeerMessage& message) {
+  if (const auto* known = std::get_if<raft::Message>(&message)) {
+    return raft::describe(*known);
+  }
+  if (const auto* writes = std::get_if<wire::StreamWrites>(&message)) {
+    return fmt::format("writes term {} of stream {} from {}, {} of them", raw(writes->term), describe(writes->stream),
+                       writes->first, writes->commands.size());
+  }
+  if (const auto* expected = std::get_if<wire::StreamExpected>(&message)) {
+    return fmt::format("expected term {} of stream {}: {}", raw(expected->term), describe(expected->stream),
+                       expected->number);
+  }
+  if (const auto* touches = std::get_if<wire::SessionTouches>(&message)) {
+    return fmt::format("touches term {}, {} sessions", raw(touches->term), touches->sessions.size());
+  }
+  const auto& digest = std::get<wire::StateDigest>(message);
+  return fmt::format("digest {:016x} at {}", digest.digest, raw(digest.index));
+}
+
+}  // namespace
+
+void Trace::line(NodeId server, std::string_view what, std::string_view fields) {
+  std::string text = fmt::format(R"({{"us":{},"server":{},"event":"{}")", raw(scheduler_.now()), raw(server), what);
+  if (!fields.empty()) {
+    text += ',';
+    text += fields;
+  }
+  text += '}';
+  sink_(text);
+}
+
+void Trace::plan(std::uint64_t seed, std::string_view profile, std::string_view program, unsigned voters,
+                 unsigned learners, unsigned spares) {
+  if (is_on()) {
+    line(NodeId{}, "plan",
+         fmt::format(R"("seed":{},"profile":{},"program":{},"voters":{},"learners":{},"spares":{})", seed,
+                     quoted(profile), quoted(program), voters, learners, spares));
+  }
+}
+
+void Trace::role(NodeId server, raft::Role role, Term term) {
+  if (is_on()) {
+    line(server, "role", fmt::format(R"("role":"{}","term":{})", raft::describe(role), raw(term)));
+  }
+}
+
+void Trace::vote(NodeId server, const raft::HardState& state) {
+  if (is_on()) {
+    line(server, "vote", fmt::format(R"("term":{},"for":{})", raw(state.term), raw(state.vote)));
+  }
+}
+
+void Trace::propose(NodeId server, raft::LogId entry) {
+  if (is_on()) {
+    line(server, "propose", id_fields(entry.term, entry.index));
+  }
+}
+
+void Trace::append(NodeId server, const raft::Entry& entry) {
+  if (is_on()) {
+    std::string fields = fmt::format(R"({},"kind":"{}","bytes":{})", id_fields(entry.term, entry.index),
+                                     name_of(entry.kind), entry.command.size());
+    if (entry.kind == raft::EntryKind::configuration) {
+      fields +=
+          fmt::format(R"(,"members":{})", quoted(raft::describe(*wire::decode_configuration(entry.command.view()))));
+    }
+    line(server, "append", fields);
+  }
+}
+
+void Trace::durable(NodeId server, Index index) {
+  if (is_on()) {
+    line(server, "durable", fmt::format(R"("index":{})", raw(index)));
+  }
+}
+
+void Trace::commit(NodeId server, Index index) {
+  if (is_on()) {
+    line(server, "commit", fmt::format(R"("index":{})", raw(index)));
+  }
+}
+
+void Trace::apply(NodeId server, raft::LogId entry) {
+  if (is_on()) {
+    line(server, "apply", id_fields(entry.term, entry.index));
+  }
+}
+
+void Trace::answer(NodeId server, raft::LogId entry) {
+  if (is_on()) {
+    line(server, "answer", id_fields(entry.term, entry.index));
+  }
+}
+
+void Trace::send(NodeId from, NodeId to, const wire::PeerMessage& message) {
+  if (is_on()) {
+    send(from, to, describe(message));
+  }
+}
+
+void Trace::receive(NodeId from, NodeId to, const wire::PeerMessage& message) {
+  if (is_on()) {
+    receive(from, to, describe(message));
+  }
+}
+
+void Trace::send(NodeId from, NodeId to, std::string_view message) {
+  if (is_on()) {
+    line(from, "send", fmt::format(R"("to":{},"message":{})", raw(to), quoted(message)));
+  }
+}
+
+void Trace::receive(NodeId from, NodeId to, std::string_view message) {
+  if (is_on()) {
+    line(to, "receive", fmt::format(R"("from":{},"message":{})", raw(from), quoted(message)));
+  }
+}
+
+void Trace::lose(NodeId from, NodeId to, std::string_view message) {
+  if (is_on()) {
+    line(
+        from, "lost",
+        fmt::format(R"("to":{})", raw(to)) + (message.empty() ? "" : fmt::format(R"(,"message":{})", quoted(message))));
+  }
+}
+
+void Trace::link(NodeId from, NodeId to, bool is_cut) {
+  if (is_on()) {
+    line(from, is_cut ? "cut" : "mend", fmt::format(R"("to":{})", raw(to)));
+  }
+}
+
+void Trace::event(NodeId server, std::string_view what, std::string_view words) {
+  if (is_on()) {
+    line(server, what, words.empty() ? std::string() : fmt::format(R"("words":{})", quoted(words)));
+  }
+}
+
+void RecentLines::add(std::string_view line) {
+  if (lines_.size() == lines_max_) {
+    lines_.pop_front();
+  }
+  lines_.emplace_back(line);
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,70 @@
+#pragma once
+
+// What happened, one JSON object a line (docs/simulator.md describes each). Equal seeds give equal bytes (I-501).
+// Nothing is put together unless somebody wants it.
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "base/ids.hpp"
+#include "raft/types.hpp"
+#include "sim/kernel/scheduler.hpp"
+#include "wire/peer_message.hpp"
+
+namespace quorate::sim {
+
+class Trace {
+ public:
+  // Gets each line, without its end.
+  using Sink = std::function<void(std::string_view line)>;
+
+  Trace(const Scheduler& scheduler, Sink sink) : scheduler_(scheduler), sink_(std::move(sink)) {}
+
+  [[nodiscard]] bool is_on() const { return sink_ != nullptr; }
+
+  // The first line: what runs.
+  void plan(std::uint64_t seed, std::string_view profile, std::string_view program, unsigned voters, unsigned learners,
+            unsigned spares);
+  void role(NodeId server, raft::Role role, Term term);
+  void vote(NodeId server, const raft::HardState& state);
+  void propose(NodeId server, raft::LogId entry);
+  void append(NodeId server, const raft::Entry& entry);
+  void durable(NodeId server, Index index);
+  void commit(NodeId server, Index index);
+  void apply(NodeId server, raft::LogId entry);
+  void answer(NodeId server, raft::LogId entry);
+  void send(NodeId from, NodeId to, const wire::PeerMessage& message);
+  void receive(NodeId from, NodeId to, const wire::PeerMessage& message);
+  // Messages in their notation.
+  void send(NodeId from, NodeId to, std::string_view message);
+  void receive(NodeId from, NodeId to, std::string_view message);
+  // With the message, if the link goes on.
+  void lose(NodeId from, NodeId to, std::string_view message = {});
+  // Nothing gets from one to the other any more, or again.
+  void link(NodeId from, NodeId to, bool is_cut);
+  // crash, start, fault, heal, snapshot, client ...: in words.
+  void event(NodeId server, std::string_view what, std::string_view words = {});
+
+ private:
+  void line(NodeId server, std::string_view what, std::string_view fields);
+
+  const Scheduler& scheduler_;
+  Sink sink_;
+};
+
+// The last lines of a run, bounded.
+class RecentLines {
+ public:
+  explicit RecentLines(std::size_t lines_max) : lines_max_(lines_max) {}
+  void add(std::string_view line);
+  [[nodiscard]] const std::deque<std::string>& lines() const { return lines_; }
+
+ private:
+  std::size_t lines_max_;
+  std::deque<std::string> lines_;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,577 @@
+#include "sim/plan/faults.hpp"
+
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+#include <iterator>
+#include <span>
+#include <tuple>
+
+#include "base/ensure.hpp"
+#include "sim/plan/scenes.hpp"
+
+namespace quorate::sim {
+namespace {
+
+using Kind = Fault::Kind;
+
+constexpr std::int64_t ms = 1000;
+constexpr std::int64_t second = 1'000'000;
+
+// One line of a mix: how often, how long, how much.
+struct Rate {
+  Kind kind{};
+  std::int64_t every_us = 0;  // On average.
+  std::int64_t for_min_us = 0;
+  std::int64_t for_max_us = 0;
+  std::int64_t amount_min = 0;
+  std::int64_t amount_max = 0;
+};
+
+constexpr std::array network_rates{
+    Rate{Kind::loss, 8 * second, second, 10 * second, 10, 300},
+    Rate{Kind::vanish, 12 * second, second, 10 * second, 10, 300},
+    Rate{Kind::delay, 10 * second, second, 10 * second, 5 * ms, 100 * ms},
+    Rate{Kind::tail, 15 * second, second, 10 * second, 200 * ms, 3 * second},
+    Rate{Kind::repeat, 12 * second, second, 15 * second, 50, 500},
+    Rate{Kind::reorder, 12 * second, second, 15 * second, 0, 0},
+    Rate{Kind::lag, 12 * second, second, 10 * second, 5 * ms, 400 * ms},
+    Rate{Kind::garble, 12 * second, second, 10 * second, 5, 200},
+    Rate{Kind::narrow, 15 * second, second, 10 * second, ms, 30 * ms},
+    Rate{Kind::poor_road, 12 * second, second, 10 * second, 50, 300},
+    Rate{Kind::gaps, 15 * second, second, 10 * second, 10 * ms, 500 * ms},
+    Rate{Kind::long_road, 12 * second, second, 10 * second, 5 * ms, 100 * ms},
+    Rate{Kind::stray, 15 * second, 100 * ms, 5 * second, 5, 200},
+    Rate{Kind::late_word, 20 * second, 100 * ms, 3 * second, 100 * ms, 5 * second},
+    Rate{Kind::late_mail, 20 * second, 100 * ms, 3 * second, 100 * ms, 5 * second},
+};
+constexpr std::array partition_rates{
+    Rate{Kind::isolate, 8 * second, 200 * ms, 8 * second, 0, 0},
+    Rate{Kind::split, 8 * second, 200 * ms, 8 * second, 0, 0},
+    Rate{Kind::bridge, 20 * second, second, 8 * second, 0, 0},
+    Rate{Kind::ring, 25 * second, second, 8 * second, 0, 0},
+    Rate{Kind::star, 25 * second, second, 8 * second, 0, 0},
+    Rate{Kind::deaf, 12 * second, 200 * ms, 6 * second, 0, 0},
+    Rate{Kind::mute, 12 * second, 200 * ms, 6 * second, 0, 0},
+    Rate{Kind::flap, 20 * second, 2 * second, 10 * second, 100 * ms, 10 * second},
+    Rate{Kind::half_open, 12 * second, 200 * ms, 8 * second, 0, 0},
+    Rate{Kind::thin, 30 * second, second, 9 * second, 0, 0},
+    Rate{Kind::nameless, 30 * second, second, 5 * second, 0, 0},
+    Rate{Kind::slow_names, 30 * second, second, 10 * second, 100 * ms, 5 * second},
+    Rate{Kind::moved, 30 * second, 0, 0, 10 * ms, 5 * second},
+};
+constexpr std::array crash_rates{
+    Rate{Kind::kill, 4 * second, 10 * ms, 6 * second, 0, 0},
+    Rate{Kind::pause, 8 * second, 100 * ms, 10 * second, 0, 0},
+    Rate{Kind::storm, 25 * second, 2 * second, 8 * second, 100 * ms, 2 * second},
+    Rate{Kind::transfer, 10 * second, 0, 0, 0, 0},
+    Rate{Kind::snapshot, 5 * second, 0, 0, 0, 0},
+    Rate{Kind::starve, 15 * second, second, 10 * second, 5 * ms, 600 * ms},
+    Rate{Kind::crowded, 20 * second, 100 * ms, 8 * second, 0, 0},
+    Rate{Kind::upgrade, 12 * second, 10 * ms, second, 1, 4},
+    Rate{Kind::pause, 90 * second, 10 * second, 60 * second, 0, 0},
+    Rate{Kind::uneven, 25 * second, second, 10 * second, 10, 100},
+    Rate{Kind::uneven, 40 * second, second, 10 * second, 100, 1000},
+    Rate{Kind::copy, 20 * second, 10 * ms, second, 0, 0},
+};
+constexpr std::array power_rates{
+    Rate{Kind::power, 4 * second, 10 * ms, 6 * second, 0, 0},
+    Rate{Kind::power_all, 12 * second, 10 * ms, 4 * second, 0, 0},
+    Rate{Kind::snapshot, 5 * second, 0, 0, 0, 0},
+};
+constexpr std::array disk_rates{
+    Rate{Kind::slow_disk, 8 * second, second, 10 * second, 5 * ms, 4 * second},
+    Rate{Kind::bad_disk, 10 * second, 10 * ms, 3 * second, 1, 20},
+    Rate{Kind::full_disk, 15 * second, second, 8 * second, 20'000, 20'000},
+    Rate{Kind::power, 12 * second, 10 * ms, 3 * second, 0, 0},
+    Rate{Kind::snapshot, 5 * second, 0, 0, 0, 0},
+    Rate{Kind::read_only, 15 * second, 100 * ms, 8 * second, 0, 0},
+    Rate{Kind::slow_disk, 40 * second, 10 * ms, 500 * ms, 8 * second, 25 * second},
+    Rate{Kind::hung_disk, 40 * second, second, 60 * second, 0, 0},
+    Rate{Kind::dead_disk, 40 * second, second, 60 * second, 0, 0},
+};
+constexpr std::array rot_rates{
+    Rate{Kind::rot, 10 * second, 100 * ms, 3 * second, 0, 0},
+    Rate{Kind::wipe, 15 * second, 100 * ms, 3 * second, 0, 0},
+    Rate{Kind::power, 15 * second, 10 * ms, 3 * second, 0, 0},
+    Rate{Kind::snapshot, 4 * second, 0, 0, 0, 0},
+    Rate{Kind::unreadable, 15 * second, 100 * ms, 3 * second, 0, 0},
+    Rate{Kind::misplace, 15 * second, 100 * ms, 3 * second, 0, 0},
+    Rate{Kind::unlink, 20 * second, 100 * ms, 3 * second, 0, 0},
+    Rate{Kind::stale, 10 * second, 100 * ms, 3 * second, 50 * ms, 2 * second},
+};
+constexpr std::array clock_rates{
+    Rate{Kind::wall_jump, 5 * second, 0, 0, -1'000'000'000, 1'000'000'000},
+    Rate{Kind::drift, 6 * second, 2 * second, 20 * second, -200'000, 200'000},
+    Rate{Kind::pause, 8 * second, 100 * ms, 10 * second, 0, 0},
+    Rate{Kind::isolate, 15 * second, 200 * ms, 4 * second, 0, 0},
+    Rate{Kind::freeze, 10 * second, 100 * ms, 10 * second, 0, 0},
+    Rate{Kind::strobe, 15 * second, second, 8 * second, 1, 1'000'000},
+    Rate{Kind::wall_jump, 30 * second, 0, 0, -1'500'000'000'000, 3'000'000'000'000},  // F-405: 1976, or 2118.
+};
+constexpr std::array member_rates{
+    Rate{Kind::members, 5 * second, 0, 0, 0, 1'000'000},
+    Rate{Kind::transfer, 9 * second, 0, 0, 0, 0},
+    Rate{Kind::snapshot, 6 * second, 0, 0, 0, 0},
+    Rate{Kind::lose_joiner, 4 * second, 10 * ms, 2 * second, 0, 0},
+    Rate{Kind::rivals, 15 * second, 0, 0, 0, 1'000'000},
+    Rate{Kind::amid_change, 9 * second, 100 * ms, 5 * second, 0, 1'000'000},
+    Rate{Kind::insist, 15 * second, second, 5 * second, 0, 1'000'000},
+    Rate{Kind::twin, 20 * second, second, 30 * second, 0, 0},
+};
+
+// What a lease has to live with: a leader that is cut off or stands still while its clients go on asking it, a voter
+// that sees both it and somebody who wants to lead, and that stops or forgets.
+constexpr std::array lease_rates{
+    Rate{Kind::drift, 2 * second, 2 * second, 20 * second, -10'000, 10'000},  // Within the bound.
+    Rate{Kind::pause, 3 * second, 100 * ms, 3 * second, 0, 0},
+    Rate{Kind::isolate, 4 * second, 200 * ms, 4 * second, 0, 0},
+    Rate{Kind::bridge, 6 * second, second, 8 * second, 0, 0},
+    Rate{Kind::deaf, 10 * second, 200 * ms, 4 * second, 0, 0},
+    Rate{Kind::kill, 5 * second, 10 * ms, second, 0, 0},
+    Rate{Kind::storm, 20 * second, 2 * second, 8 * second, 100 * ms, 2 * second},
+    Rate{Kind::transfer, 5 * second, 0, 0, 0, 0},
+    Rate{Kind::tail, 20 * second, second, 10 * second, 200 * ms, 3 * second},
+    Rate{Kind::wall_jump, 20 * second, 0, 0, -1'000'000'000, 1'000'000'000},
+};
+
+// Of servers that have no cluster yet; how often is a matter of the seed.
+constexpr std::array founding_rates{
+    Rate{Kind::kill, 250 * ms, 0, second, 0, 3},  // So many of the writes under way reached the disk.
+    Rate{Kind::wipe, 500 * ms, 0, 200 * ms, 0, 0},
+    Rate{Kind::isolate, 500 * ms, 0, second, 0, 0},
+    Rate{Kind::loss, 10 * second, second, 20 * second, 10, 300},
+    Rate{Kind::repeat, 10 * second, second, 20 * second, 10, 300},
+    Rate{Kind::reorder, 10 * second, second, 20 * second, 50, 300},
+};
+
+// Each class of faults, and how a plan's profile is made of them.
+struct Class {
+  std::string_view name;
+  std::span<const Rate> rates;
+};
+const std::array classes{
+    Class{"network", network_rates}, Class{"partitions", partition_rates}, Class{"crashes", crash_rates},
+    Class{"power", power_rates},     Class{"disks", disk_rates},           Class{"rot", rot_rates},
+    Class{"clocks", clock_rates},    Class{"members", member_rates},
+};
+
+struct Name {
+  Kind kind{};
+  std::string_view name;
+};
+constexpr std::array names{
+    Name{Kind::loss, "loss"},
+    Name{Kind::delay, "delay"},
+    Name{Kind::tail, "tail"},
+    Name{Kind::repeat, "repeat"},
+    Name{Kind::reorder, "reorder"},
+    Name{Kind::garble, "garble"},
+    Name{Kind::isolate, "isolate"},
+    Name{Kind::split, "split"},
+    Name{Kind::bridge, "bridge"},
+    Name{Kind::ring, "ring"},
+    Name{Kind::deaf, "deaf"},
+    Name{Kind::mute, "mute"},
+    Name{Kind::flap, "flap"},
+    Name{Kind::lag, "lag"},
+    Name{Kind::half_open, "half_open"},
+    Name{Kind::thin, "thin"},
+    Name{Kind::narrow, "narrow"},
+    Name{Kind::nameless, "nameless"},
+    Name{Kind::slow_names, "slow_names"},
+    Name{Kind::moved, "moved"},
+    Name{Kind::kill, "kill"},
+    Name{Kind::power, "power"},
+    Name{Kind::power_all, "power_all"},
+    Name{Kind::pause, "pause"},
+    Name{Kind::storm, "storm"},
+    Name{Kind::starve, "starve"},
+    Name{Kind::freeze, "freeze"},
+    Name{Kind::slow_disk, "slow_disk"},
+    Name{Kind::hung_disk, "hung_disk"},
+    Name{Kind::bad_disk, "bad_disk"},
+    Name{Kind::dead_disk, "dead_disk"},
+    Name{Kind::full_disk, "full_disk"},
+    Name{Kind::read_only, "read_only"},
+    Name{Kind::rot, "rot"},
+    Name{Kind::misplace, "misplace"},
+    Name{Kind::unlink, "unlink"},
+    Name{Kind::wipe, "wipe"},
+    Name{Kind::wall_jump, "wall_jump"},
+    Name{Kind::drift, "drift"},
+    Name{Kind::strobe, "strobe"},
+    Name{Kind::members, "members"},
+    Name{Kind::lose_joiner, "lose_joiner"},
+    Name{Kind::transfer, "transfer"},
+    Name{Kind::snapshot, "snapshot"},
+    Name{Kind::crowded, "crowded"},
+    Name{Kind::upgrade, "upgrade"},
+    Name{Kind::ruin, "ruin"},
+    Name{Kind::relapse, "relapse"},
+    Name{Kind::star, "star"},
+    Name{Kind::unreadable, "unreadable"},
+    Name{Kind::stray, "stray"},
+    Name{Kind::poor_road, "poor_road"},
+    Name{Kind::gaps, "gaps"},
+    Name{Kind::long_road, "long_road"},
+    Name{Kind::rivals, "rivals"},
+    Name{Kind::uneven, "uneven"},
+    Name{Kind::stale, "stale"},
+    Name{Kind::copy, "copy"},
+    Name{Kind::put_back, "put_back"},
+    Name{Kind::vanish, "vanish"},
+    Name{Kind::overtaken, "overtaken"},
+    Name{Kind::late_word, "late_word"},
+    Name{Kind::late_mail, "late_mail"},
+    Name{Kind::amid_change, "amid_change"},
+    Name{Kind::insist, "insist"},
+    Name{Kind::found, "found"},
+    Name{Kind::twin, "twin"},
+};
+
+unsigned machines_of(const Knobs& knobs) {
+  return knobs.servers + knobs.learners + knobs.spares;
+}
+
+std::int64_t draw_amount(const Rate& rate, Prng& prng, unsigned machines) {
+  const bool is_split = rate.kind == Kind::split && machines > 1;  // Neither side is empty.
+  return is_split ? prng.between(1, (std::int64_t{1} << machines) - 2) : prng.between(rate.amount_min, rate.amount_max);
+}
+
+Fault draw_fault(const Rate& rate, std::int64_t at, Prng& prng, const Plan& plan) {
+  return Fault{.kind = rate.kind,
+               .at_us = at,
+               .for_us = prng.between(rate.for_min_us, rate.for_max_us),
+               // Often the leader.
+               .server = prng.chance(1, 3)
+                             ? NodeId{}
+                             : NodeId{1 + static_cast<std::uint32_t>(prng.below(machines_of(plan.knobs)))},
+               .amount = draw_amount(rate, prng, machines_of(plan.knobs))};
+}
+
+void draw_faults(std::span<const Rate> rates, std::int64_t rarity, Prng& prng, Plan& plan) {
+  for (const Rate& rate : rates) {
+    std::int64_t at = prng.between(0, 2 * rate.every_us * rarity);
+    while (at < plan.safety_us) {
+      plan.faults.push_back(draw_fault(rate, at, prng, plan));
+      at += prng.between(1, 2 * rate.every_us * rarity);
+    }
+  }
+}
+
+// What founders say in one founding may arrive in the next one (F-104). By chance of its own.
+void draw_late_words(Plan& plan) {
+  constexpr std::array rates{Rate{Kind::overtaken, 500 * ms, 100 * ms, 3 * second, 0, 0}};
+  Prng prng(plan.seed * 2 + 9'000'000'001);
+  if (prng.chance(1, 3)) {
+    draw_faults(rates, 1, prng, plan);
+  }
+}
+
+// And in some runs the operator orders one server to found, once: often one that lost its disk and is cut off, the
+// worst moment.
+void draw_founding(Prng& prng, Plan& plan) {
+  plan.knobs.servers = plan.servers != 0 ? plan.servers : 1 + static_cast<unsigned>(prng.below(7));
+  for (const Rate& rate : founding_rates) {
+    if (prng.chance(3, 4)) {
+      draw_faults({&rate, 1}, std::int64_t{1} << prng.below(5), prng, plan);
+    }
+  }
+  if (prng.chance(1, 4)) {
+    const std::int64_t at = prng.between(0, plan.safety_us);
+    const NodeId server{1 + static_cast<std::uint32_t>(prng.below(plan.knobs.servers))};
+    if (prng.chance(1, 2)) {
+      plan.faults.push_back(Fault{.kind = Kind::wipe, .at_us = at, .server = server});
+      plan.faults.push_back(Fault{.kind = Kind::isolate, .at_us = at, .for_us = second, .server = server});
+    }
+    plan.faults.push_back(Fault{.kind = Kind::found, .at_us = at, .server = server});
+  }
+  draw_late_words(plan);
+}
+
+// I-403: one bad server or link at a time, for some seconds, and then as long again nothing.
+void draw_episodes(Prng& prng, Plan& plan) {
+  constexpr std::int64_t rest_us = 6 * second;
+  std::vector<Rate> kinds;
+  for (const std::span<const Rate> rates : {std::span<const Rate>(partition_rates), std::span<const Rate>(crash_rates),
+                                            std::span<const Rate>(disk_rates), std::span<const Rate>(clock_rates)}) {
+    std::ranges::copy_if(rates, std::back_inserter(kinds), [&plan](const Rate& rate) {
+      constexpr std::array others{Kind::split,    Kind::ring,    Kind::star,    Kind::copy,
+                                  Kind::transfer, Kind::upgrade, Kind::snapshot};
+      const bool is_one_link = plan.knobs.servers == 3;  // That a bridge cuts.
+      return std::ranges::find(others, rate.kind) == others.end() && (rate.kind != Kind::bridge || is_one_link);
+    });
+  }
+  std::ranges::copy_if(network_rates, std::back_inserter(kinds), [](const Rate& rate) {
+    constexpr std::array one_link{Kind::poor_road, Kind::gaps, Kind::long_road};
+    return std::ranges::find(one_link, rate.kind) != one_link.end();
+  });
+  for (std::int64_t at = rest_us; at < plan.safety_us;) {
+    Fault fault = draw_fault(kinds[prng.below(kinds.size())], at, prng, plan);
+    fault.for_us = std::min(fault.for_us, rest_us);
+    plan.faults.push_back(fault);
+    at += fault.for_us + rest_us + (fault.kind == Kind::slow_disk ? fault.amount : 0);  // A flush that began ends.
+  }
+}
+
+unsigned draw_learners(std::uint64_t seed) {
+  Prng prng(seed * 2 + 3'000'000'001);
+  return prng.chance(1, 4) ? 1 + static_cast<unsigned>(prng.below(2)) : 0;
+}
+
+// Of a swarm's run, by chance of its own (F-002, F-003).
+void draw_company(std::uint64_t seed, Plan& plan) {
+  Prng prng(seed * 2);
+  Knobs& knobs = plan.knobs;
+  knobs.clients = 1 + static_cast<unsigned>(prng.below(6));  // More, who mostly write, make histories hard to judge.
+  knobs.reads_percent = 20 + static_cast<unsigned>(prng.below(75));
+  knobs.mixes_priorities = seed % 4 == 0;
+  if (plan.program == ProgramKind::registers) {
+    draw_limits(seed, knobs.limits);
+  }
+  if (knobs.spares > 0) {
+    return;
+  }
+  // Not where members leave: without those three they may disturb the others for ever (K-29).
+  knobs.mixes_switches = !knobs.has_leases && prng.chance(1, 4);
+  const bool is_replaced = std::ranges::any_of(plan.faults, [](const Fault& fault) {
+    return fault.kind == Kind::rot || fault.kind == Kind::unreadable || fault.kind == Kind::misplace ||
+           fault.kind == Kind::unlink || fault.kind == Kind::wipe || fault.kind == Kind::stale;
+  });
+  const bool may_be_missed = knobs.servers >= 3 && !knobs.mixes_switches && !is_replaced;
+  if (plan.program == ProgramKind::registers && may_be_missed && prng.chance(1, 2)) {
+    for (std::uint64_t left = 1 + prng.below((knobs.servers - 1) / 2); left > 0; --left) {
+      knobs.outcasts |= std::uint32_t{1} << prng.below(knobs.servers);  // The same one twice is fewer.
+    }
+  }
+}
+
+void draw_leases(Prng& prng, Plan& plan) {
+  draw_lease_knobs(prng, plan.knobs);
+  draw_faults(lease_rates, 3, prng, plan);
+  if (plan.knobs.spares > 0) {
+    draw_faults(member_rates, 1, prng, plan);
+  }
+  draw_lease_scenes(prng, plan);
+}
+
+// Whether servers come and go, and how long those who went run on (F-504).
+void draw_spares(Prng& prng, Plan& plan) {
+  const bool has_changes = plan.profile == "members" || (plan.profile == "swarm" && prng.chance(1, 3)) ||
+                           (plan.profile == "scenes" && prng.chance(1, 2)) ||
+                           (plan.profile == "leases" && prng.chance(1, 3));
+  plan.knobs.spares = has_changes ? 2 : 0;
+  plan.knobs.removed_looks = plan.seed % 3 == 0 ? 1000 : plan.knobs.removed_looks;
+}
+
+// Of the whole replica. By chance of their own, so that a seed has the same faults for both programs.
+void draw_loops(const Plan& plan, Knobs& knobs) {
+  Prng prng(plan.seed * 2);
+  knobs.client_loops = 1 + static_cast<unsigned>(prng.below(3));
+  const bool is_slow = prng.chance(1, 4);
+  knobs.loop_lag_us = is_slow ? prng.between(1, 50) * ms : prng.between(1, 2'000);
+  knobs.snapshot_items = 1 + prng.below(20);
+  if (!is_slow) {
+    knobs.mail_a_call = 1 + prng.below(20);
+  }
+  knobs.asks_for_leases = prng.chance(1, 2);
+  if (prng.chance(1, 4)) {
+    knobs.users = 1 + static_cast<unsigned>(prng.below(3));  // So that a server has a single one, or none.
+  }
+  // Not where so many writes come that whoever lags would need one snapshot after the other.
+  if (plan.program == ProgramKind::replica && !knobs.has_leases && prng.chance(1, 4)) {
+    knobs.shorten_logs();
+  }
+  knobs.sets_acls = prng.chance(1, 4);
+  knobs.reads_all_first = knobs.reads_all_first || prng.chance(1, 4);
+  if (!knobs.is_calm && prng.chance(1, 8)) {
+    knobs.tree_bytes_max = 1'000 * static_cast<std::size_t>(prng.between(20, 200));
+  }
+}
+
+// What losses of power cut short.
+void draw_records(Prng& prng, Plan& plan) {
+  const bool loses_power = std::ranges::any_of(
+      plan.faults, [](const Fault& fault) { return fault.kind == Kind::power || fault.kind == Kind::power_all; });
+  plan.knobs.fatal_per_mille = loses_power ? 50 : 0;
+  // Records of several sectors, which a loss of power tears; those of 100 bytes are whole or gone. Not where
+  // bits rot: a last record that has rotted is taken for a torn one, so a voter forgets what it has promised, and the
+  // longer records are the more often.
+  const bool rots = std::ranges::any_of(plan.faults, [](const Fault& fault) {
+    return fault.kind == Kind::rot || fault.kind == Kind::unreadable || fault.kind == Kind::misplace ||
+           fault.kind == Kind::ruin || fault.kind == Kind::stale;
+  });
+  if (loses_power && !rots && prng.chance(1, 2)) {
+    plan.knobs.padding = 200 + prng.below(3000);
+    plan.knobs.flush_max_us = std::max(plan.knobs.flush_max_us, 5 * ms);  // So that it finds one under way.
+  }
+}
+
+// in some runs those who are left go on, and know nothing of what they had committed. By chance of its own.
+bool draw_relapse(Plan& plan, std::int64_t at) {
+  Prng prng(plan.seed * 2 + 13'000'000'001);
+  if (!prng.chance(1, 3) || plan.program != ProgramKind::registers || plan.knobs.servers < 3) {
+    return false;
+  }
+  plan.knobs.snapshot_entries = 10 + prng.below(40);
+  plan.knobs.segment_bytes = 16U << 10;
+  plan.knobs.recycled_segments = 1;
+  plan.faults.push_back(Fault{.kind = Kind::relapse,
+                              .at_us = at,
+                              .server = NodeId{1 + static_cast<std::uint32_t>(prng.below(plan.knobs.servers))},
+                              .amount = prng.between(200 * ms, 2 * second)});
+  return true;
+}
+
+// The last fault of its run.
+void draw_ruin(Prng& prng, Plan& plan) {
+  draw_faults(power_rates, 1, prng, plan);
+  const std::int64_t at = prng.between(plan.safety_us / 2, plan.safety_us);
+  std::erase_if(plan.faults, [at](const Fault& fault) { return fault.at_us >= at; });
+  if (draw_relapse(plan, at)) {
+    return;
+  }
+  plan.faults.push_back(
+      Fault{.kind = Kind::ruin, .at_us = at, .amount = prng.between(1, (std::int64_t{1} << plan.knobs.servers) - 1)});
+}
+
+// A cluster that stands, by its profile.
+void draw_cluster(Prng& prng, Plan& plan) {
+  const bool is_swarm = plan.profile == "swarm";
+  Knobs& knobs = plan.knobs;
+  knobs.is_calm = plan.profile == "calm";
+  knobs.servers = is_swarm ? 1 + static_cast<unsigned>(prng.below(7)) : prng.chance(1, 3) ? 5 : 3;
+  knobs.servers = plan.servers != 0 ? plan.servers : knobs.servers;
+  draw_spares(prng, plan);
+  const bool has_changes = knobs.spares > 0;
+  knobs.learners = is_swarm && !has_changes ? draw_learners(plan.seed) : 0;
+  if (is_swarm) {
+    draw_odd_knobs(prng, knobs);
+    for (const Class& of : classes) {
+      if (of.name != "members" ? prng.chance(1, 2) : has_changes) {
+        draw_faults(of.rates, prng.between(1, 3), prng, plan);
+      }
+    }
+    knobs.has_leases = prng.chance(1, 3);
+    for (Fault& fault : plan.faults) {
+      fault.amount /= knobs.has_leases && fault.kind == Kind::drift ? 20 : 1;  // Within their bound.
+    }
+  } else if (plan.profile == "leases") {
+    draw_leases(prng, plan);
+  } else if (plan.profile == "scenes") {
+    draw_scenes(prng, plan);
+  } else if (plan.profile == "ruin") {
+    draw_ruin(prng, plan);
+  } else if (plan.profile == "episodes") {
+    draw_episodes(prng, plan);
+  } else {
+    for (const Class& of : classes) {
+      if (of.name == plan.profile || (plan.profile == "members" && (of.name == "crashes" || of.name == "partitions"))) {
+        draw_faults(of.rates, of.name == plan.profile ? 1 : 3, prng, plan);
+      }
+    }
+  }
+  draw_loops(plan, knobs);
+  draw_first_term(plan.seed, knobs);
+  if (plan.profile == "members" || plan.seed % 3 == 0) {
+    knobs.snapshot_part_bytes = 40;  // They take so long that another one may overtake them, and parts come twice.
+  }
+  if (is_swarm) {
+    draw_company(plan.seed, plan);
+  }
+  if (plan.profile != "episodes") {  // There nothing else may go wrong.
+    draw_records(prng, plan);
+  }
+}
+
+}  // namespace
+
+std::string_view name_of(Kind kind) {
+  return std::ranges::find(names, kind, &Name::kind)->name;
+}
+
+std::string_view name_of(ProgramKind program) {
+  switch (program) {
+    case ProgramKind::registers:
+      return "registers";
+    case ProgramKind::replica:
+      return "replica";
+    case ProgramKind::founding:
+      return "founding";
+  }
+  return "?";
+}
+
+std::string describe(const Fault& fault) {
+  std::string text =
+      fmt::format("{} at {} ms for {} ms, server", name_of(fault.kind), fault.at_us / ms, fault.for_us / ms);
+  if (fault.kind != Kind::split && fault.kind != Kind::ruin) {
+    return text + fmt::format(" {}, amount {}", raw(fault.server), fault.amount);
+  }
+  text += 's';
+  for (auto id = 1, bits = static_cast<int>(fault.amount); bits != 0; ++id, bits >>= 1) {
+    text += (bits & 1) != 0 ? fmt::format(" {}", id) : "";
+  }
+  return text;
+}
+
+const std::vector<ProfileInfo>& profiles() {
+  static const std::vector<ProfileInfo> list{
+      {"calm", "no fault at all: one leader, for ever"},
+      {"network", "loss, delay, repetition, reordering, slow links, damaged frames"},
+      {"partitions", "cuts of every shape, in one direction or both, flapping, unnoticed"},
+      {"crashes", "processes that end, pause, starve, start again and again, in other versions; transfers"},
+      {"power", "machines that lose what they had not synced, one or all"},
+      {"disks", "slow, failing, full and read-only disks"},
+      {"rot", "damaged, exchanged and deleted files and lost disks, on a minority at a time"},
+      {"ruin", "crashes, and in the end damage to more disks than the others can mend"},
+      {"clocks", "drifting, jumping and standing clocks, far dates, pauses"},
+      {"leases", "reads by lease: drift within their bound, pauses, cuts, restarts, transfers"},
+      {"members", "servers that come and go"},
+      {"episodes", "one bad server or link at a time: each costs one change of leader at most"},
+      {"swarm", "a random mix, size 1 to 7, odd knobs"},
+      {"scenes", "faults that meet as a single rule needs them to: late answers, changes of members cut short"},
+  };
+  return list;
+}
+
+Plan make_plan(std::uint64_t seed, const PlanOptions& options) {
+  Prng prng(seed * 2 + 1);
+  Plan plan{.seed = seed,
+            .profile = options.profile,
+            .program = options.program,
+            .knobs = {},
+            .servers = options.servers,
+            .safety_us = options.seconds * second,
+            .steps_max = options.steps_max,
+            .faults = {}};
+  if (options.profile == "all") {
+    plan.profile = profiles()[seed % profiles().size()].name;
+  }
+  ensure(options.servers <= 7, "a cluster has up to seven voters (R-414)");
+  if (options.program == ProgramKind::founding) {
+    draw_founding(prng, plan);
+  } else {
+    draw_cluster(prng, plan);
+  }
+  std::ranges::sort(plan.faults, {},
+                    [](const Fault& fault) { return std::tuple(fault.at_us, fault.kind, fault.server, fault.amount); });
+  if (options.until_us != 0) {  // Not before: the seed draws for the whole time.
+    plan.safety_us = std::min(plan.safety_us, options.until_us);
+  }
+  return options.only_faults ? with_faults(plan, *options.only_faults) : plan;
+}
+
+Plan with_faults(const Plan& plan, const std::vector<std::size_t>& kept) {
+  Plan smaller = plan;
+  smaller.faults.clear();
+  for (const std::size_t position : kept) {
+    if (position < plan.faults.size()) {
+      smaller.faults.push_back(plan.faults[position]);
+    }
+  }
+  return smaller;
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,87 @@
+#include "sim/plan/knobs.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace quorate::sim {
+namespace {
+
+constexpr std::int64_t millisecond = 1000;
+
+}  // namespace
+
+void draw_odd_knobs(Prng& prng, Knobs& knobs) {
+  const auto sometimes = [&prng] { return prng.chance(1, 4); };
+  if (sometimes()) {
+    knobs.limits.message_entries_max = 1 + prng.below(4);
+  }
+  if (sometimes()) {
+    knobs.limits.message_bytes_max = 1 + prng.below(400);
+  }
+  if (sometimes()) {
+    knobs.limits.inflight_messages_max = 1 + prng.below(3);
+  }
+  if (sometimes()) {
+    knobs.limits.uncommitted_entries_max = 1 + prng.below(20);
+  }
+  if (sometimes()) {
+    knobs.limits.tail_entries_max = prng.below(20);
+  }
+  if (sometimes()) {
+    knobs.snapshot_entries = 10 + prng.below(200);
+  }
+  if (sometimes()) {
+    knobs.segment_bytes = 4096 * (4 + (prng.chance(1, 2) ? 0 : prng.below(16)));  // No log takes smaller ones.
+    knobs.recycled_segments = prng.below(4);
+  }
+  if (sometimes()) {
+    knobs.snapshot_part_bytes = 50 + prng.below(300);
+  }
+  if (sometimes()) {
+    knobs.keys = 1;
+  }
+  if (sometimes()) {
+    knobs.requests_per_second = 5 + static_cast<std::int64_t>(prng.below(300));
+  }
+  if (sometimes()) {
+    // Down to the least that the core takes, but not so near to what a message and a flush take that nobody leads.
+    knobs.timing.heartbeat_us = prng.between(1, 5) * 20 * millisecond;
+    knobs.timing.election_us = std::max(knobs.timing.heartbeat_us * prng.between(2, 20), 200 * millisecond);
+  }
+  if (sometimes()) {
+    knobs.flush_max_us = 20 * millisecond;
+  }
+}
+
+// Each server may have to let all others read at a time (I-402).
+void draw_limits(std::uint64_t seed, raft::Limits& limits) {
+  Prng prng(seed * 2 + 5'000'000'001);
+  for (std::size_t* limit :
+       {&limits.uncommitted_bytes_max, &limits.tail_bytes_max, &limits.inflight_bytes_max, &limits.waiting_reads_max}) {
+    if (prng.chance(1, 4)) {
+      *limit = limit == &limits.waiting_reads_max ? 10 + prng.below(8) : 200 + prng.below(5000);
+    }
+  }
+}
+
+void draw_lease_knobs(Prng& prng, Knobs& knobs) {
+  knobs.has_leases = true;
+  knobs.lease.margin_us = 0;
+  knobs.timing.heartbeat_us = prng.between(1, 5) * 50 * millisecond;
+  knobs.timing.election_us = knobs.timing.heartbeat_us * prng.between(3, 12);
+  knobs.clients = 100;
+  knobs.keys = 2;
+  knobs.requests_per_second = 400;
+  knobs.reads_percent = 95;
+}
+
+void draw_first_term(std::uint64_t seed, Knobs& knobs) {
+  Prng prng(seed * 2 + 7'000'000'001);
+  if (prng.chance(1, 6)) {
+    constexpr std::array edges{31, 32, 47};
+    const std::uint64_t edge = std::uint64_t{1} << edges[prng.below(edges.size())];
+    knobs.first_term = Term{edge - 1 - prng.below(20)};
+  }
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,415 @@
+#include "sim/plan/scenes.hpp"
+
+#include <algorithm>
+#include <cstdint>
+
+namespace quorate::sim {
+namespace {
+
+using Kind = Fault::Kind;
+
+constexpr std::int64_t second = 1'000'000;
+constexpr NodeId leader{};
+
+// One scene: its times are in per cent of an election timeout, behind its beginning.
+class Scene {
+ public:
+  Scene(Prng& prng, Plan& plan, std::int64_t at) : prng_(prng), plan_(plan), at_(at) {}
+
+  [[nodiscard]] std::int64_t part(std::int64_t percent) const { return plan_.knobs.timing.election_us * percent / 100; }
+  [[nodiscard]] std::int64_t draw(std::int64_t from_percent, std::int64_t to_percent) {
+    return prng_.between(from_percent, to_percent);
+  }
+  [[nodiscard]] NodeId draw_server() {
+    return NodeId{1 + static_cast<std::uint32_t>(prng_.below(plan_.knobs.servers))};
+  }
+
+  void add(Kind kind, std::int64_t begin_percent, std::int64_t for_percent, NodeId server, std::int64_t amount = 0) {
+    plan_.faults.push_back(Fault{.kind = kind,
+                                 .at_us = at_ + part(begin_percent),
+                                 .for_us = part(for_percent),
+                                 .server = server,
+                                 .amount = amount});
+  }
+
+ private:
+  Prng& prng_;
+  Plan& plan_;
+  std::int64_t at_;
+};
+
+// the leader stands still, with the answers to its newest round still on their way. Others lead meanwhile; then
+// it reads what it is asked, and those answers behind that.
+void answer_old_round(Scene& scene) {
+  scene.add(Kind::late_mail, 0, 100, leader, scene.part(400));
+  scene.add(Kind::pause, 15, 450, leader);
+}
+
+// what one of five has acknowledged to a leader of a minority arrives when that one leads again, with another
+// log.
+void acknowledge_late(Scene& scene, const Plan& plan) {
+  const NodeId first = scene.draw_server();
+  const NodeId second_one{raw(first) % plan.knobs.servers + 1};
+  const std::int64_t both = (std::int64_t{1} << (raw(first) - 1)) | (std::int64_t{1} << (raw(second_one) - 1));
+  scene.add(Kind::transfer, 0, 0, first, 1);
+  scene.add(Kind::late_word, 30, 200, second_one, scene.part(500));
+  scene.add(Kind::split, 35, 300, first, both);
+  scene.add(Kind::deaf, 150, 650, second_one);
+  scene.add(Kind::transfer, 500, 0, first, 1);
+}
+
+// the order to campaign comes when somebody else leads.
+void order_late(Scene& scene) {
+  const NodeId heir = scene.draw_server();
+  scene.add(Kind::late_mail, 0, 10, heir, scene.part(600));
+  scene.add(Kind::transfer, 1, 0, heir, 1);
+  scene.add(Kind::kill, 5, scene.draw(0, 700), leader);
+}
+
+// leadership is on its way to a slow server, and whoever was to get a vote first has caught up.
+void hand_over_amid_change(Scene& scene, std::int64_t change) {
+  const NodeId heir = scene.draw_server();
+  scene.add(Kind::slow_disk, 0, 200, heir, scene.part(60));
+  scene.add(Kind::members, 10, 0, leader, change);
+  scene.add(Kind::transfer, 11, 0, heir, 1);
+}
+
+// two are to get their votes. One had caught up, and is not there any more, or falls behind, when the other has.
+void lose_first_joiner(Scene& scene, const Plan& plan, std::int64_t change) {
+  const NodeId first{plan.knobs.servers + 1};
+  scene.add(Kind::slow_disk, 0, 400, NodeId{raw(first) + 1}, scene.part(150));
+  scene.add(Kind::insist, 1, 100, leader, 2 * change);
+  switch (change % 3) {
+    case 0:
+      scene.add(Kind::pause, 150, 500, first);
+      break;
+    case 1:
+      scene.add(Kind::slow_disk, 150, 500, first, scene.part(600));
+      break;
+    default:
+      scene.add(Kind::kill, scene.draw(300, 500), 500, first);
+      break;
+  }
+}
+
+// One after the other, from any server on.
+struct Cast {
+  NodeId first;
+  NodeId second;
+  NodeId third;
+};
+
+Cast draw_cast(Scene& scene, const Plan& plan) {
+  const auto behind = [&plan](NodeId id) { return NodeId{raw(id) % plan.knobs.servers + 1}; };
+  const NodeId first = scene.draw_server();
+  return Cast{.first = first, .second = behind(first), .third = behind(behind(first))};
+}
+
+// of three who lost power one may lack something. It is asked by the one with the longest log, who is gone when
+// votes may be given, and then by another one.
+void ask_in_doubt(Scene& scene, const Cast& cast) {
+  scene.add(Kind::transfer, 0, 0, cast.first, 1);
+  scene.add(Kind::slow_disk, 50, 50, cast.second, scene.part(20));
+  scene.add(Kind::slow_disk, 50, 50, cast.third, scene.part(20));
+  scene.add(Kind::power_all, 99, 1, cast.first);
+  scene.add(Kind::power, 100, 300, cast.second);
+  scene.add(Kind::kill, scene.draw(300, 390), 900, cast.first);
+}
+
+// a server starts again and again, and the first that its clients wrote each time comes once more, much later.
+void write_late(Scene& scene) {
+  scene.add(Kind::repeat, 0, 900, leader, 900);
+  scene.add(Kind::storm, 0, 800, scene.draw_server(), scene.part(250));
+}
+
+// a voter whose newest write was cut short is asked for its vote at once, for the leader is gone as well.
+void tear_voter(Scene& scene) {
+  scene.add(Kind::power, 0, scene.draw(1, 30), scene.draw_server());
+  scene.add(Kind::kill, scene.draw(0, 30), scene.draw(200, 900), leader);
+}
+
+// Writes of several sectors, nearly always one of them under way.
+void draw_tears(Prng& prng, Plan& plan) {
+  plan.knobs.tears_writes = true;
+  plan.knobs.padding = 2000;
+  plan.knobs.reads_percent = 20;
+  plan.knobs.flush_max_us = 30'000;
+  for (std::int64_t at = 2 * second; at < plan.safety_us;) {
+    Scene scene(prng, plan, at);
+    if (plan.knobs.servers == 3 && prng.chance(1, 2)) {
+      ask_in_doubt(scene, draw_cast(scene, plan));
+      at += scene.part(400);
+    } else {
+      tear_voter(scene);
+    }
+    at += scene.part(scene.draw(900, 1200));
+  }
+}
+
+// who has missed too much for the log has no room for a snapshot.
+void refuse_snapshot(Scene& scene) {
+  const NodeId late = scene.draw_server();
+  scene.add(Kind::isolate, 0, 400, late);
+  scene.add(Kind::full_disk, 390, 300, late);
+}
+
+// what it answers to parts of a snapshot comes twice, while its disk takes its time.
+void answer_twice(Scene& scene) {
+  const NodeId late = scene.draw_server();
+  scene.add(Kind::isolate, 0, 400, late);
+  scene.add(Kind::slow_disk, 390, 500, late, scene.part(30));
+  scene.add(Kind::repeat, 390, 500, late, 900);
+}
+
+// entries are overtaken by a snapshot for which the log was too short soon afterwards, and arrive while that is
+// being written. The last of them left before they were committed, for another one's disk is slow.
+void overtake_log(Scene& scene, const Cast& cast) {
+  constexpr std::int64_t detour = 300;
+  scene.add(Kind::transfer, 0, 0, cast.first, 1);
+  scene.add(Kind::slow_disk, 50, 800, cast.second, scene.part(60));
+  scene.add(Kind::isolate, 100, 100, cast.third);
+  scene.add(Kind::overtaken, 190, 400, cast.third, scene.part(detour));
+  scene.add(Kind::slow_disk, 190, 400, cast.third, scene.part(detour - scene.draw(30, 90)));
+}
+
+// one of five stands still. What the leader of a minority has sent it waits there, and behind that what the next
+// leader puts in its place: it reads both before it writes either.
+void read_two_leaders(Scene& scene, const Cast& cast) {
+  const auto bit = [](NodeId id) { return std::int64_t{1} << (raw(id) - 1); };
+  scene.add(Kind::transfer, 0, 0, cast.first, 1);
+  scene.add(Kind::split, 35, 70, cast.first, bit(cast.first) | bit(cast.second));
+  scene.add(Kind::pause, 40, 300, cast.second);
+  scene.add(Kind::kill, 100, scene.draw(300, 600), cast.first);
+}
+
+void draw_awakenings(Prng& prng, Plan& plan) {
+  plan.knobs.servers = 5;
+  plan.knobs.reads_all_first = true;
+  plan.knobs.reads_percent = 20;
+  for (std::int64_t at = 2 * second; at < plan.safety_us;) {
+    Scene scene(prng, plan, at);
+    read_two_leaders(scene, draw_cast(scene, plan));
+    at += scene.part(scene.draw(900, 1200));
+  }
+}
+
+// F-706: an operator puts a member back to a copy that is some starts old, and the others are well.
+void draw_backups(Prng& prng, Plan& plan) {
+  for (std::int64_t at = 2 * second; at < plan.safety_us;) {
+    Scene scene(prng, plan, at);
+    const NodeId one = scene.draw_server();
+    for (std::int64_t starts = scene.draw(0, 3); starts > 0; --starts) {
+      scene.add(Kind::kill, 100 * starts, 0, one);
+    }
+    scene.add(Kind::put_back, 600, scene.draw(0, 100), one, scene.part(600));
+    scene.add(Kind::kill, 1500, 0, one);  // So that its next start shows that it lacks nothing any more.
+    at += scene.part(scene.draw(1800, 2200));
+  }
+}
+
+// nobody leads for longer than any session lasts, until everything is healed. Then each client comes back to the
+// server beside it, and its new leader has to hear of that.
+void draw_outage(Plan& plan) {
+  constexpr std::int64_t outage_us = 13 * second;  // And half a time-out in which a server still waits for a leader.
+  plan.knobs.users_stay = true;
+  plan.knobs.users = 2 * plan.knobs.servers;
+  const std::int64_t at = std::max(plan.safety_us - outage_us, plan.safety_us / 2);
+  for (unsigned id = 1; id <= plan.knobs.servers; ++id) {
+    plan.faults.push_back(Fault{.kind = Kind::isolate, .at_us = at, .for_us = outage_us, .server = NodeId{id}});
+  }
+}
+
+void draw_snapshot_scenes(Prng& prng, Plan& plan) {
+  Knobs& knobs = plan.knobs;
+  knobs.shorten_logs();
+  knobs.limits.uncommitted_entries_max = raft::Limits{}.uncommitted_entries_max;
+  knobs.padding = 500;
+  knobs.reads_percent = 20;
+  for (std::int64_t at = 2 * second; at < plan.safety_us;) {
+    Scene scene(prng, plan, at);
+    switch (prng.below(3)) {
+      case 0:
+        refuse_snapshot(scene);
+        break;
+      case 1:
+        answer_twice(scene);
+        break;
+      default:
+        overtake_log(scene, draw_cast(scene, plan));
+        break;
+    }
+    at += scene.part(scene.draw(1000, 1300));
+  }
+}
+
+// who leads alone has written what nobody else has, and then one of those writes is lost, though not the last.
+void lose_write_of_one(Scene& scene) {
+  const NodeId alone = scene.draw_server();
+  scene.add(Kind::transfer, 0, 0, alone, 1);
+  scene.add(Kind::isolate, 100, 400, alone);
+  scene.add(Kind::kill, scene.draw(130, 250), 600, alone);
+  scene.add(Kind::stale, 500, 100, alone, scene.part(400));
+}
+
+// the end of a snapshot hangs on its way to the disk. Its leader has given it up, and begun a newer one, when
+// its beginning comes once more.
+void begin_snapshot_again(Scene& scene) {
+  const NodeId late = scene.draw_server();
+  scene.add(Kind::isolate, 0, 800, late);
+  scene.add(Kind::slow_disk, 790, 50, late, scene.part(50));
+  scene.add(Kind::repeat, 790, 100, late, 900);
+  scene.add(Kind::slow_disk, 841, 700, late, scene.part(3000));
+  scene.add(Kind::mute, 920, 650, late);
+}
+
+// By chance of their own, so that the older ones keep their seeds.
+bool draw_disk_scenes(Plan& plan) {
+  Prng prng(plan.seed * 2 + 153'000'000'001);
+  if (!prng.chance(1, 4)) {
+    return false;
+  }
+  const bool is_about_snapshots = plan.program == ProgramKind::registers;
+  if (is_about_snapshots) {
+    plan.knobs.shorten_logs();
+    plan.knobs.snapshot_part_bytes = 100;
+    plan.knobs.timing.heartbeat_us = 20'000;
+    plan.knobs.timing.election_us = 200'000;
+  }
+  // No disk that hangs is healed: such a scene has to end within the run.
+  const std::int64_t end_us = plan.safety_us - (is_about_snapshots ? 50 * plan.knobs.timing.election_us : 0);
+  for (std::int64_t at = 2 * second; at < end_us;) {
+    Scene scene(prng, plan, at);
+    if (is_about_snapshots) {
+      begin_snapshot_again(scene);
+      at += scene.part(scene.draw(5000, 6000));
+    } else {
+      lose_write_of_one(scene);
+      at += scene.part(scene.draw(1200, 1500));
+    }
+  }
+  return true;
+}
+
+// Whole runs of one kind, by chance of their own: no other run changes with them.
+bool draw_rare_run(Plan& plan) {
+  Prng prng(plan.seed * 2 + 9'000'000'001);
+  if (plan.knobs.spares > 0 || plan.knobs.servers < 3 || !prng.chance(1, 3)) {
+    return false;
+  }
+  const bool is_replica = plan.program == ProgramKind::replica;
+  const bool may_be_five = plan.servers == 0 || plan.servers == 5;
+  const std::uint64_t kind = prng.below(is_replica ? 4 : 2);
+  if (kind >= 2) {
+    draw_outage(plan);
+  } else if (kind == 0 && !is_replica && may_be_five) {  // What a core reads is the same for both.
+    draw_awakenings(prng, plan);
+  } else {
+    draw_backups(prng, plan);
+  }
+  return true;
+}
+
+}  // namespace
+
+// A lease ends within an election timeout.
+void draw_lease_scenes(Prng& prng, Plan& plan) {
+  for (std::int64_t at = 2 * second; at < plan.safety_us;) {
+    Scene scene(prng, plan, at);
+    const NodeId one = scene.draw_server();
+    const std::int64_t later = scene.draw(0, 50);
+    switch (prng.below(7)) {
+      case 0: {  // it sees both sides of a cut, and stands still.
+        const std::int64_t begin = scene.draw(100, 300);
+        scene.add(Kind::bridge, 0, 400, one);
+        scene.add(Kind::pause, begin, scene.draw(30, 100), one);
+        break;
+      }
+      case 1: {  // it starts again, and has forgotten whom it heard, who is alone now.
+        const std::int64_t begin = scene.draw(100, 300);
+        scene.add(Kind::bridge, 0, 500, one);
+        scene.add(Kind::slow_disk, 0, begin, one, scene.part(1000));  // So the other side's log is as good as its own.
+        scene.add(Kind::isolate, begin, 200, leader);
+        scene.add(Kind::kill, begin + 1, 0, one);
+        break;
+      }
+      case 2:  // The check comes after the pause.
+        scene.add(Kind::isolate, 0, 300, leader);
+        scene.add(Kind::pause, later, scene.draw(80, 190), leader);
+        break;
+      case 3:  // somebody else leads, with its help, and it does not hear of that.
+        scene.add(Kind::deaf, 0, 200, leader);
+        scene.add(Kind::transfer, later, 0, one);
+        break;
+      case 4: {  // who goes on answering lacks the term's first entry, and may not know that there are leases.
+        const Cast cast = draw_cast(scene, plan);
+        scene.add(Kind::transfer, 0, 0, cast.second, 1);
+        scene.add(Kind::thin, 100, 500, cast.first);
+        scene.add(Kind::transfer, 110, 0, cast.third, 1);
+        scene.add(Kind::isolate, scene.draw(220, 300), 250, cast.second);
+        break;
+      }
+      case 5:  // it has followed its leader's order, and takes its time; who never heard that leader asks it.
+        scene.add(Kind::bridge, 0, 500, one);
+        scene.add(Kind::slow_disk, 200 + later, 50, one, scene.part(40));
+        scene.add(Kind::transfer, 200 + later, 0, one, 1);
+        break;
+      default:  // As far apart as the bound allows.
+        for (unsigned id = 1; id <= plan.knobs.servers; ++id) {
+          scene.add(Kind::drift, 0, 400, NodeId{id}, 10'000);
+        }
+        scene.add(Kind::drift, 1, 400, leader, -10'000);
+        scene.add(Kind::isolate, 1, 300, leader);
+        break;
+    }
+    at += second + scene.part(scene.draw(500, 900));
+  }
+}
+
+void draw_scenes(Prng& prng, Plan& plan) {
+  // An election is soon over, so there is time for many scenes; and many clients, so that somebody asks in each.
+  plan.knobs.timing.heartbeat_us = 50'000;
+  plan.knobs.timing.election_us = 500'000;
+  plan.knobs.clients = 100;
+  plan.knobs.keys = 2;
+  plan.knobs.requests_per_second = 100;
+  plan.knobs.reads_percent = 80;
+  if (prng.chance(1, 2)) {
+    plan.knobs.limits.uncommitted_entries_max = 3;  // So that a leader that is alone meets it.
+  }
+  if (draw_disk_scenes(plan) || draw_rare_run(plan)) {
+    return;
+  }
+  const std::uint64_t kind = plan.knobs.spares == 0 ? prng.below(3) : 0;
+  if (kind == 1) {
+    return draw_tears(prng, plan);
+  }
+  if (kind == 2) {
+    return draw_snapshot_scenes(prng, plan);
+  }
+  for (std::int64_t at = 2 * second; at < plan.safety_us;) {
+    Scene scene(prng, plan, at);
+    const auto choice = static_cast<std::int64_t>(prng.below(1'000'000));
+    if (plan.knobs.spares > 0 && choice % 4 == 2) {
+      lose_first_joiner(scene, plan, choice / 4);
+    } else if (plan.knobs.spares > 0 && choice % 4 == 3) {
+      hand_over_amid_change(scene, choice / 4);
+    } else if (plan.knobs.spares > 0 && choice % 3 == 0) {  // Who leads next is asked at once.
+      scene.add(Kind::kill, 0, scene.draw(0, 200), leader);
+      scene.add(Kind::insist, 1, 400, leader, choice / 3);
+    } else if (plan.knobs.spares > 0) {  // Then whoever it was leads once more.
+      scene.add(Kind::amid_change, 0, 300, leader, choice / 3);
+      scene.add(Kind::transfer, 500, 0, scene.draw_server(), 1);
+    } else if (choice % 4 == 1) {
+      order_late(scene);
+    } else if (plan.program == ProgramKind::replica && choice % 2 == 0) {
+      write_late(scene);
+    } else if (plan.knobs.servers == 5 && choice % 2 == 0) {
+      acknowledge_late(scene, plan);
+    } else {
+      answer_old_round(scene);
+    }
+    at += scene.part(scene.draw(900, 1200));
+  }
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,54 @@
+#include "sim/registers/register_server.hpp"
+
+#include <utility>
+
+namespace quorate::sim {
+
+std::unique_ptr<Program> RegisterServer::boot(Counters& counters) {
+  auto program = std::make_unique<RegisterProgram>(id(), around(), counters);
+  registers_ = program.get();
+  return program;
+}
+
+// It waits in the socket, and is read before the next tick: a process may stop just before it looks.
+template <class Call>
+void RegisterServer::after_pause(Call call) {
+  around().scheduler.at(paused_until(), [this, life = lives(), call = std::move(call)]() mutable {
+    if (lives() == life) {
+      call();
+    }
+  });
+}
+
+void RegisterServer::write(const RegisterWrite& wanted, Reply reply) {
+  if (!is_serving()) {
+    return;
+  }
+  if (is_paused()) {
+    after_pause([this, wanted, reply = std::move(reply)]() mutable { write(wanted, std::move(reply)); });
+    return;
+  }
+  if (registers_->write(wanted, clock().wall(around().scheduler.now()), is_low_on_space(), std::move(reply))) {
+    turn();
+  }
+}
+
+void RegisterServer::read(std::uint32_t key, Reply reply) {
+  if (!is_serving()) {
+    return;
+  }
+  if (is_paused()) {
+    after_pause([this, key, reply = std::move(reply)]() mutable { read(key, std::move(reply)); });
+    return;
+  }
+  registers_->read(key, now(), std::move(reply));
+  turn();
+}
+
+void RegisterServer::read_here(std::uint32_t key, Index at_least, const Reply& reply) {
+  if (is_serving() && !is_paused()) {
+    registers_->read_here(key, at_least, reply);
+  }
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,47 @@
+#pragma once
+
+// Registers, and two groups of clients: linearizable reads, and reads of what a server has applied.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sim/cluster/workload.hpp"
+#include "sim/registers/clients.hpp"
+#include "sim/registers/register_server.hpp"
+#include "sim/registers/replay.hpp"
+
+namespace quorate::sim {
+
+class RegisterWorkload final : public Workload {
+ public:
+  RegisterWorkload(const Surroundings& around, std::uint64_t seed) : around_(around), seed_(seed) {}
+
+  std::unique_ptr<Server> make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
+                                      std::uint64_t seed) override;
+  void begin() override;
+  void stop() override;
+  [[nodiscard]] std::string what_waits() const override;
+  void ask_all(NodeId leader, const std::vector<NodeId>& members) override;
+  [[nodiscard]] std::vector<std::string> unanswered() const override;
+  void judge() override;
+  void add_to(Report& report) const override;
+
+ private:
+  Reply answer_to(const std::string& call, std::optional<Index> floor);
+  void judge_history(const char* invariant, Verdict verdict, const std::string& words);
+
+  Surroundings around_;
+  std::uint64_t seed_;
+  std::vector<RegisterServer*> servers_;
+  Replay replay_;
+  std::vector<std::unique_ptr<Clients>> clients_;  // By read level.
+  std::set<std::string> open_;                     // The last calls.
+  std::uint64_t undecided_histories_ = 0;
+  bool is_weak_stale_ = false;
+};
+
+}  // namespace quorate::sim

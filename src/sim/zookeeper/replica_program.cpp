@@ -1,0 +1,178 @@
+#include "sim/zookeeper/replica_program.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "replica/front/digest.hpp"
+#include "sim/zookeeper/user_requests.hpp"
+
+namespace quorate::sim {
+namespace {
+
+constexpr std::int64_t container_check_ms = 1'000;
+constexpr std::uint64_t loops_max = 16;  // A barrier's number for the replica has its loop in it.
+
+}  // namespace
+
+ReplicaProgram::ReplicaProgram(NodeId id, const Surroundings& around, const Chronicle& chronicle, Counters& counters,
+                               std::function<void(std::size_t loop)> has_mail)
+    : id_(id),
+      around_(around),
+      chronicle_(chronicle),
+      counters_(counters),
+      has_mail_(std::move(has_mail)),
+      loaded_(0) {}
+
+storage::SnapshotSink ReplicaProgram::sink() {
+  loaded_ = tree::Tree(0);  // Without a snapshot; the log's first entry brings the secret.
+  return storage::SnapshotSink{.reset = [this] { loaded_ = tree::Tree::for_loading(); },
+                               .item = [this](const tree::SnapshotItem& item) { return loaded_.load(item); },
+                               .finish = [this] { return loaded_.finish_loading(); }};
+}
+
+void ReplicaProgram::begin(Restart restart) {
+  const Knobs& knobs = around_.knobs;
+  replica::ReplicaConfig config;
+  config.raft = restart.config;
+  config.stream =
+      wire::StreamId{.server = id_, .incarnation = restart.identity.incarnation_high, .start = restart.identity.starts};
+  config.term_start =
+      wire::TermStart{.leader = id_,
+                      .switches = {.extended_types = true, .reconfig_enabled = true, .leases = knobs.has_leases},
+                      .hash_secret = restart.prng.next_u64()};
+  config.tick_ms = knobs.session_tick_ms;
+  config.snapshot_entries = knobs.snapshot_entries;
+  config.container_check_ms = container_check_ms;
+  config.tree_bytes_max = knobs.tree_bytes_max;
+  restart.log.time = loaded_.last_time();
+  replica::Restored restored{.log = std::move(restart.log),
+                             .tree = std::move(loaded_),
+                             .streams = {},
+                             .cluster_high = restart.identity.cluster_high,
+                             .cluster_low = restart.identity.cluster_low};
+  if (restart.header) {
+    restored.zxid_base = restart.header->zxid_base;
+    restored.streams = restart.header->streams;
+    restored.feature_level = restart.header->feature_level;
+    restored.pending_change = restart.header->pending_change;
+  }
+  replica_.emplace(config, std::move(restored), Prng(restart.prng.next_u64()));
+  for (std::uint32_t loop = 0; loop < knobs.client_loops; ++loop) {
+    replica::FrontConfig front;
+    front.min_session_timeout_ms = 1;
+    front.mail_a_call = knobs.mail_a_call;
+    front.super_digest = replica::digest_id(operator_secret, front.digest_algorithm);
+    ClientLoop& made = loops_.emplace_back(std::move(front), replica_->tree(), Prng(restart.prng.next_u64()));
+    replica_->attach(loop, made.mail, made.front.watches());
+  }
+}
+
+void ReplicaProgram::install(const raft::SnapshotId& id, const wire::SnapshotHeader& header) {
+  loaded_ = replica().install(id, header, std::move(loaded_));
+  for (std::size_t loop = 0; loop < loops_.size(); ++loop) {
+    has_mail_(loop);
+  }
+}
+
+void ReplicaProgram::set_common_level(std::uint32_t level) {
+  if (std::exchange(common_level_, level) != level) {
+    replica().set_common_level(level);
+  }
+}
+
+void ReplicaProgram::unreachable(NodeId peer) {
+  replica().unreachable(peer);
+  unreachable_.insert(peer);
+}
+
+void ReplicaProgram::reconnect() {
+  std::erase_if(unreachable_, [this](NodeId peer) {
+    if (around_.network.is_cut(id_, peer) || around_.network.is_cut(peer, id_)) {
+      return false;
+    }
+    replica().connected(peer);
+    return true;
+  });
+}
+
+void ReplicaProgram::take_output(replica::Output& into) {
+  is_stirred_ = false;
+  replica_->take_output(into);
+  wants_snapshot_ = into.start_snapshot;
+  if (into.divergence) {
+    around_.judges.violate(
+        "R-907", fmt::format("server {} says that its state is not the others': {}", raw(id_), *into.divergence));
+  }
+}
+
+bool ReplicaProgram::wants_snapshot(Index /*newest*/) const {
+  return wants_snapshot_;
+}
+
+// One by one, so that the judges see every state.
+void ReplicaProgram::apply() {
+  bool has_more = true;
+  while (has_more) {
+    const Index before = replica_->applied();
+    has_more = replica_->apply(1);
+    const Index index = replica_->applied();
+    if (index != before) {
+      around_.trace.apply(id_, around_.judges.committed_id(index));
+      around_.judges.applied(replica_->core(), index, digest());
+      judge_stream(index);
+    }
+  }
+  for (std::size_t loop = 0; loop < loops_.size(); ++loop) {
+    if (!loops_[loop].mail.empty()) {
+      has_mail_(loop);
+    }
+  }
+}
+
+// a write that is repeated, lacks one before it or is of an earlier start moves nothing on, nor back.
+void ReplicaProgram::judge_stream(Index index) const {
+  const Written* written = chronicle_.find(Zxid{static_cast<std::int64_t>(raw(index))});
+  if (written == nullptr || !written->stays) {
+    return;
+  }
+  const wire::StreamPosition& due = *written->stays;
+  const std::vector<wire::StreamPosition> streams = replica_->snapshot_header().streams;
+  const bool is_there = std::ranges::any_of(streams, [&due](const wire::StreamPosition& position) {
+    return position.stream == due.stream && position.number == due.number;
+  });
+  if (!is_there) {
+    around_.judges.violate("R-715",
+                           fmt::format("server {} carries out entry {}, which is out of turn: server {} had "
+                                       "come to write {} of its start {}",
+                                       raw(id_), raw(index), raw(due.stream.server), due.number, due.stream.start));
+  }
+}
+
+bool ReplicaProgram::submit(std::uint32_t front, const replica::Submission& submission) {
+  const std::uint64_t before = replica().stats().refused_for_memory;
+  const bool is_taken = replica().submit(front, submission);
+  counters_.refused_for_memory += replica().stats().refused_for_memory - before;
+  return is_taken;
+}
+
+void ReplicaProgram::read_index(std::size_t loop, const replica::ReadBarrier& barrier, MonoTime now) {
+  const std::uint64_t before = core().reads_by_lease();
+  replica().read_index(barrier.id * loops_max + loop, now, barrier.by_lease);
+  counters_.reads_by_lease += core().reads_by_lease() - before;
+}
+
+void ReplicaProgram::answer_reads(const replica::Output& output) {
+  const auto end = [this](std::uint64_t id, bool has_passed) {
+    const std::size_t loop = id % loops_max;
+    loops_[loop].barriers.push_back({.id = id / loops_max, .has_passed = has_passed});
+    if (has_passed) {  // Who was refused asks again when the loop comes round by itself.
+      has_mail_(loop);
+    }
+  };
+  std::ranges::for_each(output.reads, [&](std::uint64_t id) { end(id, true); });
+  std::ranges::for_each(output.refused_reads, [&](std::uint64_t id) { end(id, false); });
+  counters_.refused_reads += output.refused_reads.size();
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,187 @@
+#include "sim/zookeeper/replica_workload.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "sim/history/linearizability.hpp"
+#include "wire/jute.hpp"
+
+namespace quorate::sim {
+
+class ReplicaWorkload::Visitor final : public ClientEnd {
+ public:
+  Visitor(Scheduler& scheduler, ReplicaServer& server) : scheduler_(scheduler), server_(server) { come(); }
+
+  void receive(ConnectionId /*connection*/, ByteView bytes) override { received_.append(bytes); }
+  // A server that has stood still sends clients away until it has caught up, and they come again.
+  void hung_up(ConnectionId /*connection*/) override {
+    if (!is_answered()) {
+      received_.clear();
+      scheduler_.after(pause_us, [this] { come(); });
+    }
+  }
+
+  // A session, data, and the session's end.
+  [[nodiscard]] bool is_answered() const {
+    std::size_t frames = 0;
+    wire::Reader reader(received_);
+    while (reader.remaining() > 0 && reader.ok()) {
+      reader.read_buffer();
+      frames += reader.ok() ? 1U : 0U;
+    }
+    return frames == 3;
+  }
+  [[nodiscard]] std::string name() const { return fmt::format("a session at server {}", raw(server_.id())); }
+
+ private:
+  static constexpr std::int32_t timeout_ms = 5'000;
+  static constexpr std::int64_t pause_us = 10'000;
+
+  void come() {
+    server_.send(server_.connect(*this), connect_frame(timeout_ms, Credentials{}, Zxid{}) +
+                                             request_frame(1, wire::Opcode::get_data, read_body("/", false)) +
+                                             request_frame(2, wire::Opcode::close_session));
+  }
+
+  Scheduler& scheduler_;
+  ReplicaServer& server_;
+  std::string received_;
+};
+
+ReplicaWorkload::ReplicaWorkload(const Surroundings& around, std::uint64_t seed)
+    : around_(around),
+      seed_(seed),
+      chronicle_(around.judges),
+      society_{.around = around, .servers = servers_, .chronicle = chronicle_} {
+  around_.judges.tell_of_commits([this](const raft::Entry& entry) {
+    const Written& written = chronicle_.committed(entry);
+    if (written.kind == wire::CommandKind::expire_session && !written.is_void) {
+      judge_expiry(entry.term, written);
+    } else if (written.level > 0) {
+      judge_level(written.level);
+    }
+  });
+}
+
+// I-206, R-716: each leader gives every session its whole time.
+void ReplicaWorkload::judge_expiry(Term term, const Written& written) {
+  const Judges::Reign reign = around_.judges.reign(term);
+  const std::int64_t waited_us = elapsed_us(reign.since, around_.scheduler.now());
+  if (society_.is_timed() && waited_us < std::int64_t{written.timeout_ms} * 1000) {
+    around_.judges.violate("I-206",
+                           fmt::format("server {} ends session {:x} after {} ms of its {} ms, for it leads no longer",
+                                       raw(reign.leader), raw(written.session), waited_us / 1000, written.timeout_ms));
+  }
+  society_.expired.emplace(written.session, Society::Expiry{.at = around_.scheduler.now(), .by = reign.leader});
+}
+
+// nobody is to write what a member has never been able to read.
+void ReplicaWorkload::judge_level(std::uint32_t level) {
+  for (const raft::Member& member : chronicle_.members().configuration().members) {
+    const ReplicaServer& server = *servers_[raw(member.id) - 1];
+    if (server.incarnation() == member.incarnation_high && server.newest_version() < level) {
+      around_.judges.violate("R-121", fmt::format("feature level {} is in force, and server {} knows {}", level,
+                                                  raw(member.id), server.newest_version()));
+    }
+  }
+}
+
+ReplicaWorkload::~ReplicaWorkload() = default;
+
+std::unique_ptr<Server> ReplicaWorkload::make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
+                                                     std::uint64_t seed) {
+  auto server = std::make_unique<ReplicaServer>(id, around_, founding, is_founder, seed, servers_, chronicle_);
+  servers_.push_back(server.get());
+  return server;
+}
+
+void ReplicaWorkload::begin() {
+  Prng seeds = fork(seed_, 4);
+  for (unsigned number = 1; number <= around_.knobs.users; ++number) {
+    users_.push_back(std::make_unique<User>(society_, number, Prng(seeds.next_u64())));
+    users_.back()->begin();
+  }
+}
+
+std::string ReplicaWorkload::what_waits() const {
+  const auto waiting = std::ranges::count_if(users_, [](const auto& user) { return user->is_waiting(); });
+  if (waiting > 0) {
+    return fmt::format("{} users wait", waiting);
+  }
+  if (changes_members()) {
+    return "a change of the members that a user asked for goes on";
+  }
+  // Of users who fell silent, or never heard that they had it.
+  const auto left = std::ranges::find_if(chronicle_.sessions(), [this](const auto& session) {
+    return std::ranges::none_of(users_, [&session](const auto& user) { return raw(user->session()) == session.first; });
+  });
+  if (left != chronicle_.sessions().end()) {
+    return fmt::format("session {:x} lives on without a user", left->first);
+  }
+  return chronicle_.has_passing_znodes() ? "znodes whose time is over are still there" : "";
+}
+
+bool ReplicaWorkload::changes_members() const {
+  return chronicle_.members().is_changing() || society_.has_wishes();
+}
+
+void ReplicaWorkload::ask_all(NodeId /*leader*/, const std::vector<NodeId>& members) {
+  for (const NodeId id : members) {
+    visitors_.push_back(std::make_unique<Visitor>(around_.scheduler, *servers_[raw(id) - 1]));
+  }
+}
+
+std::vector<std::string> ReplicaWorkload::unanswered() const {
+  std::vector<std::string> names;
+  for (const auto& visitor : visitors_) {
+    if (!visitor->is_answered()) {
+      names.push_back(visitor->name());
+    }
+  }
+  return names;
+}
+
+void ReplicaWorkload::judge() {
+  const bool has_read =
+      std::ranges::any_of(servers_, [](const ReplicaServer* server) { return server->counters().reads_by_lease > 0; });
+  if (has_read && !around_.knobs.asks_for_leases) {
+    around_.judges.violate("R-702", "a read rested on a leader's lease, and nobody had chosen that");
+  }
+  for (const auto& user : users_) {
+    user->judge_refusals();
+  }
+  const SearchLimits limits{.steps = around_.knobs.second_search_steps, .seen_bytes = 512U << 20};
+  const Linearizability found = check_linearizable(society_.history, limits);
+  if (found.verdict == Verdict::broken) {
+    around_.judges.violate("I-203", describe(society_.history, found));
+  }
+  undecided_histories_ += found.verdict == Verdict::gave_up ? 1U : 0U;
+}
+
+void ReplicaWorkload::add_to(Report& report) const {
+  report.answered += society_.answered;
+  report.unanswered += society_.unanswered;
+  report.undecided_histories += undecided_histories_;
+  report.goals["sessions given"] += society_.sessions.size();
+  report.goals["sessions resumed"] += society_.resumed;
+  report.goals["sessions found expired"] += society_.lost;
+  report.goals["sessions left without a word"] += society_.left;
+  report.goals["expiries made void by a resume"] += chronicle_.outlived();
+  report.goals["watch events"] += society_.events;
+  for (const ReplicaServer* server : servers_) {
+    report.goals["writes refused for memory"] += server->counters().refused_for_memory;
+    report.goals["servers let in, or their former selves removed"] += server->admissions();
+  }
+  const auto answered = [this](tree::Status status) {
+    const auto found = society_.members_answered.find(status);
+    return found == society_.members_answered.end() ? 0 : found->second;
+  };
+  report.goals["members changed by users"] += answered(tree::Status::ok);
+  report.goals["users' changes of members: one at a time"] += answered(tree::Status::reconfig_in_progress);
+  report.goals["users' changes of members: overtaken"] += answered(tree::Status::bad_version);
+  report.goals["users' changes of members: given up"] += answered(tree::Status::new_config_no_quorum);
+  report.goals["writes refused"] += society_.refused;
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,54 @@
+#pragma once
+
+// The whole replica, and users who speak ZooKeeper's protocol.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "sim/cluster/workload.hpp"
+#include "sim/zookeeper/chronicle.hpp"
+#include "sim/zookeeper/user.hpp"
+
+namespace quorate::sim {
+
+class ReplicaWorkload final : public Workload {
+ public:
+  ReplicaWorkload(const Surroundings& around, std::uint64_t seed);
+  ~ReplicaWorkload() override;
+
+  std::unique_ptr<Server> make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
+                                      std::uint64_t seed) override;
+  void begin() override;
+  void stop() override {
+    society_.is_over = true;
+    society_.calm_since = around_.scheduler.now();
+  }
+  [[nodiscard]] std::string what_waits() const override;
+  [[nodiscard]] bool changes_members() const override;
+  [[nodiscard]] bool admits_members() const override { return true; }
+  void ask_all(NodeId leader, const std::vector<NodeId>& members) override;
+  [[nodiscard]] std::vector<std::string> unanswered() const override;
+  [[nodiscard]] std::int64_t answer_lag_us() const override { return 10 * around_.knobs.loop_lag_us; }
+  void judge() override;
+  void add_to(Report& report) const override;
+
+ private:
+  void judge_expiry(Term term, const Written& written);
+  void judge_level(std::uint32_t level);
+
+  // Comes for one session, one read, and the end of the session.
+  class Visitor;
+
+  Surroundings around_;
+  std::uint64_t seed_;
+  Chronicle chronicle_;
+  std::vector<ReplicaServer*> servers_;
+  Society society_;
+  std::vector<std::unique_ptr<User>> users_;
+  std::vector<std::unique_ptr<Visitor>> visitors_;
+  std::uint64_t undecided_histories_ = 0;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,162 @@
+#pragma once
+
+// A client of the whole replica, as ZooKeeper's libraries behave: one session, on one server at a time, resumed
+// elsewhere when that falls silent. It sends some requests in a row, waits for all of their answers, and thinks.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/prng.hpp"
+#include "sim/history/history.hpp"
+#include "sim/zookeeper/replica_server.hpp"
+#include "sim/zookeeper/witness.hpp"
+
+namespace quorate::sim {
+
+// What the users of a run have in common.
+struct Society {
+  Surroundings around;
+  const std::vector<ReplicaServer*>& servers;
+  const Chronicle& chronicle;
+  History history = {};               // Of the registers, linearizable reads and writes alone.
+  Zxid told{};                        // The newest state that such a call was answered from.
+  std::set<SessionId> sessions = {};  // All that were ever given (I-210).
+  std::set<std::string> names = {};   // All that were given in sequence (I-304).
+  // When a session's end was committed, and whose decision it was.
+  struct Expiry {
+    MonoTime at{};
+    NodeId by{};
+  };
+  std::map<SessionId, Expiry> expired = {};
+  // Requests for other members that are under way, or were when their connection ended.
+  struct Wish {
+    SessionId session{};
+    std::int32_t xid = 0;
+    std::uint32_t generation = 0;  // Of the session.
+  };
+  std::vector<Wish> wishes = {};
+  bool is_over = false;   // Nobody begins anything,
+  MonoTime calm_since{};  // since then; the faults ended before.
+
+  // All clocks have run alike, so that time-outs can be judged.
+  [[nodiscard]] bool is_timed() const;
+  // A request for other members may still be carried out.
+  [[nodiscard]] bool has_wishes() const;
+  // Every disk that a change of the members may count on is there, and its promises with it: an operator looks first.
+  [[nodiscard]] bool may_change_members() const;
+
+  // For the report.
+  std::uint64_t answered = 0;
+  std::uint64_t unanswered = 0;
+  std::uint64_t resumed = 0;
+  std::uint64_t left = 0;  // By users who fell silent.
+  std::uint64_t lost = 0;
+  std::uint64_t events = 0;
+  std::uint64_t refused = 0;
+  std::map<tree::Status, std::uint64_t> members_answered = {};  // Requests for other members.
+};
+
+class User final : public ClientEnd {
+ public:
+  User(Society& society, unsigned number, Prng prng);
+
+  void begin();
+  // It waits for something.
+  [[nodiscard]] bool is_waiting() const;
+  [[nodiscard]] SessionId session() const { return credentials_.session; }
+  void judge_refusals() const { witness_.judge_refusals(); }
+
+  void receive(ConnectionId connection, ByteView bytes) override;
+  void hung_up(ConnectionId connection) override;
+
+ private:
+  enum class Phase : std::uint8_t { away, connecting, here, closed };
+  struct Request : Call {
+    std::optional<History::Position> recorded;
+    std::size_t key = 0;     // Of a register.
+    std::int64_t value = 0;  // Written there.
+    MonoTime asked{};
+  };
+  // A register as it was seen last.
+  struct Seen {
+    std::int64_t value = 0;
+    std::int32_t version = 0;
+  };
+
+  // ---- Its session.
+  void pulse();
+  void connect();
+  void lose_connection();
+  void connected(ByteView payload);
+  void introduce_itself();
+  void fall_silent();
+  void doze();
+  void move_on();
+
+  // ---- What it asks.
+  void think();
+  void act();
+  void act_once();
+  void prepare();
+  void use_register();
+  void read_register(std::size_t key);
+  [[nodiscard]] std::string text_of(std::int64_t value) const;
+  void use_tree();
+  void use_ephemerals();
+  void use_passing_znodes();
+  void use_multi();
+  void change_members();
+  void set_acls();
+  void watch_something();
+  void use_lasting_watches(const std::string& path);
+  Request& ask(wire::Opcode opcode, std::string_view path, const std::string& body);
+
+  // ---- What it is told.
+  void take(ByteView payload);
+  [[nodiscard]] std::deque<Request>::iterator answered_by(const UserReply& reply);
+  void judge_service() const;
+  void judge_loss() const;
+  void note_contact(MonoTime asked);
+  void answered(const Request& request, const UserReply& reply);
+  void record(const Request& request, const UserReply& reply);
+
+  [[nodiscard]] std::int64_t now() const { return raw(society_.around.scheduler.now()); }
+  void tell(std::string_view what) const;
+  void tell_heard(const Request* request, const UserReply& reply) const;
+
+  Society& society_;
+  unsigned number_;
+  Prng prng_;
+  Witness witness_;
+  Phase phase_ = Phase::away;
+  bool is_asleep_ = false;  // Away for a while.
+  ReplicaServer* server_ = nullptr;
+  ConnectionId connection_{};
+  Credentials credentials_;
+  std::int32_t timeout_ms_ = 0;
+  bool reads_newest_ = false;  // It has chosen linearizable reads, for this connection.
+  MonoTime heard_{};           // The newest bytes of a server.
+  MonoTime served_{};          // The newest answer to a request, a ping included.
+  MonoTime spoke_{};
+  // Of the newest connection that had a session: whose it was, the newest call there that was answered, and that no two
+  // of these were far apart.
+  NodeId host_{};
+  MonoTime contact_{};
+  bool is_steady_ = false;
+  std::string unread_;
+  std::int32_t last_xid_ = 0;
+  std::deque<Request> requests_;  // Without an answer, in order.
+  bool is_thinking_ = false;
+  ClientId client_{};  // In the history.
+  std::int64_t last_value_ = 0;
+  std::uint64_t last_acl_ = 0;
+  std::vector<Seen> seen_;
+};
+
+}  // namespace quorate::sim

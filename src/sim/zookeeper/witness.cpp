@@ -1,0 +1,424 @@
+#include "sim/zookeeper/witness.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <iterator>
+#include <utility>
+
+#include "tree/path.hpp"
+#include "wire/jute.hpp"
+#include "wire/replies.hpp"
+
+namespace quorate::sim {
+namespace {
+
+using tree::EventType;
+using tree::Status;
+using tree::WatcherType;
+using tree::WatchKind;
+using wire::Opcode;
+
+constexpr std::size_t header_bytes = 16;
+constexpr std::size_t length_bytes = 4;
+
+bool is_write(Opcode opcode) {
+  const wire::OpcodeInfo* info = wire::find_opcode(std::to_underlying(opcode));
+  return info != nullptr && info->op_class == wire::OpClass::write;
+}
+
+std::string name_of(Opcode opcode) {
+  return std::string(wire::find_opcode(std::to_underlying(opcode))->name);
+}
+
+// What can be read of it, for people.
+std::string printable(ByteView bytes) {
+  std::string text;
+  for (const char byte : bytes.substr(0, 200)) {
+    const auto code = static_cast<unsigned char>(byte);
+    text += code >= 0x20 && code < 0x7f ? std::string(1, byte) : fmt::format("<{:02x}>", code);
+  }
+  return text;
+}
+
+// Protocol 3.11: whether removeWatches means a registration.
+bool is_meant(const Call& call, std::string_view path, WatchKind kind) {
+  switch (static_cast<WatcherType>(call.mode)) {
+    case WatcherType::any:
+      return path == call.path;
+    case WatcherType::children:
+      return path == call.path && kind == WatchKind::child;
+    case WatcherType::data:
+      return path == call.path && kind == WatchKind::data;
+    case WatcherType::persistent:
+      return path == call.path && kind == WatchKind::persistent;
+    case WatcherType::persistent_recursive:
+      return path == call.path && kind == WatchKind::persistent_recursive;
+  }
+  return false;
+}
+
+std::string describe(const std::vector<ZnodeChange>& events) {
+  std::string text;
+  for (const ZnodeChange& event : events) {
+    text += fmt::format(" {} {},", std::to_underlying(event.type), event.path);
+  }
+  return text.empty() ? " nothing," : text;
+}
+
+}  // namespace
+
+UserReply parse_reply(ByteView payload) {
+  wire::Reader reader(payload);
+  UserReply reply{.whole = payload, .body = payload.substr(std::min(payload.size(), header_bytes))};
+  reply.xid = reader.read_int();
+  reply.zxid = Zxid{reader.read_long()};
+  reply.status = static_cast<Status>(reader.read_int());
+  return reply;
+}
+
+void Witness::violate(const char* invariant, const std::string& words) const {
+  judges_.violate(invariant, fmt::format("{}, session {:x}: {}", name_, raw(session_), words));
+}
+
+// ---- Its session.
+
+void Witness::begins(SessionId session) {
+  session_ = session;
+  seen_ = Zxid{};
+  watches_.clear();
+  heard_.clear();
+  is_catching_up_ = false;
+}
+
+void Witness::resumes() {
+  heard_.clear();
+  is_catching_up_ = true;
+}
+
+WatchLists Witness::watch_lists() const {
+  WatchLists lists;
+  for (const Watch& watch : watches_) {
+    switch (watch.kind) {
+      case WatchKind::data:
+        (watch.of_absent ? lists.exist : lists.data).push_back(watch.path);
+        break;
+      case WatchKind::child:
+        lists.child.push_back(watch.path);
+        break;
+      case WatchKind::persistent:
+        lists.persistent.push_back(watch.path);
+        break;
+      case WatchKind::persistent_recursive:
+        lists.recursive.push_back(watch.path);
+        break;
+    }
+  }
+  return lists;
+}
+
+void Witness::is_refused() {
+  if (chronicle_.find_session(session_) != nullptr) {
+    violate("I-210", "it is said to have expired, and it has not");
+  }
+}
+
+// ---- Answers.
+
+void Witness::reply(const Call& call, const UserReply& reply) {
+  judge_time(call, reply);
+  if (reply.status == Status::operation_timeout) {  // Refused before it had a number.
+    if (is_write(call.opcode)) {
+      refused_.emplace_back(session_, call.xid);
+    }
+  } else if (is_write(call.opcode)) {
+    judge_write(call, reply);
+  } else if (call.opcode == Opcode::get_children) {
+    judge_children(call, reply);
+  } else {
+    judge_bytes(call, reply, expected_read(call, reply));
+  }
+  if (call.opcode == Opcode::set_watches || call.opcode == Opcode::set_watches2) {
+    judge_watches_set(reply.zxid);
+  } else if (!is_catching_up_) {
+    judge_watches(reply.zxid);
+    judge_lasting_watches(reply.zxid);
+  }
+  seen_ = std::max(seen_, reply.zxid);
+  if (call.watches) {
+    add_watch(call, reply);
+  } else if (call.opcode == Opcode::add_watch) {
+    put_watch({.path = call.path,
+               .kind = call.mode == 0 ? WatchKind::persistent : WatchKind::persistent_recursive,
+               .since = reply.zxid});
+  } else if (call.opcode == Opcode::remove_watches) {
+    std::erase_if(watches_, [&call](const Watch& watch) { return is_meant(call, watch.path, watch.kind); });
+  }
+}
+
+// I-201, and the real time of I-502.
+void Witness::judge_time(const Call& call, const UserReply& reply) {
+  if (reply.zxid < seen_ || reply.zxid > chronicle_.last()) {
+    violate("I-201", fmt::format("{} is answered at zxid {} after {}; committed is {}", name_of(call.opcode),
+                                 raw(reply.zxid), raw(seen_), raw(chronicle_.last())));
+  }
+  const bool is_late = is_write(call.opcode) ? reply.zxid <= call.floor : reply.zxid < call.floor;
+  if (call.is_linearizable && is_late && reply.status != Status::operation_timeout) {
+    violate("I-203", fmt::format("{} {} is answered at zxid {}, and {} was known before it was called",
+                                 name_of(call.opcode), call.path, raw(reply.zxid), raw(call.floor)));
+  }
+}
+
+void Witness::judge_write(const Call& call, const UserReply& reply) {
+  const Written* written = chronicle_.find(reply.zxid);
+  if (written == nullptr || written->is_void || written->session != session_ || written->xid != call.xid) {
+    violate("I-204", fmt::format("write {} is answered at zxid {}, where the log does not carry it out", call.xid,
+                                 raw(reply.zxid)));
+    return;
+  }
+  const wire::ReplyHeader header{.xid = call.xid, .zxid = reply.zxid, .status = written->status};
+  std::vector<tree::OperationResult> results;
+  results.reserve(written->results.size());
+  for (const tree::testing::ModelResult& each : written->results) {
+    results.push_back({.status = each.status, .path = each.path, .stat = each.stat});
+  }
+  std::string expected;
+  if (written->status != Status::ok || call.opcode == Opcode::close_session) {
+    wire::encode_header_only(expected, header);
+  } else if (call.opcode == Opcode::multi) {
+    wire::encode_multi_reply(expected, header, written->opcodes, results);
+  } else if (call.opcode == Opcode::reconfig) {
+    const ZnodeVersion* members = chronicle_.find(tree::members_path, reply.zxid);
+    wire::encode_data_reply(expected, header, members->data, members->stat);
+  } else {
+    wire::encode_write_reply(expected, header, call.opcode, results.front());
+  }
+  judge_bytes(call, reply, expected);
+}
+
+std::string Witness::expected_read(const Call& call, const UserReply& reply) const {
+  std::string expected;
+  wire::ReplyHeader header{.xid = call.xid, .zxid = reply.zxid};
+  if (call.opcode == Opcode::sync) {
+    wire::encode_string_reply(expected, header, call.path, true);
+    return expected;
+  }
+  if (call.opcode == Opcode::add_watch) {
+    wire::encode_int_reply(expected, header, 0);
+    return expected;
+  }
+  if (call.opcode == Opcode::remove_watches) {
+    const bool is_there =
+        std::ranges::any_of(watches_, [&call](const Watch& watch) { return is_meant(call, watch.path, watch.kind); });
+    header.status = is_there ? Status::ok : Status::no_watcher;
+    wire::encode_header_only(expected, header);
+    return expected;
+  }
+  const bool reads = call.opcode == Opcode::get_data || call.opcode == Opcode::exists || call.opcode == Opcode::get_acl;
+  const ZnodeVersion* znode = reads ? chronicle_.find(call.path, reply.zxid) : nullptr;
+  if (znode == nullptr) {
+    header.status = reads ? Status::no_node : Status::ok;
+    wire::encode_header_only(expected, header);
+  } else if (call.opcode == Opcode::get_data) {
+    wire::encode_data_reply(expected, header, znode->data, znode->stat);
+  } else if (call.opcode == Opcode::get_acl) {
+    std::vector<tree::AclEntry> acl;
+    std::ranges::transform(znode->acl, std::back_inserter(acl), [](const tree::testing::ModelAclEntry& entry) {
+      return tree::AclEntry{.permissions = entry.permissions, .identity = {.scheme = entry.scheme, .id = entry.id}};
+    });
+    wire::encode_acl_reply(expected, header, acl, znode->stat, false);  // Everybody may change it (protocol 3.6).
+  } else {
+    wire::encode_stat_reply(expected, header, znode->stat);
+  }
+  return expected;
+}
+
+void Witness::judge_bytes(const Call& call, const UserReply& reply, const std::string& expected) {
+  const ByteView wanted = ByteView(expected).substr(length_bytes);
+  if (reply.whole != wanted) {
+    violate("I-302",
+            fmt::format("{} {} at zxid {} is answered with {} {}; by the log it is {} {}", name_of(call.opcode),
+                        call.path, raw(reply.zxid), std::to_underlying(reply.status), printable(reply.body),
+                        std::to_underlying(parse_reply(wanted).status), printable(parse_reply(wanted).body)));
+  }
+}
+
+// In whatever order.
+void Witness::judge_children(const Call& call, const UserReply& reply) {
+  const bool exists = chronicle_.find(call.path, reply.zxid) != nullptr;
+  std::vector<std::string> names;
+  wire::Reader reader(reply.body);
+  for (std::int32_t left = exists ? reader.read_count(4) : 0; left > 0; --left) {
+    names.emplace_back(reader.read_string());
+  }
+  std::ranges::sort(names);
+  const bool is_right = reply.status == (exists ? Status::ok : Status::no_node) && reader.ok() &&
+                        (!exists || names == chronicle_.children(call.path, reply.zxid));
+  if (!is_right) {
+    violate("I-302", fmt::format("getChildren {} at zxid {} is answered with {} {}", call.path, raw(reply.zxid),
+                                 std::to_underlying(reply.status), printable(reply.body)));
+  }
+}
+
+// ---- Watches.
+
+void Witness::add_watch(const Call& call, const UserReply& reply) {
+  const bool is_absent = call.opcode == Opcode::exists && reply.status == Status::no_node;
+  if (reply.status != Status::ok && !is_absent) {
+    return;
+  }
+  put_watch({.path = call.path,
+             .kind = call.opcode == Opcode::get_children ? WatchKind::child : WatchKind::data,
+             .of_absent = is_absent,
+             .since = reply.zxid});
+}
+
+void Witness::put_watch(Watch&& watch) {
+  const bool is_known = std::ranges::any_of(
+      watches_, [&](const Watch& each) { return each.path == watch.path && each.kind == watch.kind; });
+  if (!is_known) {
+    watches_.push_back(std::move(watch));
+  }
+}
+
+// I-207: whoever is told of a state knows of every change up to there that it watches for.
+void Witness::judge_watches(Zxid zxid) {
+  for (const Watch& watch : watches_) {
+    const std::optional<PathChange> change = first_change(watch);
+    if (change && change->zxid <= zxid) {
+      violate("I-207", fmt::format("it is told of zxid {} before the change of {} at {}, which it watches for since {}",
+                                   raw(zxid), watch.path, raw(change->zxid), raw(watch.since)));
+    }
+  }
+}
+
+bool Witness::Watch::hears_of(const ZnodeChange& event, Zxid zxid) const {
+  if (zxid <= since) {
+    return false;
+  }
+  if (kind == WatchKind::persistent) {
+    return event.path == path;
+  }
+  const std::string top = path == "/" ? path : path + "/";
+  return event.type != EventType::children_changed && (event.path == path || event.path.starts_with(top));
+}
+
+// What the watches that last have to tell of one entry: an event for each of its steps (protocol 7.4), however many of
+// them hear of it.
+std::vector<ZnodeChange> Witness::lasting_events(Zxid zxid) const {
+  std::vector<ZnodeChange> events;
+  const auto tell = [&](ZnodeChange&& event) {
+    if (std::ranges::any_of(watches_,
+                            [&](const Watch& watch) { return watch.lasts() && watch.hears_of(event, zxid); })) {
+      events.push_back(std::move(event));
+    }
+  };
+  for (const ZnodeChange& change : chronicle_.find(zxid)->changes) {
+    tell(ZnodeChange(change));
+    if (change.type != EventType::data_changed) {
+      tell({.type = EventType::children_changed, .path = std::string(tree::parent_of(change.path))});
+    }
+  }
+  return events;
+}
+
+// I-207, I-208: each change once, in order, and nothing else, before anything is told of the state that it led to.
+void Witness::judge_lasting_watches(Zxid zxid) {
+  auto heard = heard_.begin();
+  const bool has_any = std::ranges::any_of(watches_, &Watch::lasts);
+  for (Zxid at{raw(judged_) + 1}; has_any && at <= zxid; at = Zxid{raw(at) + 1}) {
+    std::vector<ZnodeChange> due = lasting_events(at);
+    std::vector<ZnodeChange> told;
+    for (; heard != heard_.end() && heard->first == at; ++heard) {
+      told.push_back(std::move(heard->second));
+    }
+    if (chronicle_.find(at)->ends_session()) {
+      std::ranges::sort(due);
+      std::ranges::sort(told);
+    }
+    if (told != due) {
+      violate(told.size() < due.size() ? "I-207" : "I-208",
+              fmt::format("by its lasting watches it was told of{} and zxid {} has{} before an answer at {}",
+                          describe(told), raw(at), describe(due), raw(zxid)));
+    }
+  }
+  heard_.clear();
+  judged_ = std::max(judged_, zxid);
+}
+
+// Of one that has one event: what it has it for.
+std::optional<PathChange> Witness::first_change(const Watch& watch) const {
+  return watch.lasts() ? std::nullopt : chronicle_.first_change(watch.path, watch.of_children(), watch.since);
+}
+
+void Witness::event(const UserReply& event) {
+  wire::Reader reader(event.body);
+  const auto type = static_cast<EventType>(reader.read_int());
+  reader.read_int();
+  const std::string path(reader.read_string());
+  if (event.zxid == Zxid{-1}) {
+    missed_event(type, path);
+    return;
+  }
+  if (event.zxid < seen_ || event.zxid > chronicle_.last()) {
+    violate("I-201", fmt::format("an event of zxid {} comes after {}", raw(event.zxid), raw(seen_)));
+  }
+  seen_ = std::max(seen_, event.zxid);
+  const std::size_t told = std::erase_if(watches_, [&](const Watch& watch) {
+    const std::optional<PathChange> change = first_change(watch);
+    return watch.path == path && change && change->zxid == event.zxid && change->type == type;
+  });
+  const ZnodeChange told_of{.type = type, .path = path};
+  const bool is_of_lasting = !is_catching_up_ && std::ranges::any_of(watches_, [&](const Watch& watch) {
+    return watch.lasts() && watch.hears_of(told_of, event.zxid);
+  });
+  if (is_of_lasting) {
+    heard_.emplace_back(event.zxid, told_of);
+  } else if (told == 0) {
+    violate("I-208", fmt::format("an event {} of {} at zxid {} is of no watch", std::to_underlying(type), path,
+                                 raw(event.zxid)));
+  }
+}
+
+// Protocol 7.6: what is made up for after a reconnect says what is there now, not what has happened.
+void Witness::missed_event(EventType type, std::string_view path) {
+  const auto told = std::ranges::find_if(watches_, [&](const Watch& watch) {
+    const bool is_meant = type == EventType::created            ? watch.of_absent
+                          : type == EventType::deleted          ? !watch.of_absent
+                          : type == EventType::children_changed ? watch.of_children()
+                                                                : !watch.of_children() && !watch.of_absent;
+    return is_meant && watch.path == path && first_change(watch);
+  });
+  if (told == watches_.end() || !is_catching_up_) {
+    violate("I-208", fmt::format("a missed event {} of {} is of no watch", std::to_underlying(type), path));
+    return;
+  }
+  watches_.erase(told);
+}
+
+// I-209: what was not told of is as it was. Watches that last begin anew, and owe nothing.
+void Witness::judge_watches_set(Zxid zxid) {
+  is_catching_up_ = false;
+  judged_ = zxid;
+  for (Watch& watch : watches_) {
+    const ZnodeVersion* znode = chronicle_.find(watch.path, zxid);
+    const bool is_same =
+        watch.lasts() ||
+        (watch.of_absent ? znode == nullptr
+                         : znode != nullptr && (watch.of_children() ? znode->stat.pzxid : znode->stat.mzxid) <= seen_);
+    if (!is_same) {
+      violate("I-209", fmt::format("{} has changed between zxid {} and {}, and it is not told", watch.path,
+                                   raw(watch.since), raw(zxid)));
+    }
+    watch.since = zxid;
+  }
+}
+
+void Witness::judge_refusals() const {
+  for (const auto& [session, xid] : refused_) {
+    if (chronicle_.holds(session, xid)) {
+      violate("I-204", fmt::format("write {} was refused and is in the log", xid));
+    }
+  }
+}
+
+}  // namespace quorate::sim
