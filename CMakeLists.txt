@@ -16,7 +16,7 @@ if(QUORATE_FUZZ)
   set_tests_properties(fuzz_seeds PROPERTIES LABELS fuzz FIXTURES_SETUP fuzz_seeds)
 endif()
 
-# The rooms, bottom up (docs/architecture.md, chapter 2). A room's sources, tests and fuzzers are found by their names;
+# The rooms, bottom up (docs/internals/architecture.md, chapter 2). A room's sources, tests and fuzzers are found by their names;
 # which room may include which is checked by tools/tidy.py against tools/layers.txt.
 quorate_room(base LINK xxhash)
 quorate_room(raft PURE DEPENDS base)
@@ -29,7 +29,7 @@ quorate_room(net TOGETHER DEPENDS base)
 quorate_room(client TOGETHER DEPENDS base net wire)
 quorate_room(admin TOGETHER DEPENDS base LINK fmt)
 quorate_room(sim TOGETHER DEPENDS base raft paxos tree wire replica storage LINK boost)
-# The exhaustive search of the Raft core, scope by scope (docs/raft.md).
+# The exhaustive search of the Raft core, scope by scope (docs/internals/raft.md).
 add_executable(explore src/sim/search/main.cpp)
 target_link_libraries(explore PRIVATE quorate_sim)
 quorate_room(server TOGETHER TEST_PARTS 4 DEPENDS base wire replica storage net admin LINK spdlog threads)

@@ -1,4 +1,4 @@
-# Libraries, all from Debian's packages (docs/architecture.md, chapter 12). Each is behind one interface target, so that
+# Libraries, all from Debian's packages (docs/internals/architecture.md, chapter 12). Each is behind one interface target, so that
 # a room names what it uses by a short word.
 
 find_package(Threads REQUIRED)

@@ -88,7 +88,7 @@ def verify(server, writers):
 
 
 def cluster_of(member):
-    """The id in its `identity` (docs/formats/data-directory.md): of two slots the newer one counts."""
+    """The id in its `identity` (docs/internals/formats/data-directory.md): of two slots the newer one counts."""
     content = (member.data / "identity").read_bytes()
     return max(struct.unpack_from("<q16s", content, slot + 12) for slot in (0, 4096))[1].hex()
 

@@ -1,4 +1,4 @@
-"""Every earlier landing's data directory opens and holds what it held (docs/architecture.md, chapter 8).
+"""Every earlier landing's data directory opens and holds what it held (docs/internals/architecture.md, chapter 8).
 
 A landing is landings/<name>.tar.gz, a data directory whose server was killed, beside <name>.json, what it must hold; of a
 cluster of three <name>-1.tar.gz and <name>-2.tar.gz, which are enough to go on.

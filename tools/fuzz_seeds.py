@@ -17,7 +17,7 @@ import sys
 import tarfile
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-BLOCK = 4096  # Of the log (docs/formats/log.md).
+BLOCK = 4096  # Of the log (docs/internals/formats/log.md).
 RECORD_HEADER = 72
 BATCH_HEADER = 44
 SNAPSHOT_FOOTER = 48

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Breaks one rule of the core at a time and looks who notices (docs/raft.md, "Mutants").
+"""Breaks one rule of the core at a time and looks who notices (docs/internals/raft.md, "Mutants").
 
     tools/mutants.py [NAME ...]     builds and runs the mutants of test/mutants, all by default
     tools/mutants.py --applies      only proves that every patch still fits
@@ -374,7 +374,7 @@ def write_table(verdicts, path):
     lines = [
         "# Mutants",
         "",
-        "What [they are](../../docs/raft.md#mutants), and who notices. Written by `tools/mutants.py --table`; each row is of the last time",
+        "What [they are](../../docs/internals/raft.md#mutants), and who notices. Written by `tools/mutants.py --table`; each row is of the last time",
         "that its mutant was judged. Seed: the first run of `quorate sim` that fails with it and not without, or how many it passed.",
         "",
         "| mutant | rule | what it breaks | tests | seed | seen there as |",

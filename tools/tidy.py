@@ -232,7 +232,7 @@ def find_cycles(graph):
 
 def check_known_bugs(report):
     """Every known bug of others that a rule of the product guards against is cited by a test; the lab's (L-) come with the lab."""
-    page = ROOT / "docs/spec/raft-and-faults.md"
+    page = ROOT / "docs/internals/spec/raft-and-faults.md"
     if not page.is_file():
         return
     tests = [path for path in tracked_files() if is_test(path.relative_to(ROOT)) or "testdata" in path.parts]
@@ -258,7 +258,7 @@ def main():
     assertions = {room: [0, 0] for room in ASSERTING}
     for path in tracked_files():
         relative = path.relative_to(ROOT)
-        if relative.parts[:2] in (("docs", "spec"), ("test", "golden")):
+        if relative.is_relative_to("docs/internals/spec") or relative.is_relative_to("test/golden"):
             continue
         try:
             text = path.read_text()

@@ -32,12 +32,12 @@ CASES = [
     ("src/sim/planted.cpp", "auto f = [&] { return g(prng.below(6), draw_trip()); };\n", "two draws of a Prng"),
     ("src/sim/planted.cpp", "int a = static_cast<int>(prng.below(2)) * static_cast<int>(prng.below(9));\n", "two draws of a Prng"),
     ("src/raft/planted.cpp", "int f() {\n}\n" * 250, "at least one each on average (R-007)"),
-    ("docs/spec/raft-and-faults.md", "| K-07, 08 | where | what | R-703 |\n", "no test cites K-08"),
-    ("docs/spec/raft-and-faults.md", "| K-17..19 | where | what | F-101, R-703 |\n", "no test cites K-18"),
+    ("docs/internals/spec/raft-and-faults.md", "| K-07, 08 | where | what | R-703 |\n", "no test cites K-08"),
+    ("docs/internals/spec/raft-and-faults.md", "| K-17..19 | where | what | F-101, R-703 |\n", "no test cites K-18"),
 ]
 # and what must not be found
 CLEAN = [
-    ("docs/spec/raft-and-faults.md", "| K-91 | where | what | L-304, R-606 |\n"),
+    ("docs/internals/spec/raft-and-faults.md", "| K-91 | where | what | L-304, R-606 |\n"),
     ("src/base/planted.cpp", "int f() {\n" + "  ;\n" * 60 + "}\nint g() {\n" + "  ;\n" * 60 + "}\n"),
     ("src/tree/planted.cpp", '// #include <chrono>\n#include "base/ids.hpp"\n'),
     ("src/net/planted.cpp", "#include <chrono>\n"),

@@ -154,8 +154,9 @@ void add_sim_options(CLI::App& command, SimOptions& options) {
                             sim::goals_runs_min))
       ->excludes(seed);
   command
-      .add_option("--check-history", options.history,
-                  "Run nothing: judge what clients saw, a file in the form of docs/simulator.md, \"Histories\"")
+      .add_option(
+          "--check-history", options.history,
+          "Run nothing: judge what clients saw, a file in the form of docs/internals/simulator.md, \"Histories\"")
       ->excludes(seed)
       ->excludes(seeds);
   command.add_flag("--keep-going", options.keeps_going, "Do not stop at the first failure");

@@ -1,6 +1,6 @@
 #pragma once
 
-// A line of a simulated run's trace for people (docs/simulator.md describes the lines).
+// A line of a simulated run's trace for people (docs/internals/simulator.md describes the lines).
 
 #include <string>
 #include <string_view>

@@ -1,6 +1,7 @@
 #pragma once
 
-// What founders say and write, in words: for traces and the messages of tests. docs/simulator.md explains the notation.
+// What founders say and write, in words: for traces and the messages of tests. docs/internals/simulator.md explains the
+// notation.
 
 #include <string>
 

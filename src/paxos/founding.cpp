@@ -288,9 +288,9 @@ std::vector<std::pair<NodeId, ClusterId>> Founding::told() const {
 }
 
 // A founder that missed the decree's end, and who was admitted, learn of it here. Only fresh answers lead here: see
-// docs/founding.md for why a message of the decree itself would not do once this server has enrolled in another
-// founding. Where servers of two clusters answer, as a member of one that was lost and those of its successor,
-// the one that has admitted this incarnation is meant.
+// docs/internals/founding.md for why a message of the decree itself would not do once this server has enrolled in
+// another founding. Where servers of two clusters answer, as a member of one that was lost and those of its
+// successor, the one that has admitted this incarnation is meant.
 void Founding::adopt_own_cluster() {
   const auto own = std::ranges::find_if(peers_, [](const Peer& peer) {
     return peer.heard && peer.heard->answer.cluster && peer.heard->answer.is_admitted;

@@ -1,10 +1,10 @@
 #pragma once
 
-// How a cluster comes into being (design chapter 5, R-118, R-119; docs/founding.md has the argument of safety): one
-// server's part in it, as a pure state machine. A server whose data directory is empty asks the servers that its
-// configuration lists. If one of them knows a formed cluster, it founds nothing and joins. Only if all of them answer,
-// list the same servers and never belonged to a cluster do they enrol, each durably, in the founding of exactly these
-// incarnations, and only if all have enrolled is one decree of Basic Paxos run over the cluster's id.
+// How a cluster comes into being (design chapter 5, R-118, R-119; docs/internals/founding.md has the argument of
+// safety): one server's part in it, as a pure state machine. A server whose data directory is empty asks the servers
+// that its configuration lists. If one of them knows a formed cluster, it founds nothing and joins. Only if all of them
+// answer, list the same servers and never belonged to a cluster do they enrol, each durably, in the founding of exactly
+// these incarnations, and only if all have enrolled is one decree of Basic Paxos run over the cluster's id.
 
 #include <cstdint>
 #include <deque>

@@ -428,7 +428,7 @@ class Alone {
   std::uint64_t nonce = 0;
 };
 
-TEST(Founding, the_second_round_that_finds_the_same_enrols) {  // docs/founding.md, lemma 3
+TEST(Founding, the_second_round_that_finds_the_same_enrols) {  // docs/internals/founding.md, lemma 3
   Alone server;
   const std::uint64_t first = server.nonce;
   server.hear(two, 2, Answer{.nonce = first});
@@ -467,7 +467,7 @@ TEST(Founding, who_knows_a_cluster_never_votes_as_a_founder) {  // R-119
   EXPECT_TRUE(enrolled.output.send_after_sync.empty()) << "it promises something";
 }
 
-TEST(Founding, an_answer_to_an_old_question_is_no_news) {  // docs/founding.md, lemma 1
+TEST(Founding, an_answer_to_an_old_question_is_no_news) {  // docs/internals/founding.md, lemma 1
   Alone server;
   const std::uint64_t old = server.nonce;
   server.enrol();

@@ -1,4 +1,4 @@
-// docs/raft.md leads a reader of the dissertation through this room, and what it names is there.
+// docs/internals/raft.md leads a reader of the dissertation through this room, and what it names is there.
 
 #include <filesystem>
 #include <fstream>
@@ -16,7 +16,7 @@ std::filesystem::path this_room() {
 }
 
 std::string text_of_page() {
-  std::ifstream file(this_room() / ".." / ".." / "docs" / "raft.md");
+  std::ifstream file(this_room() / ".." / ".." / "docs" / "internals" / "raft.md");
   return {std::istreambuf_iterator<char>(file), {}};
 }
 

@@ -5,7 +5,8 @@
 namespace quorate::replica {
 namespace {
 
-// A znode's header, its place in the index, what a parent or an owner needs, and rounding (docs/architecture.md 7).
+// A znode's header, its place in the index, what a parent or an owner needs, and rounding
+// (docs/internals/architecture.md 7).
 constexpr std::size_t znode_bytes = 192;
 // A list that no znode had before, beside its text.
 constexpr std::size_t acl_entry_bytes = 64;

@@ -5,8 +5,8 @@
 namespace quorate::sim {
 namespace {
 
-// RAFT-13: the table of docs/raft.md. Arguments: the heartbeat interval, and the most that a message takes, both in
-// hundredths of the shortest election timeout.
+// RAFT-13: the table of docs/internals/raft.md. Arguments: the heartbeat interval, and the most that a message takes,
+// both in hundredths of the shortest election timeout.
 void an_hour(benchmark::State& state) {
   std::uint64_t elections = 0;
   for (auto _ : state) {

@@ -5,8 +5,8 @@
 namespace quorate::sim {
 namespace {
 
-// RAFT-13, F-102. docs/raft.md has the figures of an hour. Heartbeats alone cannot break it: the core takes no interval
-// above half a timeout.
+// RAFT-13, F-102. docs/internals/raft.md has the figures of an hour. Heartbeats alone cannot break it: the core takes
+// no interval above half a timeout.
 TEST(Timing, leadership_lasts_while_messages_are_quick_enough) {
   for (const std::int64_t heartbeat : {10, 50}) {
     for (const std::int64_t delay : {0, 25, 50}) {

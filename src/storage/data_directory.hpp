@@ -1,6 +1,6 @@
 #pragma once
 
-// A server's data directory: its lock, its identity, and where things lie (docs/formats/data-directory.md).
+// A server's data directory: its lock, its identity, and where things lie (docs/internals/formats/data-directory.md).
 //   quorate.lock, identity, log/<sequence>.log, snapshots/<index>.snapshot
 
 #include <array>

@@ -1,6 +1,6 @@
 #pragma once
 
-// A server's part in the founding of its cluster (docs/founding.md), in one file that is replaced as a whole.
+// A server's part in the founding of its cluster (docs/internals/founding.md), in one file that is replaced as a whole.
 
 #include <optional>
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// The write-ahead log: segments written once with zeros and then recycled (design chapter 8, docs/formats/log.md and
-// data-directory.md).
+// The write-ahead log: segments written once with zeros and then recycled (design chapter 8,
+// docs/internals/formats/log.md and data-directory.md).
 //
 // A flush is a value: stage() and take_flush() belong to the loop, Flush::run() does the I/O on whatever thread the
 // shell likes, finish() belongs to the loop again. At most one flush is under way; what is staged meanwhile is the next

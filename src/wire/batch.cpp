@@ -12,7 +12,7 @@ namespace quorate::wire {
 
 namespace {
 
-// "QBT" and the version (docs/formats/log.md).
+// "QBT" and the version (docs/internals/formats/log.md).
 constexpr std::uint32_t magic = 0x00544251;
 constexpr std::uint32_t magic_mask = 0x00FFFFFF;
 constexpr std::uint32_t version = 1;

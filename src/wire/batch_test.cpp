@@ -54,7 +54,7 @@ ErrorCode error_of(const std::string& bytes) {
   return taken ? ErrorCode::io : taken.error().code;
 }
 
-// The form is final: it is on disk (docs/formats/log.md).
+// The form is final: it is on disk (docs/internals/formats/log.md).
 TEST(batch, looks_like_this_for_ever) {
   const std::array<raft::Entry, 2> entries = {entry(5, "ab"), entry(6, "")};
   const std::string bytes = encoded(entries);

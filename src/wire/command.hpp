@@ -1,7 +1,7 @@
 #pragma once
 
 // What a log entry of the state machine carries (design chapter 3): final from the first landing on, described byte by
-// byte in docs/formats/entry.md.
+// byte in docs/internals/formats/entry.md.
 
 #include <cstdint>
 #include <string>

@@ -58,7 +58,7 @@ Command random_command(Prng& prng, std::vector<std::string>& texts, std::vector<
   return command;
 }
 
-// The form is final: every later binary reads it (docs/formats/entry.md).
+// The form is final: every later binary reads it (docs/internals/formats/entry.md).
 TEST(command, a_client_request_looks_like_this_for_ever) {
   const std::array<tree::Identity, 2> credentials = {tree::Identity{"ip", "::1"}, tree::Identity{"new", "x"}};
   Command command;

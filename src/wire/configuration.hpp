@@ -1,8 +1,8 @@
 #pragma once
 
-// The configuration blob (docs/formats/entry.md): who takes part in the cluster. A log entry of kind 2 carries it, and
-// a snapshot's header carries the same bytes. It has a version of its own and room for extensions, so that neither
-// format has to change when membership learns something new.
+// The configuration blob (docs/internals/formats/entry.md): who takes part in the cluster. A log entry of kind 2
+// carries it, and a snapshot's header carries the same bytes. It has a version of its own and room for extensions, so
+// that neither format has to change when membership learns something new.
 
 #include <cstddef>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
-// The contents of the frames on founding lanes (docs/founding.md): what servers say to each other of which one may be
-// in no cluster yet. docs/formats/peer.md has the bytes.
+// The contents of the frames on founding lanes (docs/internals/founding.md): what servers say to each other of which
+// one may be in no cluster yet. docs/internals/formats/peer.md has the bytes.
 
 #include <string>
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// The file in which a server keeps its part in the founding of its cluster (docs/formats/data-directory.md): all of it
-// in one checksummed record.
+// The file in which a server keeps its part in the founding of its cluster (docs/internals/formats/data-directory.md):
+// all of it in one checksummed record.
 
 #include <cstddef>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
-// The write-ahead log's bytes (docs/formats/log.md): little-endian, versioned, checksummed with XXH3 seeded by the
-// segment's generation. Pure: storage owns the files.
+// The write-ahead log's bytes (docs/internals/formats/log.md): little-endian, versioned, checksummed with XXH3 seeded
+// by the segment's generation. Pure: storage owns the files.
 
 #include <cstddef>
 #include <cstdint>

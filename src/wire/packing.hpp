@@ -1,7 +1,7 @@
 #pragma once
 
-// The small parts of our own formats (docs/formats/): little-endian fixed numbers, LEB128 varints, zigzag where
-// negative values are common, length-prefixed bytes. And the big-endian ones of the clients' protocol.
+// The small parts of our own formats (docs/internals/formats/): little-endian fixed numbers, LEB128 varints, zigzag
+// where negative values are common, length-prefixed bytes. And the big-endian ones of the clients' protocol.
 
 #include <bit>
 #include <concepts>

@@ -1,8 +1,8 @@
 #pragma once
 
 // What goes over a link between servers once they have met (peer_hello.hpp): frames, each with its length, type, number
-// and checksum. docs/formats/peer.md has the bytes; peer_payload.hpp and founding_payload.hpp have the
-// contents.
+// and checksum. docs/internals/formats/peer.md has the bytes; peer_payload.hpp and founding_payload.hpp have
+// the contents.
 
 #include <cstddef>
 #include <cstdint>

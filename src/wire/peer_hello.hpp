@@ -1,8 +1,8 @@
 #pragma once
 
 // How two servers meet: whoever connects says who it is and whom it means, and the answer says who is
-// there, and welcome or why not. docs/formats/peer.md has the bytes. Both can be read by every version, older and
-// newer.
+// there, and welcome or why not. docs/internals/formats/peer.md has the bytes. Both can be read by every version, older
+// and newer.
 
 #include <cstddef>
 #include <cstdint>

@@ -121,7 +121,7 @@ TEST(peer_hello, reads_those_of_a_newer_version) {
   EXPECT_EQ(describe((*answered)->value.verdict), "a reason that only a newer version knows");
 }
 
-// S-301, S-304: a missing or odd part means no. Offsets are those of docs/formats/peer.md.
+// S-301, S-304: a missing or odd part means no. Offsets are those of docs/internals/formats/peer.md.
 TEST(peer_hello, refuses_what_contradicts_itself) {
   struct Change {
     const char* what;

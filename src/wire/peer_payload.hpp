@@ -1,7 +1,7 @@
 #pragma once
 
 // The contents of the frames between members of a cluster: one payload for each alternative of PeerMessage.
-// docs/formats/peer.md has the bytes.
+// docs/internals/formats/peer.md has the bytes.
 
 #include <string>
 

@@ -1,7 +1,8 @@
 #pragma once
 
-// A snapshot file's bytes (docs/formats/snapshot.md): header, compressed and checksummed blocks of items, footer with
-// counts and a digest of the whole file. Blocks stand alone, so they are written and loaded in parallel. Pure.
+// A snapshot file's bytes (docs/internals/formats/snapshot.md): header, compressed and checksummed blocks of items,
+// footer with counts and a digest of the whole file. Blocks stand alone, so they are written and loaded in parallel.
+// Pure.
 
 #include <cstddef>
 #include <cstdint>

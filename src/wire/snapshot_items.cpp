@@ -1,5 +1,5 @@
 // Items of a snapshot, one after the other inside a block: a tag, then varints; what is usually zero or equal to
-// another field is left out (docs/formats/snapshot.md).
+// another field is left out (docs/internals/formats/snapshot.md).
 
 #include <algorithm>
 #include <limits>

@@ -1,4 +1,4 @@
-"""What real clients saw of registers, for the project's linearizability checker (docs/simulator.md, "Histories")."""
+"""What real clients saw of registers, for the project's linearizability checker (docs/internals/simulator.md, "Histories")."""
 
 import itertools
 import logging

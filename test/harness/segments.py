@@ -1,4 +1,4 @@
-"""Where the records of a log segment stand (docs/formats/log.md). A file may have had a former life, whose records lie behind its own."""
+"""Where the records of a log segment stand (docs/internals/formats/log.md). A file may have had a former life, whose records lie behind its own."""
 
 import struct
 

@@ -1,8 +1,8 @@
 #pragma once
 
 // This server's part in the founding of its cluster, and what it says to others about it afterwards (design chapter 5,
-// docs/founding.md): drives paxos::Founding over the data directory. Messages are handed in and out, so that it does
-// not matter what carries them.
+// docs/internals/founding.md): drives paxos::Founding over the data directory. Messages are handed in and out, so that
+// it does not matter what carries them.
 
 #include <utility>
 #include <vector>

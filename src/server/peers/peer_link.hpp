@@ -1,7 +1,7 @@
 #pragma once
 
-// One connection with another server: a greeting each way, then frames each way (docs/formats/peer.md). Who made it,
-// and what it is good for, is the port's to know.
+// One connection with another server: a greeting each way, then frames each way (docs/internals/formats/peer.md). Who
+// made it, and what it is good for, is the port's to know.
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #pragma once
 
-// What happened, one JSON object a line (docs/simulator.md describes each). Equal seeds give equal bytes (I-501).
-// Nothing is put together unless somebody wants it.
+// What happened, one JSON object a line (docs/internals/simulator.md describes each). Equal seeds give equal bytes
+// (I-501). Nothing is put together unless somebody wants it.
 
 #include <cstdint>
 #include <deque>

@@ -1,7 +1,7 @@
 #pragma once
 
 // Small histories with a name: what each consistency model allows and the next stronger one refuses (CONS-04 to
-// CONS-07), as tests of the checkers and as examples for a reader. The page docs/simulator.md explains them.
+// CONS-07), as tests of the checkers and as examples for a reader. The page docs/internals/simulator.md explains them.
 
 #include <span>
 #include <string_view>

@@ -2,8 +2,8 @@
 
 // Exhaustive search of the real raft::Core in a small scope: breadth first over every order of messages (lost,
 // repeated, reordered), time-outs, disk writes, crashes, proposals and changes of the members that the scope's bounds
-// allow, with all invariants checked in every state. docs/raft.md, "Exhaustive search", has the reductions and the
-// numbers.
+// allow, with all invariants checked in every state. docs/internals/raft.md, "Exhaustive search", has the reductions
+// and the numbers.
 
 #include <cstddef>
 #include <cstdint>

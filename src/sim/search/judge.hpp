@@ -1,7 +1,7 @@
 #pragma once
 
-// The invariants between servers (docs/spec/raft-and-faults.md, I-1xx), checked from outside in every state. What has
-// to be remembered along a path is small, and a part of the state.
+// The invariants between servers (docs/internals/spec/raft-and-faults.md, I-1xx), checked from outside in every state.
+// What has to be remembered along a path is small, and a part of the state.
 
 #include <optional>
 #include <span>
