@@ -11,7 +11,7 @@ include(cmake/canary.cmake)
 
 enable_testing()
 
-if(QUORATE_FUZZ)
+if(BUILD_TESTING AND QUORATE_FUZZ)
   add_test(NAME fuzz_seeds COMMAND ${CMAKE_SOURCE_DIR}/tools/fuzz_seeds.py ${CMAKE_BINARY_DIR}/seeds)
   set_tests_properties(fuzz_seeds PROPERTIES LABELS fuzz FIXTURES_SETUP fuzz_seeds)
 endif()
@@ -37,6 +37,6 @@ target_include_directories(quorate_server PRIVATE ${CMAKE_BINARY_DIR}/generated)
 quorate_room(cli TOGETHER DEPENDS base wire storage net client admin sim server LINK spdlog cli11 json threads BINARY quorate)
 
 # Whole processes and real clients: registered in the release tree only, where the binary is the one that users get.
-if(NOT QUORATE_SANITIZE AND EXISTS ${CMAKE_SOURCE_DIR}/test/CMakeLists.txt)
+if(BUILD_TESTING AND NOT QUORATE_SANITIZE AND EXISTS ${CMAKE_SOURCE_DIR}/test/CMakeLists.txt)
   add_subdirectory(test)
 endif()

@@ -1,8 +1,15 @@
 # Language, warnings, sanitizers and fuzzing: the same for every room.
 
+# Older compilers lack std::expected.
+if((CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12) OR
+   (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19))
+  message(FATAL_ERROR "Quorate needs GCC 12 or Clang 19, or newer; found ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}")
+endif()
+
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 if(NOT CMAKE_BUILD_TYPE)
@@ -10,6 +17,9 @@ if(NOT CMAKE_BUILD_TYPE)
 endif()
 
 set(QUORATE_SANITIZE "" CACHE STRING "Sanitizers, as for -fsanitize (address,undefined or thread)")
+# Off for users: a newer compiler's new warning must not stop their build.
+option(QUORATE_WERROR "Treat warnings as errors, as ./check does" OFF)
+option(BUILD_TESTING "Build the tests and benchmarks, which need GoogleTest and Google Benchmark" ON)
 option(QUORATE_FUZZ "Instrument for libFuzzer and build the fuzz targets (clang only)" OFF)
 
 find_program(CCACHE ccache)
@@ -22,7 +32,7 @@ add_library(quorate_flags INTERFACE)
 target_include_directories(quorate_flags INTERFACE ${CMAKE_SOURCE_DIR}/src)
 target_compile_options(quorate_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor -Woverloaded-virtual
-  -Wcast-align -Wunused -Wnull-dereference -Wimplicit-fallthrough -Werror
+  -Wcast-align -Wunused -Wnull-dereference -Wimplicit-fallthrough $<$<BOOL:${QUORATE_WERROR}>:-Werror>
   -fno-omit-frame-pointer)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC 12 reports impossible paths inside the standard library with these.

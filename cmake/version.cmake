@@ -13,8 +13,12 @@ if(GIT_FOUND AND EXISTS ${CMAKE_SOURCE_DIR}/.git)
   if(NOT failed AND commit AND date)
     set(QUORATE_COMMIT ${commit})
     set(QUORATE_COMMIT_DATE ${date})
-    # Every commit writes a line there.
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/.git/logs/HEAD)
+    # Every commit appends to the reflog. A worktree keeps it elsewhere, and a clone may have none.
+    execute_process(COMMAND ${GIT_EXECUTABLE} -C ${CMAKE_SOURCE_DIR} rev-parse --path-format=absolute --git-path logs/HEAD
+                    OUTPUT_VARIABLE reflog OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+    if(EXISTS "${reflog}")
+      set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${reflog})
+    endif()
   endif()
 elseif(DEFINED ENV{SOURCE_DATE_EPOCH})
   string(TIMESTAMP QUORATE_COMMIT_DATE "%Y-%m-%d %H:%M UTC" UTC)

@@ -33,7 +33,7 @@ for name in "${parts[@]}"; do
 done
 
 tools/setup.sh check || exit 1
-./run --build && ninja -C build/release sim_test || exit 1
+tools/configure.sh release strict && ninja -C build/release quorate sim_test || exit 1
 quorate=build/release/quorate
 
 # Rounds of all three programs until the time is over. A round is large enough for the simulator to judge its goals (I-505).
@@ -82,7 +82,7 @@ long_differential() { /usr/bin/python3 test/differential.py --quorate "$quorate"
   /usr/bin/python3 test/differential.py --quorate "$quorate" --servers 3 --steps 100000 --seed "$RANDOM" &&
   /usr/bin/python3 test/differential.py --self --prove; }
 long_fuzz() {
-  tools/configure.sh asan-ubsan || return 1
+  tools/configure.sh asan-ubsan strict || return 1
   ninja -C build/asan-ubsan || return 1
   tools/fuzz_seeds.py build/seeds || return 1
   local target status=0
@@ -97,9 +97,9 @@ long_fuzz() {
 long_hostile() { /usr/bin/python3 test/hostile.py --quorate "$quorate" --scale 10; }
 long_crash() { QUORATE_CRASH_SEEDS=3000 build/release/sim_test --gtest_filter='Storage*.many_lives*'; }
 long_mutants() { ninja -C build/release && python3 tools/mutants.py --table build/mutants.md; }
-long_headers() { tools/check_headers.sh && tools/configure.sh debug && ninja -C build/debug quorate; }
+long_headers() { tools/check_headers.sh && tools/configure.sh debug strict && ninja -C build/debug quorate; }
 long_analyze() {
-  tools/configure.sh asan-ubsan || return 1
+  tools/configure.sh asan-ubsan strict || return 1
   QUORATE_TIDY_CHECKS='clang-analyzer-core.*,clang-analyzer-cplusplus.*,clang-analyzer-deadcode.*' \
     tools/clang_tidy.sh build/asan-ubsan
 }

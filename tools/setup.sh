@@ -1,20 +1,37 @@
 #!/usr/bin/env bash
-# Installs what is missing, and nothing else: `setup.sh run` for building and running, `setup.sh check` for the tests too.
-# Shared by ./run, ./check and bench/compare. Needs Debian 12 and root where something is missing.
+# Installs the Debian packages that are missing, and nothing else. It needs root if something is missing.
+#   tools/setup.sh run       to build and run
+#   tools/setup.sh quick     also for ./check
+#   tools/setup.sh check     also for ./check --strict, ./check --long and bench/compare
 set -euo pipefail
 
-run_packages=(g++ cmake ninja-build pkg-config ccache
-  libfmt-dev libspdlog-dev libcli11-dev libssl-dev libboost1.81-dev libzstd-dev libxxhash-dev
+run_packages=(g++ cmake make ninja-build pkg-config ccache
+  libfmt-dev libspdlog-dev libcli11-dev libssl-dev libzstd-dev libxxhash-dev
   nlohmann-json3-dev libgtest-dev libgmock-dev libbenchmark-dev)
-check_packages=("${run_packages[@]}"
-  clang-19 clang-tidy-19 clang-format-19 libclang-rt-19-dev lld-19 llvm-19
-  zookeeper zookeeper-bin python3 python3-kazoo libzookeeper-mt-dev gcc git procps util-linux)
+quick_packages=(python3 python3-kazoo gcc git procps util-linux e2fsprogs)
+strict_packages=(clang-19 clang-tidy-19 clang-format-19 libclang-rt-19-dev lld-19 llvm-19
+  flake8 mypy shellcheck zookeeper zookeeper-bin libzookeeper-mt-dev)
 
 case "${1:-run}" in
   run) wanted=("${run_packages[@]}") ;;
-  check) wanted=("${check_packages[@]}") ;;
-  *) echo "usage: tools/setup.sh run|check" >&2; exit 2 ;;
+  quick) wanted=("${run_packages[@]}" "${quick_packages[@]}") ;;
+  check) wanted=("${run_packages[@]}" "${quick_packages[@]}" "${strict_packages[@]}") ;;
+  *) echo "usage: tools/setup.sh run|quick|check" >&2; exit 2 ;;
 esac
+
+if ! command -v dpkg-query >/dev/null; then
+  echo "setup: this system does not use Debian packages, so nothing is installed; docs/install.md lists the requirements" >&2
+  exit 0
+fi
+
+# Any Boost from 1.81 will do. The default one is older than that on Debian 12 and Ubuntu 22.04.
+boost=$(sed -n 's/^#define BOOST_VERSION //p' /usr/include/boost/version.hpp 2>/dev/null || true)
+if [ "${boost:-0}" -lt 108100 ]; then
+  case "$(. /etc/os-release && echo "${VERSION_CODENAME:-}")" in
+    bookworm | jammy) wanted+=(libboost1.81-dev) ;;
+    *) wanted+=(libboost-dev) ;;
+  esac
+fi
 
 missing=()
 for package in "${wanted[@]}"; do
