@@ -4,6 +4,7 @@
 Prints one line a finding (file:line: rule) and exits 1 if there is any. Reads only files that git tracks or would track.
 """
 
+import collections
 import pathlib
 import re
 import subprocess
@@ -15,6 +16,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 FILE_LINES_MAX = 600
 TEST_LINES_MAX = 1000
 FUNCTION_LINES_MAX = 70
+FOLDER_FILES_MAX = 70
 
 # Spelled in halves, so that this file does not find itself.
 BANNED = re.compile(r"\b(TO" + r"DO|FIX" + r"ME|XX" + r"X|HA" + r"CK)\b")
@@ -48,7 +50,7 @@ def is_test(path):
 
 
 def read_layers():
-    allowed, pure = {}, set()
+    allowed, pure, subfolders = {}, set(), {}
     for line in (ROOT / "tools/layers.txt").read_text().splitlines():
         line = line.split("#")[0].strip()
         if not line:
@@ -56,9 +58,36 @@ def read_layers():
         room, _, rooms = line.partition(":")
         if room == "pure":
             pure = set(rooms.split())
+        elif room.endswith("/"):
+            subfolders[room[:-1]] = rooms.split()
         else:
             allowed[room] = set(rooms.split()) | {room}
-    return allowed, pure
+    return allowed, pure, subfolders
+
+
+def subfolder_of(path):
+    """The subfolder of a path below src/, or "." for a file directly in its module."""
+    parts = path.split("/")
+    return parts[1] if len(parts) > 2 else "."
+
+
+def check_subfolders(graph, subfolders, report):
+    """Includes within a module follow the order of its subfolders, and no folder holds too many files."""
+    for file, includes in graph.items():
+        module = file.split("/")[0]
+        order = subfolders.get(module, ["."])
+        if is_test(pathlib.Path("src", file)):
+            continue
+        if subfolder_of(file) not in order:
+            report(f"src/{file}", 1, f"the subfolder {module}/{subfolder_of(file)} is not listed in tools/layers.txt")
+            continue
+        below = order[: order.index(subfolder_of(file)) + 1]
+        for target in includes:
+            if target.split("/")[0] == module and subfolder_of(target) not in below:
+                report(f"src/{file}", 1, f"may not include {target}, which is in a higher subfolder (tools/layers.txt)")
+    for folder, files in collections.Counter(file.rpartition("/")[0] for file in graph).items():
+        if files > FOLDER_FILES_MAX:
+            report(f"src/{folder}", 1, f"{files} files in one folder, at most {FOLDER_FILES_MAX}")
 
 
 def strip_comments_and_strings(text):
@@ -253,7 +282,7 @@ def main():
     def report(path, line, rule):
         findings.append(f"{path}:{line}: {rule}")
 
-    allowed, pure = read_layers()
+    allowed, pure, subfolders = read_layers()
     graph, headers = {}, {}
     assertions = {room: [0, 0] for room in ASSERTING}
     for path in tracked_files():
@@ -280,6 +309,7 @@ def main():
     for room, (functions, ensured) in assertions.items():
         if ensured < functions:
             report(f"src/{room}", 1, f"{ensured} assertions in {functions} functions, at least one each on average (R-007)")
+    check_subfolders(graph, subfolders, report)
     check_names(headers, report)
     check_known_bugs(report)
     for cycle in find_cycles(graph):

@@ -15,6 +15,9 @@ CASES = [
     ("src/raft/planted.cpp", "long f() { return std::chrono::steady_clock::now(); }\n", "in the pure room raft"),
     ("src/tree/planted.cpp", '#include "raft/types.hpp"\n', "tree may not include raft"),
     ("src/base/planted.cpp", '#include "nowhere.hpp"\n', "not rooted at src/"),
+    ("src/sim/kernel/planted.cpp", '#include "sim/world.hpp"\n', "may not include sim/world.hpp, which is in a higher subfolder"),
+    ("src/sim/nowhere/planted.cpp", "int f();\n", "sim/nowhere is not listed"),
+    ("src/paxos/planted.cpp", "int f();\n", "71 files in one folder"),
     ("src/base/planted.hpp", "int f();\n", "#pragma once"),
     ("src/base/planted.hpp", "#pragma once\nstd::vector<int> f();\n", "std::vector without <vector>"),
     ("src/base/planted.hpp", "#pragma once\n#include <vector>\nstd::nowhere f();\n", "std::nowhere is not known"),
@@ -37,6 +40,8 @@ CASES = [
 ]
 # and what must not be found
 CLEAN = [
+    ("src/sim/planted.cpp", '#include "sim/kernel/clock.hpp"\n'),
+    ("src/sim/kernel/planted_test.cpp", '#include "sim/world.hpp"\n'),
     ("docs/internals/spec/raft-and-faults.md", "| K-91 | where | what | L-304, R-606 |\n"),
     ("src/base/planted.cpp", "int f() {\n" + "  ;\n" * 60 + "}\nint g() {\n" + "  ;\n" * 60 + "}\n"),
     ("src/tree/planted.cpp", '// #include <chrono>\n#include "base/ids.hpp"\n'),
@@ -67,7 +72,7 @@ def main():
         (scratch / "tools").mkdir()
         for name in ("tidy.py", "layers.txt", "std_names.py"):
             shutil.copy(ROOT / "tools" / name, scratch / "tools" / name)
-        for header in ("base/ids.hpp", "raft/types.hpp"):
+        for header in ("base/ids.hpp", "raft/types.hpp", "sim/world.hpp", "sim/kernel/clock.hpp", *(f"paxos/{n}.hpp" for n in range(70))):
             (scratch / "src" / header).parent.mkdir(parents=True, exist_ok=True)
             (scratch / "src" / header).write_text("#pragma once\n")
         (scratch / "src/base/text.hpp").write_text("#pragma once\n#include <string>\n")
