@@ -59,9 +59,16 @@ if(TARGET quorate)
   quorate_process_test(simulate simulate 300 --canary $<TARGET_FILE:quorate_canary>)
 endif()
 
+# The quick tier (./check) runs these. They need kazoo and a C compiler, but neither a JVM nor ZooKeeper's C library.
+set(quick golden golden_cluster deviations landings backups leader_dies members reconfig up simulate upgrade cluster)
+foreach(label IN LISTS quick)
+  set_property(TEST process_${label} APPEND PROPERTY LABELS quick)
+endforeach()
+
 # They load the machine themselves, and their deadlines mean one that does nothing else.
 foreach(label IN ITEMS bench cluster kill overload)
   if(TEST process_${label})
-    set_tests_properties(process_${label} PROPERTIES LABELS "process;alone;${label}" RUN_SERIAL ON)
+    set_property(TEST process_${label} APPEND PROPERTY LABELS alone)
+    set_property(TEST process_${label} PROPERTY RUN_SERIAL ON)
   endif()
 endforeach()

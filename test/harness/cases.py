@@ -1,5 +1,6 @@
 """How a test tells what it did: one line for each case, and an exit code."""
 
+import os
 import sys
 import time
 import traceback
@@ -67,4 +68,7 @@ class Report:
         print(f"{self.passed} of {total} passed{skipped}{untested}", flush=True)
         if total == 0:
             print("no case was run", flush=True)
-        sys.exit(1 if self.failed or total == 0 else 0)
+        untested_in_ci = self.untested and os.environ.get("CI")
+        if untested_in_ci:
+            print("in CI every case must run, so this is a failure", flush=True)
+        sys.exit(1 if self.failed or total == 0 or untested_in_ci else 0)
