@@ -37,6 +37,8 @@ target_compile_options(quorate_flags INTERFACE
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC 12 reports impossible paths inside the standard library with these.
   target_compile_options(quorate_flags INTERFACE -Wno-null-dereference -Wno-restrict -Wno-array-bounds -Wno-stringop-overflow)
+  # GCC 12 and 14 report this for std::optional and std::variant, depending on which files share a unity batch.
+  target_compile_options(quorate_flags INTERFACE -Wno-maybe-uninitialized)
 endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   target_compile_options(quorate_flags INTERFACE -O2 -g1 -D_FORTIFY_SOURCE=2 -fstack-protector-strong)
