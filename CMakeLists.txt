@@ -35,6 +35,7 @@ target_link_libraries(explore PRIVATE quorate_sim)
 quorate_room(server TOGETHER TEST_PARTS 4 DEPENDS base wire replica storage net admin LINK spdlog threads)
 target_include_directories(quorate_server PRIVATE ${CMAKE_BINARY_DIR}/generated)
 quorate_room(cli TOGETHER DEPENDS base wire storage net client admin sim server LINK spdlog cli11 json threads BINARY quorate)
+set_target_properties(quorate_cli quorate_main PROPERTIES QUORATE_COLD ON)
 
 # Whole processes and real clients: registered in the release tree only, where the binary is the one that users get.
 if(BUILD_TESTING AND NOT QUORATE_SANITIZE AND EXISTS ${CMAKE_SOURCE_DIR}/test/CMakeLists.txt)

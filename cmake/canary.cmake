@@ -18,7 +18,7 @@ function(quorate_canary)
     COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/tools/mutants.py --write ${folder} ${ARGN}
     COMMAND ${CMAKE_COMMAND} -E touch ${broken}
     DEPENDS ${patches} ${files} ${CMAKE_SOURCE_DIR}/tools/mutants.py)
-  add_executable(quorate_canary ${CMAKE_SOURCE_DIR}/src/cli/main.cpp ${broken})
+  add_executable(quorate_canary $<TARGET_OBJECTS:quorate_main> ${broken})
   target_link_libraries(quorate_canary PRIVATE quorate_cli)
   set_target_properties(quorate_canary PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endfunction()

@@ -47,7 +47,7 @@ quorate_process_test(landings landings 120)
 
 # The next version, as far as a rolling upgrade goes: this one, which knows one more feature level (R-121).
 if(TARGET quorate)
-  add_executable(quorate_next ${CMAKE_SOURCE_DIR}/src/cli/main.cpp next/feature_level.cpp)
+  add_executable(quorate_next $<TARGET_OBJECTS:quorate_main> next/feature_level.cpp)
   target_link_libraries(quorate_next PRIVATE quorate_cli)
   quorate_process_test(upgrade upgrade 300 --next $<TARGET_FILE:quorate_next>)
 endif()
