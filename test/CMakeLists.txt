@@ -28,6 +28,7 @@ quorate_process_test(leader_dies leader_dies 240)
 quorate_process_test(backups backups 120)
 quorate_process_test(hostile hostile 240)
 quorate_process_test(conduct conduct 180)
+quorate_process_test(messages messages 120)
 quorate_process_test(up up 240 --servers 3)
 quorate_process_test(cluster cluster 400)
 # And as on machines with more processors: clients have loops of their own.

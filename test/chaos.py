@@ -153,7 +153,7 @@ def open_files(member):
 def leader_changes(cluster):
     """As the servers' logs tell: each leader has a term of its own."""
     logs = "".join(member.log_path.read_text(errors="replace") for member in cluster)
-    return len(set(re.findall(r"leads, in term (\d+)", logs))) - 1
+    return len(set(re.findall(r"is the leader in term (\d+)", logs))) - 1
 
 
 def storm(options):

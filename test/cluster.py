@@ -242,7 +242,7 @@ class Faults:
         load.end()
         follower.wait_until_serving(30)
         logs = self.cluster.log_tails(99)
-        check("breaks the peer protocol" not in logs, f"the others do not believe it:\n{logs}")
+        check("violated the peer protocol" not in logs, f"the others do not believe it:\n{logs}")
         return load.judge(self.options.quorate)
 
     def damaged_majority(self):
@@ -263,9 +263,9 @@ class Faults:
             member.launch()
         for member in struck:
             cases.same(member.process.wait(60), DAMAGED_DATA, f"exit code of server {member.number}")
-            check("no leader" in member.log_tail(5), f"it does not say why:\n{member.log_tail(5)}")
+            check("no listed server reports a leader" in member.log_tail(5), f"it does not say why:\n{member.log_tail(5)}")
             repair = subprocess.run([self.options.quorate, "repair", member.data, "--yes"], capture_output=True, text=True, timeout=60)
-            check(repair.returncode != 0 and "belongs to a cluster" in repair.stderr, f"repair of a member: {repair}")
+            check(repair.returncode != 0 and "cannot repair a cluster member" in repair.stderr, f"repair of a member: {repair}")
         for segment, content in originals.items():
             check(sum(a != b for a, b in zip(segment.read_bytes(), content)) == 1, "the damaged log was changed")
             segment.write_bytes(content)
@@ -406,7 +406,7 @@ def leaders_log_rots(options):
         load.go_on(50)
         load.end()
         follower.wait_until_serving(30)
-        check("the log cannot be read for" in leader.log_tail(50), "nobody had to read what is damaged")
+        check("cannot read the log for" in leader.log_tail(50), "nobody had to read what is damaged")
         return load.judge(options.quorate)
 
 

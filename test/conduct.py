@@ -50,7 +50,7 @@ def close_lines(options):
     connection.send_raw(protocol.integer(70000))
     connection.expect_closed(10)
     line = says(server, f"with session 0x{connection.session.id:x}")
-    for part in ("closing the connection from 127.0.0.1:", "jute.maxbuffer", "70000 bytes, allowed are 0 to 5000"):
+    for part in ("closing the connection from 127.0.0.1:", "jute.maxbuffer", "70000 bytes, allowed range 0 to 5000"):
         check(part in line, f"{part!r} is missing in {line!r}")
     server.destroy()
 
@@ -198,7 +198,7 @@ def memory_budget(options):
         errors.append(connection.create(f"/n{len(errors)}", data).error)
     same(errors[-1], -7, "the create beyond the budget")
     check(len(errors) > 60, f"only {len(errors)} creates")
-    says(server, "(treeMemoryLimitInMb): what grows it is refused")
+    says(server, "limit: refusing writes that grow it")
     same(figure(server, "tree_limit_bytes"), 16 << 20, "zk_tree_limit_bytes")
     check(14 << 20 < figure(server, "tree_live_bytes") <= 16 << 20, "zk_tree_live_bytes")
     check(figure(server, "writes_refused_for_memory") >= 1, "zk_writes_refused_for_memory")
@@ -209,11 +209,11 @@ def memory_budget(options):
     server.start()
     connection = protocol.opened(server.port)
     same(connection.create("/more", data).error, -7, "a create after a restart")
-    says(server, "(treeMemoryLimitInMb): what grows it is refused")
+    says(server, "limit: refusing writes that grow it")
     for number in range(10):
         same(connection.delete(f"/n{number}").error, 0, "delete")
     same(connection.create("/more", data).error, 0, "a create where there is room again")
-    says(server, "the tree has room again")
+    says(server, "the tree is below its memory limit again")
     server.destroy()
     return f"{len(errors) - 1} znodes of 200 kB in 16 MiB"
 

@@ -162,7 +162,7 @@ def becomes_read_only(options):
             disk.protect()
             return lambda: server.settings.update(dataDir=str(disk.after_power_loss() / "data"))
 
-        disk_goes_away(options, protect, "the log cannot be written any more", disk.mount / "data")
+        disk_goes_away(options, protect, "cannot write the log", disk.mount / "data")
 
 
 def two_of_five(options):

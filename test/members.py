@@ -52,7 +52,7 @@ class Members:
         for number in range(300):  # A digest is kept every 128 changes.
             cases.same(client.create(f"/compared{number}").error, 0, "create")
         client.close_session()
-        check("server 3: as server 1 up to zxid" in self.run("check"), "it does not say so")
+        check("server 3: matches server 1 up to zxid" in self.run("check"), "it does not say so")
 
     def refused(self):
         check("--auth" in self.run("remove", "3", auth=False, code=1), "it does not say what is missing")
@@ -61,7 +61,7 @@ class Members:
               "it does not say what a cluster needs")  # fmt: skip
         check("0.0.0.0:0" not in self.run("list"), "it shows addresses that nobody can connect to")
         self.run("add", "nonsense", code=2)
-        check("port for clients" in self.run("add", self.line(4).split(";")[0], code=2), "it does not say what the line lacks")
+        check("no client port" in self.run("add", self.line(4).split(";")[0], code=2), "it does not say what the line lacks")
         cases.same(self.shown(), ["1", "2", "3"], "members")
 
     def led_by_another(self):
@@ -70,7 +70,7 @@ class Members:
         other = self.cluster.members[leader.number % 3 + 1]
         self.run("transfer", str(other.number), auth=False, code=1)
         cases.same(self.cluster.leader(), leader, "leader")
-        check(f"server {other.number} leads" in self.run("transfer", str(other.number)), "it does not say who leads")
+        check(f"server {other.number} is the leader" in self.run("transfer", str(other.number)), "it does not say who leads")
         cases.same(self.cluster.leader(), other, "leader")
         self.run("transfer", str(other.number))  # As it is already.
 
@@ -183,7 +183,7 @@ class Members:
         member.kill()
         self.cluster.wipe(member)
         member.launch()
-        waiting.until(lambda: "its former self is removed" in leader.log_tail(50), 60, "the leader removes what was there before")
+        waiting.until(lambda: "removing its old incarnation" in leader.log_tail(50), 60, "the leader removes what was there before")
         waiting.until(lambda: self.shown() == ["1", "2", "3"], 5, "it is removed")
         leader.kill()
         member.wait_until_serving(60)
@@ -198,7 +198,7 @@ class Members:
         member.kill()
         self.cluster.wipe(member)
         member.launch()
-        waiting.until(lambda: "its former self is removed" in leader.log_tail(20), 60, "the leader removes what was there before")
+        waiting.until(lambda: "removing its old incarnation" in leader.log_tail(20), 60, "the leader removes what was there before")
         self.run("transfer", "4")
         member.wait_until_serving(60)
         cases.same(self.shown(), ["1", "2", "3", "4"], "members")
@@ -212,7 +212,7 @@ class Members:
         try:
             (twin.data / "myid").write_text("1\n")
             twin.launch()
-            waiting.until(lambda: "two servers use the number 1" in self.cluster.log_tails(50), 20, "the members say so")
+            waiting.until(lambda: "two servers use the id 1" in self.cluster.log_tails(50), 20, "the members say so")
             check(not twin.answers_handshakes(), "it serves")
             client = protocol.opened(member.port)
             cases.same(client.create("/by-the-real-one").error, 0, "create at the member")

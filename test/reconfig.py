@@ -141,7 +141,7 @@ def moved(options):
         boss.close()
         waiting.until(lambda: connections_to(port) >= 4, 30, "both others have their two links to the new address")
         synced(member).close_session()
-        gone = f"server {member.number} is gone"
+        gone = f"server {member.number} is down"
         before = other.log_tail(999).count(gone)
         member.kill()
         waiting.until(lambda: other.log_tail(999).count(gone) > before, 10, "its death is noticed")

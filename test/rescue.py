@@ -80,7 +80,7 @@ class Drill:
         cases.same(sorted((path, path.stat().st_size, path.stat().st_mtime_ns) for path in survivor.data.rglob("*")), before,
                    "the old directory")  # fmt: skip
         self.last_kept = int(re.search(r"zxid 0x([0-9a-f]+)", report)[1], 16)
-        cases.same(re.search(r"ended: (\d+) sessions", report)[1], "1", "ended sessions")
+        cases.same(re.search(r"closed: (\d+) sessions", report)[1], "1", "ended sessions")
         survivor.settings["dataDir"] = str(new)
         cases.same((new / "myid").read_text(), "3\n", "myid")
 
@@ -157,7 +157,7 @@ def repaired(options):
         cluster.members[1].kill()
         flip_a_bit(segment, records(segment)[50] + 20)
         done = subprocess.run(repair, capture_output=True, text=True, timeout=60)
-        check(done.returncode == 1 and "belongs to a cluster" in done.stderr, f"repair of a member: {done}")
+        check(done.returncode == 1 and "cannot repair a cluster member" in done.stderr, f"repair of a member: {done}")
         return f"{count} znodes at all three"
     except BaseException:
         print(cluster.log_tails() if cluster else alone.log_tail())
@@ -198,7 +198,7 @@ def put_back(options):
         last.launch()  # As a supervisor would.
         waiting.until(lambda: not last.is_running(), 30, "it does not start again")
         cases.same(last.process.returncode, DIVERGED, "the exit code of the next start")
-        check("was found to differ" in last.log_tail(3), f"it has forgotten why: {last.log_tail(20)}")
+        check("has diverged" in last.log_tail(3), f"it has forgotten why: {last.log_tail(20)}")
         done = subprocess.run([options.quorate, "verify", str(last.data)], capture_output=True, text=True, timeout=60)
         cases.same(done.returncode, DIVERGED, f"exit code of verify: {done.stdout}{done.stderr}")
         done = subprocess.run([options.quorate, "rescue", str(last.data), str(last.home / "new"), "--yes"], capture_output=True, text=True, timeout=60)

@@ -100,6 +100,7 @@ def goals(binary):
     check("not shown" not in run(binary, *few, expected_code=0).stdout, "a few runs have no goals to reach")
     output = run(binary, *few, "--goals", expected_code=24).stdout
     check(re.search(r"^not shown, I-505: no run reached: fault wipe$", output, flags=re.M), output)
+    check(output.splitlines()[-1].startswith("INCONCLUSIVE: no invariant violated in 2 runs"), output)
 
 
 def headlines(output):
@@ -120,6 +121,9 @@ def a_failure(canary):
 
     alone = run(canary, *commands[0], "--no-shrink", expected_code=1).stdout
     same(headlines(alone), found[:1], "what --seed alone finds")
+    seed, invariant = re.match(r"seed (\d+) violates (\S+): ", found[0]).groups()
+    for output in (campaign, alone):
+        check(output.splitlines()[-1].startswith(f"FAILED: {invariant} violated by seed {seed}"), output[-500:])
     same(replays(alone), commands[:1], "and how it is replayed")
 
     check("--seconds 20" in " ".join(commands[1]), "the time that faults are drawn for stays")

@@ -134,13 +134,13 @@ def orders(options, home):
         victim = up.count
         up.order("pause", str(victim))
         up.await_state(victim, "paused")
-        same(up.order("pause", str(victim), code=1), f"quorate up: server {victim} is paused already\n", "pausing twice")
+        same(up.order("pause", str(victim), code=1), f"quorate up: server {victim} is already paused\n", "pausing twice")
         up.order("unpause", str(victim))
         up.await_serving()
         for verb, state in (("kill", "killed"), ("stop", "stopped")):
             up.order(verb, str(victim))
             up.await_state(victim, state, 1)
-            check("does not run" in up.order("pause", str(victim), code=1), "pausing what does not run")
+            check("is not running" in up.order("pause", str(victim), code=1), "pausing what does not run")
             up.order("start", str(victim))
             up.await_serving()
         before = up.children()
@@ -148,13 +148,13 @@ def orders(options, home):
         check(up.children() != before, "a restart gives the server a new process")
         up.await_serving()
         up.process.send_signal(signal.SIGSTOP)
-        check("does not answer" in up.order("status", code=1), "asking who is stopped")
+        check("does not respond" in up.order("status", code=1), "asking who is stopped")
         up.process.send_signal(signal.SIGCONT)
         up.order("pause", str(victim))  # It has to go on to stop.
         up.order("kill", "9", code=1)
         up.order("kill", "0", code=2)
         up.end()
-    check("no quorate up runs" in up.order("status", code=1), "asking when nobody is there")
+    check("quorate up is not running" in up.order("status", code=1), "asking when nobody is there")
 
 
 def crash(options, home):
@@ -194,7 +194,7 @@ def stays_unasked(up):
     """Whoever listens where servers were that run no more is shown no password, and no other cluster is taken for theirs."""
     with socket.create_server(("127.0.0.1", up.port)) as stranger:
         done = subprocess.run([up.binary, "members", "list"], cwd=up.home, capture_output=True, text=True, timeout=60, check=False)
-        check("no quorate up runs" in done.stderr, f"it asks elsewhere: {done.stdout}{done.stderr}")
+        check("quorate up is not running" in done.stderr, f"it asks elsewhere: {done.stdout}{done.stderr}")
         check(not select.select([stranger], [], [], 0)[0], "a stranger is asked for the members")
 
 
@@ -278,11 +278,11 @@ def refusals(options, home):
         up.await_serving()
         with Up(options.quorate, home) as second:
             same(second.process.wait(20), DATA_DIRECTORY, "exit code of a second one in the same directory")
-            second.expect("another quorate up runs")
+            second.expect("another quorate up is running")
         command = [up.binary, "up", "--servers", "1", "--client-port", str(up.port), "--data-dir", "other"]
         done = subprocess.run(command, cwd=home, capture_output=True, text=True, timeout=20, check=False)
         same(done.returncode, BUSY_PORT, "exit code when the port is taken")
-        check(f"port {up.port} is taken" in done.stderr, done.stderr)
+        check(f"port {up.port} is in use" in done.stderr, done.stderr)
         up.end()
     (up.data / "zoo.cfg").write_text("clientPort=2181\n")
     with Up(options.quorate, home) as third:

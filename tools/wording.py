@@ -19,6 +19,7 @@ CHECKED_PAGES = [
     "CONTRIBUTING.md",
     "docs/README.md",
     "docs/performance.md",
+    "docs/settings.md",
     "docs/internals/architecture.md",
     "docs/internals/cost-model.md",
 ]

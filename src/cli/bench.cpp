@@ -157,7 +157,7 @@ Result<void> Bench::prepare() {
     if (Result<void> worked = preparation.run_until(std::min(deadline, in_ms(slice_ms))); !worked) {
       return worked;
     }
-    progress_.show(fmt::format("{} of {} znodes made", preparation.keys_done(), options_.layout.keys));
+    progress_.show(fmt::format("{} of {} znodes created", preparation.keys_done(), options_.layout.keys));
   }
   progress_.clear();
   const double seconds = static_cast<double>(elapsed_us(start, net::monotonic_now())) / 1e6;
@@ -169,7 +169,7 @@ Result<void> Bench::prepare() {
     json_["prepared"]["resident_bytes_after"] = after->resident_bytes;
   }
   if (options_.prepare > 0) {
-    fmt::print("made {} znodes of {} bytes in {:.1f} s, {:.0f} a second\n", options_.layout.keys,
+    fmt::print("created {} znodes of {} bytes in {:.1f} s, {:.0f} a second\n", options_.layout.keys,
                options_.layout.value_bytes, seconds, static_cast<double>(options_.layout.keys) / seconds);
   }
   fleet.close(in_ms(drain_ms_max));
@@ -284,7 +284,7 @@ Result<void> Bench::run_load() {
   }
   fmt::print("{} connections x depth {}, {}, {} keys of {} bytes{}\n{}", options_.connections, options_.depth,
              load::describe(mix_), options_.layout.keys, options_.layout.value_bytes,
-             options_.rate > 0.0 ? fmt::format(", {:.0f} a second wanted", options_.rate) : std::string(),
+             options_.rate > 0.0 ? fmt::format(", target {:.0f} a second", options_.rate) : std::string(),
              describe(all));
   json_["load"] = to_json(all);
   if (!options_.samples_file.empty()) {
@@ -293,7 +293,7 @@ Result<void> Bench::run_load() {
     }
   }
   if (all.load.failures() > 0 || all.losses.count > 0) {
-    return failure(ErrorCode::refused, "not every operation succeeded");
+    return failure(ErrorCode::refused, "some operations failed");
   }
   return {};
 }
@@ -441,59 +441,63 @@ Result<void> Bench::run() {
 }
 
 void add_load_options(CLI::App& command, BenchOptions& options) {
-  command.add_option("--servers", options.servers, "host:port, several with commas between")->capture_default_str();
-  command.add_option("--connections", options.connections, "sessions, each on its own connection")
+  command.add_option("--servers", options.servers, "Comma-separated list of host:port")->capture_default_str();
+  command.add_option("--connections", options.connections, "Number of sessions, each on its own connection")
       ->check(CLI::Range(1, 100'000))
       ->capture_default_str();
-  command.add_option("--depth", options.depth, "operations under way on each connection")
+  command.add_option("--depth", options.depth, "Operations in flight on each connection")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
   command
-      .add_option("--mix", options.mix,
-                  "operations by weight: create, set, get, exists, children, multi, lock (ephemeral lock cycle)")
+      .add_option(
+          "--mix", options.mix,
+          "Operations and their weights: create, set, get, exists, children, multi, lock (ephemeral lock cycle)")
       ->capture_default_str();
-  command.add_option("--value-bytes", options.layout.value_bytes, "data of each znode")
+  command.add_option("--value-bytes", options.layout.value_bytes, "Bytes of data in each znode")
       ->check(CLI::Range(0, 1'000'000))
       ->capture_default_str();
-  command.add_option("--keys", options.layout.keys, "znodes that the load is spread over")
+  command.add_option("--keys", options.layout.keys, "Number of znodes to spread the load over")
       ->check(CLI::Range(std::uint64_t{1}, load::keys_max))
       ->capture_default_str();
-  command.add_option("--root", options.layout.root, "everything is made below this znode")->capture_default_str();
-  command.add_option("--seconds", options.seconds, "how long to measure")
+  command.add_option("--root", options.layout.root, "Parent znode of everything that the benchmark creates")
+      ->capture_default_str();
+  command.add_option("--seconds", options.seconds, "Duration of the measurement")
       ->check(CLI::Range(0.1, 86'400.0))
       ->capture_default_str();
-  command.add_option("--warmup", options.warmup_seconds, "seconds of load before measuring starts")
+  command.add_option("--warmup", options.warmup_seconds, "Seconds of load before the measurement starts")
       ->check(CLI::Range(0.0, 3600.0))
       ->capture_default_str();
-  command.add_option("--operations", options.operations, "stop after so many instead (no warm-up)");
+  command.add_option("--operations", options.operations, "Stop after this many operations instead (no warm-up)");
   command
-      .add_option("--rate", options.rate,
-                  "open loop: operations a second; latencies count from the intended start, so that a server that "
-                  "stands still cannot hide it")
+      .add_option(
+          "--rate", options.rate,
+          "Operations per second (open loop). Latency counts from the scheduled start, so it includes server stalls")
       ->check(CLI::PositiveNumber);
-  command.add_option("--threads", options.threads, "threads of the generator")
+  command.add_option("--threads", options.threads, "Number of load generator threads")
       ->check(CLI::Range(1, 64))
       ->capture_default_str();
-  command.add_option("--seed", options.seed, "of the choice of operations and keys")->capture_default_str();
+  command.add_option("--seed", options.seed, "Random seed for choosing operations and keys")->capture_default_str();
 }
 
 void add_other_options(CLI::App& command, BenchOptions& options) {
   command
-      .add_option("--watches", options.watches, "watch fan-out instead: so many sessions watch one znode that changes")
+      .add_option("--watches", options.watches,
+                  "Measure watch fan-out instead: this many sessions watch one changing znode")
       ->check(CLI::Range(1, 100'000));
-  command.add_option("--idle-sessions", options.idle_sessions, "hold so many sessions instead, doing nothing")
+  command.add_option("--idle-sessions", options.idle_sessions, "Hold this many idle sessions instead")
       ->check(CLI::Range(1, 100'000));
-  command.add_option("--prepare", options.prepare, "only make so many znodes, as fast as it goes (sets --keys)")
+  command.add_option("--prepare", options.prepare, "Only create this many znodes, as fast as possible (sets --keys)")
       ->check(CLI::Range(std::uint64_t{1}, load::keys_max));
-  command.add_flag("--existing-keys", options.has_keys, "the keys stand already: do not make them again");
-  command.add_flag("--clean", options.cleans, "remove everything below the root at the end");
-  command.add_flag("--only-clean", options.only_cleans, "do nothing but that");
-  command.add_option("--session-timeout", options.timeout_ms, "milliseconds to ask for")->capture_default_str();
+  command.add_flag("--existing-keys", options.has_keys, "The keys already exist: do not create them");
+  command.add_flag("--clean", options.cleans, "Remove everything below the root at the end");
+  command.add_flag("--only-clean", options.only_cleans, "Only remove everything below the root");
+  command.add_option("--session-timeout", options.timeout_ms, "Session timeout to request, in milliseconds")
+      ->capture_default_str();
   command.add_option("--server-pid", options.server_pids,
-                     "a server's process (repeatable): reports its CPU and memory");
-  command.add_option("--json", options.json_file, "also write the figures to this file (-: the screen)");
+                     "Report the CPU and memory use of this server process (repeatable)");
+  command.add_option("--json", options.json_file, "Also write the results to this file (- for standard output)");
   command.add_option("--samples", options.samples_file,
-                     "also write every operation's start and latency to this CSV file");
+                     "Also write each operation's start time and latency to this CSV file");
 }
 
 }  // namespace

@@ -55,7 +55,7 @@ std::string describe_failures(const Measured& measured) {
     text += fmt::format("; {} wrong answers, the first: {}", measured.load.wrong, measured.load.first_wrong);
   }
   if (measured.losses.count > 0) {
-    text += fmt::format("; {} connections lost with {} operations under way, the first because {}",
+    text += fmt::format("; {} connections lost with {} operations in flight, the first because {}",
                         measured.losses.count, measured.load.lost, measured.losses.first_reason);
   }
   return text + "\n";
@@ -117,10 +117,10 @@ std::string describe(const Measured& measured) {
   }
   text += describe_failures(measured);
   if (measured.behind > 0) {
-    text += fmt::format("the rate was not reached: {} operations were due and never started\n", measured.behind);
+    text += fmt::format("the target rate was not reached: {} scheduled operations never started\n", measured.behind);
   }
   if (measured.is_bounded_by_client()) {
-    text += "(!) bounded by the generator, not by the server: add --threads\n";
+    text += "(!) limited by the load generator, not by the server: add --threads\n";
   }
   return text;
 }
@@ -164,8 +164,8 @@ std::string describe(const client::load::WatchResult& result, std::size_t watche
                         describe_us(latency_us.percentile(0.90)), describe_us(latency_us.percentile(0.99)),
                         describe_us(latency_us.maximum()));
   };
-  line("the first was told", result.first_us);
-  line("all were told", result.all_us);
+  line("first notification", result.first_us);
+  line("last notification", result.all_us);
   return text;
 }
 

@@ -40,11 +40,11 @@ int check(const ConfigArguments& arguments) {
 }  // namespace
 
 void add_check_config(CLI::App& app, int& exit_code) {
-  CLI::App* command = app.add_subcommand(
-      "check-config", "Show the values in force and where they come from; exit 2 if they are unusable");
+  CLI::App* command =
+      app.add_subcommand("check-config", "Show the effective settings and their sources; exit 2 if they are invalid");
   const std::shared_ptr<ConfigArguments> arguments = add_config_arguments(*command);
   auto markdown = std::make_shared<bool>(false);
-  command->add_flag("--markdown", *markdown, "Print the page of all settings instead");
+  command->add_flag("--markdown", *markdown, "Print the settings reference as Markdown instead");
   command->callback([arguments, markdown, &exit_code] {
     if (*markdown) {
       std::fputs(server::settings_as_markdown().c_str(), stdout);

@@ -44,7 +44,7 @@ ExitCode check_history(const std::string& path) {
     return unusable(path, history.error().message);
   }
   if (history->operations().empty()) {
-    return unusable(path, "holds no operation: there is nothing to judge");
+    return unusable(path, "contains no operations to check");
   }
   const sim::Linearizability found = sim::check_linearizable(*history);
   std::fputs(fmt::format("{} operations on {} registers: {}\n", history->operations().size(), history->keys(),

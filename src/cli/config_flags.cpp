@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <string_view>
 #include <utility>
 
+#include "cli/help_format.hpp"
 #include "net/address.hpp"
 #include "server/config/settings.hpp"
 
@@ -21,6 +23,21 @@ std::vector<const server::Setting*> settings_with_flags() {
     }
   }
   return chosen;
+}
+
+// The help lists only the most common settings, so that it fits two screens. Returns an empty text for the others.
+std::string_view summary_of(const server::Setting& setting) {
+  using Summary = std::pair<std::string_view, std::string_view>;
+  constexpr std::array summaries = {
+      Summary{"clientPort", "Port for clients; 0 picks a free port"},
+      Summary{"dataDir", "Directory for snapshots and the log"},
+      Summary{"dataLogDir", "Separate directory for the log"},
+      Summary{"tickTime", "Basic time unit in milliseconds"},
+      Summary{"maxClientCnxns", "Maximum connections from one client address"},
+      Summary{"myid", "This server's id, instead of the file myid"},
+  };
+  const auto* const found = std::ranges::find(summaries, setting.name, &Summary::first);
+  return found == summaries.end() ? std::string_view() : found->second;
 }
 
 bool is_number(const std::string& text) {
@@ -61,20 +78,27 @@ std::string take_positional(const std::vector<std::string>& positional, std::vec
 
 std::shared_ptr<ConfigArguments> add_config_arguments(CLI::App& command) {
   auto arguments = std::make_shared<ConfigArguments>();
-  command.add_option("-c,--config", arguments->config_path, "A configuration file in the form of zoo.cfg");
+  command.add_option("-c,--config", arguments->config_path, "Configuration file in zoo.cfg format");
   command
       .add_option("file", arguments->positional,
-                  "The same, or as ZooKeeper: clientPort dataDir [tickTime [maxClientCnxns]]")
+                  "Configuration file, or ZooKeeper's arguments: clientPort dataDir [tickTime [maxClientCnxns]]")
       ->expected(0, 4);
-  command.add_option("--listen", arguments->listen, "Where clients connect: PORT, HOST or HOST:PORT");
-  command.add_option("--set", arguments->assignments, "Any setting: NAME=VALUE")->take_all()->allow_extra_args(false);
+  command.add_option("--listen", arguments->listen, "Client address: PORT, HOST or HOST:PORT");
+  command.add_option("--set", arguments->assignments, "Set any setting: NAME=VALUE (repeatable)")
+      ->take_all()
+      ->allow_extra_args(false);
   const std::vector<const server::Setting*> settings = settings_with_flags();
   arguments->flag_values.resize(settings.size());
   for (std::size_t at = 0; at < settings.size(); ++at) {
     const server::Setting& setting = *settings[at];
-    command.add_option(server::flag_of(setting), arguments->flag_values[at], std::string(setting.meaning))
-        ->group("Settings (docs/settings.md)");
+    const std::string_view summary = summary_of(setting);
+    command.add_option(server::flag_of(setting), arguments->flag_values[at], std::string(summary))
+        ->group(summary.empty() ? unlisted_group : "Common settings");
   }
+  command.footer(
+      "Every setting that has an effect is also a flag: tickTime is --tick-time. For all settings, see "
+      "docs/settings.md or run quorate check-config --markdown.\n\n" +
+      command.get_footer());
   return arguments;
 }
 
@@ -96,7 +120,7 @@ server::ConfigReading read_configuration(const ConfigArguments& arguments) {
     const std::size_t equals = assignment.find('=');
     if (equals == std::string::npos) {
       trouble.findings.push_back(server::Finding{
-          .severity = server::Finding::Severity::error, .origin = "--set", .text = "the form is --set NAME=VALUE"});
+          .severity = server::Finding::Severity::error, .origin = "--set", .text = "expected --set NAME=VALUE"});
       continue;
     }
     flags.push_back(

@@ -48,7 +48,8 @@ Comparison compare(const std::map<std::uint64_t, Digests>& servers) {
   for (const auto& [server, digests] : servers) {
     comparison.text += fmt::format("server {}: ", server);
     std::string words =
-        digests.empty() ? "no digest: it is down, has only begun, or `hash` is not in its whitelist" : "";
+        digests.empty() ? "no digest: the server is down, has just started, or lacks `hash` in 4lw.commands.whitelist"
+                        : "";
     for (const auto& [other, others] : servers) {
       const std::optional<std::int64_t> common = newest_common(digests, others);
       if (other == server || !common) {
@@ -59,9 +60,9 @@ Comparison compare(const std::map<std::uint64_t, Digests>& servers) {
       comparison.differs = comparison.differs || difference;
       words += words.empty() ? "" : ", ";
       words += difference ? fmt::format("DIFFERS from server {} at zxid 0x{:x}", other, *difference)
-                          : fmt::format("as server {} up to zxid 0x{:x}", other, *common);
+                          : fmt::format("matches server {} up to zxid 0x{:x}", other, *common);
     }
-    comparison.text += (words.empty() ? "no digest where another server has one" : words) + "\n";
+    comparison.text += (words.empty() ? "no digest at a zxid that another server also reports" : words) + "\n";
   }
   return comparison;
 }

@@ -11,7 +11,7 @@ TEST(Consistency, is_judged_where_two_servers_have_a_digest) {  // R-906
   const Comparison same = compare({{1, long_running}, {2, parse_digests("100: -5\n")}, {3, {}}});
   EXPECT_TRUE(same.is_shown);
   EXPECT_FALSE(same.differs);
-  EXPECT_NE(same.text.find("server 1: as server 2 up to zxid 0x100\n"), std::string::npos) << same.text;
+  EXPECT_NE(same.text.find("server 1: matches server 2 up to zxid 0x100\n"), std::string::npos) << same.text;
   EXPECT_NE(same.text.find("server 3: no digest"), std::string::npos) << same.text;
   const Comparison other = compare({{1, long_running}, {2, parse_digests("100: -6\n180: 8\n")}});
   EXPECT_TRUE(other.differs);

@@ -37,6 +37,11 @@ std::string wrap_help(std::string_view text) {
   return wrapped;
 }
 
+std::string HelpFormat::make_group(std::string group, bool is_positional,
+                                   std::vector<const CLI::Option*> options) const {
+  return group == unlisted_group ? "" : CLI::Formatter::make_group(std::move(group), is_positional, std::move(options));
+}
+
 std::string HelpFormat::make_help(const CLI::App* app, std::string name, CLI::AppFormatMode mode) const {
   return wrap_help(CLI::Formatter::make_help(app, std::move(name), mode));
 }

@@ -5,12 +5,17 @@
 #include <CLI/CLI.hpp>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace quorate::cli {
+
+// The help leaves out the options of this group. CLI11's own hidden group would also drop their names from errors.
+inline constexpr const char* unlisted_group = "Unlisted";
 
 class HelpFormat final : public CLI::Formatter {
  public:
   std::string make_help(const CLI::App* app, std::string name, CLI::AppFormatMode mode) const override;
+  std::string make_group(std::string group, bool is_positional, std::vector<const CLI::Option*> options) const override;
 };
 
 // Breaks long lines between words. What belongs to an option or a command goes on below its description.

@@ -30,21 +30,21 @@ void print_commands(const CLI::App& app, const char* unknown) {
     names += (names.empty() ? "" : ", ") + command->get_name();
   }
   std::fputs(
-      fmt::format("quorate: there is no command '{}'. There are: {}; see quorate --help\n", unknown, names).c_str(),
+      fmt::format("quorate: unknown command '{}'. The commands are: {}; see quorate --help\n", unknown, names).c_str(),
       stderr);
 }
 
 int run(int count, char** arguments) {
-  CLI::App app{"Quorate: a coordination service that ZooKeeper clients work with unchanged", "quorate"};
+  CLI::App app{"Quorate: a coordination service compatible with ZooKeeper clients", "quorate"};
   app.formatter(std::make_shared<quorate::cli::HelpFormat>());  // The commands inherit it.
   app.set_version_flag("--version", fmt::format("quorate {} ({}, {})", quorate::server::version(),
                                                 quorate::server::commit(), quorate::server::commit_date()));
   app.require_subcommand(1);
   // The commands inherit it.
   app.footer(
-      "Exit codes: 0 done; 1 failed; 2 configuration or arguments; 3 data directory; 20 cannot listen;\n"
-      "21 damaged data; 22 disk failed; 23 written by a newer version; 24 not shown; 25 state diverged.\nBy command: "
-      "docs/exit-codes.md");
+      "Exit codes: 0 success; 1 failure; 2 invalid configuration or arguments; 3 unusable data directory; 20 cannot "
+      "listen; 21 damaged data; 22 disk failure; 23 data from a newer version; 24 inconclusive; 25 state diverged. See "
+      "docs/exit-codes.md.");
   int exit_code = 0;
   quorate::cli::add_serve(app, exit_code);
   quorate::cli::add_up(app, exit_code);
@@ -80,7 +80,7 @@ int main(int count, char** arguments) {
   try {
     return run(count, arguments);
   } catch (const std::bad_alloc&) {
-    std::fputs("quorate: the system refused memory (ulimit -v?); what was acknowledged is on disk\n", stderr);
+    std::fputs("quorate: out of memory; check ulimit -v. All acknowledged writes are on disk\n", stderr);
     return static_cast<int>(quorate::server::ExitCode::unexpected);
   } catch (const std::exception& error) {
     std::fprintf(stderr, "quorate: %s\n", error.what());

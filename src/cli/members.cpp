@@ -72,22 +72,20 @@ int complain(const std::string& message) {
 std::string explain(std::int32_t error) {
   std::string text = client::describe_error(error);
   if (error == no_auth) {
-    text += ": only who may write /zookeeper/config changes members; give the super user with --auth";
+    text += ": changing members needs write access to /zookeeper/config; pass the super user's credentials with --auth";
   } else if (error == reconfig_disabled) {
-    text += ": the servers run without reconfigEnabled=true";
+    text += ": set reconfigEnabled=true on every server and restart them";
   } else if (error == bad_arguments) {
-    text += fmt::format(": a cluster keeps 2 to {} participants, each with a number and ports of its own",
-                        raft::voters_max);
-  } else if (error == no_quorum) {
     text +=
-        ": most of the members that there would be have to run, and who joins has to catch up; the leader's log says "
-        "more";
+        fmt::format(": a cluster needs 2 to {} participants, each with a unique id and unique ports", raft::voters_max);
+  } else if (error == no_quorum) {
+    text += ": a majority of the new members must be running, and a joining server must catch up; see the leader's log";
   } else if (error == unimplemented) {
     text +=
-        ": this server runs alone; give it the server lines of all, restart it, and start the others with empty "
-        "directories";
+        ": this server is standalone; add the server lines of all members, restart it, and start the others with empty "
+        "data directories";
   } else if (error == bad_version) {
-    text += ": the members have changed in the meantime; try again";
+    text += ": the membership changed concurrently; try again";
   }
   return text;
 }
@@ -156,7 +154,7 @@ Result<Target> find_target(const MembersArguments& arguments) {
     if (!arguments.directory && answer.error().code == ErrorCode::not_found && !up::has_access(directory)) {
       return Target{.servers = "127.0.0.1:2181", .auth = auth};
     }
-    return failure(answer.error().code, answer.error().message + "; --servers names others");
+    return failure(answer.error().code, answer.error().message + "; use --servers to name other servers");
   }
   const std::optional<up::Access> access = up::read_access(directory);
   if (!access) {
@@ -174,7 +172,7 @@ Result<client::Caller> connect(const std::vector<net::Address>& servers, const s
   }
   const auto answer = caller->call(wire::Opcode::auth, auth_body("digest", auth), answer_ms);
   if (!answer || answer->error != 0) {
-    return failure(ErrorCode::refused, "the server does not take the credentials of --auth");
+    return failure(ErrorCode::refused, "the server rejected the credentials given with --auth");
   }
   return caller;
 }
@@ -194,7 +192,7 @@ int ask(const Target& target, wire::Opcode opcode, const std::string& body,
   }
   const auto answer = caller->call(opcode, body, changes ? change_ms : answer_ms);
   if (!answer) {
-    return complain(answer.error().message + "; ask again who belongs to it: quorate members list");
+    return complain(answer.error().message + "; check the current membership with quorate members list");
   }
   caller->close();
   if (answer->error != 0) {
@@ -232,16 +230,15 @@ bool leaves_others_unfound(const std::string& members, std::uint64_t joining) {
 int add(const Target& target, const std::string& text) {
   const auto line = parse_member(text);
   if (!line || !line->has_client) {
-    (void)complain(line ? "the line lacks the port for clients: it ends with ;2181, or whichever it is"
-                        : line.error().message);
+    (void)complain(line ? "the server line has no client port; append it, for example ;2181" : line.error().message);
     return static_cast<int>(server::ExitCode::invalid_config);
   }
   if (!target.is_up) {
     return read_members(target, [&](const std::string& members) {
       if (leaves_others_unfound(members, line->id)) {
         (void)complain(
-            "clients that follow /zookeeper/config find only members whose lines have a port for clients: "
-            "add the lines of the others with theirs, too");
+            "clients that follow /zookeeper/config only find members whose lines have a client port: add the other "
+            "members again with their client ports");
       }
       return change(target, {.joining = text, .leaving = {}, .new_members = {}});
     });
@@ -254,9 +251,9 @@ int add(const Target& target, const std::string& text) {
     }
     return !member || *member == *line
                ? change(target, {.joining = text, .leaving = {}, .new_members = {}})
-               : complain(
-                     fmt::format("quorate up decides where its servers are, so only the role can change: server.{}={}",
-                                 member->id, wire::canonical_value(*member)));
+               : complain(fmt::format(
+                     "quorate up assigns the addresses of its servers, so only the role can change: server.{}={}",
+                     member->id, wire::canonical_value(*member)));
   });
 }
 
@@ -265,7 +262,7 @@ int promote(const Target& target, std::uint64_t id) {
   return read_members(target, [&](const std::string& members) {
     std::optional<wire::ServerLine> member = find_member(members, id);
     if (!member) {
-      return complain(fmt::format("server {} is no member", id));
+      return complain(fmt::format("server {} is not a member", id));
     }
     member->observer = false;
     const replica::VersionedServers current = replica::split_version(members);
@@ -315,10 +312,13 @@ int check(const Target& target, const std::string& members) {
   const Comparison found = compare(servers);
   std::fputs(found.text.c_str(), stdout);
   if (found.differs) {
-    (void)complain("their states differ: keep all data directories, and stop whoever differs from the others");
+    (void)complain(
+        "the servers' states differ: keep all data directories, and stop the servers that differ from the majority");
     return static_cast<int>(server::ExitCode::diverged);
   }
-  return found.is_shown ? 0 : complain("nothing to compare: a digest is kept every 128 changes, since the start");
+  return found.is_shown
+             ? 0
+             : complain("nothing to compare yet: a server records a digest every 128 changes after it starts");
 }
 
 int transfer(const Target& target, std::uint64_t id, const std::string& members) {
@@ -327,7 +327,7 @@ int transfer(const Target& target, std::uint64_t id, const std::string& members)
   const std::vector<net::Address> wanted = addresses_in(members, id);
   const std::optional<Leader> former = find_leader(servers);
   if (!former) {
-    return complain("no member says that it leads; name all of them with --servers");
+    return complain("no server reports being the leader; list all members with --servers");
   }
   Result<client::Caller> caller = connect({former->address}, target.auth);
   if (!caller) {
@@ -351,30 +351,29 @@ int transfer(const Target& target, std::uint64_t id, const std::string& members)
     pause.wait(asked, after_ms(asked, look_ms), ready);
     const std::optional<Leader> now = find_leader(wanted.empty() ? servers : wanted);
     if (now && is_it(*now)) {
-      std::fputs(fmt::format("server {} leads\n", id).c_str(), stdout);
+      std::fputs(fmt::format("server {} is the leader\n", id).c_str(), stdout);
       return 0;
     }
   }
   return complain(
       wanted.empty() && former->number == 0
-          ? fmt::format("cannot tell whether server {} leads: its line names no port for clients, and conf is "
-                        "not in the whitelist. It may have led before",
+          ? fmt::format("cannot confirm that server {} is the leader: its server line has no client port, and conf is "
+                        "not in 4lw.commands.whitelist",
                         id)
-          : fmt::format("server {} does not lead: it is no member, has no vote, or does not answer", id));
+          : fmt::format("server {} did not become the leader: check that it is a voting member and is running", id));
 }
 
 }  // namespace
 
 void add_members(CLI::App& app, int& exit_code) {
-  CLI::App* command = app.add_subcommand("members", "Show who belongs to a cluster, and change it while it runs");
+  CLI::App* command = app.add_subcommand("members", "Show or change the members of a running cluster");
   auto arguments = std::make_shared<MembersArguments>();
-  command->add_option(
-      "--servers", arguments->servers,
-      "Where to ask: host:port,...; else the cluster of quorate up, or 127.0.0.1:2181 if there is none");
+  command->add_option("--servers", arguments->servers,
+                      "Comma-separated list of host:port. Default: the cluster of quorate up, or else 127.0.0.1:2181");
   command->add_option("--auth", arguments->auth,
-                      "Credentials of scheme digest, as super:password. Others can read a command line: better set "
-                      "QUORATE_AUTH. The cluster of quorate up needs neither, and ignores the latter");
-  command->add_option("--data-dir", arguments->directory, "Where quorate up keeps its data")
+                      "Digest credentials, such as super:password. Prefer QUORATE_AUTH, because other users can see "
+                      "command lines. A cluster of quorate up needs no credentials and ignores QUORATE_AUTH");
+  command->add_option("--data-dir", arguments->directory, "Data directory of quorate up")
       ->default_str(standard_directory);
   command->require_subcommand(1);
   command->fallthrough();  // The options may stand behind the subcommand as well.
@@ -384,27 +383,28 @@ void add_members(CLI::App& app, int& exit_code) {
       exit_code = target ? carry_out(*target) : complain(target.error().message);
     };
   };
-  command->add_subcommand("list", "Show the members")->callback(run([](const Target& target) {
+  command->add_subcommand("list", "List the members")->callback(run([](const Target& target) {
     return read_members(target, show_members);
   }));
-  command->add_subcommand("check", "Compare the members' states, by digests that they keep")
-      ->callback(run([](const Target& target) {
-        return read_members(target, [&](const std::string& members) { return check(target, members); });
-      }));
-  CLI::App* adding = command->add_subcommand(
-      "add", "Admit a server that runs and is no member, or give a member another role or address");
-  adding->add_option("line", arguments->line, "As in zoo.cfg: server.4=host:2888:3888:participant;2181")->required();
+  command->add_subcommand("check", "Compare the members' state digests")->callback(run([](const Target& target) {
+    return read_members(target, [&](const std::string& members) { return check(target, members); });
+  }));
+  CLI::App* adding = command->add_subcommand("add", "Add a running server, or change a member's role or address");
+  adding->add_option("line", arguments->line, "Server line as in zoo.cfg: server.4=host:2888:3888:participant;2181")
+      ->required();
   adding->callback(run([arguments](const Target& target) { return add(target, arguments->line); }));
-  CLI::App* promoting = command->add_subcommand("promote", "Give an observer its vote");
-  promoting->add_option("id", arguments->id, "Its number")->required();
+  CLI::App* promoting = command->add_subcommand("promote", "Promote an observer to a voter");
+  promoting->add_option("id", arguments->id, "Server id")->required();
   promoting->callback(run([arguments](const Target& target) { return promote(target, arguments->id); }));
-  CLI::App* transferring = command->add_subcommand("transfer", "Let another server lead; clients notice a short pause");
-  transferring->add_option("id", arguments->id, "Its number")->required();
+  CLI::App* transferring =
+      command->add_subcommand("transfer", "Transfer leadership to a server; clients see a short pause");
+  transferring->add_option("id", arguments->id, "Server id")->required();
   transferring->callback(run([arguments](const Target& target) {
     return read_members(target, [&](const std::string& members) { return transfer(target, arguments->id, members); });
   }));
-  CLI::App* removing = command->add_subcommand("remove", "Remove a server, for good: its data directory never returns");
-  removing->add_option("id", arguments->id, "Its number")->required();
+  CLI::App* removing =
+      command->add_subcommand("remove", "Remove a server; it cannot rejoin with its old data directory");
+  removing->add_option("id", arguments->id, "Server id")->required();
   removing->callback(run([arguments](const Target& target) {
     return change(target, {.joining = {}, .leaving = std::to_string(arguments->id), .new_members = {}});
   }));

@@ -29,7 +29,7 @@ int run_repair(storage::Paths paths, bool act) {
   }
   std::fputs(report->text.c_str(), stdout);
   if (!report->done) {
-    std::fputs("nothing was changed; to do this, run the same command with --yes\n", stdout);
+    std::fputs("nothing was changed; run the same command with --yes to apply the repair\n", stdout);
   }
   return static_cast<int>(server::ExitCode::stopped);
 }
@@ -37,15 +37,15 @@ int run_repair(storage::Paths paths, bool act) {
 }  // namespace
 
 void add_repair(CLI::App& app, int& exit_code) {
-  CLI::App* command = app.add_subcommand(
-      "repair",
-      "Cut a damaged log where its good part ends, for a server without peers. Acknowledged writes may be lost; "
-      "what is cut is kept in quarantine-<n>. Without --yes it only says what it would do");
+  CLI::App* command =
+      app.add_subcommand("repair",
+                         "Truncate a standalone server's damaged log after its last valid entry. Acknowledged writes "
+                         "may be lost; the removed data is kept in quarantine-<n>. Without --yes, only show the plan");
   auto paths = std::make_shared<storage::Paths>();
   auto act = std::make_shared<bool>(false);
   command->add_option("directory", paths->data, "The data directory (dataDir)")->required();
-  command->add_option("--log-dir", paths->log, "The log's directory, if it is another one (dataLogDir)");
-  command->add_flag("--yes", *act, "Do it");
+  command->add_option("--log-dir", paths->log, "The log directory, if separate (dataLogDir)");
+  command->add_flag("--yes", *act, "Apply the repair");
   command->callback([paths, act, &exit_code] { exit_code = run_repair(*paths, *act); });
 }
 

@@ -33,7 +33,7 @@ int run_rescue(RescueOptions options) {
   }
   std::fputs(report->text.c_str(), stdout);
   if (!report->done) {
-    std::fputs("nothing was written; to do this, run the same command with --yes\n", stdout);
+    std::fputs("nothing was written; run the same command with --yes to create the new cluster\n", stdout);
   }
   return static_cast<int>(server::ExitCode::stopped);
 }
@@ -43,14 +43,14 @@ int run_rescue(RescueOptions options) {
 void add_rescue(CLI::App& app, int& exit_code) {
   CLI::App* command = app.add_subcommand(
       "rescue",
-      "Make a new cluster out of one stopped server's data, after most disks of its cluster were lost for good. "
-      "Acknowledged writes may be lost. The old directory is only read. Without --yes it only says what it would do");
+      "Create a new cluster from one stopped server's data after a majority of the disks is permanently lost. "
+      "Acknowledged writes may be lost. The old directory is not modified. Without --yes, only show the plan");
   auto options = std::make_shared<RescueOptions>();
-  command->add_option("directory", options->from.data, "The data directory (dataDir) that is left")->required();
+  command->add_option("directory", options->from.data, "The surviving data directory (dataDir)")->required();
   command->add_option("new-directory", options->to, "The new cluster's first data directory; must not exist")
       ->required();
-  command->add_option("--log-dir", options->from.log, "The old log's directory, if it is another one (dataLogDir)");
-  command->add_flag("--yes", options->act, "Do it");
+  command->add_option("--log-dir", options->from.log, "The surviving log directory, if separate (dataLogDir)");
+  command->add_flag("--yes", options->act, "Write the new data directory");
   command->callback([options, &exit_code] { exit_code = run_rescue(*options); });
 }
 

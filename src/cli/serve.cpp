@@ -92,7 +92,7 @@ server::ExitCode serve_with(server::Config config, storage::Disk& disk, server::
     config.begins_anew = sequel == server::Sequel::begin_anew;
     if (sequel == server::Sequel::start_again) {
       server::log_warning(
-          "the cluster knows a later start of this server, so its disk was an old image: it starts again");
+          "restarting: the cluster has seen a later start of this server, so its disk was restored from an old image");
     }
   }
 }
@@ -112,7 +112,8 @@ server::ExitCode serve_with(server::Config config, storage::Disk& disk, server::
       server::log_info("stopped");
     }
   } else {
-    server::log_error("the configuration cannot be used; quorate check-config FILE shows it as a whole");
+    server::log_error(
+        "invalid configuration; fix the errors above and check the result with quorate check-config FILE");
   }
   server::stop_logging();
   (void)std::fflush(nullptr);
@@ -132,7 +133,8 @@ void add_serve(CLI::App& app, int& /*exit_code*/) {
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
   command->add_flag("--found", arguments->founds,
-                    "Found the cluster although not all listed servers answer. Only if none of them ever held data");
+                    "Bootstrap the cluster even though some listed servers do not respond. Use only if none of them "
+                    "has ever held data");
   command->callback([arguments] { serve(*arguments); });
 }
 

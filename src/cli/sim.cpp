@@ -40,14 +40,27 @@ std::string headline(const RunFailure& failure) {
   return fmt::format("seed {} violates {}: {}\n", failure.seed, failure.invariant, failure.words);
 }
 
-std::string describe(const sim::Tally& tally) {
-  std::string text = fmt::format(
-      "{} runs, {:.1f} simulated hours, {} events, {} entries committed, {} answers, {} calls without one\n",
-      tally.runs, static_cast<double>(tally.simulated_us) / 3.6e9, tally.steps, tally.committed, tally.answered,
-      tally.unanswered);
-  text += fmt::format("  {:<50} {:>12}\n", "runs in which a leader came late", tally.late_runs);
+std::string describe(const sim::Tally& tally, bool is_verbose) {
+  std::string text =
+      fmt::format("{} runs, {:.1f} simulated hours", tally.runs, static_cast<double>(tally.simulated_us) / 3.6e9);
+  const auto add_total = [&](std::uint64_t count, std::string_view name) {
+    if (count > 0 || is_verbose) {
+      text += fmt::format(", {} {}", count, name);
+    }
+  };
+  add_total(tally.steps, "events");
+  add_total(tally.committed, "entries committed");
+  add_total(tally.answered, "calls answered");
+  add_total(tally.unanswered, "calls unanswered");
+  text += "\n";
+  const auto add_row = [&](std::string_view name, std::uint64_t count) {
+    if (count > 0 || is_verbose) {
+      text += fmt::format("  {:<50} {:>12}\n", name, count);
+    }
+  };
+  add_row("runs with a late leader election", tally.late_runs);
   for (const auto& [goal, times] : tally.goals) {
-    text += fmt::format("  {:<50} {:>12}\n", goal, times);
+    add_row(goal, times);
   }
   return text;
 }
@@ -131,15 +144,16 @@ class Command {
         });
     file.close();
     const bool is_written = options_.trace.empty() || file.good();
-    print(describe(tally_) + fmt::format("digest of the committed log: {:016x}\n", digest));
+    print(describe(tally_, options_.is_verbose) + fmt::format("digest of the committed log: {:016x}\n", digest));
     if (seen.failure) {
+      failures_.push_back(*seen.failure);
       explain(*seen.failure, seen.last);
     }
     if (!is_written) {
       const ExitCode code = cannot_write();
-      return seen.failure ? ExitCode::unexpected : code;
+      return seen.failure ? verdict(false) : code;
     }
-    return verdict(seen.failure.has_value(), false);
+    return verdict(false);
   }
 
   [[nodiscard]] ExitCode cannot_write() const {
@@ -166,9 +180,9 @@ class Command {
     judge_samples();
     clear_progress();
     const double seconds = elapsed_seconds();
-    print(describe(tally_) + fmt::format("{:.1f} s, {:.0f} times faster than the wall clock with {} jobs\n", seconds,
-                                         static_cast<double>(tally_.simulated_us) / 1e6 / std::max(seconds, 1e-9),
-                                         options_.jobs));
+    print(describe(tally_, options_.is_verbose) +
+          fmt::format("{:.1f} s, {:.0f} times faster than the wall clock with {} jobs\n", seconds,
+                      static_cast<double>(tally_.simulated_us) / 1e6 / std::max(seconds, 1e-9), options_.jobs));
     if (!failures_.empty()) {
       print(fmt::format("{} of {} runs failed\n", failures_.size(), total));
       const RunFailure& first = failures_.front();
@@ -178,7 +192,7 @@ class Command {
     }
     const bool judges_goals =
         options_.judges_goals.value_or(total >= sim::goals_runs_min && options_.plan.profile == "all");
-    return verdict(!failures_.empty(), judges_goals);
+    return verdict(judges_goals);
   }
 
   // I-501: a campaign is worth what a replay of it is, so some of its runs are made again.
@@ -187,7 +201,7 @@ class Command {
       const auto compare = [&](const sim::Report& report) {
         if (report.digest != sample.digest || report.steps != sample.steps) {
           failures_.push_back(RunFailure{
-              .seed = sample.seed, .invariant = "I-501", .words = "two runs of it are not the same", .said = {}});
+              .seed = sample.seed, .invariant = "I-501", .words = "two runs of this seed differ", .said = {}});
           print(headline(failures_.back()));
         }
       };
@@ -202,26 +216,35 @@ class Command {
     }
     if (report.undecided_histories > 0) {
       clear_progress();
-      print(fmt::format("seed {} leaves I-503 open: {} of its histories are too hard to judge\n", seed,
+      print(fmt::format("seed {} leaves I-503 open: {} of its histories are too complex to check\n", seed,
                         report.undecided_histories));
     }
     show_progress(total);
   }
 
-  // Says what is missing where nothing was violated.
-  [[nodiscard]] ExitCode verdict(bool has_failed, bool judges_goals) const {
-    if (has_failed) {
+  // Prints the last line of the output and returns the exit code that goes with it.
+  [[nodiscard]] ExitCode verdict(bool judges_goals) const {
+    if (!failures_.empty()) {
+      const RunFailure& first = failures_.front();
+      print(fmt::format("FAILED: {} violated by seed {}{}\n", first.invariant, first.seed,
+                        failures_.size() > 1 ? fmt::format(", the first of {} failed runs", failures_.size()) : ""));
       return ExitCode::unexpected;
     }
+    const std::string runs = fmt::format("{} {}", tally_.runs, tally_.runs == 1 ? "run" : "runs");
     const std::vector<std::string> shortfalls = tally_.shortfalls(judges_goals);
+    if (shortfalls.empty()) {
+      print(fmt::format("OK: no invariant violated in {}\n", runs));
+      return ExitCode::stopped;
+    }
     for (const std::string& line : shortfalls) {
       print("not shown, " + line + "\n");
     }
-    return shortfalls.empty() ? ExitCode::stopped : ExitCode::not_shown;
+    print(fmt::format("INCONCLUSIVE: no invariant violated in {}, but the checks listed above are incomplete\n", runs));
+    return ExitCode::not_shown;
   }
 
   void print_last(const sim::RecentLines& last) const {
-    std::string text = "the last events, heartbeats left out:\n";
+    std::string text = "the last events, without heartbeats:\n";
     for (const std::string& line : last.lines()) {
       text += "  " + in_words(line) + "\n";
     }
@@ -235,7 +258,7 @@ class Command {
     print_last(last);
     sim::PlanOptions replay = options_.plan;
     replay.profile = plan.profile;
-    print(fmt::format("of {} ({}); replay it with:\n  quorate sim {}\n", server::version(), server::commit(),
+    print(fmt::format("version {} ({}); replay it with:\n  quorate sim {}\n", server::version(), server::commit(),
                       sim::replay_arguments(failure.seed, replay)));
     if (!options_.no_shrink && failure.invariant != endless) {  // It would take for ever to make that one smaller.
       shrink(failure, plan, replay);
@@ -243,7 +266,7 @@ class Command {
   }
 
   void shrink(const RunFailure& failure, const sim::Plan& plan, const sim::PlanOptions& replay) const {
-    print(fmt::format("looking for a smaller one that still violates {} ...\n", failure.invariant));
+    print(fmt::format("looking for a smaller run that still violates {} ...\n", failure.invariant));
     const sim::Shrunk shrunk = sim::shrink(
         plan,
         [&](const sim::Plan& smaller) {
@@ -293,8 +316,8 @@ class Command {
 
 void add_sim(CLI::App& app, int& exit_code) {
   CLI::App* command = app.add_subcommand("sim",
-                                         "Put a whole cluster through faults in simulated time, from a seed.\n"
-                                         "Exit 0: nothing was violated; 1: it was; 24: not enough was seen to say so");
+                                         "Test a cluster under random faults in deterministic simulation.\n"
+                                         "Exit 0: all invariants held; 1: a violation; 24: inconclusive");
   auto options = std::make_shared<SimOptions>();
   add_sim_options(*command, *options);
   command->callback([options, &exit_code] {

@@ -34,7 +34,7 @@ CLI::Validator number_between(std::uint64_t least, std::uint64_t greatest) {
 }
 
 std::string profile_help() {
-  std::string text = "The mix of faults; all: each seed takes the next one.";
+  std::string text = "Fault profile; with all, the seeds rotate through the profiles.";
   for (const sim::ProfileInfo& profile : sim::profiles()) {
     text += fmt::format("\n{}: {}", profile.name, profile.about);
   }
@@ -64,31 +64,34 @@ void add_plan_options(CLI::App& command, SimOptions& options, CLI::Option* seed)
   command.add_option("--profile", options.plan.profile, profile_help())->check(judge_profile)->capture_default_str();
   command
       .add_option("--program", options.plan.program,
-                  "What the servers run\nregisters: the consensus core over a few registers\n"
-                  "replica: all of a server but its sockets, with clients that speak ZooKeeper's protocol\n"
-                  "founding: how new servers become one cluster; its faults are the same for each profile")
+                  "What the simulated servers run\n"
+                  "registers: the Raft core with a few registers\n"
+                  "replica: a whole server except its sockets, with ZooKeeper protocol clients\n"
+                  "founding: cluster bootstrap; uses the same faults in every profile")
       ->transform(CLI::CheckedTransformer(programs()))
       ->capture_default_str();
-  command.add_option("--servers", options.plan.servers, "Voters at the start; 0: as the seed draws")
+  command.add_option("--servers", options.plan.servers, "Initial number of voters; 0: chosen by the seed")
       ->check(number_between(0, 7))
       ->capture_default_str();
-  command.add_option("--seconds", options.plan.seconds, "Simulated, with faults; then everything is healed")
+  command
+      .add_option("--seconds", options.plan.seconds, "Simulated seconds with faults, after which all faults are healed")
       ->check(number_between(1, seconds_max))
       ->capture_default_str();
   command
       .add_option("--until-us", options.plan.until_us,
-                  "Heal after so many simulated microseconds, with the faults that --seconds draws; 0: after all of it")
+                  "Heal after this many simulated microseconds, keeping the fault schedule of --seconds; 0: at its end")
       ->check(number_between(0, seconds_max * second_us))
       ->capture_default_str();
-  command.add_option("--steps", options.plan.steps_max, "At most so many events with faults; 0: no bound")
+  command.add_option("--steps", options.plan.steps_max, "Maximum number of events before healing; 0: no limit")
       ->check(number_between(0, UINT64_MAX))
       ->capture_default_str();
   command
       .add_option("--only-faults", options.only_faults,
-                  "With --seed: of its faults only those with these numbers, like 0,3,12, or none")
+                  "With --seed: inject only the faults with these numbers, such as 0,3,12, or none")
       ->check([](const std::string& text) {
-        return parse_positions(text) ? std::string()
-                                     : fmt::format("'{}' is neither 'none' nor rising numbers like 0,3,12", text);
+        return parse_positions(text)
+                   ? std::string()
+                   : fmt::format("'{}' is neither 'none' nor a list of increasing numbers such as 0,3,12", text);
       })
       ->needs(seed);
 }
@@ -127,8 +130,8 @@ std::optional<std::vector<std::size_t>> parse_positions(std::string_view text) {
 
 void add_sim_options(CLI::App& command, SimOptions& options) {
   options.jobs = std::clamp(std::thread::hardware_concurrency(), 1U, 256U);
-  CLI::Option* seed = command.add_option("--seed", options.seed, "One run")->check(number_between(0, UINT64_MAX));
-  CLI::Option* seeds = command.add_option("--seeds", options.seeds, "Many runs, A..B");
+  CLI::Option* seed = command.add_option("--seed", options.seed, "Run one seed")->check(number_between(0, UINT64_MAX));
+  CLI::Option* seeds = command.add_option("--seeds", options.seeds, "Run a range of seeds, A..B");
   seeds
       ->check([](const std::string& text) {
         return parse_range(text)
@@ -137,30 +140,32 @@ void add_sim_options(CLI::App& command, SimOptions& options) {
       })
       ->capture_default_str()
       ->excludes(seed);
-  command.add_option("--jobs", options.jobs, "Processes at a time")
+  command.add_option("--jobs", options.jobs, "Number of parallel processes")
       ->check(number_between(1, 256))
       ->capture_default_str();
   add_plan_options(command, options, seed);
-  command.add_option("--trace", options.trace, "With --seed: a file for what happened, a JSON object a line")
+  command.add_option("--trace", options.trace, "With --seed: write every event to this file as JSON lines")
       ->needs(seed);
   command
       .add_option("--run-limit", options.run_limit_s,
-                  "A run that takes more seconds of processor time, and one more for each simulated one, does not end")
+                  "Fail a run that uses more CPU seconds than this, plus one per simulated second")
       ->check(number_between(1, seconds_max))
       ->capture_default_str();
   command
-      .add_flag("--goals,!--no-goals", options.judges_goals,
-                fmt::format("Fail if a rare state was never reached; by default from {} seeds of all profiles on",
-                            sim::goals_runs_min))
+      .add_flag(
+          "--goals,!--no-goals", options.judges_goals,
+          fmt::format("Fail if a coverage goal was never reached; the default for {} or more seeds of all profiles",
+                      sim::goals_runs_min))
       ->excludes(seed);
   command
-      .add_option(
-          "--check-history", options.history,
-          "Run nothing: judge what clients saw, a file in the form of docs/internals/simulator.md, \"Histories\"")
+      .add_option("--check-history", options.history,
+                  "Check a recorded client history for linearizability instead. For the file format, see \"Histories\" "
+                  "in docs/internals/simulator.md")
       ->excludes(seed)
       ->excludes(seeds);
   command.add_flag("--keep-going", options.keeps_going, "Do not stop at the first failure");
-  command.add_flag("--no-shrink", options.no_shrink, "Do not look for a smaller failing run");
+  command.add_flag("--no-shrink", options.no_shrink, "Do not shrink a failing run");
+  command.add_flag("--verbose", options.is_verbose, "Also show counters that are zero");
 }
 
 std::optional<std::string> complete(SimOptions& options) {
@@ -172,8 +177,8 @@ std::optional<std::string> complete(SimOptions& options) {
     const std::vector<std::size_t> positions = *parse_positions(options.only_faults);  // It has been checked.
     const std::size_t drawn = sim::make_plan(*options.seed, options.plan).faults.size();
     if (!positions.empty() && positions.back() >= drawn) {
-      return fmt::format("--only-faults: there is no {}: seed {} draws {} faults, counted from 0", positions.back(),
-                         *options.seed, drawn);
+      return fmt::format("--only-faults: there is no fault {}: seed {} has {} faults, numbered from 0",
+                         positions.back(), *options.seed, drawn);
     }
     options.plan.only_faults = positions;
   }

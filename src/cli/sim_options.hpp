@@ -30,6 +30,7 @@ struct SimOptions {
   std::optional<bool> judges_goals;  // Otherwise as many runs and all profiles decide.
   bool keeps_going = false;
   bool no_shrink = false;
+  bool is_verbose = false;  // Also print the counters that are zero.
 };
 
 // The options of the command; what is wrong with one alone is found while they are read.

@@ -46,7 +46,7 @@ TEST(SimOptions, faults_that_the_seed_does_not_draw_are_refused) {
   options.plan.only_faults.reset();
   options.only_faults = "0," + std::to_string(drawn);
   ASSERT_TRUE(complete(options));
-  EXPECT_NE(complete(options)->find("--only-faults: there is no " + std::to_string(drawn)), std::string::npos);
+  EXPECT_NE(complete(options)->find("--only-faults: there is no fault " + std::to_string(drawn)), std::string::npos);
 }
 
 TEST(SimOptions, the_phase_with_faults_ends_before_it_is_over) {

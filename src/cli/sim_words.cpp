@@ -21,24 +21,24 @@ constexpr std::array phrases{
     Phrase{"start", "starts"},
     Phrase{"kill", "is killed"},
     Phrase{"power", "loses power"},
-    Phrase{"pause", "stands still"},
+    Phrase{"pause", "is paused"},
     Phrase{"wipe", "loses its disk"},
-    Phrase{"rot", "a file rots"},
+    Phrase{"rot", "has a file corrupted"},
     Phrase{"damage", "finds damage"},
     Phrase{"refuses", "refuses to start"},
-    Phrase{"exits", "ends by itself"},
-    Phrase{"gone", "learns that a process has ended, of server"},
+    Phrase{"exits", "exits"},
+    Phrase{"gone", "detects the process exit of server"},
     Phrase{"snapshot", "snapshot"},
     Phrase{"install", "installs"},
-    Phrase{"members", "a change of the members ends"},
+    Phrase{"members", "a membership change ends"},
     Phrase{"fault", "fault"},
-    Phrase{"spared", "has nothing to strike for"},
-    Phrase{"over", "is rid of"},
-    Phrase{"amid", "is struck amid"},
+    Phrase{"spared", "has no target for the fault"},
+    Phrase{"over", "recovers from"},
+    Phrase{"amid", "is hit by a fault during"},
     Phrase{"copy", "is started with a copy"},
     Phrase{"heal", "everything is healed"},
     Phrase{"store", "has on its disk"},
-    Phrase{"report", "tells its operator"},
+    Phrase{"report", "logs"},
 };
 
 std::uint64_t number(const json& line, const char* field) {
@@ -68,7 +68,7 @@ std::string what_happened(const json& line) {
                        line.contains("members") ? ": " : "", text(line, "members"));
   }
   if (event == "durable") {
-    return fmt::format("has all up to {} on disk", number(line, "index"));
+    return fmt::format("has flushed up to {}", number(line, "index"));
   }
   if (event == "commit") {
     return fmt::format("commits up to {}", number(line, "index"));
@@ -90,7 +90,7 @@ std::string what_happened(const json& line) {
   }
   if (event == "lost") {
     return line.contains("message")
-               ? fmt::format("is not heard by server {}: {}", number(line, "to"), text(line, "message"))
+               ? fmt::format("loses a message to server {}: {}", number(line, "to"), text(line, "message"))
                : fmt::format("loses its link to server {}", number(line, "to"));
   }
   if (event == "cut" || event == "mend") {

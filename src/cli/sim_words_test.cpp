@@ -25,7 +25,7 @@ TEST(SimWords, tell_every_kind_of_event) {
   EXPECT_EQ(in_words(R"({"us":0,"server":1,"event":"answer","words":"2 hears of 5 sync: 0 at 7"})"),
             "    0.000000 s  server 1   answer: 2 hears of 5 sync: 0 at 7");
   EXPECT_EQ(in_words(R"({"us":0,"server":1,"event":"durable","index":7})"),
-            "    0.000000 s  server 1   has all up to 7 on disk");
+            "    0.000000 s  server 1   has flushed up to 7");
   EXPECT_EQ(in_words(R"({"us":0,"server":1,"event":"commit","index":7})"),
             "    0.000000 s  server 1   commits up to 7");
   EXPECT_EQ(in_words(R"({"us":0,"server":1,"event":"apply","term":3,"index":7})"),
@@ -37,7 +37,7 @@ TEST(SimWords, tell_every_kind_of_event) {
   EXPECT_EQ(in_words(R"({"us":0,"server":2,"event":"lost","to":1})"),
             "    0.000000 s  server 2   loses its link to server 1");
   EXPECT_EQ(in_words(R"({"us":0,"server":2,"event":"lost","to":1,"message":"ask 7"})"),
-            "    0.000000 s  server 2   is not heard by server 1: ask 7");
+            "    0.000000 s  server 2   loses a message to server 1: ask 7");
   EXPECT_EQ(in_words(R"({"us":0,"server":2,"event":"cut","to":1})"),
             "    0.000000 s  server 2   cannot reach server 1");
   EXPECT_EQ(in_words(R"({"us":0,"server":2,"event":"mend","to":1})"),
@@ -53,7 +53,7 @@ TEST(SimWords, tell_what_faults_and_operators_do) {
   EXPECT_EQ(in_words(R"({"us":0,"server":1,"event":"snapshot","words":"at 500"})"),
             "    0.000000 s  server 1   snapshot at 500");
   EXPECT_EQ(in_words(R"({"us":0,"server":1,"event":"amid","words":"a change of the members"})"),
-            "    0.000000 s  server 1   is struck amid a change of the members");
+            "    0.000000 s  server 1   is hit by a fault during a change of the members");
 }
 
 TEST(SimWords, leave_alone_what_they_do_not_know) {

@@ -51,8 +51,9 @@ Result<void> find_ports_free(const up::Layout& layout) {
     if (!address || net::Listener::open(address->front(), 1)) {
       return {};
     }
-    return failure(ErrorCode::busy,
-                   fmt::format("port {} is taken: stop what listens there, or give another {}", port, option));
+    return failure(
+        ErrorCode::busy,
+        fmt::format("port {} is in use: stop the process that listens on it, or choose another {}", port, option));
   };
   for (const up::Place& place : layout.servers) {
     Result<void> free = judge(place.client_port, "--client-port");
@@ -82,8 +83,8 @@ void say_how_to_use(const up::Layout& layout, const std::string& directory) {
   const std::string data_option = is_standard ? "" : " --data-dir " + directory;
   const std::string members =
       count == 1 ? std::string()
-                 : fmt::format("  members: {} members{} list    (members --help: how to change them)\n", own_path(),
-                               data_option);
+                 : fmt::format("  members: {} members{} list    (members --help shows how to change them)\n",
+                               own_path(), data_option);
   std::fputs(fmt::format(
                  "Quorate {}: {} on this machine, data in {}\n"
                  "  connect: {}\n"
@@ -132,7 +133,7 @@ int run(const UpArguments& arguments) {
   std::error_code failed;
   std::filesystem::create_directories(directory, failed);
   if (failed) {
-    return complain(Error{ErrorCode::io, fmt::format("{} cannot be made: {}", directory, failed.message())},
+    return complain(Error{ErrorCode::io, fmt::format("cannot create {}: {}", directory, failed.message())},
                     ExitCode::data_directory);
   }
   Result<up::ControlPort> control = up::ControlPort::open(directory);
@@ -160,15 +161,18 @@ int order(const UpArguments& arguments, up::Verb verb) {
 }
 
 void add_options(CLI::App& command, UpArguments& arguments) {
-  command.add_option("--servers", arguments.servers, "How many; as many as there were, three at the first time")
+  command.add_option("--servers", arguments.servers, "Number of servers. Default: as in the previous run, or 3")
       ->check(CLI::Range(1, up::servers_max));
-  command.add_option("--client-port", arguments.client_port, "Of server 1; the others take the next ones")
+  command
+      .add_option("--client-port", arguments.client_port, "Client port of server 1; the others use the following ports")
       ->check(CLI::Range(1, 65535))
       ->capture_default_str();
-  command.add_option("--peer-port", arguments.peer_port, "The same for the links between servers; client port + 707")
+  command
+      .add_option("--peer-port", arguments.peer_port,
+                  "Peer port of server 1; the others use the following ports. Default: client port + 707")
       ->check(CLI::Range(1, 65535));
-  command.add_option("--data-dir", arguments.directory, "Where all of them keep their data")->capture_default_str();
-  command.add_option("--set", arguments.settings, "Any setting, for each server: NAME=VALUE")
+  command.add_option("--data-dir", arguments.directory, "Directory for the data of all servers")->capture_default_str();
+  command.add_option("--set", arguments.settings, "Set any setting on every server: NAME=VALUE")
       ->take_all()
       ->allow_extra_args(false)
       ->check([](const std::string& text) {
@@ -179,8 +183,8 @@ void add_options(CLI::App& command, UpArguments& arguments) {
 }  // namespace
 
 void add_up(CLI::App& app, int& exit_code) {
-  CLI::App* command = app.add_subcommand(
-      "up", "Run a cluster on this machine; with a command below, tell the one that runs what to do");
+  CLI::App* command =
+      app.add_subcommand("up", "Run a cluster on this machine, or control a running one with a subcommand");
   auto arguments = std::make_shared<UpArguments>();
   add_options(*command, *arguments);
   command->require_subcommand(0, 1);
@@ -188,7 +192,7 @@ void add_up(CLI::App& app, int& exit_code) {
   for (const up::VerbInfo& info : up::verbs) {
     CLI::App* verb = command->add_subcommand(std::string(info.name), std::string(info.meaning))->fallthrough();
     if (info.verb != up::Verb::status) {
-      verb->add_option("server", arguments->server, "Its number")->required()->check(CLI::Range(1, up::servers_max));
+      verb->add_option("server", arguments->server, "Server id")->required()->check(CLI::Range(1, up::servers_max));
     }
     verb->callback([chosen, wanted = info.verb] { *chosen = wanted; });
   }

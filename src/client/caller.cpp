@@ -17,7 +17,7 @@ constexpr std::int64_t close_patience_ms = 1000;
 
 Error Caller::trouble() const {
   const Error* const failure = channel_->failure();
-  return failure != nullptr ? *failure : Error{.code = ErrorCode::io, .message = "no answer in time"};
+  return failure != nullptr ? *failure : Error{.code = ErrorCode::io, .message = "timed out waiting for a response"};
 }
 
 bool Caller::wait(Incoming& into, MonoTime end) {
@@ -38,7 +38,7 @@ bool Caller::wait(Incoming& into, MonoTime end) {
 }
 
 Result<Caller> Caller::open(const std::vector<net::Address>& servers, std::int64_t patience_ms) {
-  Error troubles{.code = ErrorCode::invalid, .message = servers.empty() ? "no server is given" : ""};
+  Error troubles{.code = ErrorCode::invalid, .message = servers.empty() ? "no server was specified" : ""};
   for (const net::Address& server : servers) {
     Caller caller;
     Result<Channel> channel = Channel::open(server, Settings{}, *caller.poller_, net::Tag{});

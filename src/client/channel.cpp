@@ -94,7 +94,7 @@ Result<std::vector<net::Address>> resolve_servers(std::string_view servers) {
     return std::unexpected(*std::move(unknown));
   }
   if (addresses.empty()) {
-    return failure(ErrorCode::invalid, "no server is named; give host:port, several with commas between");
+    return failure(ErrorCode::invalid, "no server was specified; pass a comma-separated list of host:port");
   }
   return addresses;
 }

@@ -126,7 +126,7 @@ bool Connection::next(Incoming& into) {
     const std::int32_t length = wire::Reader(rest).read_int();
     if (length < 0 || static_cast<std::size_t>(length) > frame_bytes_max_) {
       return fail_with(ErrorCode::invalid, "the server sent a frame of " + std::to_string(length) + " bytes; at most " +
-                                               std::to_string(frame_bytes_max_) + " are taken");
+                                               std::to_string(frame_bytes_max_) + " are allowed");
     }
     const std::size_t frame_bytes = length_bytes + static_cast<std::size_t>(length);
     if (rest.size() < frame_bytes) {
@@ -158,8 +158,9 @@ bool Connection::take_frame(ByteView frame, Incoming& into) {
   // Headers given to one session never go back (protocol 2.2); 0 and -1 stand for "none".
   if (raw(header.zxid) > 0 && header.xid != event_xid) {
     if (header.zxid < last_zxid_) {
-      return fail_with(ErrorCode::invalid, "the server went back in time: zxid " + std::to_string(raw(header.zxid)) +
-                                               " after " + std::to_string(raw(last_zxid_)));
+      return fail_with(ErrorCode::invalid, "the server's zxid went backwards: zxid " +
+                                               std::to_string(raw(header.zxid)) + " after " +
+                                               std::to_string(raw(last_zxid_)));
     }
     last_zxid_ = header.zxid;
   }
@@ -180,7 +181,7 @@ bool Connection::take_handshake(ByteView frame, Incoming& into) {
   const SessionId session{reader.read_long()};
   const ByteView password = reader.read_buffer();
   if (!reader.ok() || password.size() != limits::password_bytes) {
-    return fail_with(ErrorCode::invalid, "the server's answer to the handshake does not decode");
+    return fail_with(ErrorCode::invalid, "cannot decode the server's handshake response");
   }
   if (raw(session) == 0 || timeout_ms <= 0) {
     return fail_with(ErrorCode::refused, "the server refused the session: expired, or the password is wrong");
@@ -195,12 +196,12 @@ bool Connection::take_handshake(ByteView frame, Incoming& into) {
 bool Connection::take_reply(const Reply& header, Incoming& into) {
   if (pending_.empty()) {
     return fail_with(ErrorCode::invalid,
-                     "the server sent a reply, xid " + std::to_string(header.xid) + ", while no request was under way");
+                     "the server sent a reply, xid " + std::to_string(header.xid) + ", while no request was pending");
   }
   const Pending expected = pending_.front();
   if (header.xid != expected.xid) {
     return fail_with(ErrorCode::invalid, "the server answered xid " + std::to_string(header.xid) + " where xid " +
-                                             std::to_string(expected.xid) + " was next");
+                                             std::to_string(expected.xid) + " was expected");
   }
   pending_.pop();
   if (header.error == error_session_expired) {
@@ -218,7 +219,7 @@ bool Connection::take_event(const Reply& header, Incoming& into) {
   const std::int32_t state = reader.read_int();
   const std::string_view path = reader.read_string();
   if (!reader.ok()) {
-    return fail_with(ErrorCode::invalid, "the server sent a watch event that does not decode");
+    return fail_with(ErrorCode::invalid, "cannot decode a watch event from the server");
   }
   into = WatchEvent{.zxid = header.zxid, .type = type, .state = state, .path = path};
   return true;

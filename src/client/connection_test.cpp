@@ -191,7 +191,7 @@ TEST(Connection, zxid_that_goes_back_is_a_failure) {  // protocol 2.2
   connection.submit(wire::Opcode::get_data, "", 0);
   taken.take(connection, reply(1, 9) + reply(2, 8));
   EXPECT_EQ(taken.log.size(), 1U);
-  EXPECT_NE(failure_of(connection).find("back in time"), std::string::npos);
+  EXPECT_NE(failure_of(connection).find("went backwards"), std::string::npos);
 }
 
 TEST(Connection, zxids_that_mean_none_are_no_way_back) {  // protocol 2.2: auth 0, unknown -1, events of 3.8 -1

@@ -51,7 +51,7 @@ Poller::Poller() : epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
 Result<void> Poller::add(int descriptor, Interest interest, Tag tag) {
   epoll_event event = event_of(interest, tag);
   if (::epoll_ctl(epoll_.number(), EPOLL_CTL_ADD, descriptor, &event) != 0) {
-    return std::unexpected(system_error("a descriptor cannot be watched", errno));
+    return std::unexpected(system_error("cannot add a file descriptor to epoll", errno));
   }
   return {};
 }

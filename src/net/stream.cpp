@@ -29,7 +29,7 @@ void set_option(int descriptor, int level, int name, int value) {
 Result<Stream> Stream::connect(const Address& address) {
   Descriptor descriptor(::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!descriptor.is_open()) {
-    return std::unexpected(system_error("a socket cannot be made", errno));
+    return std::unexpected(system_error("cannot create a socket", errno));
   }
   set_option(descriptor.number(), IPPROTO_TCP, TCP_NODELAY, 1);
   if (::connect(descriptor.number(), address.data(), address.size()) != 0 && errno != EINPROGRESS) {

@@ -33,21 +33,21 @@ std::string reason(const Report& report) {
       return "";
     case Objection::two_clusters:
       return "the listed servers belong to different clusters: " + text(report.told) +
-             "; correct the server lines or, if they are to be one cluster, keep the data of one: stop the others, "
-             "empty "
-             "their data directories and start them again";
+             "; correct the server lines. To merge the servers into one cluster, keep one cluster's data: stop the "
+             "other servers, empty their data directories and restart them";
     case Objection::majority_lost:
-      return "this server took part in a founding that may have come to an end, and most of its data directories are "
-             "gone; if none of the listed servers held data, empty this server's directory too and start it again";
+      return "this server took part in a bootstrap that may have completed, and most of the initial members' data "
+             "directories are gone; if none of the listed servers held data, empty this server's directory too and "
+             "restart it";
     case Objection::list_shrunk:
-      return "this server took part in a founding with a server that is not listed any more; list it, or empty this "
-             "server's directory if that founding came to nothing";
+      return "this server took part in a bootstrap with a server that is no longer listed; list that server again, or "
+             "empty this server's directory if the bootstrap never completed";
     case Objection::founding_under_way:
-      return "--found is refused: a founding with the other listed servers is under way; start all of them";
+      return "--found is refused: a bootstrap with the other listed servers is in progress; start all of them";
     case Objection::several_told_to_found:
-      return "--found is refused: another listed server was started with it as well; use it on one";
+      return "--found is refused: another listed server was also started with it; use it on only one server";
     case Objection::doubled_id:
-      return "another server speaks under this server's id: every server needs an id of its own";
+      return "another server uses this server's id: give each server a unique myid";
   }
   return "";
 }
@@ -58,10 +58,10 @@ std::string waiting(const Report& report) {
     line += "no answer from server " + text(report.silent) + "; ";
   }
   for (const Difference& difference : report.differences) {
-    line += "server " + text(difference.server) + " lists other servers: ";
+    line += "server " + text(difference.server) + " has different server lines: ";
     line += difference.only_here.empty() ? "" : "without " + text(difference.only_here) + " ";
     line += difference.only_there.empty() ? "" : "with " + text(difference.only_there) + " ";
-    line += "(make the server lines equal); ";
+    line += "(use the same server lines everywhere); ";
   }
   return line;
 }
@@ -127,23 +127,22 @@ std::string describe(const Report& report) {
   const std::string cluster = report.cluster ? describe(*report.cluster) : "";
   switch (report.standing) {
     case Standing::asking:
-      return "founding: " + waiting(report) + "a cluster is founded when all listed servers answer and agree";
+      return "bootstrap: " + waiting(report) + "the cluster starts once all listed servers respond and agree";
     case Standing::founding:
-      return "founding: " + waiting(report) +
-             (report.missing.empty() ? "all have enrolled, the cluster's id is being chosen"
-                                     : "waiting for server " + text(report.missing) + " to enrol");
+      return "bootstrap: " + waiting(report) +
+             (report.missing.empty() ? "all initial members have registered; choosing the cluster id"
+                                     : "waiting for server " + text(report.missing) + " to register");
     case Standing::member:
       return "member of cluster " + cluster + (report.objection == Objection::none ? "" : "; " + reason(report));
     case Standing::joining:
       return "server " + text(report.told.front().first) + " belongs to cluster " + cluster +
-             ": this server founds nothing and asks to be admitted" +
-             (report.is_led
-                  ? "; if they do not list it, add it there with quorate members add; if another server has its "
-                    "number, give this one a myid of its own. What else keeps them from it stands in their logs"
-                  : ". That cluster has no leader now: start more of its members; if the data of most of them "
-                    "is lost for good, see quorate rescue");
+             ": this server skips bootstrap and asks to join" +
+             (report.is_led ? "; if the members do not list it, run quorate members add; if its id is in use, give it "
+                              "a unique myid. The members' logs show any other cause"
+                            : ". That cluster has no leader: start more of its members, or see quorate rescue if a "
+                              "majority has permanently lost its data");
     case Standing::refused:
-      return "founding refused: " + reason(report);
+      return "bootstrap refused: " + reason(report);
   }
   return "";
 }

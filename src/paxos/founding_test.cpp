@@ -166,10 +166,9 @@ TEST(Founding, lists_that_differ_found_nothing_and_are_named) {  // R-119
   EXPECT_EQ(report.differences.front().server, three);
   EXPECT_EQ(report.differences.front().only_here, std::vector{two});
   EXPECT_TRUE(report.differences.front().only_there.empty());
-  EXPECT_EQ(
-      describe(report),
-      "founding: server 3 lists other servers: without 2 (make the server lines equal); a cluster is founded when "
-      "all listed servers answer and agree");
+  EXPECT_EQ(describe(report),
+            "bootstrap: server 3 has different server lines: without 2 (use the same server lines everywhere); "
+            "the cluster starts once all listed servers respond and agree");
   EXPECT_TRUE(world.heal(4 * second_us)) << "the operator mended the list";
   EXPECT_EQ(world.cluster(three)->founders.size(), 4U);
 }

@@ -152,7 +152,7 @@ void Replica::State::watch_progress() {
 // S-301: nothing gets near the log that a replica could not apply.
 Result<void> Replica::State::check_writes(NodeId from, const wire::StreamWrites& writes) {
   if (writes.stream.server != from || writes.first == 0 || writes.first + writes.commands.size() < writes.first) {
-    return failure(ErrorCode::invalid, "a peer forwards writes of a stream that is not its own");
+    return failure(ErrorCode::invalid, "a peer forwarded writes from another server's stream");
   }
   std::uint64_t number = writes.first;
   for (const Blob& bytes : writes.commands) {
@@ -161,7 +161,7 @@ Result<void> Replica::State::check_writes(NodeId from, const wire::StreamWrites&
       return std::unexpected(command.error());
     }
     if (command->stream != writes.stream || command->number != number || !may_be_forwarded(command->kind)) {
-      return failure(ErrorCode::invalid, "a peer forwards a write that does not belong there");
+      return failure(ErrorCode::invalid, "a peer forwarded an invalid write");
     }
     ++number;
   }
@@ -219,7 +219,7 @@ Result<void> Replica::State::on(NodeId from, wire::StreamExpected&& expected) {
     return {};  // The same gap was answered once for each message behind it.
   }
   if (!own.expect(expected.number)) {
-    return failure(ErrorCode::invalid, "a leader expects a write that this server never made");
+    return failure(ErrorCode::invalid, "the leader expects a write that this server never sent");
   }
   progress.expected = expected.number;
   return {};

@@ -267,7 +267,7 @@ void Replica::State::drive_change() {
     }
   } else if (elapsed_us(change_attempt.since, now) > config.raft.timing.catch_up_us) {
     change_attempt.is_begun = true;
-    refuse_change("who joins has not come: it has to run, and to list a member");
+    refuse_change("the joining server has not connected: start it with a configuration that lists a current member");
   }
 }
 

@@ -195,7 +195,7 @@ void Replica::State::tell_own_state() {
 void Replica::State::compare_states(Index index) {
   const StateDigests::Verdict verdict = state_digests.judge(index, raft::Electorate(core.configuration()));
   if (verdict == StateDigests::Verdict::diverged) {
-    divergence = "the digest of its state behind entry " + std::to_string(raw(index)) + " is not the majority's";
+    divergence = "its state digest after entry " + std::to_string(raw(index)) + " differs from the majority's";
   } else if (verdict == StateDigests::Verdict::disputed) {
     stats.disputed_at = index;
   }

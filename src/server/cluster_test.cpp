@@ -432,7 +432,7 @@ TEST(cluster, servers_that_all_differ_take_no_writes_and_say_so) {  // R-907
   trio[2].start(trio.lines());
   EXPECT_TRUE(trio.stands());
   EXPECT_FALSE(write_much(trio[0]));
-  EXPECT_TRUE(comes_true([&log] { return log.holds("no majority of the servers 1, 2, 3 has the same one"); }));
+  EXPECT_TRUE(comes_true([&log] { return log.holds("no majority of servers 1, 2, 3 has the same state"); }));
   for (const std::size_t each : {0U, 1U, 2U}) {
     EXPECT_TRUE(comes_true([&trio, each] {
       Client client(trio[each].port());

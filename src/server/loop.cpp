@@ -327,8 +327,8 @@ void Loop::obey_wish(std::optional<NodeId> leader) {
     return;
   }
   const Result<void> begun = replica_.transfer_leadership(*leader);
-  log_info(fmt::format("server {} is to lead, as somebody asked for{}", raw(*leader),
-                       begun ? "" : ", but it cannot: " + begun.error().message));
+  log_info(fmt::format("leadership transfer to server {} requested{}", raw(*leader),
+                       begun ? "" : ", but refused: " + begun.error().message));
 }
 
 void Loop::answer_words() {

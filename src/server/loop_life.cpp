@@ -34,7 +34,8 @@ ExitCode Loop::run() {
   }
   if (divergence_) {
     if (const Result<void> marked = mark_diverged(*directory_, *divergence_); !marked) {
-      log_error("nothing keeps this server from being started again: " + marked.error().message);
+      log_error("cannot record the divergence on disk; do not restart this server with its current data: " +
+                marked.error().message);
     }
   }
   return exit_code();
@@ -52,15 +53,14 @@ const std::optional<Error>& Loop::disk_failure() const {
 
 ExitCode Loop::exit_code() const {
   if (const std::optional<Error>& failure = disk_failure()) {
-    log_error(fmt::format("the {} cannot be written any more, and what the disk holds is uncertain: stopping. {}",
+    log_error(fmt::format("stopping: cannot write the {}, so its contents on disk are uncertain; check the disk. {}",
                           log_.failed() ? "log" : "snapshot", failure->message));
     return ExitCode::disk_failed;
   }
   if (divergence_) {
     log_error(
-        fmt::format("THE STATE OF THIS SERVER DIFFERS FROM THAT OF THE OTHERS (R-907): {}. Stopping; keep {} for "
-                    "whoever looks into "
-                    "it (quorate rescue reads it), and start this server with an empty directory",
+        fmt::format("stopping: this server's state has diverged from the cluster's: {}. Keep {} for analysis (quorate "
+                    "rescue can read it), and start this server with an empty data directory",
                     *divergence_, config_.data_directory));
     return ExitCode::diverged;
   }
@@ -109,7 +109,7 @@ bool Loop::replay_alone() {
   }
   if (!replica_.is_serving()) {
     // The own term could not be made durable: the disk is full. Reads can be served, writes when there is space.
-    log_warning("the disk is full from the start: service begins as soon as there is space");
+    log_warning("the disk is full at startup: free some space and the server will start serving");
   }
   forget_mail();
   now_ = net::monotonic_now();
@@ -143,14 +143,12 @@ void Loop::follow_client_port() {
   }
   if (const Result<void> moved = door_.move(wanted, client_backlog(config_)); moved) {
     log_warning(
-        fmt::format("client port {}, and not {}, as the members' configuration says: let this server's file say so "
-                    "too, or change the members (quorate members add)",
+        fmt::format("using client port {} from the cluster configuration instead of {}: update this server's "
+                    "configuration file, or change the port with quorate members add",
                     wanted, present));
   } else if (std::exchange(taken_port_, wanted) != wanted) {
-    log_error(
-        fmt::format("clients look for this server at port {}, as the members' configuration says, and it is "
-                    "tried again and again: {}",
-                    wanted, moved.error().message));
+    log_error(fmt::format("cannot listen on client port {} from the cluster configuration; retrying: {}", wanted,
+                          moved.error().message));
   }
 }
 
@@ -183,7 +181,7 @@ bool Loop::hands_over() {
   }
   if (!hand_over_ends_) {
     hand_over_ends_ = after_ms(now_, election_timeouts_to_hand_over * config_.cluster.election_ms);
-    log_info(fmt::format("stopping: server {} is to lead instead", raw(successor)));
+    log_info(fmt::format("stopping: transferring leadership to server {}", raw(successor)));
   }
   const auto* leader = std::get_if<raft::Leader>(&replica_.core().role_state());
   if (leader != nullptr && !leader->transfer) {

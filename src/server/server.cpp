@@ -34,9 +34,9 @@ std::unexpected<StartFailure> cannot_listen(const Config& config, const Error& e
   });
   if (error.code == ErrorCode::busy) {
     const std::string remedy = is_listed
-                                   ? fmt::format("behind the ; of the line server.{}", raw(config.node))
+                                   ? fmt::format("after the ; in the line server.{}", raw(config.node))
                                    : fmt::format("--client-port {}", config.port == 65535 ? 2181 : config.port + 1);
-    message += "; another server runs there. Stop it, or choose another port: " + remedy;
+    message += "; stop the process that uses the port, or choose another port: " + remedy;
   }
   return std::unexpected(StartFailure{.code = ExitCode::cannot_listen, .message = std::move(message)});
 }
@@ -96,7 +96,7 @@ Listeners bind(std::vector<net::Address> addresses) {
 using Taken = Started<Listeners>;
 
 std::unexpected<StartFailure> stopped() {
-  return std::unexpected(StartFailure{.code = ExitCode::stopped, .message = "stopped before the port was there"});
+  return std::unexpected(StartFailure{.code = ExitCode::stopped, .message = "stopped while waiting for the port"});
 }
 
 // Takes the port at all of the host's addresses. Nobody can connect yet. Errors: refused: nobody knows the host's name
@@ -125,7 +125,7 @@ void warn_of_loopback(const std::string& host, const std::vector<net::Listener>&
   const bool is_name = !tree::parse_address(host) && host != "localhost";
   if (is_name && std::ranges::all_of(listeners, [](const auto& each) { return each.address().is_loopback(); })) {
     log_warning(
-        fmt::format("no other machine can reach this server: {} means {} here. Correct /etc/hosts, or add "
+        fmt::format("other machines cannot reach this server: {} resolves to {} here. Correct /etc/hosts, or add "
                     "quorumListenOnAllIPs=true",
                     host, listeners.front().address().host()));
   }
@@ -157,7 +157,7 @@ Taken take_patiently(const std::string& whose, Signals* signals, Doorkeeper* doo
     }
     if (const MonoTime now = net::monotonic_now(); now >= next_line) {
       next_line = after_ms(now, complaint_ms);
-      log_warning(fmt::format("the port for {}: {}; tried again every second", whose, trouble.message));
+      log_warning(fmt::format("cannot open the port for {}: {}; retrying every second", whose, trouble.message));
     }
     if (door != nullptr) {
       door->attend(net::monotonic_now());
@@ -177,7 +177,7 @@ Started<std::vector<net::Listener>> open_peer_port(const Config& config, Signals
     return {};
   }
   const wire::ServerAddress& address = own->addresses.front();
-  const std::string whose = fmt::format("the other servers, of the line server.{}", own->id);
+  const std::string whose = fmt::format("peers (line server.{})", own->id);
   Taken taken = take_patiently(whose, signals, &door, [&] { return take_peer_port(config, address, signals); });
   if (!taken) {
     return std::unexpected(std::move(taken.error()));
@@ -187,16 +187,13 @@ Started<std::vector<net::Listener>> open_peer_port(const Config& config, Signals
     const Error& trouble = listeners.error();
     return std::unexpected(StartFailure{
         .code = ExitCode::cannot_listen,
-        .message = fmt::format("the port for {}: {}{}", whose, trouble.message,
-                               trouble.code == ErrorCode::busy ? ""
-                                                               : "; if this machine reaches that address by "
-                                                                 "translation only, add quorumListenOnAllIPs=true")});
+        .message = fmt::format(
+            "cannot open the port for {}: {}{}", whose, trouble.message,
+            trouble.code == ErrorCode::busy ? "" : "; if this address is behind NAT, add quorumListenOnAllIPs=true")});
   }
   log_info(fmt::format("peer port {}", net::describe(listeners->front().address())));
   warn_of_loopback(address.host, *listeners);
-  log_warning(
-      "links between servers are neither encrypted nor authenticated in this version: let nobody else reach "
-      "their ports");
+  log_warning("connections between servers are neither encrypted nor authenticated: restrict access to the peer ports");
   return std::move(*listeners);
 }
 
@@ -212,9 +209,9 @@ Started<std::unique_ptr<Server>> Server::start(const Config& config, storage::Di
   if (descriptors < descriptors_min) {
     return std::unexpected(StartFailure{
         .code = ExitCode::unexpected,
-        .message = fmt::format("only {} open files are allowed, and a server needs {} before its first client: raise "
-                               "the limit (ulimit -n)",
-                               descriptors, descriptors_min)});
+        .message =
+            fmt::format("the open file limit is {}, but a server needs {} before its first client: raise ulimit -n",
+                        descriptors, descriptors_min)});
   }
   // Who connects while data is read would wait without a word, where a refusal sends it to another server, or to a
   // retry: so the clients' port is taken now, and opened afterwards. Who is alone has no others that could go on

@@ -352,7 +352,8 @@ TEST(server, a_member_of_a_cluster_does_not_start_alone) {
   const auto refused = Server::start(running.config(), running.disk());
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().code, ExitCode::data_directory);
-  EXPECT_NE(refused.error().message.find("in which server 2 votes too"), std::string::npos) << refused.error().message;
+  EXPECT_NE(refused.error().message.find("in which server 2 is also a voter"), std::string::npos)
+      << refused.error().message;
 }
 
 // The start of a server with a long log takes a while; who stops it must not wait for that.

@@ -108,7 +108,7 @@ Result<DataDirectory> DataDirectory::open_nameless(Disk& disk, Paths paths, Node
       return directory;
     }
   }
-  return failure(ErrorCode::corrupt, directory->log_directory() + " does not tell whose log it is");
+  return failure(ErrorCode::corrupt, directory->log_directory() + " does not identify the server that wrote the log");
 }
 
 // What an earlier act has set aside makes room: a disk that fails again and again must not fill up with copies. A set

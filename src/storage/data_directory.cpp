@@ -78,7 +78,7 @@ Result<std::optional<DataDirectory::Slot>> DataDirectory::decode(ByteView bytes,
   }
   if (version > slot_version) {
     return failure(ErrorCode::unsupported,
-                   fmt::format("{} has format version {}, this program knows up to {}: use a newer quorate (R-121)",
+                   fmt::format("{} has format version {}, but this release supports up to {}: use a newer quorate",
                                path, version, slot_version));
   }
   return std::optional<Slot>{slot};
@@ -129,8 +129,8 @@ Result<DataDirectory> DataDirectory::open(Disk& disk, Paths paths, const Identit
   }
   if (!of_any_node && directory->identity().node != fresh.node) {
     return failure(ErrorCode::refused,
-                   fmt::format("{} belongs to server {}, and this one is configured as server {}: check dataDir and "
-                               "myid, two servers never share a directory (R-120)",
+                   fmt::format("{} belongs to server {}, but this server is configured as server {}: check dataDir and "
+                               "myid; servers cannot share a directory",
                                directory->paths_.data, raw(directory->identity().node), raw(fresh.node)));
   }
   return directory;
@@ -149,7 +149,7 @@ Result<DataDirectory> DataDirectory::inspect(Disk& disk, Paths paths) {
       return nameless.lacks_identity();
     }
     return failure(ErrorCode::not_found,
-                   fmt::format("{} is not a data directory of quorate: it holds no file \"identity\"", paths.data));
+                   fmt::format("{} is not a Quorate data directory: it has no file \"identity\"", paths.data));
   }
   auto directory = lock(disk, std::move(paths));
   if (!directory) {
@@ -175,9 +175,10 @@ Result<void> DataDirectory::still_holds(const std::string& path, File* open) con
     return failure(ErrorCode::io, is_there.error().message);
   }
   if (!*is_there) {
-    return failure(ErrorCode::io, fmt::format("{} is gone: the data directory was moved, deleted or mounted over while "
-                                              "this server ran",
-                                              path));
+    return failure(
+        ErrorCode::io,
+        fmt::format("{} is gone: the data directory was moved, deleted or mounted over while the server was running",
+                    path));
   }
   return {};
 }
@@ -198,9 +199,8 @@ Result<bool> DataDirectory::holds_data() {
 std::unexpected<Error> DataDirectory::lacks_identity() const {
   return failure(
       ErrorCode::corrupt,
-      fmt::format("{} holds a log or snapshots but no file \"identity\": this is a damaged directory, not a new "
-                  "one (R-119); restore the whole directory as it was at one moment from a backup, make a new cluster "
-                  "out of it with quorate rescue, or move it away",
+      fmt::format("{} is damaged: it holds a log or snapshots but no file \"identity\". Restore the whole directory "
+                  "from one backup, create a new cluster from it with quorate rescue, or move it away",
                   paths_.data));
 }
 
@@ -278,10 +278,9 @@ Result<void> DataDirectory::load() {
   }
   if (!newest) {
     return failure(ErrorCode::corrupt,
-                   fmt::format("{} is damaged: neither of its two copies checks, so it is unknown whose data this is; "
-                               "restore the whole directory as it was at one moment from a backup, or move it away and "
-                               "begin as a new server: a file \"identity\" alone, of another moment or another server, "
-                               "does not belong to this log",
+                   fmt::format("{} is damaged: both copies fail their checksums, so the owner of this data is unknown. "
+                               "Restore the whole directory from one backup, or move it away and start as a new "
+                               "server. Do not restore the file \"identity\" alone: it would not match this log",
                                identity_path()));
   }
   slot_ = *newest;

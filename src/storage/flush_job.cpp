@@ -233,7 +233,7 @@ Result<void> Wal::Flush::Job::promote() {
   const Spare ready = *std::exchange(promoted, std::nullopt);
   auto renamed = disk.rename(ready.path, reserve_path);
   if (!renamed && renamed.error().code == ErrorCode::not_found) {
-    return failure(ErrorCode::no_space, fmt::format("{} is gone: the next log segment has to be made", ready.path));
+    return failure(ErrorCode::no_space, fmt::format("{} is gone: a new log segment must be created", ready.path));
   }
   if (renamed) {
     renamed = disk.sync_directory(directory->log_directory());

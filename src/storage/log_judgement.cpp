@@ -68,24 +68,25 @@ Result<void> LogReader::judge(const SegmentFile& file, SegmentReader& reader, bo
     return {};  // The log just ends here; whether it may is for judge_end().
   }
   if (!newest) {
-    damage.explanation = "a record in the middle of the log does not check, and later segments continue it";
+    damage.explanation = "a record in the middle of the log fails its checksum, and later segments follow it";
   } else if (has_old_header) {
-    damage.explanation = "the log goes on there, and the segment's header is of an earlier time than what follows it";
+    damage.explanation = "the log continues in this segment, but its header is older than its records";
   } else if (!evidence.judged) {
-    damage.explanation = "what follows the last good record is neither empty nor a record";
+    damage.explanation = "the data after the last valid record is neither empty nor a record";
   } else if (evidence.synced_through >= log_position(file.sequence, offset)) {
-    damage.explanation = "a record does not check although a later one proves that it was safely on disk";
+    damage.explanation = "a record fails its checksum although a later record proves that it was flushed";
   } else if (hint > last_) {
-    damage.explanation = fmt::format("a record does not check although entries up to {} were committed", raw(hint));
+    damage.explanation = fmt::format("a record fails its checksum although entries up to {} were committed", raw(hint));
   } else if (snapshot_.index > last_ && !is_installing_) {
     damage.explanation =
-        fmt::format("a record does not check although a snapshot holds entries up to {}", raw(snapshot_.index));
+        fmt::format("a record fails its checksum although a snapshot holds entries up to {}", raw(snapshot_.index));
   } else {
     damage.kind = Damage::Kind::torn_tail;
     damage.stops_start = false;
     contents_.recovered.may_lack_last = true;
     damage.explanation =
-        "the last write does not check: most likely a crash cut it short before it was acknowledged; it is left out";
+        "the last write fails its checksum and is ignored; most likely a crash interrupted it before it was "
+        "acknowledged";
     contents_.damage.push_back(std::move(damage));
     return {};
   }
@@ -168,23 +169,24 @@ void LogReader::judge_end(std::size_t end) {
                   .file = segment_path(directory_, newest.sequence + 1),
                   .offset = 0,
                   .index = next(last_),
-                  .explanation = fmt::format("the file is not there, although {} is", files_[end].path)});
+                  .explanation = fmt::format("the file is missing, although {} exists", files_[end].path)});
   } else if (newest.sequence < directory_.newest_segment()) {
     report(Damage{.kind = Damage::Kind::missing_segment,
                   .stops_start = true,
                   .file = segment_path(directory_, newest.sequence + 1),
                   .offset = 0,
                   .index = next(last_),
-                  .explanation = "the file is not there, although it was once safely on disk; the log's end is lost"});
+                  .explanation = "the file is missing although it had been flushed; the end of the log is lost"});
   } else if (newest.bytes < newest.header->file_bytes) {
-    report(Damage{.kind = Damage::Kind::cut_segment,
-                  .stops_start = true,
-                  .file = newest.path,
-                  .offset = newest.bytes,
-                  .index = next(last_),
-                  .explanation = fmt::format("the file has {} bytes and was made with {}: something cut it, and "
-                                             "whatever records stood behind are lost",
-                                             newest.bytes, newest.header->file_bytes)});
+    report(Damage{
+        .kind = Damage::Kind::cut_segment,
+        .stops_start = true,
+        .file = newest.path,
+        .offset = newest.bytes,
+        .index = next(last_),
+        .explanation = fmt::format(
+            "the file has {} bytes but was created with {}: it was truncated, and any records past its end are lost",
+            newest.bytes, newest.header->file_bytes)});
   } else if (hint_ > last_) {
     report(Damage{
         .kind = Damage::Kind::beyond_log,
@@ -192,7 +194,7 @@ void LogReader::judge_end(std::size_t end) {
         .file = newest.path,
         .offset = offset_,
         .index = next(last_),
-        .explanation = fmt::format("entries up to {} were committed, the log ends at {}", raw(hint_), raw(last_))});
+        .explanation = fmt::format("entries up to {} were committed, but the log ends at {}", raw(hint_), raw(last_))});
   } else if (snapshot_.index > last_ && !is_installing_) {
     report(Damage{.kind = Damage::Kind::gap,
                   .stops_start = true,
@@ -207,24 +209,26 @@ void LogReader::judge_end(std::size_t end) {
 // Two histories: which of them is this server's cannot be told from here. The snapshot checks as a whole, so it is what
 // a repair would keep.
 void LogReader::judge_stranger() {
-  report(Damage{.kind = Damage::Kind::other_history,
-                .stops_start = true,
-                .file = stranger_->file,
-                .offset = stranger_->offset,
-                .index = snapshot_.index,
-                .explanation = fmt::format("the log holds entry {} of term {}, and the snapshot ends with that of term "
-                                           "{}: one of them was copied here",
-                                           raw(snapshot_.index), raw(stranger_->term), raw(snapshot_.term))});
+  report(Damage{
+      .kind = Damage::Kind::other_history,
+      .stops_start = true,
+      .file = stranger_->file,
+      .offset = stranger_->offset,
+      .index = snapshot_.index,
+      .explanation = fmt::format(
+          "the log has entry {} in term {}, but the snapshot has it in term {}: one of them was copied from elsewhere",
+          raw(snapshot_.index), raw(stranger_->term), raw(snapshot_.term))});
 }
 
 // A record that checks and says what cannot be.
 void LogReader::judge_early() {
-  report(Damage{.kind = Damage::Kind::corrupt_record,
-                .stops_start = true,
-                .file = early_->file,
-                .offset = early_->offset,
-                .index = next(snapshot_.index),
-                .explanation = fmt::format("a record checks but makes no sense: {}", early_->explanation)});
+  report(Damage{
+      .kind = Damage::Kind::corrupt_record,
+      .stops_start = true,
+      .file = early_->file,
+      .offset = early_->offset,
+      .index = next(snapshot_.index),
+      .explanation = fmt::format("a record has a valid checksum but invalid contents: {}", early_->explanation)});
 }
 
 // No segment leads to the first entry that is needed.
@@ -240,13 +244,13 @@ void LogReader::judge_absence() {
                   .explanation = fmt::format("neither a snapshot nor the log holds entry {}{}{}", raw(due),
                                              fault.empty() ? "" : "; the segment cannot be read: ", fault)});
   } else if (directory_.newest_segment() != 0) {
-    report(Damage{.kind = Damage::Kind::missing_segment,
-                  .stops_start = true,
-                  .file = segment_path(directory_, directory_.newest_segment()),
-                  .offset = 0,
-                  .index = due,
-                  .explanation = "none of the log's files is here: if dataLogDir named another directory before, "
-                                 "name it again; otherwise the log is lost"});
+    report(Damage{
+        .kind = Damage::Kind::missing_segment,
+        .stops_start = true,
+        .file = segment_path(directory_, directory_.newest_segment()),
+        .offset = 0,
+        .index = due,
+        .explanation = "all log files are missing: if dataLogDir was changed, set it back; otherwise the log is lost"});
   }
 }
 

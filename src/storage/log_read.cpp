@@ -43,7 +43,7 @@ Result<OpenSegment> OpenSegment::open(DataDirectory& directory, std::uint64_t se
   }
   const auto header = wire::decode_segment_header(*block);
   if (!header || header->sequence != sequence) {
-    return segment.damaged(0, "the segment's header does not check");
+    return segment.damaged(0, "the segment header is corrupt");
   }
   segment.generation = header->generation;
   return segment;
@@ -55,7 +55,7 @@ Result<wire::DecodedRecord> OpenSegment::read(std::uint64_t offset) {
     return std::unexpected(record.error());
   }
   if (!*record) {
-    return damaged(offset, "a record that was durable does not check");
+    return damaged(offset, "a flushed record fails its checksum");
   }
   return **record;
 }
@@ -109,8 +109,8 @@ Result<void> Wal::Read::Job::read_span(OpenSegment& segment, const LogMap::Span&
         return segment.damaged(offset, length.error().message);
       }
       if (batch.front().index != expected) {
-        return segment.damaged(
-            offset, fmt::format("it holds entry {} in the place of {}", raw(batch.front().index), raw(expected)));
+        return segment.damaged(offset,
+                               fmt::format("found entry {} instead of {}", raw(batch.front().index), raw(expected)));
       }
       expected = next(batch.back().index);
       done += *length;

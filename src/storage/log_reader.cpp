@@ -25,10 +25,12 @@ constexpr std::uint64_t ask_bytes = 4U << 20;
 std::unexpected<Error> unreadable(const Error& error) {
   // What the disk does not give back is damage like any other (R-117, F-304): other servers may have it.
   const ErrorCode code = error.code == ErrorCode::io ? ErrorCode::corrupt : error.code;
-  return failure(code, fmt::format("{}; other servers heal this one. Without them, copy the directory to a sound disk "
-                                   "with a tool that writes zeros for what it cannot read (ddrescue), and go on with "
-                                   "`quorate verify` there",
-                                   error.message));
+  return failure(
+      code,
+      fmt::format(
+          "{}; a cluster member resyncs from the leader. For a standalone server, copy the directory to a healthy disk "
+          "with a tool that replaces unreadable blocks with zeros (ddrescue), and run `quorate verify` on the copy",
+          error.message));
 }
 
 Result<SegmentFile> LogReader::open_segment(std::uint64_t sequence) {
@@ -58,7 +60,7 @@ Result<SegmentFile> LogReader::open_segment(std::uint64_t sequence) {
   } else if (header->cluster != 0 && identity.cluster_high != 0 && header->cluster != identity.cluster_high) {
     found.fault = "it belongs to another cluster";
   } else if (raw(header->first_index) == 0 || found.bytes > UINT32_MAX) {
-    found.fault = "its header makes no sense";
+    found.fault = "its header is invalid";
   } else {
     found.header = *header;
     contents_.starts = std::max(contents_.starts, header->starts);
@@ -132,7 +134,7 @@ LogReader::Before LogReader::before(Index index) const {
 // What a batch that checks cannot be; empty: nothing is wrong with it.
 std::string LogReader::fault_of_batch(const raft::Entry& first) const {
   if (first.index > next(last_)) {
-    return fmt::format("it continues with entry {} where {} is due", raw(first.index), raw(last_) + 1);
+    return fmt::format("it continues with entry {} where {} was expected", raw(first.index), raw(last_) + 1);
   }
   if (first.index <= hint_) {
     return fmt::format("it replaces entry {}, which was committed", raw(first.index));
@@ -143,7 +145,7 @@ std::string LogReader::fault_of_batch(const raft::Entry& first) const {
     return fmt::format("its term {} is older than the term {} before it", raw(first.term), raw(preceding.term));
   }
   if (first.time < preceding.time) {
-    return fmt::format("its time {} is before the time {} of what precedes it", raw(first.time),
+    return fmt::format("its timestamp {} is earlier than the preceding timestamp {}", raw(first.time),
                        raw(preceding.time));
   }
   return {};
@@ -221,7 +223,7 @@ void LogReader::compare_with_snapshot(const SegmentFile& segment, const std::vec
                      fmt::format("its term {} is older than the snapshot's {}", raw(first.term), raw(snapshot_.term))};
     } else if (last > snapshot_.index && first.time < snapshot_time_) {
       early_ = Early{segment.path, offset_,
-                     fmt::format("its time {} is before the time {} of what precedes it", raw(first.time),
+                     fmt::format("its timestamp {} is earlier than the preceding timestamp {}", raw(first.time),
                                  raw(snapshot_time_))};
     }
   }
@@ -249,13 +251,13 @@ Result<std::string> LogReader::take_record(const SegmentFile& segment, const wir
     return wire::newer_than_known("log record", "a flag");
   }
   if (header.synced_through >= log_position(segment.sequence, offset_)) {
-    return "it vouches for records behind it";
+    return "it marks later records as flushed";
   }
   if (header.hard_state) {
     const raft::HardState& now = *header.hard_state;
     const bool second_vote = now.term == hard_state_.term && raw(hard_state_.vote) != 0 && now.vote != hard_state_.vote;
     if (now.term < hard_state_.term || second_vote) {
-      return "its term or vote goes back";  // I-102
+      return "its term or vote goes backwards";  // I-102
     }
     hard_state_ = now;
   }
@@ -308,7 +310,7 @@ Result<void> LogReader::go_on(std::uint64_t scanned) {
   if (should_stop_ && scanned >= ask_after_) {
     ask_after_ = scanned + ask_bytes;
     if (should_stop_()) {
-      return failure(ErrorCode::refused, "a stop was asked for while the log was read");
+      return failure(ErrorCode::refused, "shutdown was requested while reading the log");
     }
   }
   return {};
@@ -359,7 +361,7 @@ Result<void> LogReader::read_segment(std::size_t at, std::size_t end) {
                     .file = segment.path,
                     .offset = offset_,
                     .index = next(last_),
-                    .explanation = fmt::format("a record checks but makes no sense: {}", *fault)});
+                    .explanation = fmt::format("a record has a valid checksum but invalid contents: {}", *fault)});
       return {};
     }
     const auto first = std::ranges::min_element(placed_, {}, &PlacedBatch::first);
@@ -374,10 +376,11 @@ Result<void> LogReader::read_segment(std::size_t at, std::size_t end) {
 std::string LogReader::fault_of(std::size_t at, std::size_t start) const {
   const SegmentFile& segment = files_[at];
   if (segment.header && at > start && segment.header->first_index != next(last_)) {
-    return fmt::format("it continues with entry {} where {} is due", raw(segment.header->first_index), raw(last_) + 1);
+    return fmt::format("it continues with entry {} where {} was expected", raw(segment.header->first_index),
+                       raw(last_) + 1);
   }
   if (segment.header && at > start && begins_anew(*segment.header)) {
-    return fmt::format("its log begins behind a snapshot of entry {}, which is not usable",
+    return fmt::format("the log starts after the snapshot at entry {}, which is unusable",
                        raw(segment.header->first_index) - 1);
   }
   return segment.fault;

@@ -35,9 +35,8 @@ struct SegmentFile {
 }
 
 inline constexpr std::string_view log_advice =
-    "do not edit or delete files; run `quorate verify` on the directory to see all of it, then restore a backup, let "
-    "the "
-    "other servers heal this one, or, without peers, cut the log here with `quorate repair`";
+    "do not edit or delete files. Run `quorate verify` on the directory for a full report; then restore a backup, let "
+    "the server resync from the leader or, if it is standalone, truncate the log with `quorate repair`";
 
 // With what to do about it.
 [[nodiscard]] std::unexpected<Error> unreadable(const Error& error);

@@ -103,7 +103,7 @@ class PosixFile final : public File {
         return system_failure("write", path_);
       }
       if (put == 0) {
-        return failure(ErrorCode::io, fmt::format("cannot write {}: the system took no bytes", path_));
+        return failure(ErrorCode::io, fmt::format("cannot write {}: the write returned 0 bytes", path_));
       }
       bytes.remove_prefix(static_cast<std::size_t>(put));
       offset += static_cast<std::uint64_t>(put);
@@ -300,7 +300,7 @@ Result<void> PosixDisk::make_directory(const std::string& path) {
     const Descriptor made{::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
     give_to_owner_of(parent, made.value());
   } else if (errno != EEXIST) {
-    return system_failure("make directory", path);
+    return system_failure("create directory", path);
   }
   return sync_directory(parent);  // A directory whose name may be lost holds nothing safely.
 }
@@ -419,9 +419,10 @@ Result<std::unique_ptr<File>> PosixDisk::lock(const std::string& path) {
     return std::unexpected(descriptor.error());
   }
   const auto busy = [&path] {
-    return failure(ErrorCode::busy, fmt::format("{} is locked: another process uses this directory; stop it first, "
-                                                "or give this one a directory of its own",
-                                                path));
+    return failure(
+        ErrorCode::busy,
+        fmt::format("{} is locked: another process uses this directory; stop that process, or choose another directory",
+                    path));
   };
   // An open file description holds it: a second open in this very process is refused too, and a crash releases it.
   if (::flock(descriptor->value(), LOCK_EX | LOCK_NB) != 0) {

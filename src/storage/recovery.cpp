@@ -33,7 +33,7 @@ std::string_view name_of(Damage::Kind kind) {
     case Damage::Kind::cut_segment:
       return "shortened segment";
     case Damage::Kind::other_history:
-      return "another history";
+      return "conflicting history";
   }
   fail("every kind of damage has a name");
 }
@@ -146,7 +146,7 @@ Result<void> load_newest(DataDirectory& directory, const std::vector<SnapshotFil
           .offset = 0,
           .index = file.index,
           .explanation = fmt::format("the snapshot {} ({}); an older one and the log after it are used in its place",
-                                     header.error().code == ErrorCode::io ? "cannot be read" : "does not check",
+                                     header.error().code == ErrorCode::io ? "cannot be read" : "is corrupt",
                                      header.error().message)});
       continue;
     }

@@ -86,8 +86,7 @@ Result<void> Repair::plan() {
   }
   if (recovery_.may_start()) {
     if (snapshots_.empty()) {
-      return failure(ErrorCode::refused,
-                     "nothing is wrong that a repair would mend: a server starts from this directory");
+      return failure(ErrorCode::refused, "nothing to repair: a server can start from this directory");
     }
   } else {
     const Result<bool> has_peers = votes_with_others(directory_, recovery_);
@@ -96,14 +95,13 @@ Result<void> Repair::plan() {
     }
     if (*has_peers) {
       return failure(ErrorCode::refused,
-                     "this server belongs to a cluster, and would vote there without what it has acknowledged. Start "
-                     "most of the others, then this one: they fill it again. If they are lost for good, make a new "
-                     "cluster out of what is here with quorate rescue");
+                     "cannot repair a cluster member: it would vote without entries that it has acknowledged. Start a "
+                     "majority of the other servers and then this one, so that it resyncs from the leader. If they are "
+                     "permanently lost, create a new cluster from this data with quorate rescue");
     }
     if (!recovery_.snapshot && raw(log.position.last_index) == 0) {
       return failure(ErrorCode::refused,
-                     "nothing usable is left: no snapshot checks, and the log has no good part that begins with the "
-                     "first entry; "
+                     "nothing usable is left: there is no valid snapshot and no valid log from the first entry; "
                      "restore a backup, or move the directory away and start empty");
     }
     for (const std::uint64_t sequence : log.cut_off) {
@@ -129,13 +127,13 @@ Result<void> Repair::plan() {
 std::string Repair::describe() const {
   std::string text;
   for (const std::string& path : snapshots_) {
-    text += fmt::format("moved to {}: {}, which does not check\n", quarantine_, path);
+    text += fmt::format("moved to {}: {}, which is corrupt\n", quarantine_, path);
   }
   for (const std::string& path : segments_) {
-    text += fmt::format("moved to {}: {}, which cannot be reached any more\n", quarantine_, path);
+    text += fmt::format("moved to {}: {}, which follows the damage\n", quarantine_, path);
   }
   if (!cut_.empty()) {
-    text += fmt::format("copied to {}: {}, then cut behind entry {}\n", quarantine_, cut_,
+    text += fmt::format("copied to {}: {}, then truncated after entry {}\n", quarantine_, cut_,
                         raw(recovery_.log.position.last_index));
   }
   if (recovery_.may_start()) {
@@ -144,14 +142,14 @@ std::string Repair::describe() const {
   const Index good = recovery_.log.position.last_index;
   text += fmt::format("kept: everything up to entry {}\n", raw(good));
   if (recovery_.log.last_seen > good) {
-    text += fmt::format("lost: entries {} to {} at least, acknowledged writes among them\n", raw(good) + 1,
+    text += fmt::format("lost: at least entries {} to {}, including acknowledged writes\n", raw(good) + 1,
                         raw(recovery_.log.last_seen));
   } else {
-    text += fmt::format("lost: whatever followed entry {}; how much cannot be told\n", raw(good));
+    text += fmt::format("lost: an unknown number of entries after entry {}\n", raw(good));
   }
   return text +
-         "not for a server whose configuration lists others: they fill it again\n"
-         "clients that have seen what is lost must start new sessions; files in the quarantine are never read again\n";
+         "do not repair a server whose configuration lists other servers: it resyncs from the leader\n"
+         "clients that have seen the lost writes must start new sessions; quarantined files are never read again\n";
 }
 
 Result<void> Repair::copy(const std::string& path) {
@@ -228,7 +226,7 @@ Result<RepairReport> repair(Disk& disk, const Paths& paths, const Executor& exec
     return std::unexpected(recovery.error());
   }
   if (!is_log_named && lacks_whole_log(*directory, *recovery)) {
-    return failure(ErrorCode::refused, fmt::format("{} holds no log, though this server had one: name its directory "
+    return failure(ErrorCode::refused, fmt::format("{} holds no log, but this server had one: pass its directory "
                                                    "(dataLogDir) with --log-dir, or {} itself if the log is lost",
                                                    paths.data, paths.data));
   }
@@ -249,7 +247,7 @@ Result<RepairReport> repair(Disk& disk, const Paths& paths, const Executor& exec
     return std::unexpected(after.error());
   }
   if (!after->may_start()) {
-    return failure(ErrorCode::corrupt, fmt::format("the repair did not succeed; what was cut is in {}:\n{}",
+    return failure(ErrorCode::corrupt, fmt::format("the repair failed; the removed data is in {}:\n{}",
                                                    repair.quarantine(), describe(*directory, *after)));
   }
   return report;

@@ -120,7 +120,7 @@ Result<void> SnapshotReader::read_footer() {
     return damaged(file_, end_, footer.error());
   }
   if (footer->file_bytes != *size) {
-    return damaged(file_, end_, Error{ErrorCode::corrupt, "the footer names another length of the file"});
+    return damaged(file_, end_, Error{ErrorCode::corrupt, "the file length differs from the length in the footer"});
   }
   footer_ = *footer;
   return {};
@@ -139,7 +139,7 @@ Result<void> SnapshotReader::read_header() {
   offset_ = header->second;
   digest_ = wire::extend_digest(0, ByteView{*bytes}.substr(0, header->second));
   if (header_.point.index != file_.index) {
-    return damaged(file_, 0, Error{ErrorCode::corrupt, "the header names another index than the file's name"});
+    return damaged(file_, 0, Error{ErrorCode::corrupt, "the index in the header differs from the file name"});
   }
   return {};
 }
@@ -315,7 +315,7 @@ Result<wire::SnapshotHeader> load_snapshot(DataDirectory& directory, const Snaps
     return std::unexpected(coming.error());
   }
   if (items != reader->items()) {
-    return damaged(file, 0, Error{ErrorCode::corrupt, "the footer names another number of items"});
+    return damaged(file, 0, Error{ErrorCode::corrupt, "the number of items differs from the count in the footer"});
   }
   if (sink.finish) {
     if (auto finished = sink.finish(); !finished) {

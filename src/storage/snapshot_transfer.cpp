@@ -88,7 +88,7 @@ Result<std::optional<raft::SnapshotChunk>> SnapshotSender::read(const raft::Snap
     return std::unexpected(got.error());
   }
   if (*got != bytes.size()) {
-    return failure(ErrorCode::corrupt, fmt::format("the snapshot of entry {} has become shorter while it was read",
+    return failure(ErrorCode::corrupt, fmt::format("the snapshot at entry {} was truncated while it was being read",
                                                    raw(open.id.point.index)));
   }
   chunk.bytes = Blob::adopt(std::move(bytes));
@@ -117,8 +117,9 @@ Result<void> SnapshotReceiver::begin(const raft::SnapshotWrite& part) {
   if (free && *free < part.total) {
     return failure(
         ErrorCode::no_space,
-        fmt::format("it has {} bytes, and {} has {} free; what a repair has set aside in {} may go", part.total,
-                    directory_->snapshot_directory(), *free, set_aside_paths(directory_->paths()).data));
+        fmt::format(
+            "it needs {} bytes, but {} has {} free; free some space, for example by deleting quarantined files in {}",
+            part.total, directory_->snapshot_directory(), *free, set_aside_paths(directory_->paths()).data));
   }
   auto file = directory_->disk().open(path(), Disk::Open::create_new);
   if (!file) {
@@ -139,9 +140,10 @@ Result<std::uint64_t> SnapshotReceiver::write(const raft::SnapshotWrite& part) {
   if (part.offset == 0) {
     done = begin(part);
   } else if (file_ == nullptr || part.id != id_ || part.total != total_ || part.offset != stored_) {
-    done = failure(ErrorCode::invalid,
-                   fmt::format("a part at {} of the snapshot of entry {} does not continue the {} bytes that are here",
-                               part.offset, raw(part.id.point.index), stored_));
+    done = failure(
+        ErrorCode::invalid,
+        fmt::format("the chunk at offset {} of the snapshot at entry {} does not follow the {} bytes received so far",
+                    part.offset, raw(part.id.point.index), stored_));
   }
   if (done) {
     done = file_->write(part.offset, part.bytes.view());
@@ -162,7 +164,7 @@ Result<std::uint64_t> SnapshotReceiver::write(const raft::SnapshotWrite& part) {
 Result<wire::SnapshotHeader> SnapshotReceiver::check(const raft::SnapshotId& id, const SnapshotSink& sink,
                                                      const Executor& executor) {
   if (file_ == nullptr || id != id_ || stored_ != total_) {
-    return failure(ErrorCode::invalid, "the snapshot that is to be installed was not received whole");
+    return failure(ErrorCode::invalid, "the snapshot to install is incomplete");
   }
   const SnapshotSink nobody{.reset = [] {}, .item = [](const tree::SnapshotItem&) -> Result<void> { return {}; }};
   auto header = load_snapshot(*directory_, SnapshotFile{.path = path(), .index = id.point.index, .bytes = total_},
@@ -171,11 +173,12 @@ Result<wire::SnapshotHeader> SnapshotReceiver::check(const raft::SnapshotId& id,
     return header;
   }
   if (header->point != id.point || header->configuration_entry != id.configuration) {
-    return failure(ErrorCode::corrupt, fmt::format("the snapshot of entry {} of term {} came under the name of another",
-                                                   raw(header->point.index), raw(header->point.term)));
+    return failure(ErrorCode::corrupt,
+                   fmt::format("received the snapshot at entry {} of term {}, but a different one was announced",
+                               raw(header->point.index), raw(header->point.term)));
   }
   if (is_foreign(*header, directory_->identity())) {
-    return failure(ErrorCode::invalid, "the snapshot is another cluster's (R-120)");
+    return failure(ErrorCode::invalid, "the snapshot belongs to another cluster");
   }
   if (auto synced = file_->sync(); !synced) {
     return failure(ErrorCode::io, synced.error().message);

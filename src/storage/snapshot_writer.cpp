@@ -20,7 +20,7 @@ bool was_removed(const Error& error) {
   return error.code == ErrorCode::not_found;
 }
 std::unexpected<Error> removed(const std::string& path) {
-  return failure(ErrorCode::refused, path + " was removed while it was written");
+  return failure(ErrorCode::refused, path + " was removed while it was being written");
 }
 
 }  // namespace

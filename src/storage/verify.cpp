@@ -25,26 +25,56 @@ Result<void> open_ready_files(const DataDirectory& directory, Disk& disk) {
   return {};
 }
 
-std::string describe_log(const Recovery& recovery) {
-  const raft::Recovered& recovered = recovery.log.recovered;
-  std::string text = fmt::format("log: {} segments, {} records in {} bytes read", recovery.log.segments,
-                                 recovery.log.records, recovery.log.bytes);
-  if (recovered.entries.empty()) {
-    return text + fmt::format("; no entries after {}\n", raw(recovered.snapshot.index));
+std::string counted(std::uint64_t count, std::string_view one, std::string_view many) {
+  return fmt::format("{} {}", count, count == 1 ? one : many);
+}
+
+std::string describe_snapshots(const Recovery& recovery, bool is_verbose) {
+  if (recovery.snapshot) {
+    return fmt::format("snapshots: {}, the newest valid one is {} (entry {}, {} bytes)\n", recovery.snapshots,
+                       recovery.snapshot->path, raw(recovery.snapshot->index), recovery.snapshot->bytes);
   }
-  return text + fmt::format("; entries {} to {} follow the snapshot, {} of them known to be committed\n",
-                            raw(recovered.entries.front().index), raw(recovered.entries.back().index),
-                            raw(recovered.commit_hint) - raw(recovered.snapshot.index));
+  if (recovery.snapshots > 0) {
+    return fmt::format("snapshots: {}, none of them valid\n", recovery.snapshots);
+  }
+  return is_verbose ? "snapshots: 0\n" : "";
+}
+
+std::string describe_log(const Recovery& recovery, bool is_verbose) {
+  const raft::Recovered& recovered = recovery.log.recovered;
+  std::string text;
+  const auto add = [&](std::uint64_t count, std::string_view one, std::string_view many) {
+    if (count > 0 || is_verbose) {
+      text += (text.empty() ? "log: " : ", ") + counted(count, one, many);
+    }
+  };
+  add(recovery.log.segments, "segment", "segments");
+  add(recovery.log.records, "record", "records");
+  add(recovery.log.bytes, "byte", "bytes");
+  if (!recovered.entries.empty()) {
+    text +=
+        fmt::format("; entries {} to {}", raw(recovered.entries.front().index), raw(recovered.entries.back().index));
+    add(raw(recovered.commit_hint) - raw(recovered.snapshot.index), "known to be committed", "known to be committed");
+  }
+  return text.empty() ? text : text + "\n";
+}
+
+// The data that a server would load from an intact directory.
+std::string describe_contents(const Recovery& recovery) {
+  const std::size_t count = recovery.log.recovered.entries.size();
+  const std::string entries = count == 0 ? "no log entries" : counted(count, "log entry", "log entries");
+  return recovery.snapshot ? fmt::format("{} after the snapshot at entry {}", entries, raw(recovery.snapshot->index))
+                           : entries + ", no snapshot yet";
 }
 
 // What a start would cost now.
 std::string describe_loss(const Recovery& recovery) {
   const Index good = recovery.log.position.last_index;
   if (recovery.log.last_seen > good) {
-    return fmt::format("everything up to entry {} is good; behind it, up to entry {} can still be seen", raw(good),
+    return fmt::format("entries up to {} are intact; later entries up to {} are still visible", raw(good),
                        raw(recovery.log.last_seen));
   }
-  return fmt::format("everything up to entry {} is good; how many entries followed cannot be told", raw(good));
+  return fmt::format("entries up to {} are intact; the number of later entries is unknown", raw(good));
 }
 
 }  // namespace
@@ -58,32 +88,25 @@ Verdict judge(const Recovery& recovery) {
   return sound ? Verdict::sound : Verdict::damaged_spares;
 }
 
-std::string describe(const DataDirectory& directory, const Recovery& recovery) {
+std::string describe(const DataDirectory& directory, const Recovery& recovery, bool is_verbose) {
   const Identity& identity = directory.identity();
   std::string text =
       fmt::format("data directory {}: server {}, cluster {:016x}{:016x}, start counter {}\n", directory.paths().data,
                   raw(identity.node), identity.cluster_high, identity.cluster_low, identity.starts);
-  text += recovery.snapshot
-              ? fmt::format("snapshots: {}, the newest good one is {} (entry {}, {} bytes)\n", recovery.snapshots,
-                            recovery.snapshot->path, raw(recovery.snapshot->index), recovery.snapshot->bytes)
-              : fmt::format("snapshots: {}, none of them good\n", recovery.snapshots);
-  text += describe_log(recovery);
+  text += describe_snapshots(recovery, is_verbose) + describe_log(recovery, is_verbose);
   for (const Damage& damage : recovery.damage) {
     text += fmt::format("- {}\n", describe(damage));
   }
   switch (judge(recovery)) {
     case Verdict::sound:
-      return text + "sound: a server starts from this directory, and nothing that it acknowledged is missing\n";
+      return text + fmt::format("OK: {}\n", describe_contents(recovery));
     case Verdict::damaged_spares:
       return text +
-             "damaged, without loss: a server starts from this directory and nothing that it acknowledged is missing, "
-             "but what is named above could not replace a copy that fails later; look at the disk, and let the server "
-             "take two new snapshots\n";
+             "WARNING: damaged without data loss; a server can start. Check the disk, and let the server take two new "
+             "snapshots\n";
     case Verdict::stops_start:
-      return text + fmt::format(
-                        "damaged: acknowledged entries may be missing, so no server starts from this directory "
-                        "({})\n",
-                        describe_loss(recovery));
+      return text + fmt::format("DAMAGED: acknowledged writes may be missing, so a server will not start ({})\n",
+                                describe_loss(recovery));
   }
   return text;
 }
@@ -93,7 +116,7 @@ Result<Recovery> recover_everything(DataDirectory& directory, const Executor& ex
   return recover(directory, sink, executor, RecoverOptions{.everything = true});
 }
 
-Result<VerifyReport> verify(Disk& disk, const Paths& paths, const Executor& executor) {
+Result<VerifyReport> verify(Disk& disk, const Paths& paths, const Executor& executor, bool is_verbose) {
   auto directory = DataDirectory::inspect(disk, paths);
   if (!directory) {
     return std::unexpected(directory.error());
@@ -105,7 +128,7 @@ Result<VerifyReport> verify(Disk& disk, const Paths& paths, const Executor& exec
   if (!recovery) {
     return std::unexpected(recovery.error());
   }
-  return VerifyReport{judge(*recovery), describe(*directory, *recovery)};
+  return VerifyReport{judge(*recovery), describe(*directory, *recovery, is_verbose)};
 }
 
 }  // namespace quorate::storage

@@ -22,11 +22,12 @@ struct VerifyReport {
 };
 
 // Changes nothing. Errors: what kept it from reading, as a server that is running on the directory (busy).
-Result<VerifyReport> verify(Disk& disk, const Paths& paths, const Executor& executor);
+// The text includes counters that are zero only if `is_verbose`.
+Result<VerifyReport> verify(Disk& disk, const Paths& paths, const Executor& executor, bool is_verbose = false);
 
 // The report on what recover(.., everything) found; for repair as well.
 [[nodiscard]] Verdict judge(const Recovery& recovery);
-[[nodiscard]] std::string describe(const DataDirectory& directory, const Recovery& recovery);
+[[nodiscard]] std::string describe(const DataDirectory& directory, const Recovery& recovery, bool is_verbose = false);
 
 // Recovers with a sink that only counts.
 Result<Recovery> recover_everything(DataDirectory& directory, const Executor& executor);

@@ -94,10 +94,9 @@ Result<Spare> Wal::State::take_file(std::uint64_t bytes) {
   if (done.error().code != ErrorCode::no_space) {
     return std::unexpected(done.error());
   }
-  return failure(ErrorCode::no_space,
-                 fmt::format("the disk is full, and no file that was kept ready for a start has the {} bytes that this "
-                             "one needs; free that much and start again: {}",
-                             bytes, done.error().message));
+  return failure(ErrorCode::no_space, fmt::format("the disk is full, and no preallocated file has the {} bytes needed "
+                                                  "to start; free that much space and restart: {}",
+                                                  bytes, done.error().message));
 }
 
 // Half of the reserve is enough for a start. The other half is the next one's, should a crash end this one before it

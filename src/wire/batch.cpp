@@ -59,10 +59,10 @@ Result<BatchHeader> decode_batch_header(ByteView bytes) {
   header.time = WallTime{static_cast<std::int64_t>(unpacker.read_fixed64())};
   header.count = unpacker.read_fixed32();
   if ((mark & magic_mask) != magic) {
-    return corrupt("no batch starts here");
+    return corrupt("no batch header found");
   }
   if (header.bytes > bytes.size() || header.bytes > batch_encoded_bytes_max) {
-    return corrupt("longer than the bytes that are there");
+    return corrupt("longer than the remaining data");
   }
   if (sum != sum_of(bytes.substr(0, header.bytes))) {
     return corrupt("the checksum does not match");
@@ -105,7 +105,7 @@ Result<void> decode_entries(const Blob& bytes, const BatchHeader& header, std::v
     index = next(index);
   }
   if (!unpacker.finished()) {
-    return corrupt("bytes behind the last entry");
+    return corrupt("trailing bytes after the last entry");
   }
   return {};
 }

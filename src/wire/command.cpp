@@ -238,7 +238,7 @@ Result<ChangeRefusal> decode_change_refusal(ByteView bytes) {
   refusal.decided = Term{unpacker.read_varint()};
   refusal.asked = Index{unpacker.read_varint()};
   if (!unpacker.finished()) {
-    return corrupt("a refused change of the members");
+    return corrupt("a refused membership change");
   }
   return refusal;
 }

@@ -118,7 +118,7 @@ std::string_view broken_rule(const raft::Configuration& configuration) {
   }
   const bool all_outgoing = std::ranges::all_of(
       members, [&](const raft::Member& member) { return !is_leaving_vote(member.role) || is_outgoing(member.id); });
-  return all_outgoing ? std::string_view{} : "a member that leaves a vote which it does not have";
+  return all_outgoing ? std::string_view{} : "a departing voter that is not a voter";
 }
 
 void encode_configuration(std::string& out, const raft::Configuration& configuration) {

@@ -144,7 +144,7 @@ Result<paxos::FoundingMessage> decode_founding_message(const Frame& frame) {
   paxos::FoundingMessage message;
   pass_fields(reader, message);
   if (frame.type != FrameType::founding || !reader.finished()) {
-    return failure(ErrorCode::corrupt, "founding message: it does not decode, or says what no server can mean");
+    return failure(ErrorCode::corrupt, "bootstrap message: malformed or invalid");
   }
   return message;
 }

@@ -72,7 +72,7 @@ Result<paxos::FoundingState> decode_content(ByteView content) {
   state.decree = unpack_decree(unpacker);
   const ByteView cluster = unpacker.read_sized();
   if (!unpacker.finished()) {
-    return failure(ErrorCode::corrupt, "the founding's record does not decode");
+    return failure(ErrorCode::corrupt, "the bootstrap record does not decode");
   }
   if (!cluster.empty()) {
     Result<paxos::Cluster> decoded = paxos::decode_cluster(cluster);
@@ -117,7 +117,7 @@ Result<paxos::FoundingState> decode_founding_record(ByteView bytes) {
     return newer_than_known("founding", "version " + std::to_string(written));
   }
   if (unpacker.read_fixed64() != checksum(bytes.substr(0, covered)) || !unpacker.finished() || mark != magic) {
-    return failure(ErrorCode::corrupt, "the founding's record is damaged");
+    return failure(ErrorCode::corrupt, "the bootstrap record is damaged");
   }
   return decode_content(content);
 }

@@ -70,7 +70,7 @@ Result<SegmentHeader> decode_segment_header(ByteView block) {
   Unpacker unpacker(block);
   SegmentHeader header;
   if (unpacker.read_fixed64() != segment_mark) {
-    return failure(ErrorCode::corrupt, "log segment: no header stands at its start");
+    return failure(ErrorCode::corrupt, "log segment: the header is missing");
   }
   const auto sum = get_little<std::uint64_t>(block.data() + segment_checksum_at);
   if (sum != checksum(block.substr(0, segment_checksum_at))) {

@@ -114,13 +114,13 @@ Result<std::optional<Frame>> FrameReader::next() {
   const auto type = get_little<std::uint32_t>(bytes.data() + type_at);
   const FrameRule* const rule = type <= 0xFF ? find_frame_rule(static_cast<FrameType>(type)) : nullptr;
   if (rule == nullptr || !may_come_on(*rule, lane_)) {
-    return corrupt("of a type that does not belong here");
+    return corrupt("unexpected frame type");
   }
   if (payload_bytes > rule->payload_bytes_max) {
-    return corrupt("longer than its type can be");
+    return corrupt("too long for its type");
   }
   if (get_little<std::uint64_t>(bytes.data() + sequence_at) != counter_.next) {
-    return corrupt("not the one that is due");
+    return corrupt("out of sequence");
   }
   const std::size_t whole = frame_header_bytes + payload_bytes;
   if (bytes.size() < whole) {

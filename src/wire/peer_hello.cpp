@@ -79,21 +79,21 @@ std::unexpected<Error> corrupt(const char* what) {
 Result<std::optional<std::size_t>> whole_bytes(ByteView bytes, std::string_view mark, std::size_t bytes_min) {
   const std::size_t marked = std::min(bytes.size(), mark.size());
   if (bytes.substr(0, marked) != mark.substr(0, marked)) {
-    return corrupt("no server of quorate speaks there");
+    return corrupt("the remote side is not a Quorate server");
   }
   if (bytes.size() < length_end) {
     return std::nullopt;
   }
   const std::size_t length = get_little<std::uint32_t>(bytes.data() + checked_from);
   if (length < bytes_min || length > hello_bytes_max) {
-    return corrupt("a greeting of an impossible length");
+    return corrupt("invalid handshake length");
   }
   if (bytes.size() < length) {
     return std::nullopt;
   }
   if (checksum(bytes.substr(checked_from, length - checked_from)) !=
       get_little<std::uint64_t>(bytes.data() + checksum_at)) {
-    return corrupt("a greeting whose checksum does not match");
+    return corrupt("the handshake's checksum does not match");
   }
   return length;
 }
@@ -115,29 +115,29 @@ std::string_view name_of(Lane lane) {
 std::string_view describe(Verdict verdict) {
   switch (verdict) {
     case Verdict::welcome:
-      return "it is welcome";
+      return "accepted";
     case Verdict::version:
-      return "the two have no version of the peer protocol in common: upgrade one landing at a time";
+      return "the servers have no peer protocol version in common: upgrade one release at a time";
     case Verdict::feature_level:
-      return "one of the two is too old to read what the other's cluster writes: upgrade it";
+      return "one server is too old to read the data of the other's cluster: upgrade it";
     case Verdict::wrong_receiver:
       return "another server id answers at this address: compare the server lines and the myid files";
     case Verdict::foreign_cluster:
-      return "the two belong to different clusters";
+      return "the servers belong to different clusters";
     case Verdict::no_cluster:
-      return "one of the two is in no cluster yet";
+      return "one of the servers has not joined a cluster yet";
     case Verdict::removed:
-      return "the cluster has removed this data directory: a new one may join";
+      return "the cluster has removed this data directory: rejoin with an empty one";
     case Verdict::incarnation:
       return "another data directory is connected under the same server id: compare the myid files";
     case Verdict::outdated:
-      return "a later start or connection of this server is known";
+      return "a newer start or connection of this server has been seen";
     case Verdict::busy:
       return "too many connections are open";
     case Verdict::wanted_anew:
-      return "the cluster has removed this data directory, and asks for its server with a new one";
+      return "the cluster has removed this data directory and expects the server to rejoin with an empty one";
   }
-  return "a reason that only a newer version knows";
+  return "unknown reason from a newer version";
 }
 
 std::optional<std::uint16_t> common_version(VersionRange a, VersionRange b) {
@@ -193,7 +193,7 @@ Result<std::optional<Greeting<Hello>>> decode_hello(ByteView bytes) {
   hello.lane = static_cast<Lane>(unpacker.read_byte());
   hello.connection = unpacker.read_fixed64();
   if (!is_possible(hello)) {
-    return corrupt("a hello that contradicts itself");
+    return corrupt("inconsistent handshake request");
   }
   return Greeting<Hello>{.value = hello, .bytes = **length};
 }
@@ -210,7 +210,7 @@ Result<std::optional<Greeting<HelloAnswer>>> decode_hello_answer(ByteView bytes)
   answer.sender = read_identity(unpacker);
   answer.verdict = static_cast<Verdict>(unpacker.read_byte());
   if (!is_possible(answer.versions, answer.sender)) {
-    return corrupt("an answer that contradicts itself");
+    return corrupt("inconsistent handshake response");
   }
   return Greeting<HelloAnswer>{.value = answer, .bytes = **length};
 }

@@ -118,7 +118,7 @@ TEST(peer_hello, reads_those_of_a_newer_version) {
   with_new_verdict.back() = 99;
   const auto answered = decode_hello_answer(summed(with_new_verdict));
   ASSERT_TRUE(answered && *answered);
-  EXPECT_EQ(describe((*answered)->value.verdict), "a reason that only a newer version knows");
+  EXPECT_EQ(describe((*answered)->value.verdict), "unknown reason from a newer version");
 }
 
 // S-301, S-304: a missing or odd part means no. Offsets are those of docs/internals/formats/peer.md.

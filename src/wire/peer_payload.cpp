@@ -141,7 +141,7 @@ constexpr std::array own_types = {FrameType::stream_writes, FrameType::stream_ex
 static_assert(own_types.size() + 1 == std::variant_size_v<PeerMessage>);
 
 std::unexpected<Error> impossible() {
-  return failure(ErrorCode::corrupt, "peer message: it does not decode, or says what no server can mean");
+  return failure(ErrorCode::corrupt, "peer message: malformed or invalid");
 }
 
 // The batches that end an append.

@@ -125,7 +125,7 @@ Result<ServerLine> parse_server_line(std::string_view key, std::string_view valu
   line.id = *id;
   const std::vector<std::string_view> parts = split(value, ';');
   if (parts.size() > 3) {
-    return malformed("more than a client and a secure client port");
+    return malformed("too many ports: only a client port and a secure client port are allowed");
   }
   for (const std::string_view address : split(parts[0], '|')) {
     if (Result<void> parsed = parse_address(address, line); !parsed) {

@@ -109,7 +109,7 @@ Result<void> read_configuration(Unpacker& unpacker, SnapshotHeader& header) {
     read_first_members(unpacker, header.configuration);
     // What is read is written again with the next snapshot, whose encoder takes no other configurations.
     if (unpacker.ok() && !broken_rule(header.configuration).empty()) {
-      return corrupt("the configuration breaks a rule");
+      return corrupt("the configuration is invalid");
     }
     return {};
   }
@@ -190,10 +190,10 @@ Result<std::pair<SnapshotHeader, std::size_t>> decode_snapshot_header(ByteView b
   const std::size_t length = fixed.read_fixed32();
   const std::uint64_t sum = fixed.read_fixed64();
   if (mark != header_mark) {
-    return corrupt("no header stands at its start");
+    return corrupt("the header is missing");
   }
   if (length > bytes.size() - header_fixed_bytes || length > snapshot_header_bytes_max) {
-    return corrupt("the header is cut off");
+    return corrupt("the header is truncated");
   }
   if (sum != header_sum(bytes, length)) {
     return corrupt("the header's checksum does not match");
@@ -242,7 +242,7 @@ struct BlockHeader {
 
 Result<BlockHeader> decode_block_header(ByteView bytes) {
   if (bytes.size() < snapshot_block_header_bytes) {
-    return corrupt("a block is cut off");
+    return corrupt("a block is truncated");
   }
   Unpacker unpacker(bytes.substr(0, snapshot_block_header_bytes));
   BlockHeader header;
@@ -252,7 +252,7 @@ Result<BlockHeader> decode_block_header(ByteView bytes) {
   header.compressed_bytes = unpacker.read_fixed32();
   header.codec = unpacker.read_fixed32();
   if (mark != block_mark) {
-    return corrupt("no block stands where one should");
+    return corrupt("a block header is missing");
   }
   const bool stored_whole = header.codec != codec_stored || header.compressed_bytes == header.raw_bytes;
   if (header.raw_bytes > snapshot_block_raw_bytes_max || header.compressed_bytes > header.raw_bytes || !stored_whole) {
@@ -280,7 +280,7 @@ Result<BlockFrame> peek_block(ByteView bytes) {
   frame.raw_bytes = header->raw_bytes;
   frame.bytes = snapshot_block_header_bytes + header->compressed_bytes;
   if (frame.bytes > bytes.size()) {
-    return corrupt("a block is cut off");
+    return corrupt("a block is truncated");
   }
   if (header->checksum != checksum(bytes.substr(block_checked_from, frame.bytes - block_checked_from))) {
     return corrupt("a block's checksum does not match");
@@ -343,7 +343,7 @@ Result<SnapshotFooter> decode_snapshot_footer(ByteView last_bytes) {
   footer.digest = unpacker.read_fixed64();
   const std::size_t checked = unpacker.position();
   if (mark != footer_mark) {
-    return corrupt("no footer stands at its end: it was never finished, or it is cut off");
+    return corrupt("the footer is missing: the file is unfinished or truncated");
   }
   if (unpacker.read_fixed64() != checksum(bytes.substr(0, checked))) {
     return corrupt("the footer's checksum does not match");

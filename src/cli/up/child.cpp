@@ -56,11 +56,11 @@ Result<Child> Child::start(const std::string& config_path, const std::string& lo
     become_server(config_path.c_str(), log.number(), nothing.number(), parent);
   }
   if (pid < 0) {
-    return std::unexpected(net::system_error("a new process", errno));
+    return std::unexpected(net::system_error("cannot start a process", errno));
   }
   net::Descriptor handle(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
   if (!handle.is_open()) {
-    const Error error = net::system_error("watching a new process", errno);
+    const Error error = net::system_error("cannot monitor a new process", errno);
     (void)::kill(pid, SIGKILL);
     (void)::waitpid(pid, nullptr, 0);
     return std::unexpected(error);

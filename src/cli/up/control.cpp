@@ -67,12 +67,11 @@ void limit_waits(const net::Descriptor& socket, time_t seconds) {
 }
 
 std::unexpected<Error> trouble_with(const std::string& directory, int error) {
-  return failure(ErrorCode::refused,
-                 error == EAGAIN
-                     ? fmt::format("the quorate up of {} does not answer: it is stopped (fg lets it go on), or "
-                                   "waits until somebody reads what it prints",
-                                   directory)
-                     : fmt::format("the quorate up of {} has ended", directory));
+  return failure(ErrorCode::refused, error == EAGAIN
+                                         ? fmt::format("quorate up in {} does not respond: it is suspended (resume it "
+                                                       "with fg), or its output is not being read",
+                                                       directory)
+                                         : fmt::format("quorate up in {} has exited", directory));
 }
 
 }  // namespace
@@ -103,11 +102,11 @@ Result<ControlPort> ControlPort::open(const std::string& directory) {
   net::Descriptor socket = open_socket(SOCK_NONBLOCK);
   if (::bind(socket.number(), name->data(), name->bytes) != 0 || ::listen(socket.number(), 8) != 0) {
     if (errno == EADDRINUSE) {
-      return failure(ErrorCode::busy, fmt::format("another quorate up runs the servers in {}: quorate up status "
-                                                  "--data-dir {} shows them",
-                                                  directory, directory));
+      return failure(ErrorCode::busy,
+                     fmt::format("another quorate up is running in {}; see quorate up status --data-dir {}", directory,
+                                 directory));
     }
-    return std::unexpected(net::system_error("a local socket", errno));
+    return std::unexpected(net::system_error("cannot create the control socket", errno));
   }
   return ControlPort(std::move(socket));
 }
@@ -131,11 +130,12 @@ Result<std::string> ask(const std::string& directory, const Order& order) {
   const uid_t user = user_behind(socket);
   if (error != 0 || (user != ::geteuid() && user != 0 && user != name->owner)) {
     return failure(ErrorCode::not_found,
-                   fmt::format("no quorate up runs servers in {}: start one, or name its --data-dir", directory));
+                   fmt::format("quorate up is not running in {}: start it, or pass its --data-dir", directory));
   }
   if (!may_ask(::geteuid(), user)) {
-    return failure(ErrorCode::refused,
-                   fmt::format("the quorate up of {} is another user's: ask as that one, or as root", directory));
+    return failure(
+        ErrorCode::refused,
+        fmt::format("quorate up in {} belongs to another user: run this command as that user or as root", directory));
   }
   const std::string question = describe(order);
   std::array<char, answer_bytes_max> bytes;

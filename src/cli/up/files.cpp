@@ -58,22 +58,19 @@ Result<void> write_files_of(const Layout& layout, const Place& place) {
   std::error_code error;
   std::filesystem::create_directories(place.directory, error);
   if (error) {
-    return failure(ErrorCode::io, fmt::format("{} cannot be made: {}", place.directory, error.message()));
+    return failure(ErrorCode::io, fmt::format("cannot create {}: {}", place.directory, error.message()));
   }
   const std::string config = place.directory + "/zoo.cfg";
   if (says_something(config) && first_line(config) != config_mark) {
-    return failure(
-        ErrorCode::refused,
-        fmt::format("{} was not written by quorate up, which would replace it: run quorate serve --config {}, "
-                    "or give another --data-dir",
-                    config, config));
+    return failure(ErrorCode::refused, fmt::format("{} was not written by quorate up and would be overwritten: run "
+                                                   "quorate serve --config {}, or use another --data-dir",
+                                                   config, config));
   }
   const std::string id = place.directory + "/myid";
   const std::string number = std::to_string(place.number);
   if (says_something(id) && first_line(id) != number) {
-    return failure(ErrorCode::refused, fmt::format("{} says server {}, but this would be server {}: give another "
-                                                   "--data-dir",
-                                                   id, first_line(id), number));
+    return failure(ErrorCode::refused, fmt::format("{} contains server id {}, expected {}: use another --data-dir", id,
+                                                   first_line(id), number));
   }
   if (Result<void> written = write(place.directory, "myid", number + "\n"); !written) {
     return written;

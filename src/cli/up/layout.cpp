@@ -30,21 +30,21 @@ Result<Layout> plan_layout(const Wishes& wishes, int found) {
     return wrong(fmt::format("--servers: {} is not a number from 1 to {}", count, servers_max));
   }
   if (count < found) {
-    return wrong(fmt::format(
-        "{0} holds a cluster of {1} servers, which may not work with {2}: leave --servers out, or give another "
-        "--data-dir. For fewer: quorate members remove, stop, delete {0}/serverN and its line in {0}/zoo.cfg",
-        wishes.directory, found, count));
+    return wrong(
+        fmt::format("{0} holds a cluster of {1} servers, which may not work with {2}: omit --servers, or use another "
+                    "--data-dir. To shrink it, run quorate members remove, stop the cluster, and delete {0}/serverN "
+                    "and its line in {0}/zoo.cfg",
+                    wishes.directory, found, count));
   }
   const int peer_port = wishes.peer_port ? *wishes.peer_port : wishes.client_port + peer_distance;
   const int port_last = std::max<int>(wishes.client_port, peer_port + election_distance) + count - 1;
   if (port_last > UINT16_MAX) {
-    return wrong(
-        fmt::format("the ports up to {} that {} servers need do not exist: give lower ones with --client-port "
-                    "and --peer-port",
-                    port_last, count));
+    return wrong(fmt::format(
+        "ports up to {} are needed for {} servers, but the highest port is 65535: lower --client-port and --peer-port",
+        port_last, count));
   }
   if (std::abs(peer_port - wishes.client_port) < count) {
-    return wrong("--client-port and --peer-port: each server takes the next port of both, and they overlap");
+    return wrong("the port ranges of --client-port and --peer-port overlap: each server needs one port from each");
   }
   Layout layout{.servers = {}, .settings = wishes.settings, .super_digest = {}};
   for (int number = 1; number <= count; ++number) {

@@ -72,27 +72,28 @@ Outcome Member::start_again() {
 Outcome Member::pause(bool pauses) {
   const State wanted = pauses ? State::paused : State::running;
   if (state_ != State::running && state_ != State::paused) {
-    return {.kind = Outcome::Kind::refused, .text = fmt::format("server {} is ending", place_.number)};
+    return {.kind = Outcome::Kind::refused, .text = fmt::format("server {} is shutting down", place_.number)};
   }
   if (state_ == wanted) {
     return {.kind = Outcome::Kind::refused,
-            .text = fmt::format("server {} {}", place_.number, pauses ? "is paused already" : "is not paused")};
+            .text = fmt::format("server {} {}", place_.number, pauses ? "is already paused" : "is not paused")};
   }
   child_->signal(pauses ? SIGSTOP : SIGCONT);
   state_ = wanted;
-  return {.text = fmt::format("server {} {}", place_.number, pauses ? "is paused" : "goes on")};
+  return {.text = fmt::format("server {} {}", place_.number, pauses ? "is paused" : "has resumed")};
 }
 
 Outcome Member::obey(Verb verb, MonoTime now) {
   if (verb == Verb::start && child_ && (state_ == State::running || state_ == State::paused)) {
-    return {.kind = Outcome::Kind::refused, .text = fmt::format("server {} runs already", place_.number)};
+    return {.kind = Outcome::Kind::refused, .text = fmt::format("server {} is already running", place_.number)};
   }
   if (!child_) {
     if (verb == Verb::start || verb == Verb::restart) {
       return start_again();
     }
     return {.kind = Outcome::Kind::refused,
-            .text = fmt::format("server {} does not run; quorate up start {} starts it", place_.number, place_.number)};
+            .text = fmt::format("server {} is not running; start it with quorate up start {}", place_.number,
+                                place_.number)};
   }
   if (verb == Verb::pause || verb == Verb::unpause) {
     return pause(verb == Verb::pause);

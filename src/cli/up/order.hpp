@@ -19,12 +19,12 @@ struct VerbInfo {
 };
 
 inline constexpr std::array<VerbInfo, 7> verbs{{
-    {Verb::start, "start", 0, "Start a server that was stopped or has ended"},
+    {Verb::start, "start", 0, "Start a server that is not running"},
     {Verb::stop, "stop", 's', "Stop a server cleanly, as SIGTERM does"},
-    {Verb::kill, "kill", 'k', "End a server at once, as a crash would (kill -9)"},
-    {Verb::pause, "pause", 'p', "Let a server stand still, as a stalled machine does (SIGSTOP)"},
-    {Verb::unpause, "unpause", 'u', "Let a paused server go on"},
-    {Verb::restart, "restart", 'r', "Stop a server if it runs, and start it"},
+    {Verb::kill, "kill", 'k', "Kill a server, as in a crash (SIGKILL)"},
+    {Verb::pause, "pause", 'p', "Pause a server, as on a stalled machine (SIGSTOP)"},
+    {Verb::unpause, "unpause", 'u', "Resume a paused server"},
+    {Verb::restart, "restart", 'r', "Restart a server, or start it if it is not running"},
     {Verb::status, "status", 0, "Show all servers"},
 }};
 

@@ -130,7 +130,7 @@ void Supervisor::take_caller() {
     return;
   }
   if (free == callers_.end()) {
-    caller->answer(false, "too many commands wait for an answer");
+    caller->answer(false, "too many commands are pending; try again");
     return;
   }
   watch(poller_, caller->number(), caller_tags + static_cast<std::uint64_t>(free - callers_.begin()));

@@ -100,7 +100,7 @@ Result<void> Fleet::open(std::size_t count, MonoTime deadline) {
     const MonoTime now = net::monotonic_now();
     if (now >= deadline) {
       return failure(ErrorCode::io, std::to_string(is_standing) + " of " + std::to_string(count) +
-                                        " sessions stand when the time to connect is over" +
+                                        " sessions were established before the connect timeout" +
                                         (losses_.count > 0 ? ": " + losses_.first_reason : std::string()));
     }
     wait(std::min(deadline, after_ms(now, tick_ms)), ready);

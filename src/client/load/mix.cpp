@@ -41,9 +41,9 @@ Result<Mix> Mix::parse(std::string_view text) {
     const std::size_t equals = part.find('=');
     const std::optional<std::size_t> kind = find_kind(part.substr(0, equals));
     if (!kind) {
-      return failure(ErrorCode::invalid, "\"" + std::string(part) +
-                                             "\" is no operation; there are create, set, get, exists, children, "
-                                             "multi and lock");
+      return failure(
+          ErrorCode::invalid,
+          "\"" + std::string(part) + "\" is not an operation; use create, set, get, exists, children, multi or lock");
     }
     const std::optional<std::uint32_t> weight =
         equals == std::string_view::npos ? std::optional<std::uint32_t>(1) : parse_weight(part.substr(equals + 1));

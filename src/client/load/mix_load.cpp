@@ -244,7 +244,7 @@ std::optional<std::string_view> MixLoad::take_lock_step(std::size_t position, st
     cycle.path = std::string(reader.read_string());
     constexpr std::size_t sequence_digits = 10;
     if (cycle.path.size() != directory_bytes + lock_name.size() + sequence_digits) {
-      return "a lock's sequential create names a path of another shape";
+      return "a lock's sequential create returned an unexpected path";
     }
   } else if (cycle.step == lock_listed) {
     if (!lists(body, std::string_view(cycle.path).substr(directory_bytes + 1))) {
@@ -263,9 +263,8 @@ std::string_view MixLoad::judge(std::size_t position, const Slot& slot, ByteView
     return workload_.judge(slot.kind, slot.key, body);
   }
   wire::Reader reader(body);
-  return reader.read_string() == created_path(workers_[position], slot.key)
-             ? std::string_view{}
-             : "create names another path than was asked";
+  return reader.read_string() == created_path(workers_[position], slot.key) ? std::string_view{}
+                                                                            : "create returned an unexpected path";
 }
 
 void MixLoad::take_reply(std::size_t position, const Reply& reply, MonoTime now) {

@@ -33,7 +33,7 @@ Result<void> take_replies(Fleet& fleet, std::size_t position, OnReply on_reply) 
     }
   }
   if (outcome && !fleet.is_open(position)) {
-    return failure(ErrorCode::io, "a connection was lost while znodes were made or removed");
+    return failure(ErrorCode::io, "a connection was lost while creating or removing znodes");
   }
   return outcome;
 }
@@ -65,7 +65,7 @@ Result<void> create_paths(Fleet& fleet, const std::vector<std::string>& paths, M
   };
   while (left > 0) {
     if (net::monotonic_now() >= deadline) {
-      return failure(ErrorCode::io, "the server does not answer in time");
+      return failure(ErrorCode::io, "timed out waiting for the server");
     }
     fleet.wait(deadline, ready);
     for (const std::size_t position : ready) {
@@ -116,7 +116,7 @@ Result<void> Preparation::take_reply(std::size_t position, const Reply& reply) {
     return {};
   }
   if (reply.error != 0 && reply.error != node_exists) {
-    return failure(ErrorCode::refused, "the keys cannot be made: the server answers " + describe_error(reply.error));
+    return failure(ErrorCode::refused, "cannot create the keys: the server returned " + describe_error(reply.error));
   }
   keys_done_ += is_directory ? 0U : 1U;
   return {};

@@ -47,12 +47,12 @@ void WatchLoad::note_event(std::uint64_t latency_us) {
 Result<void> WatchLoad::take(const Incoming& incoming, bool are_events, std::int64_t latency_us) {
   if (const auto* event = std::get_if<WatchEvent>(&incoming)) {
     if (!are_events || left_ == 0 || event->type != data_changed || event->path != path_) {
-      return failure(ErrorCode::invalid, "a watcher was told what it did not ask for");
+      return failure(ErrorCode::invalid, "a watcher received an unexpected event");
     }
     note_event(static_cast<std::uint64_t>(latency_us));
   } else if (const auto* reply = std::get_if<Reply>(&incoming)) {
     if (reply->error != 0) {
-      return failure(ErrorCode::refused, "a watcher was answered " + describe_error(reply->error));
+      return failure(ErrorCode::refused, "a watcher received the error " + describe_error(reply->error));
     }
     left_ -= !are_events && reply->tag == watch_tag ? 1U : 0U;
   }

@@ -211,7 +211,7 @@ std::string_view Workload::judge(Kind kind, std::uint64_t key, ByteView body) {
       return judge_multi(body);
     case Kind::create: {
       wire::Reader reader(body);
-      return reader.read_string() == key_path(key) ? std::string_view{} : "create names another path than was asked";
+      return reader.read_string() == key_path(key) ? std::string_view{} : "create returned an unexpected path";
     }
     case Kind::lock:
       break;
@@ -221,16 +221,16 @@ std::string_view Workload::judge(Kind kind, std::uint64_t key, ByteView body) {
 
 std::string_view Workload::judge_stat(ByteView stat) const {
   if (stat.size() != stat_bytes) {
-    return "a Stat has another length than 68 bytes";
+    return "a Stat is not 68 bytes long";
   }
   return wire::Reader(stat.substr(stat_data_length_offset)).read_int() == static_cast<std::int32_t>(layout_.value_bytes)
              ? std::string_view{}
-             : "a Stat says another data length than was written";
+             : "a Stat's data length differs from what was written";
 }
 
 std::string_view Workload::judge_data(std::uint64_t key, ByteView body) {
   if (body.size() != length_bytes + layout_.value_bytes + stat_bytes) {
-    return "the data has another length than was written";
+    return "the data length differs from what was written";
   }
   place_value(expected_value_, 0, key);
   if (body.substr(length_bytes, layout_.value_bytes) != expected_value_) {
@@ -245,11 +245,11 @@ std::string_view Workload::judge_children(std::uint64_t key, ByteView body) cons
   wire::Reader reader(body);
   const std::int32_t count = reader.read_count(length_bytes);
   if (!reader.ok() || static_cast<std::uint64_t>(count) != expected) {
-    return "the directory has another number of children than were made";
+    return "the number of children differs from the number created";
   }
   for (std::int32_t child = 0; child < count; ++child) {
     if (reader.read_string().size() != 1 + key_digits) {
-      return "a child has another name than was made";
+      return "a child has an unexpected name";
     }
   }
   return {};
@@ -258,10 +258,10 @@ std::string_view Workload::judge_children(std::uint64_t key, ByteView body) cons
 std::string_view Workload::judge_multi(ByteView body) const {
   constexpr std::size_t body_bytes = 3 * multi_header_bytes + stat_bytes;
   if (body.size() != body_bytes) {
-    return "the transaction's results have another shape than its operations";
+    return "the transaction's results do not match its operations";
   }
   if (wire::Reader(body.substr(multi_header_bytes)).read_int() != std::to_underlying(wire::Opcode::set_data)) {
-    return "the transaction's second result is not of setData";
+    return "the transaction's second result is not a setData result";
   }
   return judge_stat(body.substr(2 * multi_header_bytes, stat_bytes));
 }

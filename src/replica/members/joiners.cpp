@@ -136,7 +136,7 @@ std::optional<Joiners::Step> Joiners::promote(const raft::Configuration& current
   promoted_before_ = std::exchange(promoted_, next == NodeId{} ? first : next);
   was_promotion_ = true;
   Step step{.target = current.members,
-            .words = "server " + std::to_string(raw(promoted_)) + " gets its vote as soon as it has caught up"};
+            .words = "server " + std::to_string(raw(promoted_)) + " will be promoted to voter once it has caught up"};
   std::ranges::find(step.target, promoted_, &raft::Member::id)->role = raft::MemberRole::voter;
   return step;
 }
@@ -162,7 +162,7 @@ void Joiners::make_way(std::vector<raft::Member>& members, const std::string& ad
 }
 
 std::optional<Joiners::Step> Joiners::follow_files(const raft::Configuration& current) const {
-  Step step{.target = current.members, .words = "/zookeeper/config follows the server lines, which have changed"};
+  Step step{.target = current.members, .words = "updating /zookeeper/config to match the changed server lines"};
   for (raft::Member& member : step.target) {
     member.address = address_of(member);
   }
@@ -172,7 +172,8 @@ std::optional<Joiners::Step> Joiners::follow_files(const raft::Configuration& cu
 // It was added before it ran.
 Joiners::Step Joiners::welcome(const raft::Configuration& current, const Joiner& joiner) {
   Step step{.target = current.members,
-            .words = "server " + std::to_string(raw(joiner.seat.id)) + ", a member that never ran, has come as " +
+            .words = "server " + std::to_string(raw(joiner.seat.id)) +
+                     ", a member that had never run, has joined with data directory " +
                      paxos::describe(joiner.seat.incarnation).substr(0, 8)};
   raft::Member& member = *std::ranges::find(step.target, joiner.seat.id, &raft::Member::id);
   member.incarnation_high = joiner.seat.incarnation.high;
@@ -183,8 +184,9 @@ Joiners::Step Joiners::welcome(const raft::Configuration& current, const Joiner&
 Joiners::Step Joiners::admit(const raft::Configuration& current, const Joiner& joiner,
                              const wire::ServerLine& line) const {
   Step step{.target = current.members,
-            .words = "server " + std::to_string(line.id) + " is listed and asks to join: it is admitted as " +
-                     (line.observer ? "an observer " : "a voter, once it has caught up, ") +
+            .words = "server " + std::to_string(line.id) + " is listed and asks to join: adding it as " +
+                     (line.observer ? "an observer, with data directory "
+                                    : "a learner until it has caught up and can vote, with data directory ") +
                      paxos::describe(joiner.seat.incarnation).substr(0, 8)};
   make_way(step.target, wire::canonical_value(line));
   step.target.push_back(raft::Member{.id = joiner.seat.id,
@@ -214,8 +216,8 @@ std::optional<Joiners::Step> Joiners::replace(const raft::Configuration& current
   }
   Step step{.target = current.members,
             .words = "server " + std::to_string(raw(former.id)) +
-                     " has come back with an empty data directory: its former self is removed (if that one still has "
-                     "its disk, another server uses its number)",
+                     " came back with an empty data directory: removing its old incarnation (if the old one is still "
+                     "running, two servers share this id)",
             .is_warning = true};
   std::erase_if(step.target, [&](const raft::Member& member) { return member.id == former.id; });
   return step;

@@ -256,7 +256,7 @@ void expect_that_it_stops(bool is_leader) {
   write_entries(cluster, client, 600);
   cluster.run_ms(3000);
   ASSERT_TRUE(cluster.machine(ill).divergence);
-  EXPECT_NE(cluster.machine(ill).divergence->find("is not the majority's"), std::string::npos);
+  EXPECT_NE(cluster.machine(ill).divergence->find("differs from the majority's"), std::string::npos);
   EXPECT_FALSE(client.is_closed());
   EXPECT_EQ(client.create("/b").error, 0);  // The others go on.
   EXPECT_FALSE(cluster.machine(ill % 3 + 1).divergence);

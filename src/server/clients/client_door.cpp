@@ -26,7 +26,7 @@ ClientDoor::ClientDoor(net::Poller& poller, ClientLimits& limits, std::vector<ne
 
 void ClientDoor::open() {
   if (limits_.is_tight()) {
-    log_warning(fmt::format("only {} descriptors may be open (ulimit -n), so no more than {} clients are served",
+    log_warning(fmt::format("the open file limit is {}, which allows only {} clients; raise ulimit -n to serve more",
                             limits_.descriptors_max(), limits_.descriptors_max() - limits_.kept_descriptors()));
   }
   ensure(watch(listeners_), "listeners are watched before clients can exhaust anything");
@@ -54,7 +54,7 @@ Result<void> ClientDoor::move(std::uint16_t port, int backlog) {
     moved.push_back(std::move(*opened));
   }
   if (!watch(moved)) {
-    return failure(ErrorCode::io, "the system cannot watch one more listener");
+    return failure(ErrorCode::io, "cannot add the listening socket to epoll");
   }
   listeners_ = std::move(moved);
   return {};
@@ -92,11 +92,11 @@ void ClientDoor::on_ready(const net::Ready& ready, MonoTime now) {
       case net::Listener::Outcome::none:
         return;
       case net::Listener::Outcome::exhausted:
-        note_refusal("a client", "the system has no memory for its connection", now);
+        note_refusal("a client", "the system is out of memory", now);
         pause();
         return;
       case net::Listener::Outcome::refused:
-        note_refusal("a client", "no descriptor is left", now);
+        note_refusal("a client", "out of file descriptors; raise ulimit -n", now);
         break;
       case net::Listener::Outcome::accepted:
         admit(std::move(accepted), now);
@@ -123,7 +123,7 @@ void ClientDoor::admit(net::Listener::Accepted&& accepted, MonoTime now) {
 void ClientDoor::note_refusal(const std::string& host, const char* why, MonoTime now) {
   ++refused_;
   if (const std::optional<std::uint64_t> unsaid = refusal_lines_.admit(now)) {
-    log_warning(fmt::format("refused {}: {} ({} more since the last such line)", host, why, *unsaid));
+    log_warning(fmt::format("refused {}: {} ({} similar messages suppressed)", host, why, *unsaid));
   }
 }
 

@@ -35,7 +35,7 @@ const char* ClientLimits::enter(const std::string& host) {
     return "maxCnxns is reached";
   }
   if (open_ + lingering_ + kept_descriptors() >= config_.descriptors_max) {
-    return "the limit of open descriptors is near";
+    return "the open file limit is almost reached; raise ulimit -n";
   }
   ++per_host_[host];
   ++open_;

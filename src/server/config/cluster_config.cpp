@@ -20,7 +20,7 @@ std::vector<ListFault> faults_of(const std::vector<wire::ServerLine>& lines) {
   std::size_t voters = 0;
   for (const wire::ServerLine& line : lines) {
     if (line.id == 0 || line.id > limits::node_id_max) {
-      faults.push_back({line.id, "the server's number must be 1 to " + std::to_string(limits::node_id_max)});
+      faults.push_back({line.id, "the server id must be 1 to " + std::to_string(limits::node_id_max)});
     }
     for (const wire::ServerAddress& address : line.addresses) {
       const auto [place, is_new] = places.try_emplace({address.host, address.quorum_port}, line.id);
@@ -33,7 +33,7 @@ std::vector<ListFault> faults_of(const std::vector<wire::ServerLine>& lines) {
     voters += line.observer ? 0U : 1U;
     if (!line.observer && voters == raft::voters_max + 1) {
       faults.push_back({line.id, "more than " + std::to_string(raft::voters_max) +
-                                     " servers would vote; make the others observers: host:port:port:observer"});
+                                     " servers would vote; make the rest observers with host:port:port:observer"});
     }
   }
   return faults;

@@ -64,7 +64,7 @@ class Reader {
     } else if (key.starts_with(property_prefix) && find_setting(key.substr(property_prefix.size())) != nullptr) {
       // Of a line that did nothing for years nobody expects that it switches off ACLs after a move.
       report(Severity::warning, origin,
-             key + " has no effect in a file, with ZooKeeper neither, where it is a property of Java; write " +
+             key + " is a Java system property and has no effect in a file, as in ZooKeeper; write " +
                  key.substr(property_prefix.size()) + " to set it");
     } else if (const Setting* setting = find_setting(key); setting != nullptr) {
       take_setting(*setting, value, origin, is_flag);
@@ -75,10 +75,9 @@ class Reader {
     } else if (is_numbered(key, "group") || is_numbered(key, "weight")) {
       take_share(key, value, origin);
     } else if (is_numbered(key, "superUser")) {
-      report(Severity::warning, origin, key + " has no effect: SASL comes later");
+      report(Severity::warning, origin, key + " has no effect: SASL is not supported");
     } else if (is_java_setting(key)) {
-      report(Severity::warning, origin,
-             key + " has no meaning here: it is about ZooKeeper's threads, virtual machine or libraries");
+      report(Severity::warning, origin, key + " does not apply: it configures ZooKeeper's threads, JVM or libraries");
     } else {
       const std::string nearest = nearest_setting(key);
       report(Severity::warning, origin,
@@ -91,12 +90,11 @@ class Reader {
   void take_share(const std::string& key, const std::string& value, const std::string& origin) {
     const bool is_weight = is_numbered(key, "weight");
     if (is_weight ? value == "1" : !std::exchange(has_group_, true)) {
-      report(Severity::warning, origin, key + " has no effect: every server that votes has one vote");
+      report(Severity::warning, origin, key + " has no effect: every voter has one vote");
     } else {
       report(Severity::error, origin,
-             key + "=" + value + ": every server that votes has one vote, and a majority of all decides; " +
-                 (is_weight ? "leave the line out, and give a server without weight the role observer"
-                            : "leave the groups out"));
+             key + "=" + value + ": weighted and hierarchical quorums are not supported; " +
+                 (is_weight ? "remove the line, and make servers of weight 0 observers" : "remove the group lines"));
     }
   }
 
@@ -121,9 +119,9 @@ class Reader {
     if (setting.effect == Effect::upcoming && asks_for_it) {
       report(Severity::warning, origin, name + " has no effect in this version: " + std::string(setting.meaning));
     } else if (setting.effect == Effect::ignored && asks_for_it) {
-      report(Severity::warning, origin, name + " has no meaning here: " + std::string(setting.meaning));
+      report(Severity::warning, origin, name + " does not apply: " + std::string(setting.meaning));
     } else if (setting.effect == Effect::implied) {
-      report(Severity::note, origin, name + " changes nothing: " + std::string(setting.meaning));
+      report(Severity::note, origin, name + " is not needed: " + std::string(setting.meaning));
     } else if (setting.effect == Effect::ignored) {
       report(Severity::note, origin, name + " is accepted without effect");
     }
@@ -159,7 +157,7 @@ class Reader {
         if (value != "yes" && value != "no" && folded != setting.standard) {
           report(Severity::warning, origin,
                  name + ": \"" + value + "\" is read as " + std::string(setting.standard) +
-                     ", as ZooKeeper does; write yes or no in small letters");
+                     ", as ZooKeeper does; write yes or no in lower case");
         }
         return true;
       case Kind::text:
@@ -183,7 +181,7 @@ class Reader {
       report(setting.takes_nearest ? Severity::warning : Severity::error, origin,
              std::string(setting.name) + ": " + value + " is out of range (" + std::to_string(setting.minimum) +
                  " to " + std::to_string(setting.maximum) + "); the nearest value" +
-                 (setting.takes_nearest ? " is taken: " : " is ") + std::to_string(nearest));
+                 (setting.takes_nearest ? " is used: " : " is ") + std::to_string(nearest));
       return setting.takes_nearest;
     }
     return true;
@@ -215,7 +213,7 @@ class Reader {
       report(Severity::note, origin, name + " is built in");
     } else if (name == "SASLAuthenticationProvider" || name == "X509AuthenticationProvider" ||
                name == "EnsembleAuthenticationProvider" || name == "KeyAuthenticationProvider") {
-      report(Severity::warning, origin, name + " has no effect in this version: it comes later");
+      report(Severity::warning, origin, name + " has no effect in this version: it is not supported");
     } else {
       report(Severity::error, origin,
              "the authentication provider \"" + value + "\" is not known; Java classes cannot be loaded");
@@ -228,7 +226,8 @@ class Reader {
       return;
     }
     if (!servers_.empty()) {
-      report(Severity::error, named->origin, "server lines stand either here or in dynamicConfigFile, not in both");
+      report(Severity::error, named->origin,
+             "server lines must be either in this file or in dynamicConfigFile, not in both");
       return;
     }
     Result<std::string> text = input_.read_file
@@ -250,7 +249,8 @@ class Reader {
       } else if (is_numbered(property.key, "group") || is_numbered(property.key, "weight")) {
         take_share(property.key, property.value, origin);
       } else if (property.key != "version") {
-        report(Severity::error, origin, "\"" + property.key + "\" does not belong here: only server, group and weight");
+        report(Severity::error, origin,
+               "\"" + property.key + "\" is not allowed here: only server, group and weight lines are");
       }
     }
   }
@@ -275,16 +275,15 @@ class Reader {
         !is_own_line_unknown) {
       const GivenValue* host = values_.find("clientPortAddress");
       report(Severity::error, host != nullptr ? host->origin : input_.file_name,
-             values_.find("secureClientPort") != nullptr
-                 ? "clientPort is missing, and TLS comes later: with the line clientPort=2181 clients are served "
-                   "without encryption"
-                 : "clientPort is missing; add the line clientPort=2181");
+             values_.find("secureClientPort") != nullptr ? "clientPort is missing, and TLS is not supported: add "
+                                                           "clientPort=2181 to serve clients without encryption"
+                                                         : "clientPort is missing; add the line clientPort=2181");
     }
     config.data_directory = values_.text("dataDir");
     config.log_directory = values_.find("dataLogDir") != nullptr ? values_.text("dataLogDir") : config.data_directory;
     for (const char* name : {"dataDir", "dataLogDir"}) {
       if (const GivenValue* value = values_.find(name); value != nullptr && value->text.empty()) {
-        report(Severity::error, value->origin, std::string(name) + " is empty; write a directory");
+        report(Severity::error, value->origin, std::string(name) + " is empty; set it to a directory");
       }
     }
     if (values_.find("clientPortAddress") != nullptr) {
@@ -308,8 +307,7 @@ class Reader {
     if (!config.cluster.servers.empty() && patience < 3 * config.cluster.heartbeat_ms) {
       report(Severity::warning, values_.origin_of("heartbeatInterval"),
              "heartbeatInterval is " + std::to_string(config.cluster.heartbeat_ms) +
-                 " ms, and clients lose their connections when nothing is heard of the leader for " +
-                 std::to_string(patience) +
+                 " ms, but clients are disconnected when the leader is silent for " + std::to_string(patience) +
                  " ms; raise minSessionTimeout, tickTime or syncLimit, or lower heartbeatInterval");
     }
   }
@@ -323,7 +321,7 @@ class Reader {
       // A timeout of 0 is how a refused session is told from a granted one (protocol 1.5).
       if (values_.number(name) == 0) {
         report(Severity::error, values_.origin_of(name),
-               std::string(name) + ": 0 is no session timeout; write at least 1, or -1 for the default");
+               std::string(name) + ": 0 is not a valid session timeout; write at least 1, or -1 for the default");
       }
     }
     const std::int64_t shortest = minimum == -1 ? std::int64_t{2} * config.tick_ms : minimum;
@@ -331,7 +329,7 @@ class Reader {
     if (shortest > longest) {
       report(Severity::error,
              minimum != -1 ? values_.origin_of("minSessionTimeout") : values_.origin_of("maxSessionTimeout"),
-             "minSessionTimeout is " + std::to_string(shortest) + " ms, above maxSessionTimeout with " +
+             "minSessionTimeout is " + std::to_string(shortest) + " ms, which exceeds maxSessionTimeout of " +
                  std::to_string(longest) + " ms");
     }
     config.min_session_timeout_ms = static_cast<std::int32_t>(shortest);
@@ -346,8 +344,9 @@ class Reader {
     if (const auto level = replica::parse_read_level(values_.text("readLevel"))) {
       config.read_level = *level;
     } else {
-      report(Severity::error, values_.origin_of("readLevel"),
-             "readLevel: \"" + values_.text("readLevel") + "\" is none; write session, linearizable or lease");
+      report(
+          Severity::error, values_.origin_of("readLevel"),
+          "readLevel: \"" + values_.text("readLevel") + "\" is not a read level; write session, linearizable or lease");
     }
     config.throttled_op_wait_ms = values_.number("throttledOpWaitTime");
     config.large_request_threshold = values_.number("largeRequestThreshold");
@@ -391,7 +390,7 @@ class Reader {
     config.checks_acls_early = values_.is_true("enableEagerACLCheck");
     config.skip_acl = values_.text("skipACL") == "yes";
     if (config.skip_acl) {
-      report(Severity::warning, values_.origin_of("skipACL"), "skipACL=yes: no ACL is checked");
+      report(Severity::warning, values_.origin_of("skipACL"), "skipACL=yes: ACLs are not checked");
     }
     config.enforce_quota = values_.is_true("enforceQuota");
     config.extended_types = values_.is_true("extendedTypesEnabled");
@@ -408,23 +407,24 @@ class Reader {
     config.super_digest = values_.text("DigestAuthenticationProvider.superDigest");
     if (!config.super_digest.empty() && !config.super_digest.starts_with("super:")) {
       report(Severity::warning, values_.origin_of("DigestAuthenticationProvider.superDigest"),
-             "superDigest should be super:<base64>; as it is, nobody can match it");
+             "superDigest must have the form super:<base64>; no password can match this value");
     }
     config.digest_enabled = values_.is_true("DigestAuthenticationProvider.enabled");
     config.digest_algorithm = values_.text("DigestAuthenticationProvider.digestAlg");
     if (!replica::is_digest_algorithm(config.digest_algorithm)) {
       report(Severity::error, values_.origin_of("DigestAuthenticationProvider.digestAlg"),
-             "digestAlg: no hash function \"" + config.digest_algorithm + "\"; SHA1, SHA-256 and SHA-512 are some");
+             "digestAlg: unknown hash function \"" + config.digest_algorithm +
+                 "\"; use, for example, SHA1, SHA-256 or SHA-512");
     }
     fill_four_letter_words();
     if (values_.is_true("sslQuorum") && !reading_.config.cluster.is_alone()) {
       report(Severity::error, values_.origin_of("sslQuorum"),
-             "TLS between servers comes later, so all that they say to each other would be readable; remove it if that "
-             "is acceptable on their network");
+             "TLS between servers is not supported; remove sslQuorum if unencrypted traffic is acceptable on their "
+             "network");
     }
     if (values_.is_true("sessionRequireClientSASLAuth")) {
       report(Severity::error, values_.origin_of("sessionRequireClientSASLAuth"),
-             "SASL comes later, so this would lock every client out; remove it or keep ZooKeeper for now");
+             "SASL is not supported, so sessionRequireClientSASLAuth would reject every client; remove it");
     }
     if (!values_.is_true("enforce.auth.enabled")) {
       return;
@@ -437,7 +437,7 @@ class Reader {
     for (const std::string& scheme : config.enforced_schemes) {
       if (scheme != "digest" && scheme != "ip") {
         report(Severity::error, values_.origin_of("enforce.auth.schemes"),
-               "there is no provider for the scheme \"" + scheme + "\"; this version knows digest and ip");
+               "there is no provider for the scheme \"" + scheme + "\"; use digest or ip");
       }
     }
   }

@@ -26,7 +26,7 @@ Result<std::string> read_file(const std::string& path) {
     return failure(ErrorCode::io, "cannot be read: " + std::generic_category().message(errno));
   }
   if (text.size() > file_bytes_max) {
-    return failure(ErrorCode::invalid, "is larger than any configuration");
+    return failure(ErrorCode::invalid, "is too large for a configuration file");
   }
   return text;
 }

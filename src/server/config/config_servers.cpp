@@ -65,10 +65,11 @@ class ServersReader {
 
   void judge_no_voters() {
     if (!servers_.empty()) {
-      report(Severity::error, servers_.begin()->second.origin, "only observers are listed; list the servers that vote");
+      report(Severity::error, servers_.begin()->second.origin,
+             "only observers are listed; add at least one participant");
     } else if (!values_.is_true("standaloneEnabled")) {
       report(Severity::error, values_.origin_of("standaloneEnabled"),
-             "standaloneEnabled=false, but no server line is there; add one for this server, or remove it");
+             "standaloneEnabled=false needs a server line; add one for this server, or remove the setting");
     } else {
       take_number();
     }
@@ -86,8 +87,8 @@ class ServersReader {
       reading_.config.node = NodeId{static_cast<std::uint32_t>(number)};
     } else if (!text.empty()) {
       report(Severity::warning, path,
-             "\"" + text.substr(0, 40) + "\" is not a server's number, 1 to " + std::to_string(limits::node_id_max) +
-                 ": this server runs alone, as number 1");
+             "\"" + text.substr(0, 40) + "\" is not a server id from 1 to " + std::to_string(limits::node_id_max) +
+                 ": running standalone with id 1");
     }
   }
 
@@ -95,10 +96,10 @@ class ServersReader {
     const auto& [line, origin] = servers_.begin()->second;
     if (lines_.size() > 1) {
       report(Severity::error, origin,
-             "one server votes, and observers need a cluster; add standaloneEnabled=false for a cluster of one voter");
+             "observers cannot follow a standalone server; add standaloneEnabled=false for a cluster with one voter");
       return;
     }
-    report(Severity::warning, origin, "one server line: this server runs alone");
+    report(Severity::warning, origin, "only one server line: running standalone");
     reading_.config.node = NodeId{static_cast<std::uint32_t>(line.id)};
     take_client_part(line, origin);
   }
@@ -111,12 +112,12 @@ class ServersReader {
     const auto own = servers_.find(*id);
     if (own == servers_.end()) {
       report(Severity::error, id_origin_,
-             "this server is number " + std::to_string(*id) + ", but there is no line server." + std::to_string(*id));
+             "this server's id is " + std::to_string(*id) + ", but there is no line server." + std::to_string(*id));
       return;
     }
     if (voters % 2 == 0) {
       report(Severity::warning, servers_.begin()->second.origin,
-             std::to_string(voters) + " servers vote: one fewer would outlast as many failures; list an odd number");
+             std::to_string(voters) + " voters tolerate no more failures than one fewer would; use an odd number");
     }
     judge_peer_type(own->second.line);
     reading_.config.node = NodeId{static_cast<std::uint32_t>(*id)};
@@ -140,14 +141,14 @@ class ServersReader {
                                            : Result<std::string>(failure(ErrorCode::not_found, "cannot be read"));
       if (!file) {
         report(Severity::error, id_origin_,
-               file.error().message + "; write this server's number into it, as in its server line");
+               file.error().message + "; write this server's id into it, the N of its server.N line");
         return std::nullopt;
       }
       text = first_line(*file);
     }
     const std::optional<std::int64_t> number = parse_integer(text, false);
     if (!number || *number < 0) {
-      report(Severity::error, id_origin_, "\"" + text.substr(0, 40) + "\" is not a server's number");
+      report(Severity::error, id_origin_, "\"" + text.substr(0, 40) + "\" is not a server id");
       return std::nullopt;
     }
     return static_cast<std::uint64_t>(*number);
@@ -158,7 +159,7 @@ class ServersReader {
     if (values_.find("peerType") != nullptr && (type == "observer") != own.observer) {
       report(Severity::warning, values_.origin_of("peerType"),
              "peerType is " + type + ", but this server's line says " + (own.observer ? "observer" : "participant") +
-                 ": that counts");
+                 ": the server line takes precedence");
     }
   }
 
@@ -193,7 +194,7 @@ class ServersReader {
     }
     if (const GivenValue* address = values_.find("clientPortAddress"); address != nullptr) {
       report(Severity::error, address->origin,
-             "clientPortAddress needs clientPort beside it; add clientPort, or write the address into the server line");
+             "clientPortAddress requires clientPort; add clientPort, or put the address in the server line");
       return;
     }
     values_.set("clientPort", GivenValue{.text = std::to_string(line.client_port), .origin = origin});
@@ -217,7 +218,7 @@ class ServersReader {
     }
     report(Severity::error, origin,
            "the client address " + line.client_host + " here differs from clientPortAddress=" + address->text + " at " +
-               address->origin + "; write the same in both, or leave one out");
+               address->origin + "; use the same address in both, or remove one");
   }
 
   const GivenServers& servers_;

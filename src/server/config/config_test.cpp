@@ -213,7 +213,7 @@ TEST(config, bad_values_are_errors_with_line_and_remedy) {
     const char* complaint;
   };
   const std::array<Case, 46> cases{{
-      {"readLevel=fresh", "readLevel: \"fresh\" is none; write session, linearizable or lease"},
+      {"readLevel=fresh", "readLevel: \"fresh\" is not a read level; write session, linearizable or lease"},
       {"tickTime=abc", "\"abc\" is not a whole decimal number (ms)"},
       {"tickTime=", "not a whole decimal number"},
       {"tickTime=12 34", "not a whole decimal number"},
@@ -232,7 +232,7 @@ TEST(config, bad_values_are_errors_with_line_and_remedy) {
       {"quorum.auth.enableSasl=on", "neither true nor false"},
       {"quorum.auth.serverRequireSasl=on", "neither true nor false"},
       {"quorum.auth.learnerRequireSasl=on", "neither true nor false"},
-      {"standaloneEnabled=false", "standaloneEnabled=false, but no server line is there"},
+      {"standaloneEnabled=false", "standaloneEnabled=false needs a server line"},
       {"server.1=a:1:2|b:3:4", "server.1 has several addresses, but multiAddress.enabled is not set"},
       {"snapshotSizeFactor=NaN", "is not a number; write one like 0.33"},
       {"snapshotSizeFactor=inf", "is not a number"},
@@ -240,22 +240,22 @@ TEST(config, bad_values_are_errors_with_line_and_remedy) {
       {"connectionDropIncrease=1,5", "is not a number"},
       {"electionAlg=1", "the nearest value is 3"},
       {"dataLogDir=", "dataLogDir is empty"},
-      {"minSessionTimeout=70000", "minSessionTimeout is 70000 ms, above maxSessionTimeout with 60000 ms"},
-      {"maxSessionTimeout=100", "above maxSessionTimeout with 100 ms"},
-      {"minSessionTimeout=0", "minSessionTimeout: 0 is no session timeout; write at least 1, or -1"},
-      {"minSessionTimeout=1\nmaxSessionTimeout=0", "maxSessionTimeout: 0 is no session timeout"},
+      {"minSessionTimeout=70000", "minSessionTimeout is 70000 ms, which exceeds maxSessionTimeout of 60000 ms"},
+      {"maxSessionTimeout=100", "which exceeds maxSessionTimeout of 100 ms"},
+      {"minSessionTimeout=0", "minSessionTimeout: 0 is not a valid session timeout; write at least 1, or -1"},
+      {"minSessionTimeout=1\nmaxSessionTimeout=0", "maxSessionTimeout: 0 is not a valid session timeout"},
       {"enforce.auth.enabled=true", "enforce.auth.schemes is missing"},
-      {"sessionRequireClientSASLAuth=true", "lock every client out"},
-      {"server.1=a:1:2;3\nserver.2=b:1:2;3\nsslQuorum=true", "TLS between servers comes later"},
+      {"sessionRequireClientSASLAuth=true", "reject every client"},
+      {"server.1=a:1:2;3\nserver.2=b:1:2;3\nsslQuorum=true", "TLS between servers is not supported"},
       {"authProvider.1=com.example.Mine", "Java classes cannot be loaded"},
       {"server.1=a:1:2:observer", "only observers are listed"},
-      {"server.1=a:1:2\nserver.2=b:1:2:observer", "observers need a cluster"},
+      {"server.1=a:1:2\nserver.2=b:1:2:observer", "observers cannot follow a standalone server"},
       {"server.1=a:1:2\nserver.2=a:1:3", "server.2 and server.1 have the same address a:1"},
       {"server.2=a:1:2\nserver.255=b:1:2", "must be 1 to 254"},
       {"server.2=a:1:2;2182\nserver.3=b:1:2", "the client port 2182 here differs from clientPort at zoo.cfg:2"},
       {"peerType=boss\nserver.2=a:1:2\nserver.3=b:1:2", "neither participant nor observer"},
       {"electionTimeout=300\nserver.2=a:1:2\nserver.3=b:1:2", "write at least four times heartbeatInterval"},
-      {"myid=4\nserver.2=a:1:2\nserver.3=b:1:2", "this server is number 4, but there is no line server.4"},
+      {"myid=4\nserver.2=a:1:2\nserver.3=b:1:2", "this server's id is 4, but there is no line server.4"},
       {"server.0=a:1:2", "must be 1 to 254"},
       {"server.1=a:1:1", "must differ"},
       {"dynamicConfigFile=nowhere", "dynamicConfigFile nowhere: cannot be read"},
@@ -292,11 +292,11 @@ TEST(config, warnings_name_line_and_suggestion_and_do_not_stop_the_start) {
       {"tickTme=2000", "zoo.cfg:3: warning: unknown setting \"tickTme\" is ignored; did you mean tickTime?"},
       {"colour=red", "zoo.cfg:3: warning: unknown setting \"colour\" is ignored"},
       {"forceSync=no", "zoo.cfg:3: warning: forceSync=no: writes are acknowledged before they are on disk"},
-      {"skipACL=yes", "no ACL is checked"},
+      {"skipACL=yes", "ACLs are not checked"},
       {"extendedTypesEnabled=yes", "read as false, as ZooKeeper does"},
-      {"secureClientPort=2281", "TLS comes later: this port is not opened"},
-      {"authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "comes later"},
-      {"server.1=a:1:2", "one server line: this server runs alone"},
+      {"secureClientPort=2281", "TLS is not supported: this port is not opened"},
+      {"authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "is not supported"},
+      {"server.1=a:1:2", "only one server line: running standalone"},
       {"4lw.commands.whitelist=ruok, mtnr", "zoo.cfg:3: warning: there is no four-letter word \"mtnr\""},
       {"clientPort=2182", "zoo.cfg:3: warning: clientPort was already set at zoo.cfg:2; the last one wins"},
   }};
@@ -316,8 +316,7 @@ TEST(config, only_the_exact_word_switches_acls_or_syncs_off) {
     EXPECT_TRUE(reading.is_usable()) << line;
     EXPECT_FALSE(reading.config.skip_acl) << line;
     EXPECT_TRUE(reading.config.force_sync) << line;
-    EXPECT_NE(join(complaints(reading)).find(", as ZooKeeper does; write yes or no in small letters"),
-              std::string::npos)
+    EXPECT_NE(join(complaints(reading)).find(", as ZooKeeper does; write yes or no in lower case"), std::string::npos)
         << line;
   }
   EXPECT_TRUE(complaints(read_more("skipACL=NO\nforceSync=YES")).empty());
@@ -342,7 +341,7 @@ TEST(config, values_with_which_zookeeper_starts_are_replaced_by_the_nearest_with
     const std::string all = join(complaints(reading));
     EXPECT_NE(all.find(std::string("zoo.cfg:3: warning: ") + sample.name + ": " + sample.written), std::string::npos)
         << all;
-    EXPECT_NE(all.find(std::string("the nearest value is taken: ") + sample.taken), std::string::npos) << all;
+    EXPECT_NE(all.find(std::string("the nearest value is used: ") + sample.taken), std::string::npos) << all;
     EXPECT_EQ(find_effective(reading, sample.name)->value, sample.taken);
   }
   EXPECT_EQ(read_more("preAllocSize=100").config.segment_bytes, 1024U * 1024U);
@@ -366,7 +365,7 @@ TEST(config, a_java_property_in_a_file_sets_nothing_here_either) {
   EXPECT_TRUE(reading.config.force_sync);
   EXPECT_EQ(reading.config.tick_ms, 3000);
   ASSERT_EQ(complaints(reading).size(), 3U);
-  EXPECT_NE(complaints(reading)[0].find("zookeeper.skipACL has no effect in a file"), std::string::npos);
+  EXPECT_NE(complaints(reading)[0].find("zookeeper.skipACL is a Java system property"), std::string::npos);
 }
 
 TEST(config, a_java_property_on_the_command_line_counts) {
@@ -398,7 +397,7 @@ TEST(config, a_setting_that_has_no_meaning_here_is_named) {
     const ConfigReading reading = read_more(line);
     EXPECT_TRUE(reading.is_usable()) << line;
     EXPECT_EQ(complaints(reading).size(), 1U) << line;
-    EXPECT_NE(join(complaints(reading)).find(" has no meaning here: "), std::string::npos) << line;
+    EXPECT_NE(join(complaints(reading)).find(" does not apply: "), std::string::npos) << line;
   }
 }
 
@@ -616,7 +615,7 @@ TEST(config, each_server_finds_its_own_line) {  // Operations 1.5, 1.7
   EXPECT_EQ(third.config.node, NodeId{3});
   const ConfigReading nobody = read("dataDir=/e\n" + lines);
   EXPECT_FALSE(nobody.is_usable());
-  EXPECT_NE(join(complaints(nobody)).find("/e/myid: error: cannot be read; write this server's number into it"),
+  EXPECT_NE(join(complaints(nobody)).find("/e/myid: error: cannot be read; write this server's id into it"),
             std::string::npos);
   EXPECT_EQ(complaints(nobody).size(), 1U) << "its line may name the client port";
 }
@@ -624,12 +623,13 @@ TEST(config, each_server_finds_its_own_line) {  // Operations 1.5, 1.7
 TEST(config, a_cluster_that_is_not_quite_what_was_meant_gets_a_warning) {
   const ConfigReading even = read_more("server.1=a:1:2\nserver.2=b:1:2");
   EXPECT_TRUE(even.is_usable());
-  EXPECT_NE(join(complaints(even)).find("2 servers vote: one fewer would outlast as many failures"), std::string::npos);
+  EXPECT_NE(join(complaints(even)).find("2 voters tolerate no more failures than one fewer would"), std::string::npos);
   const ConfigReading role = read_more("peerType=observer\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2");
   EXPECT_TRUE(role.is_usable());
-  EXPECT_NE(join(complaints(role)).find("this server's line says participant: that counts"), std::string::npos);
+  EXPECT_NE(join(complaints(role)).find("this server's line says participant: the server line takes precedence"),
+            std::string::npos);
   EXPECT_TRUE(read_more("group.1=1:2\nweight.1=1").is_usable());
-  EXPECT_NE(join(complaints(read_more("group.1=1:2"))).find("every server that votes has one vote"), std::string::npos);
+  EXPECT_NE(join(complaints(read_more("group.1=1:2"))).find("every voter has one vote"), std::string::npos);
   for (const char* const shares : {"weight.2=0", "group.1=1:2\ngroup.2=3:4"}) {
     EXPECT_FALSE(read_more(shares).is_usable()) << "other majorities than ZooKeeper's";
   }
@@ -640,7 +640,7 @@ TEST(config, a_cluster_that_is_not_quite_what_was_meant_gets_a_warning) {
   EXPECT_NE(join(complaints(read_more(eight))).find("more than 7 servers would vote"), std::string::npos);
   const std::string three = "\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2";
   for (const char* const times : {"heartbeatInterval=4000\nelectionTimeout=16000", "minSessionTimeout=500"}) {
-    EXPECT_NE(join(complaints(read_more(times + three))).find("clients lose their connections"), std::string::npos);
+    EXPECT_NE(join(complaints(read_more(times + three))).find("clients are disconnected"), std::string::npos);
   }
 }
 

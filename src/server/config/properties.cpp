@@ -91,8 +91,9 @@ Result<std::string> unescaped(std::string_view text, int line) {
       const std::string_view digits = text.substr(at + 1, 4);
       const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), code, 16);
       if (digits.size() < 4 || error != std::errc{} || end != digits.data() + 4) {
-        return failure(ErrorCode::invalid, "line " + std::to_string(line) +
-                                               ": \\u is followed by four hexadecimal digits, \\\\ is a backslash");
+        return failure(ErrorCode::invalid,
+                       "line " + std::to_string(line) +
+                           ": \\u must be followed by four hexadecimal digits; write \\\\ for a backslash");
       }
       append_utf8(out, code);
       at += 4;

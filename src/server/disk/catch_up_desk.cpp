@@ -88,7 +88,7 @@ void CatchUpDesk::read_log(const raft::LogRead& wanted) {
       if (done) {
         tools_.replica.log_read(peer, read.before(), read.take_entries());
       } else {
-        log_error(fmt::format("the log cannot be read for server {}, which gets a snapshot instead: {}", raw(peer),
+        log_error(fmt::format("cannot read the log for server {}, so it gets a snapshot instead: {}", raw(peer),
                               done.error().message));
         unreadable_ = tools_.replica.applied();
         tools_.replica.log_unavailable(peer);
@@ -109,8 +109,8 @@ void CatchUpDesk::read_snapshot(const raft::SnapshotRead& wanted) {
         return;
       }
       if (!wants_snapshot()) {
-        log_error(fmt::format("a snapshot cannot be read for server {}, so a new one is made: {}", raw(peer),
-                              part ? "there is none" : part.error().message));
+        log_error(fmt::format("cannot read the snapshot for server {}, so a new one is taken: {}", raw(peer),
+                              part ? "no snapshot exists" : part.error().message));
         unreadable_ = tools_.replica.applied();
       }
       tools_.replica.snapshot_unavailable(peer);
@@ -145,8 +145,8 @@ void CatchUpDesk::put_off(const raft::SnapshotId& id, const Error& error, bool h
   const std::int64_t wait_ms = error.code == ErrorCode::no_space && !has_come ? for_space_ms : refusal_ms_;
   refusal_ = Refusal{
       .id = id, .due = after_ms(now_, wait_ms), .due_with_space = after_ms(now_, has_come ? for_space_ms : wait_ms)};
-  log_warning(fmt::format("the snapshot at index {} from the leader is not taken; it is tried again in {} s: {}",
-                          raw(id.point.index), wait_ms / 1000, error.message));
+  log_warning(fmt::format("cannot accept the leader's snapshot at index {}; retrying in {} s: {}", raw(id.point.index),
+                          wait_ms / 1000, error.message));
   if (error.code == ErrorCode::no_space) {
     tools_.snapshotter.make_room();
   }
@@ -159,14 +159,14 @@ bool CatchUpDesk::is_refusal_due() const {
 
 // Of one that came whole. At once: until then this server hears nothing else.
 void CatchUpDesk::give_up(const raft::SnapshotId& id, const Error& error) {
-  log_warning(fmt::format("the snapshot at index {} from the leader is not taken; it is sent again: {}",
+  log_warning(fmt::format("cannot accept the leader's snapshot at index {}; the leader will resend it: {}",
                           raw(id.point.index), error.message));
   tools_.replica.snapshot_failed(id);
 }
 
 void CatchUpDesk::verify(const raft::SnapshotId& id) {
-  log_info(fmt::format("this server lags behind the leader's log: the snapshot at index {} has come and is checked",
-                       raw(id.point.index)));
+  log_info(
+      fmt::format("resyncing from the leader: received the snapshot at index {}, verifying it", raw(id.point.index)));
   tools_.worker.post([this, id] {
     Result<Arrival> arrival = check(id);
     tools_.inbox.post([this, id, arrival = std::move(arrival)]() mutable {
@@ -225,7 +225,7 @@ void CatchUpDesk::install(Arrival&& arrival) {
     tree::Tree former = replace(std::move(arrival));
     tools_.clients.wake();
     tools_.snapshotter.installed(index);
-    log_info(fmt::format("the snapshot at index {} is installed; clients connect again", raw(index)));
+    log_info(fmt::format("the snapshot at index {} is installed; clients can reconnect", raw(index)));
     // Many znodes take long to go.
     tools_.worker.post([former = std::move(former)] {});
   });

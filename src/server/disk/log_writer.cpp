@@ -137,8 +137,9 @@ void LogWriter::take_back(storage::Wal::Flush&& flush, const Outcome& outcome) {
   stats_.flush_us.record(static_cast<std::uint64_t>(outcome.took_us));
   if (outcome.took_us > config_.sync_warning_us) {
     ++stats_.slow_flushes;
-    log_warning(fmt::format("writing the log took {} ms (fsync.warningthresholdms): the disk is slow or busy",
-                            outcome.took_us / 1000));
+    log_warning(
+        fmt::format("log flush took {} ms, more than fsync.warningthresholdms: check whether the disk is slow or busy",
+                    outcome.took_us / 1000));
   }
   judge_space(outcome.result);
   if (!disk_full_) {
@@ -180,7 +181,7 @@ void LogWriter::judge_space(const Result<void>& latest) {
   disk_full_ = full;
   ticks_with_space_ = 0;
   if (full && !std::exchange(is_full_told_, true)) {
-    log_error(fmt::format("the disk is full: reads go on, writes are refused until there is space again{}{}",
+    log_error(fmt::format("the disk is full: serving reads and refusing writes until space is freed{}{}",
                           latest ? "" : ": ", latest ? "" : latest.error().message));
   }
 }
@@ -204,7 +205,7 @@ void LogWriter::tick() {
   }
   if (is_full_told_ && !disk_full_ && ++ticks_with_space_ == ticks_until_told) {
     is_full_told_ = false;
-    log_info("there is space on the disk again: writes are served");
+    log_info("disk space is available again: accepting writes");
   }
 }
 

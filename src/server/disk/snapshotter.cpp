@@ -83,14 +83,12 @@ void Snapshotter::purged(const Purge& purge) {
     return;
   }
   if (!purge.done) {
-    log_warning(fmt::format(
-        "old snapshots and log segments could not be removed; after the next snapshot it is tried again: {}",
-        purge.done.error().message));
+    log_warning(fmt::format("cannot delete old snapshots and log segments; retrying after the next snapshot: {}",
+                            purge.done.error().message));
     return;
   }
   for (const Error& failure : purge.done->failures) {
-    log_warning(
-        fmt::format("an old snapshot could not be removed; after the next one it is tried again: {}", failure.message));
+    log_warning(fmt::format("cannot delete an old snapshot; retrying after the next snapshot: {}", failure.message));
   }
   release_ = std::max(release_.value_or(Index{}), purge.done->release);
   disk_bytes_ = purge.done->bytes;
@@ -112,7 +110,7 @@ void Snapshotter::begin(MonoTime now) {
     const TreeLock::Writing writing(lock_);
     replica_.begin_snapshot([this](const tree::SnapshotItem& item) { writer_->add(item); });
   }
-  log_debug(fmt::format("snapshot at index {} begins", raw(point_.index)));
+  log_debug(fmt::format("starting a snapshot at index {}", raw(point_.index)));
 }
 
 bool Snapshotter::step(MonoTime turn) {
@@ -240,7 +238,7 @@ void Snapshotter::give_up(const Error& error) {
   if (error.code == ErrorCode::no_space) {
     make_room();
   }
-  log_warning(fmt::format("a snapshot failed and is tried again in {} s: {}", wait_ms_ / 1000, error.message));
+  log_warning(fmt::format("snapshot failed; retrying in {} s: {}", wait_ms_ / 1000, error.message));
 }
 
 // F-308: changes wait while what they overtake cannot be written, or while the log may not grow. Without the snapshot
@@ -249,7 +247,7 @@ void Snapshotter::give_up_if_stalled(MonoTime now) {
   const bool holds_up = is_full() || replica_.needs_snapshot();
   if (job_under_way_ && holds_up && elapsed_us(job_began_, now) > stall_us) {
     give_up(Error{.code = ErrorCode::busy,
-                  .message = fmt::format("{} takes nothing for {} s, and changes had to wait for it",
+                  .message = fmt::format("writing to {} has stalled for {} s and is blocking changes",
                                          directory_.snapshot_directory(), stall_us / 1'000'000)});
   }
 }

@@ -24,7 +24,7 @@ void PeerPort::accept(net::Listener& listener) {
     net::Listener::Accepted accepted;
     const net::Listener::Outcome outcome = listener.accept(accepted);
     if (outcome == net::Listener::Outcome::refused) {
-      complain(NodeId{}, false, "a connection to the peer port was refused: no descriptor is left");
+      complain(NodeId{}, false, "refused a connection to the peer port: out of file descriptors; raise ulimit -n");
       continue;
     }
     if (outcome == net::Listener::Outcome::exhausted) {
@@ -53,7 +53,8 @@ void PeerPort::report_arrivals(net::Interest interest) {
 void PeerPort::make_room_for_arrivals() {
   const auto is_unknown = [](const auto& each) { return !each.second.is_own && each.second.stage != Stage::open; };
   if (std::ranges::count_if(links_, is_unknown) >= greetings_max) {
-    close_link(std::ranges::find_if(links_, is_unknown)->second, "too many connections have not said who they are");
+    close_link(std::ranges::find_if(links_, is_unknown)->second,
+               "too many connections have not completed the handshake");
   }
 }
 
@@ -90,7 +91,7 @@ wire::Verdict PeerPort::judge_arrival(const wire::Hello& hello) {
   if (is_old) {
     return wire::Verdict::outdated;
   }
-  close_links(peer, "the server has connected anew", is_rival);
+  close_links(peer, "the server has reconnected", is_rival);
   return wire::Verdict::welcome;
 }
 
@@ -119,7 +120,7 @@ bool PeerPort::take_hello(Link& link) {
     const Neighbour* const known = find_neighbour(hello.sender.server);
     if (verdict != wire::Verdict::outdated || known == nullptr || known->start != hello.sender.start) {
       complain(hello.sender.server, false,
-               fmt::format("server {} at {} was refused: {}. There is {}, here {}", raw(hello.sender.server), from,
+               fmt::format("server {} at {} was refused: {}. Remote: {}; local: {}", raw(hello.sender.server), from,
                            wire::describe(verdict), wire::describe(hello.sender), wire::describe(config_.self)));
     }
     (void)link.pipe.flush();

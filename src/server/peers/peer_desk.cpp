@@ -222,7 +222,7 @@ void PeerDesk::tick(MonoTime now) {
   answer_founding(now);
   admit(now);
   if (const std::optional<std::string> why = replica_.take_change_refusal()) {
-    log_warning("a change of the members is refused: " + *why);
+    log_warning("membership change refused: " + *why);
   }
   tell_difference(now);
   tell_other_cluster(now);
@@ -297,7 +297,7 @@ void PeerDesk::admit(MonoTime now) {
   if (!taken) {
     // While another change is under way, or the term has only begun, or for good: the next tick tries the next one.
     joiners_.put_off();
-    step->words += fmt::format("; not now: {}", taken.error().message);
+    step->words += fmt::format("; postponed: {}", taken.error().message);
   }
   say(std::move(step->words), step->is_warning);
 }
@@ -332,10 +332,9 @@ bool PeerDesk::is_namesake_of_member(const paxos::Seat& seat) const {
 
 // It waits for ever, and its own log cannot say why.
 void PeerDesk::tell_of_twin(NodeId id, bool is_member_here) {
-  say(fmt::format("two servers use the number {0}: the member {1}, and one with an empty data directory asks to join. "
-                  "Give that one a myid of its own; or, if it is to take the member's place, let the member go: "
-                  "quorate members remove {0}",
-                  raw(id), is_member_here ? "is here" : "is away, and may come back"),
+  say(fmt::format("two servers use the id {0}: the member {1}, and a server with an empty data directory asks to join. "
+                  "Give the new server a unique myid or, to replace the member, run quorate members remove {0}",
+                  raw(id), is_member_here ? "is connected" : "is disconnected but may return"),
       true);
 }
 
@@ -347,8 +346,10 @@ void PeerDesk::tell_difference(MonoTime now) {
     differs_since_ = now;
     is_difference_told_ = difference_.empty();
   } else if (!is_difference_told_ && now >= after_ms(differs_since_, difference_patience_ms)) {
-    log_warning("the server lines differ from the cluster's members, which count (quorate members changes them): " +
-                difference_);
+    log_warning(
+        "the server lines differ from the cluster's membership, which takes precedence (change it with quorate "
+        "members): " +
+        difference_);
     is_difference_told_ = true;
   }
 }

@@ -100,9 +100,9 @@ std::optional<net::Address> PeerPort::next_address(Neighbour& neighbour, Dialing
       schedule(deadline);
       return std::nullopt;
     }
-    complain(neighbour.peer.id, true,
-             fmt::format("the name service does not say where server {} is (\"{}\")", raw(neighbour.peer.id),
-                         neighbour.peer.host));
+    complain(
+        neighbour.peer.id, true,
+        fmt::format("DNS lookup for server {} (\"{}\") has not returned", raw(neighbour.peer.id), neighbour.peer.host));
   }
   if (neighbour.addresses.empty()) {
     plan_again(dialing, pause_max_ms);
@@ -134,8 +134,9 @@ void PeerPort::take_names() {
 // A name service that is gone takes nobody's address away: the old ones are tried on.
 void PeerPort::note_answer(Neighbour& neighbour, Result<std::vector<net::Address>>&& addresses) {
   if (!addresses) {
-    complain(neighbour.peer.id, true,
-             fmt::format("no address for server {}: {}", raw(neighbour.peer.id), addresses.error().message));
+    complain(
+        neighbour.peer.id, true,
+        fmt::format("cannot resolve the address of server {}: {}", raw(neighbour.peer.id), addresses.error().message));
   } else if (!addresses->empty()) {
     neighbour.addresses = std::move(*addresses);
   }
@@ -157,9 +158,9 @@ void PeerPort::note_failure(Neighbour& neighbour, wire::Lane lane, const net::Ad
   if (error.code == ErrorCode::refused && neighbour.reached == address) {
     tell_death(neighbour);
   }
-  complain(
-      neighbour.peer.id, true,
-      fmt::format("no link with server {} at {}: {}", raw(neighbour.peer.id), net::describe(address), error.message));
+  complain(neighbour.peer.id, true,
+           fmt::format("cannot connect to server {} at {}: {}", raw(neighbour.peer.id), net::describe(address),
+                       error.message));
 }
 
 void PeerPort::finish_connect(Link& link) {
@@ -167,7 +168,7 @@ void PeerPort::finish_connect(Link& link) {
   Result<void> outcome = stream.connect_outcome();
   // Two ends of one socket: nobody listens there, and the system gave this side the very port that it looked for.
   if (outcome && stream.local_address() == stream.peer_address()) {
-    outcome = failure(ErrorCode::refused, "nobody listens there");
+    outcome = failure(ErrorCode::refused, "connection refused");
   }
   if (!outcome) {
     const NodeId peer = link.peer;
@@ -215,12 +216,12 @@ bool PeerPort::take_answer(Link& link) {
         link.address.host() == neighbour.home) {
       neighbour.stranger = answer.sender.incarnation;
     }
-    why = fmt::format("{}. There is {}, here {}", wire::describe(verdict), wire::describe(answer.sender),
+    why = fmt::format("{}. Remote: {}; local: {}", wire::describe(verdict), wire::describe(answer.sender),
                       wire::describe(config_.self));
   }
   ++stats_.refused;
   complain(link.peer, true,
-           fmt::format("no link with server {} at {}: {}", raw(link.peer), net::describe(link.address), why));
+           fmt::format("cannot connect to server {} at {}: {}", raw(link.peer), net::describe(link.address), why));
   const std::size_t lane = at(link.lane);
   close_link(link, why);
   neighbour.waiting.clear();

@@ -109,10 +109,10 @@ std::string difference_between(const ClusterConfig& listed, const raft::Configur
     const NodeId id{static_cast<std::uint32_t>(line.id)};
     const raft::Member* const member = raft::find_member(configuration, id);
     if (member == nullptr) {
-      add(id, "is listed and no member");
+      add(id, "is listed but is not a member");
     } else if (const auto logged = wire::parse_server_line(fmt::format("server.{}", line.id), member->address);
                logged && logged->observer != line.observer) {
-      add(id, line.observer ? "is listed as an observer and votes" : "is listed as a voter and is an observer");
+      add(id, line.observer ? "is listed as an observer but is a voter" : "is listed as a voter but is an observer");
     } else if (logged && !wire::is_wildcard(line.addresses.front().host) &&
                !wire::is_wildcard(logged->addresses.front().host) &&
                std::pair(logged->addresses.front().host, logged->addresses.front().quorum_port) !=
@@ -122,7 +122,7 @@ std::string difference_between(const ClusterConfig& listed, const raft::Configur
   }
   for (const raft::Member& member : configuration.members) {
     if (listed.find(member.id) == nullptr) {
-      add(member.id, "is a member and not listed");
+      add(member.id, "is a member but is not listed");
     }
   }
   return text;

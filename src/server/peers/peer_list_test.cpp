@@ -79,14 +79,14 @@ TEST(PeerList, server_lines_that_differ_from_the_members_are_named) {
   const raft::Configuration configuration{.members = {member(1, ""), member(3, "")}};
   EXPECT_EQ(difference_between(listed({1, 3}), configuration), "");
   EXPECT_EQ(difference_between(listed({1, 2}), configuration),
-            "server 2 is listed and no member, server 3 is a member and not listed");
+            "server 2 is listed but is not a member, server 3 is a member but is not listed");
 }
 
 // ZooKeeper takes them from the files, this server from the log.
 TEST(PeerList, votes_and_addresses_that_differ_are_named_too) {
   const raft::Member same = member(1, "listed:101:1:participant");
   EXPECT_EQ(difference_between(listed({1, 2}), {.members = {same, member(2, "listed:102:1:observer")}}),
-            "server 2 is listed as a voter and is an observer");
+            "server 2 is listed as a voter but is an observer");
   EXPECT_EQ(difference_between(listed({1, 2}), {.members = {same, member(2, "before:102:1:participant")}}),
             "server 2 is listed at another address");
 }

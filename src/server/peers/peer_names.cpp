@@ -17,7 +17,7 @@ void PeerNames::ask(NodeId peer, const std::string& host, std::uint16_t port) {
     answers_->post(Answer{
         .peer = peer,
         .host = host,
-        .addresses = failure(ErrorCode::io, "no thread can be started to resolve \"" + host + "\": " + error.what())});
+        .addresses = failure(ErrorCode::io, "cannot start a thread to resolve \"" + host + "\": " + error.what())});
   }
 }
 

@@ -98,7 +98,7 @@ void PeerPort::set_peer(Neighbour& neighbour, Peer peer) {
     neighbour.dialing = {};
   }
   if (has_moved) {  // Who lives there would be taken for who lives at the new address (is_at_home).
-    close_links(neighbour.peer.id, "the server has another address now",
+    close_links(neighbour.peer.id, "the server's address has changed",
                 [](const Link& link) { return link.is_own && link.lane == wire::Lane::founding; });
   }
   close_links(neighbour.peer.id, "the cluster has removed it", [this](const Link& link) {
@@ -109,7 +109,7 @@ void PeerPort::set_peer(Neighbour& neighbour, Peer peer) {
     neighbour.start = 0;
     neighbour.is_alive = route(neighbour, wire::Lane::control) != nullptr;
     welcome_member(neighbour);
-    tell_connection(neighbour, false, "the cluster's members have changed");
+    tell_connection(neighbour, false, "the membership has changed");
   }
 }
 
@@ -180,7 +180,7 @@ void PeerPort::read_link(Link& link) {
   } else if (got.timed_out) {
     give_up_link(link);
   } else if (got.ended) {
-    close_link(link, "the other side closed it");
+    close_link(link, "closed by the peer");
   } else if (!got.blocked || link.hangup) {
     enqueue(link);
   }
@@ -267,7 +267,8 @@ void PeerPort::send(NodeId to, const wire::PeerMessage& message) {
   if (link->pipe.unsent_bytes() >= config_.queue_bytes_max) {
     ++stats_.unsent;
     link->is_choked = true;
-    tell_connection(*neighbour, true, fmt::format("it takes nothing on its {} lane", wire::name_of(link->lane)));
+    tell_connection(*neighbour, true,
+                    fmt::format("the peer has stopped reading its {} connection", wire::name_of(link->lane)));
     return;
   }
   wire::encode_peer_message(link->pipe.outgoing(), message, link->pipe.counter(), encoded_);
@@ -335,7 +336,7 @@ void PeerPort::flush_link(Link& link) {
   if (sent.timed_out) {
     give_up_link(link);
   } else if (sent.ended) {
-    close_link(link, "the other side is not there any more");
+    close_link(link, "the peer is gone");
   } else if (sent.blocked) {
     link.is_blocked = true;
     poller_.change(link.pipe.stream().number(), net::Interest::input_or_output, tag_of(link.number));
@@ -378,7 +379,7 @@ void PeerPort::give_up_link(Link& link) {
   if (neighbour != nullptr && link.lane != wire::Lane::founding && is_member(*neighbour, &link)) {
     events_.push_back(LinkEvent{.peer = link.peer, .change = LinkChange::undelivered});
   }
-  close_link(link, "what was sent does not arrive");
+  close_link(link, "sent data is not being acknowledged");
 }
 
 // The link does not exist afterwards.
@@ -391,13 +392,13 @@ void PeerPort::close_link(Link& link, std::string_view why) {
 
 void PeerPort::break_link(Link& link, std::string_view why) {
   ++stats_.broken;
-  complain(link.peer, link.is_own, fmt::format("server {} breaks the peer protocol: {}", raw(link.peer), why));
+  complain(link.peer, link.is_own, fmt::format("server {} violated the peer protocol: {}", raw(link.peer), why));
   close_link(link, why);
 }
 
 void PeerPort::reject(NodeId peer, std::string_view why) {
   ++stats_.broken;
-  complain(peer, false, fmt::format("server {} breaks the peer protocol: {}", raw(peer), why));
+  complain(peer, false, fmt::format("server {} violated the peer protocol: {}", raw(peer), why));
   close_links(peer, why, [](const Link&) { return true; });
   // It will say the same again: each side asks once a second, and not at once because the other one does.
   Neighbour& neighbour = neighbours_[peer];
@@ -443,7 +444,7 @@ void PeerPort::look_after_links(std::int64_t own_pause_us) {
     if (const std::string_view why = ailment(link); !why.empty()) {
       if (link.stage != Stage::open && link.is_own) {
         complain(link.peer, true,
-                 fmt::format("no link with server {} at {}: {}", raw(link.peer), describe(link.address), why));
+                 fmt::format("cannot connect to server {} at {}: {}", raw(link.peer), describe(link.address), why));
       }
       close_link(link, why);
     } else if (link.stage == Stage::open && !link.is_pinged &&
@@ -472,14 +473,14 @@ std::int64_t PeerPort::silence_ms(wire::Lane lane) const {
 // Why the link has to be closed; empty: it is well.
 std::string_view PeerPort::ailment(const Link& link) const {
   if (link.stage != Stage::open) {
-    return link.deadline <= now_ ? "nobody answers" : "";
+    return link.deadline <= now_ ? "connection timed out" : "";
   }
   if (link.is_pinged && after_ms(link.heard, silence_ms(link.lane)) <= now_) {
-    return "it is silent";
+    return "timed out waiting for data from the peer";
   }
   const bool is_idle =
       link.lane == wire::Lane::founding && link.is_own && after_ms(link.used, founding_idle_ms) <= now_;
-  return is_idle ? "there is nothing more to say" : "";
+  return is_idle ? "the connection is no longer needed" : "";
 }
 
 }  // namespace quorate::server

@@ -136,7 +136,7 @@ void PeerPort::welcome_member(Neighbour& neighbour) {
     start = is_its && is_member(neighbour, &link) ? std::max(start, link.start) : start;
   }
   if (start != 0) {
-    close_links(neighbour.peer.id, "the member of this id has come", [&neighbour](const Link& link) {
+    close_links(neighbour.peer.id, "the member with this id has connected", [&neighbour](const Link& link) {
       return link.stage == Stage::open && link.lane != wire::Lane::founding && !is_member(neighbour, &link);
     });
     note_start(neighbour, start);
@@ -175,11 +175,11 @@ void PeerPort::note_start(Neighbour& neighbour, std::uint64_t start) {
   if (before == 0 || start <= before) {
     return;
   }
-  close_links(neighbour.peer.id, "the server was started anew", [&neighbour](const Link& link) {
+  close_links(neighbour.peer.id, "the server has restarted", [&neighbour](const Link& link) {
     return link.lane != wire::Lane::founding && is_member(neighbour, &link) && link.start < neighbour.start;
   });
   if (std::exchange(neighbour.is_alive, false)) {
-    log_info(fmt::format("server {} was started anew", raw(neighbour.peer.id)));
+    log_info(fmt::format("server {} has restarted", raw(neighbour.peer.id)));
     end_process(neighbour.peer.id);
   }
 }
@@ -205,12 +205,12 @@ void PeerPort::tell_connection(Neighbour& neighbour, bool is_cut, std::string_vi
   };
   if (neighbour.is_connected && (is_cut || !is_whole())) {
     neighbour.is_connected = false;
-    log_info(fmt::format("the link with server {} is lost: {}", raw(neighbour.peer.id), why));
+    log_info(fmt::format("lost the connection to server {}: {}", raw(neighbour.peer.id), why));
     events_.push_back(LinkEvent{.peer = neighbour.peer.id, .change = LinkChange::lost});
   }
   if (!neighbour.is_connected && is_whole()) {
     neighbour.is_connected = true;
-    log_info(fmt::format("linked with server {}", raw(neighbour.peer.id)));
+    log_info(fmt::format("connected to server {}", raw(neighbour.peer.id)));
     events_.push_back(LinkEvent{.peer = neighbour.peer.id, .change = LinkChange::connected});
   }
 }
@@ -224,7 +224,7 @@ void PeerPort::tell_death(Neighbour& neighbour) {
     return;
   }
   neighbour.is_alive = false;
-  log_info(fmt::format("server {} is gone: nobody listens at its address any more", raw(neighbour.peer.id)));
+  log_info(fmt::format("server {} is down: its address refuses connections", raw(neighbour.peer.id)));
   end_process(neighbour.peer.id);
 }
 
@@ -242,7 +242,7 @@ void PeerPort::complain(NodeId peer, bool is_own, std::string text) {
   Neighbour* const neighbour = find_neighbour(peer);
   if (neighbour == nullptr) {
     if (const std::optional<std::uint64_t> unsaid = stranger_lines_.admit(now_)) {
-      log_warning(fmt::format("{} ({} more since the last such line)", text, *unsaid));
+      log_warning(fmt::format("{} ({} similar messages suppressed)", text, *unsaid));
     }
     return;
   }

@@ -10,7 +10,7 @@ namespace quorate::server {
 namespace {
 
 std::string others(std::uint64_t count) {
-  return count == 0 ? std::string() : fmt::format(" ({} more since the last such line)", count);
+  return count == 0 ? std::string() : fmt::format(" ({} similar messages suppressed)", count);
 }
 
 }  // namespace
@@ -29,7 +29,7 @@ std::optional<EventLine> CloseLines::line_for(const replica::Front::Action& acti
   }
   line.text += fmt::format(": {}", replica::describe(action.reason));
   if (action.reason == replica::CloseReason::frame_too_large) {
-    line.text += fmt::format(": {} bytes, allowed are 0 to {}", action.refused_length, frame_bytes_max_);
+    line.text += fmt::format(": {} bytes, allowed range 0 to {}", action.refused_length, frame_bytes_max_);
   }
   line.text += others(*unsaid);
   return line;
@@ -46,7 +46,7 @@ std::optional<EventLine> ChangeLines::expiries(const replica::ReplicaStats& repl
     return std::nullopt;
   }
   return EventLine{.level = LogLevel::info,
-                   .text = fmt::format("session 0x{:x} expired: nothing was heard of it for its timeout of {} ms{}",
+                   .text = fmt::format("session 0x{:x} expired: no contact within its timeout of {} ms{}",
                                        static_cast<std::uint64_t>(raw(replica.last_expired)),
                                        replica.last_expired_timeout_ms, others(fresh - 1))};
 }
@@ -73,15 +73,14 @@ std::optional<EventLine> ChangeLines::memory(const replica::ReplicaStats& replic
   }
   is_out_of_memory_ = begins;
   if (begins) {
-    return EventLine{
-        .level = LogLevel::error,
-        .text = fmt::format("the tree takes {} MiB and may take {} (treeMemoryLimitInMb): what grows it is "
-                            "refused until something is deleted",
-                            used / mib, limit / mib)};
+    return EventLine{.level = LogLevel::error,
+                     .text = fmt::format("the tree uses {} MiB of its {} MiB limit: refusing writes that grow it; "
+                                         "delete znodes or raise treeMemoryLimitInMb",
+                                         used / mib, limit / mib)};
   }
-  return EventLine{
-      .level = LogLevel::info,
-      .text = fmt::format("the tree has room again, {} of {} MiB: writes are served", used / mib, limit / mib)};
+  return EventLine{.level = LogLevel::info,
+                   .text = fmt::format("the tree is below its memory limit again, {} of {} MiB: accepting writes",
+                                       used / mib, limit / mib)};
 }
 
 std::optional<EventLine> ChangeLines::log_length(const replica::ReplicaStats& replica, bool is_too_long) {
@@ -91,8 +90,8 @@ std::optional<EventLine> ChangeLines::log_length(const replica::ReplicaStats& re
   }
   return EventLine{.level = LogLevel::error,
                    .text =
-                       "snapshots fail, and the log since the last one is as long as a start has memory for: "
-                       "writes are refused until one is on disk"};
+                       "refusing writes until a snapshot succeeds: a longer log would not fit in memory at startup; "
+                       "see the snapshot errors above"};
 }
 
 std::optional<EventLine> ChangeLines::leader(NodeId leader, NodeId self, Term term) {
@@ -102,10 +101,10 @@ std::optional<EventLine> ChangeLines::leader(NodeId leader, NodeId self, Term te
   }
   told_leader_ = leader;
   if (raw(leader) == 0) {
-    return EventLine{.level = LogLevel::warning, .text = "no server leads: writes wait until one is elected"};
+    return EventLine{.level = LogLevel::warning, .text = "no leader: writes wait until one is elected"};
   }
-  return EventLine{.text = leader == self ? fmt::format("this server leads, in term {}", raw(term))
-                                          : fmt::format("server {} leads, in term {}", raw(leader), raw(term))};
+  return EventLine{.text = leader == self ? fmt::format("this server is the leader in term {}", raw(term))
+                                          : fmt::format("server {} is the leader in term {}", raw(leader), raw(term))};
 }
 
 std::optional<EventLine> ChangeLines::dispute(const replica::ReplicaStats& replica,
@@ -121,10 +120,10 @@ std::optional<EventLine> ChangeLines::dispute(const replica::ReplicaStats& repli
   }
   return EventLine{
       .level = LogLevel::error,
-      .text = fmt::format("THE STATES OF THE SERVERS DIFFER (R-907): behind entry {} no majority of the servers {} has "
-                          "the same one. No server takes writes any more, and somebody has to choose whose state is "
-                          "right: docs/operations.md, \"When servers disagree\"",
-                          raw(*replica.disputed_at), voters)};
+      .text = fmt::format(
+          "the servers' states have diverged: after entry {}, no majority of servers {} has the same state. All writes "
+          "are refused until you choose the correct state; see \"When servers disagree\" in docs/operations.md",
+          raw(*replica.disputed_at), voters)};
 }
 
 std::optional<EventLine> ChangeLines::clock(WallTime log_time, WallTime clock) {
@@ -133,11 +132,10 @@ std::optional<EventLine> ChangeLines::clock(WallTime log_time, WallTime clock) {
   if (std::exchange(is_clock_behind_, behind_ms > notable_ms) || !is_clock_behind_) {
     return std::nullopt;
   }
-  return EventLine{
-      .level = LogLevel::warning,
-      .text = fmt::format("this machine's clock is {} s behind the newest time in the log: it is wrong, or "
-                          "a leader's once was. Znodes get that time until the clock has caught up",
-                          behind_ms / 1000)};
+  return EventLine{.level = LogLevel::warning,
+                   .text = fmt::format("this machine's clock is {} s behind the latest timestamp in the log; check the "
+                                       "clocks of all servers. Znodes get that timestamp until the clock catches up",
+                                       behind_ms / 1000)};
 }
 
 void log_line(const EventLine& line) {

@@ -37,8 +37,8 @@ TEST(close_lines, a_frame_that_is_too_large_is_told_with_its_length_and_the_limi
   const auto line = lines.line_for(action, "10.0.0.7", 4711, start);
   ASSERT_TRUE(line.has_value());
   EXPECT_EQ(line->text,
-            "closing the connection from 10.0.0.7:4711: the frame's length is not allowed (jute.maxbuffer): "
-            "1195725856 bytes, allowed are 0 to 1000");
+            "closing the connection from 10.0.0.7:4711: the request length is out of range (jute.maxbuffer): "
+            "1195725856 bytes, allowed range 0 to 1000");
 }
 
 TEST(close_lines, each_reason_has_one_line_a_second_and_counts_the_others) {
@@ -50,17 +50,17 @@ TEST(close_lines, each_reason_has_one_line_a_second_and_counts_the_others) {
   EXPECT_TRUE(lines.line_for(close_for(CloseReason::late_handshake), "a", 1, after_ms(start, 999)).has_value());
   const auto line = lines.line_for(close_for(CloseReason::auth_failed), "a", 1, after_ms(start, 1000));
   ASSERT_TRUE(line.has_value());
-  EXPECT_TRUE(line->text.ends_with("authentication failed (7 more since the last such line)")) << line->text;
+  EXPECT_TRUE(line->text.ends_with("authentication failed (7 similar messages suppressed)")) << line->text;
 }
 
 TEST(change_lines, who_leads_is_told_when_it_changes_and_nobody_when_that_lasts) {
   ChangeLines lines;
-  EXPECT_EQ(lines.leader(NodeId{2}, NodeId{1}, Term{3})->text, "server 2 leads, in term 3");
+  EXPECT_EQ(lines.leader(NodeId{2}, NodeId{1}, Term{3})->text, "server 2 is the leader in term 3");
   EXPECT_FALSE(lines.leader(NodeId{}, NodeId{1}, Term{3}));
   EXPECT_FALSE(lines.leader(NodeId{2}, NodeId{1}, Term{4}));
   EXPECT_FALSE(lines.leader(NodeId{}, NodeId{1}, Term{4}));
   EXPECT_EQ(lines.leader(NodeId{}, NodeId{1}, Term{4})->level, LogLevel::warning);
-  EXPECT_EQ(lines.leader(NodeId{1}, NodeId{1}, Term{5})->text, "this server leads, in term 5");
+  EXPECT_EQ(lines.leader(NodeId{1}, NodeId{1}, Term{5})->text, "this server is the leader in term 5");
 }
 
 TEST(close_lines, what_clients_do_every_day_is_for_debugging) {
@@ -97,8 +97,8 @@ TEST(change_lines, expiries_are_told_once_and_not_those_of_the_replayed_log) {
   ASSERT_TRUE(line.has_value());
   EXPECT_EQ(line->level, LogLevel::info);
   EXPECT_EQ(line->text,
-            "session 0x2a expired: nothing was heard of it for its timeout of 6000 ms (2 more since the "
-            "last such line)");
+            "session 0x2a expired: no contact within its timeout of 6000 ms (2 similar "
+            "messages suppressed)");
   EXPECT_FALSE(lines.expiries(stats).has_value());
 }
 
@@ -112,7 +112,7 @@ TEST(change_lines, an_exceeded_quota_is_a_warning) {  // Protocol 11
   EXPECT_FALSE(lines.quotas(quota).has_value());
   quota = {.count = 4, .path = "/b", .is_of_bytes = false, .is_hard = true, .used = 12, .limit = 10};
   EXPECT_EQ(lines.quotas(quota).value().text,
-            "quota exceeded: /b has count=12, its hard limit is 10 (2 more since the last such line)");
+            "quota exceeded: /b has count=12, its hard limit is 10 (2 similar messages suppressed)");
 }
 
 TEST(change_lines, a_quota_that_the_replayed_log_exceeded_is_no_news) {
@@ -134,15 +134,15 @@ TEST(change_lines, the_tree_s_budget_has_a_line_when_it_refuses_and_one_when_the
   ASSERT_TRUE(begins.has_value());
   EXPECT_EQ(begins->level, LogLevel::error);
   EXPECT_EQ(begins->text,
-            "the tree takes 100 MiB and may take 100 (treeMemoryLimitInMb): what grows it is refused until something "
-            "is deleted");
+            "the tree uses 100 MiB of its 100 MiB limit: refusing writes that grow it; delete znodes or raise "
+            "treeMemoryLimitInMb");
   stats.refused_for_memory = 9;
   EXPECT_FALSE(lines.memory(stats, 100 * mib, 100 * mib).has_value()) << "that is known";
   EXPECT_FALSE(lines.memory(stats, 96 * mib, 100 * mib).has_value()) << "too little room to last";
   const auto ends = lines.memory(stats, 94 * mib, 100 * mib);
   ASSERT_TRUE(ends.has_value());
   EXPECT_EQ(ends->level, LogLevel::info);
-  EXPECT_EQ(ends->text, "the tree has room again, 94 of 100 MiB: writes are served");
+  EXPECT_EQ(ends->text, "the tree is below its memory limit again, 94 of 100 MiB: accepting writes");
   EXPECT_FALSE(lines.memory(stats, 94 * mib, 100 * mib).has_value());
 }
 
@@ -157,7 +157,7 @@ TEST(change_lines, servers_that_disagree_without_a_majority_are_an_error_once) {
   const auto line = lines.dispute(stats, configuration);
   ASSERT_TRUE(line.has_value());
   EXPECT_EQ(line->level, LogLevel::error);
-  EXPECT_NE(line->text.find("behind entry 1024 no majority of the servers 1, 2 has the same one"), std::string::npos)
+  EXPECT_NE(line->text.find("after entry 1024, no majority of servers 1, 2 has the same state"), std::string::npos)
       << line->text;
   stats.disputed_at = Index{1536};
   EXPECT_FALSE(lines.dispute(stats, configuration).has_value()) << "that is known";

@@ -57,7 +57,7 @@ std::string LastWords::text() const {
   for (std::size_t each = first; each < count_; ++each) {
     const Heard& heard = heard_[each % heard_.size()];
     text += fmt::format("  {:.6f} s from server {}: {}\n", static_cast<double>(raw(heard.at)) / 1e6, raw(heard.from),
-                        heard.message ? raft::describe(*heard.message) : "clients' writes, or news of sessions");
+                        heard.message ? raft::describe(*heard.message) : "forwarded writes or session updates");
   }
   return text;
 }

@@ -34,7 +34,8 @@ class PatientSink final : public spdlog::sinks::base_sink<std::mutex> {
       return;
     }
     if (dropped_ > 0) {
-      write("(" + std::to_string(std::exchange(dropped_, 0)) + " lines of the log were dropped: nobody read them)\n");
+      write("(" + std::to_string(std::exchange(dropped_, 0)) +
+            " log lines were dropped because the output was not being read)\n");
     }
     write(std::string_view(line.data(), line.size()));
   }

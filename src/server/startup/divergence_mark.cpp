@@ -24,8 +24,8 @@ std::optional<std::string> find_divergence(storage::Disk& disk, const std::strin
     return std::nullopt;
   }
   return fmt::format(
-      "the state of this server was found to differ from that of the others (R-907; {} says how). Start it with an "
-      "empty directory; or, if it is the others that were wrong and they are gone, remove that file",
+      "this server's state has diverged from the cluster's (details in {}). Start it with an empty data directory. If "
+      "the other servers were wrong and have been shut down, remove that file instead",
       path);
 }
 

@@ -49,7 +49,7 @@ Started<void> speak(FoundingDesk& desk, FoundingLane& lane, IsOver is_over) {
   std::vector<paxos::FoundingEnvelope> outgoing;
   for (MonoTime now = net::monotonic_now(); !is_over(now);) {
     if (!lane.wait(received)) {
-      return std::unexpected(StartFailure{.code = ExitCode::stopped, .message = "stopped before there was a cluster"});
+      return std::unexpected(StartFailure{.code = ExitCode::stopped, .message = "stopped before bootstrap completed"});
     }
     for (const auto& [from, message] : received) {
       desk.receive(from, message);
@@ -73,8 +73,8 @@ Started<paxos::Cluster> find_cluster(const Config& config, storage::DataDirector
                                      Signals* signals, Doorkeeper* door) {
   if (storage::has_set_aside(directory)) {
     log_warning(
-        fmt::format("{} holds data of a cluster that this server belonged to, so it founds none and waits to "
-                    "join one; where all begin anew, move that away",
+        fmt::format("{} holds data from this server's previous cluster, so it skips bootstrap and waits to join; to "
+                    "bootstrap a new cluster, move that directory away",
                     storage::set_aside_paths(directory.paths()).data));
   }
   FoundingLane lane(config, directory.identity(), std::move(listeners), signals, door);

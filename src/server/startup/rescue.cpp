@@ -40,21 +40,19 @@ End end_of(const storage::Recovery& recovery) {
           .damage = {}};
   if (!recovery.may_start()) {
     end.damage = recovery.log.last_seen > end.last.index
-                     ? fmt::format("entries {} to {} at least, which are damaged here, and ", raw(end.last.index) + 1,
+                     ? fmt::format("at least entries {} to {}, which are damaged here, and ", raw(end.last.index) + 1,
                                    raw(recovery.log.last_seen))
-                     : "what is damaged here, however much it is, and ";
+                     : "an unknown number of entries that are damaged here, and ";
   }
   return end;
 }
 
 std::string describe(const End& end, const tree::Tree& tree, std::size_t sessions) {
   return fmt::format(
-      "kept: {} znodes, as of entry {} of term {} (zxid 0x{:x}) of {}; the cluster had acknowledged everything up to "
-      "entry {} for certain\n"
-      "lost: {}whatever the cluster acknowledged without this server, behind those entries\n"
-      "ended: {} sessions, with their ephemeral znodes; their clients are told so and begin new ones\n"
-      "if several servers are left, rescue the one with the highest term, and of those the one with the highest "
-      "entry\n",
+      "kept: {} znodes, as of entry {} of term {} (zxid 0x{:x}) of {}; all entries up to {} are known to be committed\n"
+      "lost: {}any later writes that the cluster acknowledged without this server\n"
+      "closed: {} sessions and their ephemeral znodes; their clients must create new sessions\n"
+      "if several servers survive, rescue the one with the highest term and, among those, the highest entry\n",
       tree.znode_count(), raw(end.last.index), raw(end.last.term),
       raw(end.zxid_base) + static_cast<std::int64_t>(raw(end.last.index)), describe_time(tree.last_time()),
       raw(end.acknowledged), end.damage, sessions);
@@ -62,12 +60,12 @@ std::string describe(const End& end, const tree::Tree& tree, std::size_t session
 
 std::string describe_next(const std::string& to, NodeId node) {
   return fmt::format(
-      "how to go on:\n"
-      "1. stop what is left of the old cluster: its members are refused, and never may both serve at a time\n"
-      "2. let server.{0} stand in every server's configuration, as a participant and not as an observer\n"
-      "3. start server {0} with dataDir={1}, then the others with empty data directories: they join it\n"
-      "   where a configuration has dataLogDir, let it name an empty directory, too;\n"
-      "   where the servers run as a user of their own, give {1} to that one first (chown -R)\n",
+      "next steps:\n"
+      "1. stop all remaining servers of the old cluster; the two clusters must never serve at the same time\n"
+      "2. list server.{0} as a participant in every server's configuration\n"
+      "3. start server {0} with dataDir={1}, then start the others with empty data directories so that they join it\n"
+      "   if a configuration sets dataLogDir, point it to an empty directory too;\n"
+      "   if the servers run as a dedicated user, first make that user the owner of {1} (chown -R)\n",
       raw(node), to);
 }
 
@@ -107,7 +105,7 @@ Result<void> refuse_to_overwrite(storage::Disk& disk, const std::string& to) {
     }
     if (*exists) {
       return failure(ErrorCode::refused,
-                     fmt::format("{} exists: name a directory that does not, or move that one away", path));
+                     fmt::format("{} already exists: choose a new directory, or move this one away", path));
     }
   }
   return {};
@@ -117,8 +115,8 @@ Result<void> refuse_to_overwrite(storage::Disk& disk, const std::string& to) {
 Result<void> refuse_to_rescue(const storage::DataDirectory& directory, const storage::Recovery& recovery) {
   if (storage::lacks_whole_log(directory, recovery) && directory.paths().log == directory.paths().data) {
     return failure(ErrorCode::refused,
-                   fmt::format("{} holds no log, though this server had one: name its directory (dataLogDir) with "
-                               "--log-dir, or an empty one if it is lost",
+                   fmt::format("{} holds no log, but this server had one: pass its directory (dataLogDir) with "
+                               "--log-dir, or an empty directory if the log is lost",
                                directory.paths().data));
   }
   if (!recovery.snapshot && recovery.log.recovered.entries.empty()) {

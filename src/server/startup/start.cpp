@@ -49,9 +49,9 @@ std::optional<Error> refuse_zookeepers_directory(const Config& config, storage::
     if (theirs && *theirs && ours && !*ours) {
       return Error{
           ErrorCode::invalid,
-          fmt::format("{} holds the data of a ZooKeeper server (version-2), which this Quorate does not import: "
-                      "give Quorate a directory of its own with dataDir",
-                      *path)};
+          fmt::format(
+              "{} holds ZooKeeper data (version-2), which Quorate cannot import: set dataDir to a separate directory",
+              *path)};
     }
   }
   return std::nullopt;
@@ -97,7 +97,7 @@ Started<std::unique_ptr<storage::DataDirectory>> open_directory(const Config& co
     return failed(directory.error());
   }
   if (directory->identity().node != config.node) {
-    log_warning(fmt::format("{} belongs to server {}, and as that it goes on; its myid says {}", config.data_directory,
+    log_warning(fmt::format("{} belongs to server {}, so that id is used although myid says {}", config.data_directory,
                             raw(directory->identity().node), raw(config.node)));
   }
   return std::make_unique<storage::DataDirectory>(std::move(*directory));
@@ -152,16 +152,15 @@ std::optional<Error> refuse_role(const Config& config, const storage::DataDirect
   const NodeId self = directory.identity().node;
   if (config.cluster.is_alone() && !voters.others.empty()) {
     return Error{ErrorCode::refused,
-                 fmt::format("the data in {} belongs to a cluster in which server {} votes too, but the configuration "
-                             "lists no cluster: add the server lines of all its members",
+                 fmt::format("the data in {} belongs to a cluster in which server {} is also a voter, but the "
+                             "configuration is standalone: add the server lines of all members",
                              directory.paths().data, voters.others)};
   }
   const wire::ServerLine* own = config.cluster.find(self);
   if (voters.is_self_alone() && own != nullptr && own->observer) {
-    return Error{ErrorCode::refused,
-                 fmt::format("server {} is the only one of its cluster that votes, but its line says observer: let it "
-                             "say participant in every server's configuration",
-                             raw(self))};
+    return Error{ErrorCode::refused, fmt::format("server {} is the only voter of its cluster, but its line says "
+                                                 "observer: change it to participant in every server's configuration",
+                                                 raw(self))};
   }
   return std::nullopt;
 }
@@ -200,10 +199,10 @@ Started<paxos::Cluster> settle_cluster(const Config& config, storage::DataDirect
     return std::move(*state->cluster);
   }
   if (config.cluster.is_alone()) {
-    return failed(Error{ErrorCode::refused,
-                        fmt::format("the data directory {} was begun by one of several servers, and the configuration "
-                                    "lists no others: add the server lines, or choose another directory",
-                                    config.data_directory)});
+    return failed(
+        Error{ErrorCode::refused, fmt::format("the data directory {} was created for a cluster, but the configuration "
+                                              "is standalone: add the server lines, or choose another directory",
+                                              config.data_directory)});
   }
   // Nothing else is there yet that a newer version could have written.
   if (const Result<void> begun = directory.begin_start(0, clock_for_starts(config)); !begun) {
@@ -238,10 +237,8 @@ std::optional<StartFailure> refuse(const Config& config, const storage::DataDire
     return StartFailure{.code = ExitCode::damaged_data, .message = std::move(message)};
   }
   if (directory.is_copy()) {
-    log_warning(
-        fmt::format("{} was put back from a copy: what this server wrote and promised after that was made is not "
-                    "here (F-706)",
-                    directory.paths().data));
+    log_warning(fmt::format("{} was restored from a copy: writes and votes made after the copy are missing from it",
+                            directory.paths().data));
   }
   if (const std::optional<Error> role = refuse_role(config, directory, voters)) {
     return failed(*role).error();
@@ -311,7 +308,7 @@ Started<OpenedData> read_back(const Config& config, std::unique_ptr<storage::Dat
   Result<storage::Recovery> recovery = read_state(*directory, stop, tree, snapshot_read);
   // Before damage is judged: a snapshot that was left off is none.
   if (stop.was_asked_for()) {
-    return std::unexpected(StartFailure{.code = ExitCode::stopped, .message = "stopped while the data was read"});
+    return std::unexpected(StartFailure{.code = ExitCode::stopped, .message = "stopped while loading the data"});
   }
   if (!recovery) {
     return failed(recovery.error());
@@ -340,7 +337,7 @@ Started<OpenedData> read_back(const Config& config, std::unique_ptr<storage::Dat
   }
   if (recovery->log.recovered.may_lack_last) {
     log_info(
-        "this server votes when a leader has told it that it lacks nothing, or after three election time-outs (R-123)");
+        "this server will not vote until a leader confirms that its log is complete, or three election timeouts pass");
   }
   Started<std::unique_ptr<storage::Wal>> wal = continue_log(config, *directory, *recovery);
   if (!wal) {
@@ -366,7 +363,7 @@ Started<OpenedData> begin_anew(const Config& config, const StartFailure& damage,
                                std::unique_ptr<storage::DataDirectory> directory, std::vector<net::Listener>& peers,
                                Signals* signals, Doorkeeper* door) {
   log_error(damage.message);
-  log_warning("this server takes part in nothing, and asks whether the others go on without it");
+  log_warning("checking whether the other servers have a leader from which this server can resync");
   const Started<bool> others = await_others(config, directory->identity(), peers, signals, door);
   if (!others) {
     return std::unexpected(others.error());
@@ -374,19 +371,16 @@ Started<OpenedData> begin_anew(const Config& config, const StartFailure& damage,
   if (!*others) {
     return std::unexpected(StartFailure{
         .code = ExitCode::damaged_data,
-        .message = fmt::format(
-            "the servers that its configuration lists have no leader, or do not answer, so they cannot fill it again. "
-            "Nothing was changed here. Start most of them, then this one; or see what would be "
-            "lost with: {}",
-            verify_command(config))});
+        .message = fmt::format("cannot resync: no listed server reports a leader. Nothing was changed. Start a "
+                               "majority of the servers and then this one, or see what would be lost with: {}",
+                               verify_command(config))});
   }
   if (const Result<void> begun = directory->begin_anew(fresh_identity(config)); !begun) {
     return failed(begun.error());
   }
-  log_warning(
-      fmt::format("the others have everything: this server begins anew, is filled by them, and then votes again. "
-                  "The damaged data is kept in {}",
-                  storage::set_aside_paths(directory->paths()).data));
+  log_warning(fmt::format(
+      "resyncing from the leader; this server votes again once it has caught up. The damaged data is kept in {}",
+      storage::set_aside_paths(directory->paths()).data));
   return read_back(config, directory, peers, signals, door);
 }
 
@@ -414,8 +408,8 @@ Started<OpenedData> open_data(const Config& config, storage::Disk& disk, std::ve
       return failed(begun.error());
     }
     log_warning(
-        fmt::format("the cluster has removed the server that this data is of, and not its number: it begins anew, and "
-                    "what it had is kept in {}",
+        fmt::format("the cluster has removed this data directory but still expects this server id: rejoining with "
+                    "empty data. The old data is kept in {}",
                     storage::set_aside_paths((*directory)->paths()).data));
   }
   Started<OpenedData> opened = read_back(config, *directory, peers, signals, door);

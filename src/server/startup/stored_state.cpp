@@ -24,7 +24,7 @@ bool StopWatch::look() {
   const MonoTime now = net::monotonic_now();
   MonoTime due = next_line_;
   if (now >= due && next_line_.compare_exchange_strong(due, after_ms(now, line_ms))) {
-    log_info(fmt::format("reading the data, since {} s", elapsed_us(began_, now) / 1'000'000));
+    log_info(fmt::format("still loading the data after {} s", elapsed_us(began_, now) / 1'000'000));
   }
   if (!asked_ && signals_ != nullptr && signals_->take_stop()) {
     asked_ = true;
@@ -37,7 +37,7 @@ Result<storage::Recovery> read_state(storage::DataDirectory& directory, StopWatc
   const storage::SnapshotSink sink{.reset = [&tree] { tree = tree::Tree::for_loading(); },
                                    .item = [&tree, &stop](const tree::SnapshotItem& item) -> Result<void> {
                                      if (stop.is_asked_for()) {
-                                       return failure(ErrorCode::refused, "a stop was asked for");
+                                       return failure(ErrorCode::refused, "shutdown was requested");
                                      }
                                      return tree.load(item);
                                    },

@@ -95,7 +95,7 @@ Result<std::size_t> Survivor::end_sessions() {
     if (!replica_.submit(0, submission)) {
       settle();  // As many as may be under way are.
       if (!replica_.submit(0, submission)) {
-        return failure(ErrorCode::refused, "the sessions cannot be ended");
+        return failure(ErrorCode::refused, "cannot close the sessions");
       }
     }
   }

@@ -518,20 +518,20 @@ std::string describe(const Fault& fault) {
 
 const std::vector<ProfileInfo>& profiles() {
   static const std::vector<ProfileInfo> list{
-      {"calm", "no fault at all: one leader, for ever"},
-      {"network", "loss, delay, repetition, reordering, slow links, damaged frames"},
-      {"partitions", "cuts of every shape, in one direction or both, flapping, unnoticed"},
-      {"crashes", "processes that end, pause, starve, start again and again, in other versions; transfers"},
-      {"power", "machines that lose what they had not synced, one or all"},
+      {"calm", "no faults; the leader never changes"},
+      {"network", "loss, delay, duplication, reordering, slow links, damaged frames"},
+      {"partitions", "partitions of every shape: one-way, two-way, flapping, undetected"},
+      {"crashes", "process crashes, pauses, starvation, restart loops, version changes, leadership transfers"},
+      {"power", "power loss on one or all machines, which drops unflushed writes"},
       {"disks", "slow, failing, full and read-only disks"},
-      {"rot", "damaged, exchanged and deleted files and lost disks, on a minority at a time"},
-      {"ruin", "crashes, and in the end damage to more disks than the others can mend"},
-      {"clocks", "drifting, jumping and standing clocks, far dates, pauses"},
-      {"leases", "reads by lease: drift within their bound, pauses, cuts, restarts, transfers"},
-      {"members", "servers that come and go"},
-      {"episodes", "one bad server or link at a time: each costs one change of leader at most"},
-      {"swarm", "a random mix, size 1 to 7, odd knobs"},
-      {"scenes", "faults that meet as a single rule needs them to: late answers, changes of members cut short"},
+      {"rot", "damaged, swapped and deleted files and lost disks, on a minority at a time"},
+      {"ruin", "crashes, followed by damage to more disks than the cluster tolerates"},
+      {"clocks", "drifting, jumping and stopped clocks, distant dates, pauses"},
+      {"leases", "lease reads under bounded clock drift, pauses, partitions, restarts and transfers"},
+      {"members", "servers that join and leave"},
+      {"episodes", "one bad server or link at a time: each may cause at most one leader change"},
+      {"swarm", "a random mix of faults, with 1 to 7 servers and unusual settings"},
+      {"scenes", "fault combinations aimed at single rules: late responses, interrupted membership changes"},
   };
   return list;
 }

@@ -64,7 +64,7 @@ TEST(StorageRepair, a_plan_changes_nothing) {
   const auto report = storage::repair(sample.disk, test_paths, {}, false);
   ASSERT_TRUE(report) << report.error().message;
   EXPECT_FALSE(report->done);
-  const std::string lost = " to " + std::to_string(raw(sample.promises.last())) + " at least";
+  const std::string lost = " to " + std::to_string(raw(sample.promises.last())) + ", including acknowledged";
   EXPECT_NE(report->text.find(lost), std::string::npos) << report->text;
   EXPECT_EQ(sample.disk.operations(), operations);
 }
@@ -162,7 +162,7 @@ TEST(StorageRepair, a_member_of_a_cluster_is_refused) {
   const auto report = storage::repair(sample.disk, test_paths, {}, true);
   ASSERT_FALSE(report);
   EXPECT_EQ(report.error().code, ErrorCode::refused);
-  EXPECT_NE(report.error().message.find("belongs to a cluster"), std::string::npos) << report.error().message;
+  EXPECT_NE(report.error().message.find("cannot repair a cluster member"), std::string::npos) << report.error().message;
   EXPECT_FALSE(sample.disk.exists("data/quarantine-1").value());
 }
 

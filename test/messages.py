@@ -1,0 +1,99 @@
+#!/usr/bin/python3
+"""What the commands print for people: help texts, the settings page, and the verdicts of sim and verify."""
+
+import pathlib
+import re
+import subprocess
+import sys
+
+from harness import cases, protocol, servers
+from harness.cases import check, same
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "tools"))
+import wording  # noqa: E402
+
+ZERO_COUNTER = re.compile(r"(?: {2}0$|, 0 [a-z]|^snapshots: 0)", re.MULTILINE)
+
+
+def run(options, *arguments, code=0):
+    done = subprocess.run([options.quorate, *arguments], capture_output=True, text=True, timeout=100, check=False)
+    same(done.returncode, code, f"the exit code of {arguments}:\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def help_texts(options, *command):
+    """Yields the name and the help of a command and of all its subcommands."""
+    text = run(options, *command, "--help")
+    yield " ".join(("quorate", *command)), text
+    for name in re.findall(r"^  ([a-z][\w-]*) ", text.partition("\nSubcommands:\n")[2], re.MULTILINE):
+        yield from help_texts(options, *command, name)
+
+
+def standard_terms(options):
+    texts = dict(help_texts(options))
+    check({"quorate serve", "quorate members add", "quorate up pause"} <= texts.keys(), f"found only {list(texts)}")
+    texts["the settings page"] = run(options, "check-config", "--markdown")
+    # Scripts pass "founding" to --program, so that value keeps its name.
+    texts["quorate sim"] = texts["quorate sim"].replace("founding", "")
+    findings = [f"{name}:{line}: {why}" for name, text in texts.items() for line, why in wording.check_terms(text)]
+    same(findings, [], "non-standard terms")
+    return f"{len(texts)} texts"
+
+
+def serve_help(options):
+    text = run(options, "serve", "--help")
+    lines = text.splitlines()
+    check(len(lines) <= 48 and max(map(len, lines)) <= 80, f"more than two screens of 24 by 80:\n{text}")
+    check("docs/settings.md" in text and "--data-dir" in text, text)
+    return f"{len(lines)} lines"
+
+
+def unlisted_flags(options):
+    """Each flag of the settings page is accepted, whether or not the help lists it."""
+    flags = re.findall(r"\| `(--[\w-]+)` \|", run(options, "check-config", "--markdown"))
+    check(len(flags) > 40, f"only {flags}")
+    for flag in flags:
+        done = subprocess.run([options.quorate, "serve", flag], capture_output=True, text=True, timeout=100)
+        check(done.returncode == 2 and f"{flag}: 1 required" in done.stderr, f"{flag}: {done.stderr}")
+    shown = run(options, "check-config", "--snap-count", "777")
+    check(re.search(r"^snapCount +777 +--snap-count$", shown, re.MULTILINE), shown)
+
+
+def check_verdict(options, arguments, verdict):
+    brief, verbose = run(options, *arguments), run(options, *arguments, "--verbose")
+    for output in (brief, verbose):
+        check(re.fullmatch(verdict, output.splitlines()[-1]), f"no verdict in the last line:\n{output}")
+    check(not ZERO_COUNTER.search(brief), f"a zero counter without --verbose:\n{brief}")
+    check(ZERO_COUNTER.search(verbose), f"no zero counter with --verbose:\n{verbose}")
+
+
+def sim_verdict(options):
+    short = ["sim", "--profile", "calm", "--seconds", "1", "--jobs", "1"]
+    check_verdict(options, [*short, "--seed", "1"], "OK: no invariant violated in 1 run")
+    check_verdict(options, [*short, "--seeds", "1..2"], "OK: no invariant violated in 2 runs")
+
+
+def verify_verdict(options):
+    server = servers.tested(options).start()
+    client = protocol.opened(server.port)
+    for number in range(20):
+        same(client.create(f"/n{number}", b"marker-%02d" % number).error, 0, "a create")
+    server.kill()
+    check_verdict(options, ["verify", server.data], r"OK: \d+ log entries, no snapshot yet")
+    segment = next(path for path in (server.data / "log").glob("*.log") if b"marker-05" in path.read_bytes())
+    segment.write_bytes(segment.read_bytes().replace(b"marker-05", b"MARKER-05"))
+    output = run(options, "verify", server.data, code=21)
+    check(output.splitlines()[-1].startswith("DAMAGED: "), output)
+    server.destroy()
+
+
+def main():
+    options = servers.arguments(__doc__.splitlines()[0]).parse_args()
+    report = cases.Report(options.only)
+    for case in (standard_terms, serve_help, unlisted_flags, sim_verdict, verify_verdict):
+        report.run(case.__name__.replace("_", " "), case, options)
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()
