@@ -20,6 +20,10 @@ constexpr std::size_t length_end = 20;
 constexpr std::size_t identity_bytes = 52;  // What both have, from length_end on.
 constexpr std::size_t hello_bytes = length_end + identity_bytes + 13;
 constexpr std::size_t answer_bytes = length_end + identity_bytes + 1;
+constexpr std::size_t origin_bytes = 17;  // Optional, behind either.
+constexpr unsigned origin_is_bound = 1;
+constexpr unsigned origin_is_copy = 2;
+constexpr unsigned origin_has_had_leader = 4;
 
 void write_identity(Packer& packer, VersionRange versions, std::uint32_t feature_level, const PeerIdentity& identity) {
   packer.write_fixed32(versions.lowest | (std::uint32_t{versions.highest} << 16));
@@ -30,6 +34,33 @@ void write_identity(Packer& packer, VersionRange versions, std::uint32_t feature
   packer.write_fixed64(identity.incarnation.high);
   packer.write_fixed64(identity.incarnation.low);
   packer.write_fixed64(identity.start);
+}
+
+// Returns the number of bytes written.
+std::size_t write_origin(Packer& packer, const Origin& origin) {
+  if (origin == Origin{}) {
+    return 0;
+  }
+  packer.write_fixed64(origin.address);
+  packer.write_fixed64(raw(origin.last_index));
+  packer.write_byte(static_cast<std::uint8_t>((origin.is_bound ? origin_is_bound : 0U) |
+                                              (origin.is_copy ? origin_is_copy : 0U) |
+                                              (origin.has_had_leader ? origin_has_had_leader : 0U)));
+  return origin_bytes;
+}
+
+Origin read_origin(Unpacker& unpacker, std::size_t bytes_left) {
+  if (bytes_left < origin_bytes) {
+    return {};
+  }
+  const std::uint64_t address = unpacker.read_fixed64();
+  const Index last_index{unpacker.read_fixed64()};
+  const unsigned flags = unpacker.read_byte();
+  return {.address = address,
+          .last_index = last_index,
+          .is_bound = (flags & origin_is_bound) != 0,
+          .is_copy = (flags & origin_is_copy) != 0,
+          .has_had_leader = (flags & origin_has_had_leader) != 0};
 }
 
 VersionRange read_versions(Unpacker& unpacker) {
@@ -134,10 +165,18 @@ std::string_view describe(Verdict verdict) {
       return "a newer start or connection of this server has been seen";
     case Verdict::busy:
       return "too many connections are open";
+    case Verdict::contested:
+      return "an earlier start of this server is still connected";
+    case Verdict::copy:
+      return "it runs on a copy of a member's data directory, and can join only as a new incarnation";
     case Verdict::wanted_anew:
       return "the cluster has removed this data directory and expects the server to rejoin with an empty one";
   }
   return "unknown reason from a newer version";
+}
+
+std::uint64_t address_digest(std::string_view host, std::uint16_t port) {
+  return std::max<std::uint64_t>(checksum(std::string(host) + ":" + std::to_string(port)), 1);
 }
 
 std::optional<std::uint16_t> common_version(VersionRange a, VersionRange b) {
@@ -162,8 +201,9 @@ void encode_hello(std::string& out, const Hello& hello) {
   packer.write_fixed32(raw(hello.receiver));
   packer.write_byte(static_cast<std::uint8_t>(hello.lane));
   packer.write_fixed64(hello.connection);
+  const std::size_t optional_bytes = write_origin(packer, hello.origin);
   finish(out, start);
-  ensure(out.size() - start == hello_bytes, "a hello has one length");
+  ensure(out.size() - start == hello_bytes + optional_bytes, "a hello has one length");
 }
 
 void encode_hello_answer(std::string& out, const HelloAnswer& answer) {
@@ -175,8 +215,9 @@ void encode_hello_answer(std::string& out, const HelloAnswer& answer) {
   packer.write_fixed32(0);
   write_identity(packer, answer.versions, answer.feature_level, answer.sender);
   packer.write_byte(static_cast<std::uint8_t>(answer.verdict));
+  const std::size_t optional_bytes = write_origin(packer, answer.origin);
   finish(out, start);
-  ensure(out.size() - start == answer_bytes, "an answer has one length");
+  ensure(out.size() - start == answer_bytes + optional_bytes, "an answer has one length");
 }
 
 Result<std::optional<Greeting<Hello>>> decode_hello(ByteView bytes) {
@@ -192,6 +233,7 @@ Result<std::optional<Greeting<Hello>>> decode_hello(ByteView bytes) {
   hello.receiver = NodeId{unpacker.read_fixed32()};
   hello.lane = static_cast<Lane>(unpacker.read_byte());
   hello.connection = unpacker.read_fixed64();
+  hello.origin = read_origin(unpacker, **length - hello_bytes);
   if (!is_possible(hello)) {
     return corrupt("inconsistent handshake request");
   }
@@ -209,6 +251,7 @@ Result<std::optional<Greeting<HelloAnswer>>> decode_hello_answer(ByteView bytes)
   answer.feature_level = unpacker.read_fixed32();
   answer.sender = read_identity(unpacker);
   answer.verdict = static_cast<Verdict>(unpacker.read_byte());
+  answer.origin = read_origin(unpacker, **length - answer_bytes);
   if (!is_possible(answer.versions, answer.sender)) {
     return corrupt("inconsistent handshake response");
   }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
@@ -47,6 +48,20 @@ struct PeerIdentity {
 };
 [[nodiscard]] std::string describe(const PeerIdentity& identity);
 
+// What a server says about where it runs, so that others can tell its restart from a copy of its data directory
+// (F-706). All zero in the greeting of a version that does not send it.
+struct Origin {
+  std::uint64_t address = 0;    // address_digest() of its own server line; 0: unknown, or a wildcard.
+  Index last_index{};           // Of its log when it started.
+  bool is_bound = false;        // It listens on exactly that address, so no other process does.
+  bool is_copy = false;         // Its data directory is a file copy, and it has had no leader since.
+  bool has_had_leader = false;  // In this start.
+
+  friend bool operator==(const Origin&, const Origin&) = default;
+};
+// Identifies a peer address as it is spelled in a server line. Never 0.
+[[nodiscard]] std::uint64_t address_digest(std::string_view host, std::uint16_t port);
+
 struct Hello {
   VersionRange versions = known_versions;
   std::uint32_t feature_level = known_feature_level();  // The highest that the sender can read.
@@ -56,6 +71,7 @@ struct Hello {
   // Rises with every connection that this start of the sender makes: of two with the same lane the later one counts,
   // and it seeds the frames' checksums, so that no frame of another connection verifies.
   std::uint64_t connection = 0;
+  Origin origin = {};
 
   friend bool operator==(const Hello&, const Hello&) = default;
 };
@@ -72,6 +88,8 @@ enum class Verdict : std::uint8_t {
   outdated = 8,         // A later start, or a later connection, of the sender is known.
   busy = 9,             // Too many connections; try again.
   wanted_anew = 10,     // Its data directory was removed, and the cluster asks for its server again.
+  contested = 11,       // An earlier start of the sender is connected, and may be alive; try again soon.
+  copy = 12,            // It runs on a copy of a member's data directory, and must rejoin as a new incarnation.
 };
 // In plain words, for the logs of both: "it belongs to another cluster".
 [[nodiscard]] std::string_view describe(Verdict verdict);
@@ -81,6 +99,7 @@ struct HelloAnswer {
   std::uint32_t feature_level = known_feature_level();
   PeerIdentity sender = {};
   Verdict verdict = Verdict::welcome;
+  Origin origin = {};
 
   friend bool operator==(const HelloAnswer&, const HelloAnswer&) = default;
 };

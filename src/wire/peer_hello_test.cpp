@@ -108,6 +108,22 @@ TEST(peer_hello, bounds_its_length_before_it_waits_for_it) {
   }
 }
 
+TEST(peer_hello, carries_the_origin_behind_the_fields_of_the_first_release) {
+  Hello extended = hello;
+  extended.origin = {.address = 0xB1, .last_index = Index{7}, .is_bound = true, .has_had_leader = true};
+  EXPECT_EQ(encoded(extended).substr(20, 65), encoded(hello).substr(20));
+  EXPECT_EQ(testing::hex(encoded(extended).substr(85)), "b100000000000000070000000000000005");
+  const auto back = decode_hello(encoded(extended));
+  ASSERT_TRUE(back && *back);
+  EXPECT_EQ((*back)->value, extended);
+
+  HelloAnswer of_a_copy = answer;
+  of_a_copy.origin.is_copy = true;
+  const auto answered = decode_hello_answer(encoded(of_a_copy));
+  ASSERT_TRUE(answered && *answered);
+  EXPECT_EQ((*answered)->value, of_a_copy);
+}
+
 // Later versions add fields behind these.
 TEST(peer_hello, reads_those_of_a_newer_version) {
   const auto longer = decode_hello(summed(encoded(hello) + "a new field"));

@@ -63,7 +63,10 @@ wire::Verdict PeerPort::judge_arrival(const wire::Hello& hello) {
   const Neighbour* const neighbour = find_neighbour(peer);
   replica::Acquaintance known = acquaintance(neighbour);
   known.is_wanted = paxos::holds(wanted_, {.id = peer, .incarnation = hello.sender.incarnation});
-  const wire::Verdict verdict = replica::judge_hello(known, hello);
+  wire::Verdict verdict = replica::judge_hello(known, hello);
+  if (verdict == wire::Verdict::welcome) {
+    verdict = check_restart(hello.sender, hello.lane, hello.origin);
+  }
   if (verdict != wire::Verdict::welcome) {
     return verdict;
   }
@@ -113,12 +116,15 @@ bool PeerPort::take_hello(Link& link) {
   const wire::Verdict verdict = judge_arrival(hello);
   wire::encode_hello_answer(
       link.pipe.outgoing(),
-      wire::HelloAnswer{.versions = wire::known_versions, .sender = config_.self, .verdict = verdict});
+      wire::HelloAnswer{
+          .versions = wire::known_versions, .sender = config_.self, .verdict = verdict, .origin = config_.origin});
   if (verdict != wire::Verdict::welcome) {
     ++stats_.refused;
     // Of two connections of one process that have crossed, as when a path is mended, the newer one stands: no trouble.
     const Neighbour* const known = find_neighbour(hello.sender.server);
-    if (verdict != wire::Verdict::outdated || known == nullptr || known->start != hello.sender.start) {
+    const bool has_crossed =
+        verdict == wire::Verdict::outdated && known != nullptr && known->start == hello.sender.start;
+    if (!has_crossed && verdict != wire::Verdict::contested) {
       complain(hello.sender.server, false,
                fmt::format("server {} at {} was refused: {}. Remote: {}; local: {}", raw(hello.sender.server), from,
                            wire::describe(verdict), wire::describe(hello.sender), wire::describe(config_.self)));
@@ -130,6 +136,7 @@ bool PeerPort::take_hello(Link& link) {
   link.peer = hello.sender.server;
   link.lane = hello.lane;
   link.connection = hello.connection;
+  link.announced_address = hello.origin.address;
   open_link(link, (*greeting)->bytes, hello.sender, hello.feature_level);
   list(link);
   return true;

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "server/peers/peer_list.hpp"
+#include "server/peers/relocation.hpp"
 #include "server/process/logging.hpp"
 
 namespace quorate::server {
@@ -48,16 +49,25 @@ PeerDesk::PeerDesk(const Config& config, storage::DataDirectory& directory, cons
       last_words_(last_words),
       self_(identity_of(directory.identity())),
       is_copy_(directory.is_copy()),
-      port_(
-          PeerPortConfig{
-              .self = self_, .feature_level = replica.feature_level(), .election_ms = config.cluster.election_ms},
-          poller, std::move(listeners)),
+      initial_(founders_configuration(cluster)),
+      port_(PeerPortConfig{.self = self_,
+                           .feature_level = replica.feature_level(),
+                           .election_ms = config.cluster.election_ms,
+                           .origin = {.address = listed_address(config.cluster, config.node),
+                                      .last_index = replica.core().log().last().index,
+                                      .is_bound = !config.cluster.listens_everywhere,
+                                      .is_copy = is_copy_},
+                           .incumbent_of = [this](NodeId id) { return incumbent_of(id); }},
+            poller, std::move(listeners)),
       founding_(config, directory, member_of(cluster)),
       joiners_(config_.cluster.servers, config_.cluster.election_ms) {}
 
 void PeerDesk::receive(MonoTime now) {
   if (replica_.core().configuration_id() != followed_ || replica_.departed() != departed_) {
     follow_configuration(now);
+  }
+  if (replica_.core().leader() != NodeId{}) {
+    port_.note_leader();
   }
   port_.read(now);
   port_.tick(now);
@@ -66,6 +76,7 @@ void PeerDesk::receive(MonoTime now) {
   }
   port_.take_events(events_);
   for (const LinkEvent& event : events_) {
+    held_.note(replica_.core());  // Before the core forgets the progress of a lost peer.
     switch (event.change) {
       case LinkChange::connected:
         replica_.connected(event.peer);
@@ -103,13 +114,42 @@ void PeerDesk::follow_configuration(MonoTime now) {
   const raft::Core& core = replica_.core();
   remember_members(core.configuration_at(core.commit_index()).configuration);
   remember_members(core.configuration());
+  note_relocation();
   const Served served{.peers = core.peers(), .leader = core.leader(), .seats = seen_, .elsewhere = elsewhere_};
   PeerList list = peers_of(core.configuration(), served, config_.cluster, config_.node);
   add_wanted(list.peers, replica_.wanted_members(), config_.node);
   departed_ = replica_.departed();
   add_wanted(list.peers, lines_of(departed_), config_.node);
+  if (is_relocated_) {
+    forget_unlisted_addresses(list.peers, config_.cluster);
+  }
   port_.set_peers(std::move(list.peers), std::move(list.removed), now);
   followed_ = core.configuration_id();
+}
+
+void PeerDesk::note_relocation() {
+  const bool was_relocated = is_relocated_;
+  // Without reconfig the log soon follows the files, but keeps the old addresses of members that they do not list.
+  is_relocated_ = (was_relocated && !may_reconfig_move()) ||
+                  is_relocated(config_.cluster, replica_.core().configuration(), initial_, config_.node);
+  if (is_relocated_) {
+    elsewhere_.clear();
+  }
+  if (is_relocated_ && !was_relocated) {
+    log_info(
+        "this server's address in zoo.cfg differs from the one in its log, so it connects only to the addresses in "
+        "zoo.cfg. If this is a restored copy of a cluster, quorate rescue separates it from the original for good");
+  }
+}
+
+replica::RestartCheck::Incumbent PeerDesk::incumbent_of(NodeId id) {
+  const raft::Configuration& configuration = replica_.core().configuration();
+  const auto is_present = [this, id](NodeId each) {
+    return each != id && (each == config_.node || port_.is_connected(each));
+  };
+  held_.note(replica_.core());
+  return {.held = held_.of(configuration, id),
+          .is_dispensable = port_.has_had_leader() && replica::has_majority(configuration, is_present)};
 }
 
 bool PeerDesk::may_reconfig_move() const {
@@ -128,8 +168,8 @@ void PeerDesk::look_elsewhere(MonoTime now) {
   std::vector<NodeId> elsewhere;
   for (const raft::Member& member : replica_.core().configuration().members) {
     const bool was_elsewhere = std::ranges::find(elsewhere_, member.id) != elsewhere_.end();
-    const auto line = wire::parse_server_line(fmt::format("server.{}", raw(member.id)), member.address);
-    const bool has_place = line && !wire::is_wildcard(line->addresses.front().host);
+    const bool has_place = may_be_at_logged_address(config_.cluster, replica_.core().configuration(), initial_,
+                                                    member.id, port_.announced_address(member.id));
     if (has_place && port_.is_reached(member.id) == was_elsewhere) {
       elsewhere.push_back(member.id);
     }
@@ -293,6 +333,13 @@ void PeerDesk::admit(MonoTime now) {
   if (!step) {
     return;
   }
+  for (raft::Member& member : step->target) {
+    if (const auto former = departed_.find(member.id);
+        former != departed_.end() && may_reconfig_move() &&
+        raft::find_member(replica_.core().configuration(), member.id) == nullptr) {
+      keep_former_address(member, former->second, port_.announced_address(member.id));
+    }
+  }
   const Result<void> taken = replica_.change_members(std::move(step->target));
   if (!taken) {
     // While another change is under way, or the term has only begun, or for good: the next tick tries the next one.
@@ -368,6 +415,9 @@ void PeerDesk::tell_other_cluster(MonoTime now) {
 // A word of somebody else's would not be enough to set data aside: the own log says the same. But an old copy that was
 // put back knows nothing of what came later (F-706): that its disk was lost, and another self took its place.
 bool PeerDesk::must_begin_anew() const {
+  if (port_.is_refused_as_copy() && !port_.has_had_leader()) {
+    return true;  // With a leader it belongs to a working cluster, which may be a restored one: that keeps its data.
+  }
   const raft::Core& core = replica_.core();
   const raft::RemovedMember self{
       .id = self_.server, .incarnation_high = self_.incarnation.high, .incarnation_low = self_.incarnation.low};

@@ -16,6 +16,7 @@
 #include "net/poller.hpp"
 #include "paxos/cluster.hpp"
 #include "raft/entry.hpp"
+#include "replica/members/held_entries.hpp"
 #include "replica/members/joiners.hpp"
 #include "replica/replica.hpp"
 #include "server/config/config.hpp"
@@ -60,12 +61,14 @@ class PeerDesk {
   // Not `last`, if there is another one.
   [[nodiscard]] NodeId successor(NodeId last) const;
   // The cluster has removed this server, knows it, and asks for it again: with a data directory that begins anew, since
-  // the old one never counts again.
+  // the old one never counts again. Or it has refused this server as a copy (F-706).
   [[nodiscard]] bool must_begin_anew() const;
 
  private:
   void follow_configuration(MonoTime now);
   void look_elsewhere(MonoTime now);
+  void note_relocation();
+  [[nodiscard]] replica::RestartCheck::Incumbent incumbent_of(NodeId id);
   void remember_members(const raft::Configuration& configuration);
   [[nodiscard]] paxos::Seats wanted_anew() const;
   [[nodiscard]] std::uint32_t common_level() const;
@@ -84,7 +87,10 @@ class PeerDesk {
   replica::Replica& replica_;
   LastWords& last_words_;
   const wire::PeerIdentity self_;
-  bool is_copy_;  // Its data directory is, and nobody has led it since.
+  bool is_copy_;                       // Its data directory is, and nobody has led it since.
+  const raft::Configuration initial_;  // The cluster's first configuration.
+  bool is_relocated_ = false;          // Only the addresses in zoo.cfg are dialed (relocation.hpp).
+  replica::HeldEntries held_;
   PeerPort port_;
   FoundingDesk founding_;
   replica::Joiners joiners_;

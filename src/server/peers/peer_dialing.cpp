@@ -16,6 +16,7 @@ constexpr std::int64_t connect_ms = 1000;   // Then anew: the system itself woul
 constexpr std::int64_t greeting_ms = 3000;  // Until the answer.
 constexpr std::int64_t pause_first_ms = 10;
 constexpr std::int64_t pause_max_ms = 1000;
+constexpr std::int64_t contested_pause_ms = 100;
 constexpr std::int64_t name_deadline_ms = 3000;
 constexpr std::int64_t name_age_ms = 1000;       // Attempts that follow each other so closely ask once.
 constexpr std::array lanes = {wire::Lane::founding, wire::Lane::control, wire::Lane::bulk};
@@ -185,7 +186,8 @@ void PeerPort::finish_connect(Link& link) {
                                                        .sender = config_.self,
                                                        .receiver = link.peer,
                                                        .lane = link.lane,
-                                                       .connection = link.connection});
+                                                       .connection = link.connection,
+                                                       .origin = config_.origin});
   flush_link(link);
 }
 
@@ -201,8 +203,19 @@ bool PeerPort::take_answer(Link& link) {
     why = greeting.error().message;
   } else {
     const wire::HelloAnswer& answer = (*greeting)->value;
-    const wire::Verdict verdict = replica::judge_answer(acquaintance(&neighbour), answer, link.peer, link.lane);
+    wire::Verdict verdict = replica::judge_answer(acquaintance(&neighbour), answer, link.peer, link.lane);
     if (verdict == wire::Verdict::welcome) {
+      verdict = check_restart(answer.sender, link.lane, answer.origin);
+    }
+    if (verdict == wire::Verdict::contested) {  // Usual after a power loss, and decided soon.
+      Dialing& dialing = neighbour.dialing[at(link.lane)];
+      close_link(link, wire::describe(verdict));
+      dialing.pause_ms = 0;
+      plan_again(dialing, contested_pause_ms);
+      return false;
+    }
+    if (verdict == wire::Verdict::welcome) {
+      link.announced_address = answer.origin.address;
       neighbour.reached = link.address;
       open_link(link, (*greeting)->bytes, answer.sender, answer.feature_level);
       for (const paxos::FoundingMessage& message : std::exchange(neighbour.waiting, {})) {
@@ -212,6 +225,7 @@ bool PeerPort::take_answer(Link& link) {
     }
     is_wanted_anew_ = is_wanted_anew_ || verdict == wire::Verdict::wanted_anew;
     is_removed_ = is_removed_ || answer.verdict == wire::Verdict::removed;  // Not what is thought of it here.
+    is_refused_as_copy_ = is_refused_as_copy_ || answer.verdict == wire::Verdict::copy;
     if (answer.sender.server == link.peer && answer.sender.incarnation != neighbour.peer.incarnation &&
         link.address.host() == neighbour.home) {
       neighbour.stranger = answer.sender.incarnation;

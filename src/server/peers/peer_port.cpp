@@ -107,6 +107,7 @@ void PeerPort::set_peer(Neighbour& neighbour, Peer peer) {
   });
   if (is_another) {
     neighbour.start = 0;
+    neighbour.announced_address = 0;
     neighbour.is_alive = route(neighbour, wire::Lane::control) != nullptr;
     welcome_member(neighbour);
     tell_connection(neighbour, false, "the membership has changed");

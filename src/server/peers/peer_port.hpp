@@ -29,6 +29,7 @@
 #include "net/poller.hpp"
 #include "paxos/founding.hpp"
 #include "replica/members/peer_admission.hpp"
+#include "replica/members/restart_check.hpp"
 #include "server/peers/peer_link.hpp"
 #include "server/peers/peer_names.hpp"
 #include "server/process/line_limit.hpp"
@@ -56,6 +57,9 @@ struct PeerPortConfig {
   std::int64_t election_ms = 1000;          // T_el: who is silent for two of them is cut off (F-110).
   std::size_t queue_bytes_max = 32U << 20;  // Of a lane; one message always fits into an empty queue.
   Resolve resolve = net::resolve;
+  wire::Origin origin = {};
+  // What the consensus state says of a member whose later start greets: `held` and `is_dispensable`. May be empty.
+  std::function<replica::RestartCheck::Incumbent(NodeId)> incumbent_of = {};
 };
 
 enum class LinkChange : std::uint8_t {
@@ -102,6 +106,16 @@ class PeerPort {
   [[nodiscard]] bool is_wanted_anew() const { return is_wanted_anew_; }
   // Or that it was removed, and no more.
   [[nodiscard]] bool is_removed() const { return is_removed_; }
+  // A member has refused this server because it runs on a copy of a data directory.
+  [[nodiscard]] bool is_refused_as_copy() const { return is_refused_as_copy_; }
+  // This server has a leader, so the cluster has accepted it: its greetings say so from now on.
+  void note_leader() {
+    config_.origin.is_copy = false;
+    config_.origin.has_had_leader = true;
+  }
+  [[nodiscard]] bool has_had_leader() const { return config_.origin.has_had_leader; }
+  // The address digest that the member of this id announced last, or else the server that asks to join; 0: none.
+  [[nodiscard]] std::uint64_t announced_address(NodeId peer) const;
 
   // ---- Once a turn, in this order.
 
@@ -170,6 +184,7 @@ class PeerPort {
     net::Address address = {};
     paxos::Incarnation incarnation = {};  // Of the other side, and its start; once it is open.
     std::uint64_t start = 0;
+    std::uint64_t announced_address = 0;  // Origin::address.
     std::uint32_t feature_level = 0;
     MonoTime deadline{};  // Of the greetings.
     MonoTime opened{};
@@ -203,9 +218,11 @@ class PeerPort {
     std::vector<net::Address> addresses;  // As its name was resolved last.
     std::size_t next_address = 0;
     MonoTime resolved{};
-    std::optional<MonoTime> asked;                // The name service, which has not answered yet.
-    std::optional<net::Address> reached;          // Where it answered last.
-    std::uint64_t start = 0;                      // The latest that was heard of, of the member's incarnation.
+    std::optional<MonoTime> asked;        // The name service, which has not answered yet.
+    std::optional<net::Address> reached;  // Where it answered last.
+    std::uint64_t start = 0;              // The latest that was heard of, of the member's incarnation.
+    std::uint64_t announced_address = 0;  // By that start.
+    replica::RestartCheck restart_check;
     std::string home;                             // The host of its newest link.
     paxos::Incarnation stranger;                  // Who answers there instead, by the same id.
     bool is_connected = false;                    // As last told.
@@ -258,6 +275,8 @@ class PeerPort {
   [[nodiscard]] Neighbour* find_neighbour(NodeId id);
   [[nodiscard]] const Neighbour* find_neighbour(NodeId id) const;
   [[nodiscard]] replica::Acquaintance acquaintance(const Neighbour* neighbour) const;
+  [[nodiscard]] wire::Verdict check_restart(const wire::PeerIdentity& other, wire::Lane lane,
+                                            const wire::Origin& origin);
   [[nodiscard]] static Link* route(const Neighbour& neighbour, wire::Lane lane);
   [[nodiscard]] static bool is_member(const Neighbour& neighbour, const Link* link);
   [[nodiscard]] bool takes_messages(const Neighbour& neighbour, wire::Lane lane) const;
@@ -282,6 +301,7 @@ class PeerPort {
   paxos::Seats wanted_;
   bool is_wanted_anew_ = false;
   bool is_removed_ = false;
+  bool is_refused_as_copy_ = false;
   MonoTime now_;
   MonoTime last_turn_;
   MonoTime next_tick_{};

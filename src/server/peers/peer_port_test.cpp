@@ -172,6 +172,33 @@ TEST(peer_port, takes_a_later_start_for_proof_as_well) {
   }));
 }
 
+// F-706
+TEST(peer_port, refuses_a_later_start_while_the_member_answers) {
+  PeerNode one(identity_of(1));
+  PeerNode two(identity_of(2));
+  introduce({&one, &two});
+  ASSERT_TRUE(run_until({&one, &two}, [&] { return one.is_connected(two) && two.is_connected(one); }));
+  PeerNode copy(identity_of(2, 2));
+  copy.know({one.as_peer()});
+  EXPECT_TRUE(run_until({&one, &two, &copy}, [&] { return copy.port().is_refused_as_copy(); }));
+  EXPECT_THAT(one.changes_of(two), ElementsAre(connected));
+  EXPECT_TRUE(copy.events.empty());
+  EXPECT_FALSE(two.port().is_refused_as_copy());
+}
+
+// The half-open links would outlast the test.
+TEST(peer_port, admits_a_restart_at_the_same_address_before_the_old_links_time_out) {
+  const wire::Origin origin{.address = 5, .is_bound = true};
+  PeerNode one(PeerPortConfig{.self = identity_of(1), .election_ms = 600'000});
+  PeerNode two(PeerPortConfig{.self = identity_of(2), .origin = origin});
+  introduce({&one, &two});
+  ASSERT_TRUE(run_until({&one, &two}, [&] { return one.is_connected(two) && two.is_connected(one); }));
+  PeerNode restarted(PeerPortConfig{.self = identity_of(2, 2), .origin = origin});
+  restarted.know({one.as_peer()});
+  EXPECT_TRUE(run_until({&one, &restarted}, [&] { return restarted.is_connected(one); }));
+  EXPECT_THAT(one.changes_of(two), ::testing::Contains(gone));
+}
+
 // A reset alone proves nothing.
 TEST(peer_port, reconnects_at_once_to_who_lives) {
   PeerNode one(identity_of(1));

@@ -44,6 +44,45 @@ replica::Acquaintance PeerPort::acquaintance(const Neighbour* neighbour) const {
   return known;
 }
 
+// F-706: a later start of a member is its restart, or a copy of its data directory.
+wire::Verdict PeerPort::check_restart(const wire::PeerIdentity& other, wire::Lane lane, const wire::Origin& origin) {
+  Neighbour* const neighbour = find_neighbour(other.server);
+  if (lane == wire::Lane::founding || neighbour == nullptr || neighbour->peer.incarnation != other.incarnation) {
+    return wire::Verdict::welcome;
+  }
+  auto incumbent = config_.incumbent_of ? config_.incumbent_of(other.server) : replica::RestartCheck::Incumbent{};
+  incumbent.start = neighbour->start;
+  incumbent.address = neighbour->announced_address;
+  std::vector<Link*> live;
+  for (auto& [number, each] : links_) {
+    const MonoTime heard = each.is_readable ? now_ : each.heard;
+    if (each.peer == other.server && each.lane != wire::Lane::founding && is_member(*neighbour, &each) &&
+        !each.hangup && now_ < after_ms(heard, silence_ms(wire::Lane::control))) {
+      live.push_back(&each);
+      incumbent.heard = std::max(incumbent.heard.value_or(heard), heard);
+    }
+  }
+  const wire::Verdict verdict =
+      neighbour->restart_check.judge(other.start, origin, incumbent, config_.election_ms, now_);
+  if (verdict == wire::Verdict::contested) {
+    for (Link* const each : live) {  // A machine that has rebooted answers with a reset, which ends the link.
+      wire::encode_empty_frame(each->pipe.outgoing(), wire::FrameType::ping, each->pipe.counter());
+      list(*each);
+    }
+  }
+  return verdict;
+}
+
+std::uint64_t PeerPort::announced_address(NodeId peer) const {
+  const Neighbour* const neighbour = find_neighbour(peer);
+  if (neighbour == nullptr) {
+    return 0;
+  }
+  const Link* const joiner = route(*neighbour, wire::Lane::founding);
+  const bool is_joiner = neighbour->peer.incarnation == paxos::Incarnation{} || neighbour->start == 0;
+  return is_joiner && joiner != nullptr ? joiner->announced_address : neighbour->announced_address;
+}
+
 // Whether the member itself is at the other end, not a guest; nobody is at the end of none.
 bool PeerPort::is_member(const Neighbour& neighbour, const Link* link) {
   return link != nullptr && link->stage == Stage::open && link->incarnation == neighbour.peer.incarnation;
@@ -133,7 +172,10 @@ void PeerPort::welcome_member(Neighbour& neighbour) {
   std::uint64_t start = 0;
   for (const auto& [number, link] : links_) {
     const bool is_its = link.peer == neighbour.peer.id && link.lane != wire::Lane::founding;
-    start = is_its && is_member(neighbour, &link) ? std::max(start, link.start) : start;
+    if (is_its && is_member(neighbour, &link) && link.start > start) {
+      start = link.start;
+      neighbour.announced_address = link.announced_address;
+    }
   }
   if (start != 0) {
     close_links(neighbour.peer.id, "the member with this id has connected", [&neighbour](const Link& link) {
@@ -169,7 +211,7 @@ void PeerPort::forget_link(Neighbour& neighbour, const Link& link, std::string_v
   }
 }
 
-// A later start of the same server is proof that the one before is dead, whatever its connections look like.
+// A later start that check_restart() has admitted is proof that the one before is dead.
 void PeerPort::note_start(Neighbour& neighbour, std::uint64_t start) {
   const std::uint64_t before = std::exchange(neighbour.start, std::max(neighbour.start, start));
   if (before == 0 || start <= before) {

@@ -6,6 +6,7 @@
 #include "base/ensure.hpp"
 #include "net/clock.hpp"
 #include "server/peers/peer_list.hpp"
+#include "server/peers/relocation.hpp"
 #include "server/process/loop_tags.hpp"
 
 namespace quorate::server {
@@ -20,7 +21,9 @@ FoundingLane::FoundingLane(const Config& config, const storage::Identity& identi
                            std::vector<net::Listener> listeners, Signals* signals, Doorkeeper* door)
     : signals_(signals),
       door_(door),
-      port_(PeerPortConfig{.self = identity_of(identity)}, poller_, std::move(listeners)) {
+      port_(PeerPortConfig{.self = identity_of(identity),
+                           .origin = {.address = listed_address(config.cluster, config.node)}},
+            poller_, std::move(listeners)) {
   port_.set_peers(listed_peers(config.cluster, config.node), {}, net::monotonic_now());
   if (signals_ != nullptr) {
     ensure(poller_.add(signals_->number(), net::Interest::input_level, make_tag(TagKind::signals)).has_value(),

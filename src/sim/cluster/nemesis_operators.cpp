@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "sim/cluster/clone_greeter.hpp"
 #include "sim/cluster/nemesis.hpp"
 
 namespace quorate::sim {
@@ -31,6 +32,9 @@ bool Nemesis::let_operators(const Fault& fault, Server& server) {
       return exchange_directories(fault, server);
     case Fault::Kind::put_back:
       return put_back(fault, server);
+    case Fault::Kind::clone:
+      return CloneGreeter::start(around_, servers_, server, static_cast<CloneGreeter::Kind>(fault.amount),
+                                 fault.for_us);
     case Fault::Kind::twin:
       server.set_twin(true);
       until(fault.for_us, [&server] { server.set_twin(false); });

@@ -228,6 +228,7 @@ constexpr std::array names{
     Name{Kind::insist, "insist"},
     Name{Kind::found, "found"},
     Name{Kind::twin, "twin"},
+    Name{Kind::clone, "clone"},
 };
 
 unsigned machines_of(const Knobs& knobs) {
@@ -436,6 +437,15 @@ void draw_ruin(Prng& prng, Plan& plan) {
       Fault{.kind = Kind::ruin, .at_us = at, .amount = prng.between(1, (std::int64_t{1} << plan.knobs.servers) - 1)});
 }
 
+// From a generator of their own, so that a seed's other faults do not depend on them.
+void draw_clones(Plan& plan) {
+  constexpr std::array rates{Rate{Kind::clone, 20 * second, second, 10 * second, 0, 2}};
+  Prng prng(plan.seed * 2 + 17'000'000'001);
+  if (plan.profile == "members" || (plan.profile == "swarm" && prng.chance(1, 3))) {
+    draw_faults(rates, 1, prng, plan);
+  }
+}
+
 // A cluster that stands, by its profile.
 void draw_cluster(Prng& prng, Plan& plan) {
   const bool is_swarm = plan.profile == "swarm";
@@ -472,6 +482,7 @@ void draw_cluster(Prng& prng, Plan& plan) {
       }
     }
   }
+  draw_clones(plan);
   draw_loops(plan, knobs);
   draw_first_term(plan.seed, knobs);
   if (plan.profile == "members" || plan.seed % 3 == 0) {

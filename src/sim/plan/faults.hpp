@@ -87,6 +87,7 @@ struct Fault {
     lose_joiner,  // F-505: who is catching up loses its disk.
     copy,         // F-706: a server is started with a copy of another one's directory.
     put_back,     // F-706: it is started with a copy of its own one, as that was `amount` us ago.
+    clone,        // F-706: a copy of its directory runs beside it; `amount` is a CloneGreeter::Kind.
     twin,         // F-702: another machine uses its number, with a data directory of its own.
     transfer,     // to somebody; `amount` 1: to this one, unless it leads.
     snapshot,     // F-503: now.

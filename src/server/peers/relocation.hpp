@@ -1,0 +1,39 @@
+#pragma once
+
+// Whether the addresses in the log may be dialed. In a cluster that was restored from copies at other addresses they
+// lead to the original, which has the same cluster id and the same incarnations (F-706). Pure.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "raft/configuration.hpp"
+#include "server/config/cluster_config.hpp"
+#include "server/peers/peer_port.hpp"
+
+namespace quorate::server {
+
+// wire::address_digest() of a server's line in zoo.cfg, or in a configuration of the log. 0: it has no line there, or
+// one with a wildcard address.
+[[nodiscard]] std::uint64_t listed_address(const ClusterConfig& listed, NodeId id);
+[[nodiscard]] std::uint64_t logged_address(const raft::Configuration& configuration, NodeId id);
+
+// Whether this server's address in zoo.cfg differs from its logged one. If either is unknown the other members decide:
+// true if zoo.cfg lists none of them at an address from `current` or `initial`, the cluster's first configuration.
+[[nodiscard]] bool is_relocated(const ClusterConfig& listed, const raft::Configuration& current,
+                                const raft::Configuration& initial, NodeId self);
+
+// Whether a reconfig may have moved this member since zoo.cfg was written, so that its logged address is worth a try.
+// `announced` is the address that it gave in its last greeting; 0: none.
+[[nodiscard]] bool may_be_at_logged_address(const ClusterConfig& listed, const raft::Configuration& current,
+                                            const raft::Configuration& initial, NodeId id, std::uint64_t announced);
+
+// A member that a reconfig has moved may come back as a new incarnation while the leader's zoo.cfg still has its old
+// address. `joiner`, about to be admitted, gets its `former` line again if it has announced that address.
+void keep_former_address(raft::Member& joiner, const std::string& former, std::uint64_t announced);
+
+// Clears the addresses of peers that zoo.cfg does not list. They may still connect to this server.
+void forget_unlisted_addresses(std::vector<Peer>& peers, const ClusterConfig& listed);
+
+}  // namespace quorate::server
