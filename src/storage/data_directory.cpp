@@ -334,6 +334,7 @@ Result<void> DataDirectory::write_slot() {
   ++slot_.number;
   slot_.birth = birth();
   if (auto written = identity_file_->write((slot_.number % 2) * slot_bytes, encode(slot_)); !written) {
+    --slot_.number;  // The next attempt goes to the same slot: the other one may now be the only intact one.
     return written;
   }
   return identity_file_->sync_data();  // Founding made the whole size durable.
@@ -343,8 +344,10 @@ Result<void> DataDirectory::record_newest_segment(std::uint64_t sequence) {
   if (slot_.newest_segment == sequence) {
     return {};
   }
-  slot_.newest_segment = sequence;
-  return write_slot();
+  const std::uint64_t before = std::exchange(slot_.newest_segment, sequence);
+  Result<void> written = write_slot();
+  slot_.newest_segment = written ? sequence : before;
+  return written;
 }
 
 Result<void> DataDirectory::record_doubt(bool is_in_doubt) {
@@ -352,7 +355,9 @@ Result<void> DataDirectory::record_doubt(bool is_in_doubt) {
     return {};
   }
   slot_.is_in_doubt = is_in_doubt;
-  return write_slot();
+  Result<void> written = write_slot();
+  slot_.is_in_doubt = written ? is_in_doubt : !is_in_doubt;
+  return written;
 }
 
 Result<void> DataDirectory::remove_leftovers() {

@@ -50,9 +50,14 @@ Result<void> prewrite_if_free(DataDirectory& directory, const Spare& spare, std:
   return prewrite(directory, spare.path, spare.bytes);
 }
 
+// Lack of space can be waited out; every other error is final.
+std::unexpected<Error> final_unless_full(const Error& error) {
+  return failure(error.code == ErrorCode::no_space ? ErrorCode::no_space : ErrorCode::io, error.message);
+}
+
 }  // namespace
 
-Result<void> Wal::Flush::Job::append() {
+Result<void> Wal::Flush::Job::lay_records() {
   const std::uint64_t bytes = staged.bytes_on_disk();
   if (writer.room() < bytes) {
     if (auto rolled = roll(bytes); !rolled) {
@@ -75,10 +80,24 @@ Result<void> Wal::Flush::Job::append() {
   if (raw(staged.last_index) != 0) {
     writer.last_index = staged.last_index;
   }
-  // The segment was prewritten, so lack of space cannot be met here; if the system claims it, part of the flush may
-  // have been written, and that is as final as any other error.
+  is_laid = true;
+  return {};
+}
+
+// The segment was prewritten, but a copy-on-write file system (ZFS) needs space even to overwrite it. Part of the
+// records may be in the file by then. So the very same bytes are written again later, before anything else: whenever
+// the process dies, recovery finds an ordinary torn write.
+Result<void> Wal::Flush::Job::append() {
+  if (!is_laid) {
+    if (auto laid = lay_records(); !laid) {
+      return laid;
+    }
+  }
+  if (auto recorded = directory->record_newest_segment(writer.sequence); !recorded) {
+    return final_unless_full(recorded.error());
+  }
   if (auto written = writer.file->write(start, buffer); !written) {
-    return failure(ErrorCode::io, written.error().message);
+    return final_unless_full(written.error());
   }
   if (syncs) {
     if (auto synced = writer.file->sync_data(); !synced) {
@@ -87,9 +106,11 @@ Result<void> Wal::Flush::Job::append() {
     writer.mark_synced();
   }
   if (staged.ends_doubt) {
-    if (auto noted = directory->record_doubt(false); !noted) {
+    const auto noted = directory->record_doubt(false);
+    if (!noted && noted.error().code != ErrorCode::no_space) {
       return failure(ErrorCode::io, noted.error().message);
     }
+    staged.ends_doubt = noted.has_value();  // Otherwise a later flush records it.
   }
   // What was written to a file without a name is written, and no start finds it.
   return directory->still_holds(writer.path, writer.file.get());
@@ -132,7 +153,9 @@ Result<void> Wal::Flush::Job::roll(std::uint64_t bytes) {
                              NewSegment{.sequence = writer.sequence + 1,
                                         .generation = generation,
                                         .first_index = next(writer.last_index),
-                                        .payloads = {}},
+                                        .payloads = {},
+                                        .is_in_service = true,
+                                        .on_sync = on_sync},
                              writer);
   if (!begun) {
     return std::unexpected(begun.error());
@@ -146,6 +169,9 @@ Result<void> Wal::Flush::Job::roll(std::uint64_t bytes) {
 // the snapshot is durable under a name that says that its log is still to begin; then the log begins; then the
 // snapshot gets the name of every other one. A start finishes what a crash cut short.
 Result<void> Wal::Flush::Job::install() {
+  if (follows_unwritten) {
+    return failure(ErrorCode::no_space, fmt::format("an earlier write to {} is still waiting for space", writer.path));
+  }
   if (auto taken = take_spare(wire::log_block_bytes); !taken) {
     return taken;
   }
@@ -166,13 +192,18 @@ Result<void> Wal::Flush::Job::install() {
   previous.synced_index = point.index;
   previous.commit_hint = std::max({point.index, writer.commit_hint, staged.commit_hint});
   ensure(previous.hard_state.term >= writer.hard_state.term, "terms never go back");
-  auto begun = begin_segment(
-      *directory, *spare,
-      NewSegment{
-          .sequence = writer.sequence + 1, .generation = generation, .first_index = next(point.index), .payloads = {}},
-      previous);
+  auto begun = begin_segment(*directory, *spare,
+                             NewSegment{.sequence = writer.sequence + 1,
+                                        .generation = generation,
+                                        .first_index = next(point.index),
+                                        .payloads = {},
+                                        .is_in_service = true},
+                             previous);
   if (!begun) {
-    return failure(ErrorCode::io, begun.error().message);
+    // Without space the old log stays, so the snapshot must not keep the name that tells a start to replace it.
+    const bool is_undone = begun.error().code == ErrorCode::no_space && disk.rename(name, staged_snapshot) &&
+                           disk.sync_directory(directory->snapshot_directory());
+    return failure(is_undone ? ErrorCode::no_space : ErrorCode::io, begun.error().message);
   }
   closed = Segment{.sequence = writer.sequence, .first_index = writer.first_index, .file_bytes = writer.bytes};
   writer = std::move(*begun);
@@ -217,6 +248,9 @@ Result<void> Wal::Flush::Job::let_go() {
     } else {
       gone = disk.remove(path);
     }
+    if (!gone && gone.error().code == ErrorCode::no_space) {
+      return gone;  // On a copy-on-write file system even this takes space.
+    }
     if (gone || gone.error().code == ErrorCode::not_found) {  // Somebody tidied up: it was not needed.
       gone = disk.sync_directory(directory->log_directory());
     }
@@ -234,6 +268,10 @@ Result<void> Wal::Flush::Job::promote() {
   auto renamed = disk.rename(ready.path, reserve_path);
   if (!renamed && renamed.error().code == ErrorCode::not_found) {
     return failure(ErrorCode::no_space, fmt::format("{} is gone: a new log segment must be created", ready.path));
+  }
+  if (!renamed && renamed.error().code == ErrorCode::no_space) {
+    promoted = ready;
+    return renamed;
   }
   if (renamed) {
     renamed = disk.sync_directory(directory->log_directory());

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -134,10 +135,13 @@ struct Wal::Flush::Job {
   std::uint64_t start = 0;        // Where the first record stands in the writer's segment.
   std::optional<Segment> closed;  // What rolling over left behind.
   bool spare_used = false;
+  bool is_laid = false;  // `buffer` holds the records, and the writer already stands behind them.
+  std::function<void()> on_sync;
 
   // install: of the above the writer, what is staged, and the spare
   std::string staged_snapshot;
   raft::LogId point;
+  bool follows_unwritten = false;  // An earlier flush still waits for space.
 
   // housekeeping
   std::uint64_t segment_bytes = 0;
@@ -153,6 +157,7 @@ struct Wal::Flush::Job {
   std::uint64_t growth_max = UINT64_MAX;       // See Wal::crowds_snapshot().
 
   Result<void> append();
+  Result<void> lay_records();
   Result<void> take_spare(std::uint64_t bytes);
   Result<void> roll(std::uint64_t bytes);
   Result<void> install();

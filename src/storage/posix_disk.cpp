@@ -376,7 +376,8 @@ Result<void> PosixDisk::sync_directory(const std::string& path) {
   if (descriptor.value() < 0) {
     return system_failure("open directory", path);
   }
-  if (::fsync(descriptor.value()) != 0) {
+  // EINVAL: the file system (CIFS, some FUSE and VM shares) has no fsync for directories, so nothing more can be done.
+  if (::fsync(descriptor.value()) != 0 && errno != EINVAL) {
     // Like a file's failed sync, it is never a soft error, whatever the system calls it.
     return failure(ErrorCode::io, system_failure("sync directory", path).error().message);
   }

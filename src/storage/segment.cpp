@@ -36,6 +36,30 @@ Result<void> write_zeros(File& file, std::uint64_t from, std::uint64_t bytes) {
   return file.sync();
 }
 
+// Gives the spare, whose content has just been synced, the segment's name, and records it in the identity file.
+Result<void> name_segment(DataDirectory& directory, const Spare& spare, const NewSegment& segment) {
+  Disk& disk = directory.disk();
+  const auto report_sync = [&segment] {
+    if (segment.on_sync) {
+      segment.on_sync();
+    }
+  };
+  report_sync();
+  if (auto renamed = disk.rename(spare.path, segment_path(directory, segment.sequence)); !renamed) {
+    return renamed;
+  }
+  if (auto synced = disk.sync_directory(directory.log_directory()); !synced) {
+    return failure(ErrorCode::io, synced.error().message);
+  }
+  report_sync();
+  const auto recorded = directory.record_newest_segment(segment.sequence);
+  if (!recorded && !(segment.is_in_service && recorded.error().code == ErrorCode::no_space)) {
+    return failure(ErrorCode::io, recorded.error().message);
+  }
+  report_sync();
+  return {};
+}
+
 }  // namespace
 
 std::string segment_name(std::uint64_t sequence) {
@@ -196,14 +220,8 @@ Result<SegmentWriter> begin_segment(DataDirectory& directory, const Spare& spare
     return std::unexpected(synced.error());
   }
   writer.mark_synced();
-  if (auto renamed = disk.rename(spare.path, writer.path); !renamed) {
-    return std::unexpected(renamed.error());
-  }
-  if (auto synced = disk.sync_directory(directory.log_directory()); !synced) {
-    return failure(ErrorCode::io, synced.error().message);
-  }
-  if (auto recorded = directory.record_newest_segment(segment.sequence); !recorded) {
-    return failure(ErrorCode::io, recorded.error().message);
+  if (auto named = name_segment(directory, spare, segment); !named) {
+    return std::unexpected(named.error());
   }
   return writer;
 }

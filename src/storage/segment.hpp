@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -88,6 +89,9 @@ struct NewSegment {
   std::uint64_t generation = 0;
   Index first_index{};
   std::span<const std::string> payloads;  // Written before the segment gets its name.
+  // The log is in service. The next flush records the segment in the identity file if there is no space for that now.
+  bool is_in_service = false;
+  std::function<void()> on_sync = {};  // Called after each fsync, if set.
 };
 Result<SegmentWriter> begin_segment(DataDirectory& directory, const Spare& spare, const NewSegment& segment,
                                     const SegmentWriter& previous);

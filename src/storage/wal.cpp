@@ -62,7 +62,7 @@ bool Wal::stage_marker(Index commit_hint) {
 }
 
 bool Wal::has_staged() const {
-  return state_->staged.pending && !state_->blocked && !state_->dead;
+  return (state_->staged.pending || state_->unwritten) && !state_->blocked && !state_->dead;
 }
 
 std::size_t Wal::staged_bytes() const {
@@ -99,6 +99,11 @@ std::unique_ptr<Wal::Flush::Job> Wal::State::take_end() {
 Wal::Flush Wal::take_flush() {
   State& state = *state_;
   ensure(has_staged() && !state.flushing, "one flush at a time, and only of something");
+  if (state.unwritten) {
+    state.unwritten->writer = std::move(state.writer);
+    state.flushing = true;
+    return Flush{std::move(state.unwritten)};
+  }
   auto job = state.take_end();
   const std::uint64_t bytes = job->staged.bytes_on_disk();
   state.flush_bytes = bytes;
@@ -118,6 +123,7 @@ Wal::Flush Wal::take_install(const std::string& staged, raft::LogId point) {
   job->kind = Flush::Job::Kind::install;
   job->staged_snapshot = staged;
   job->point = point;
+  job->follows_unwritten = state.unwritten != nullptr;
   job->generation = state.next_generation();
   // On a full disk the reserve as well: what it gives back is the whole log of before.
   job->spare = state.take_ready(2 * wire::log_block_bytes, state.spare_failed && !state.housekeeping);
@@ -126,7 +132,8 @@ Wal::Flush Wal::take_install(const std::string& staged, raft::LogId point) {
   return Flush{std::move(job)};
 }
 
-Result<void> Wal::Flush::run() {
+Result<void> Wal::Flush::run(std::function<void()> on_sync) {
+  job_->on_sync = std::move(on_sync);
   const auto act = [this] {
     switch (job_->kind) {
       case Job::Kind::append:
@@ -147,13 +154,17 @@ Result<void> Wal::Flush::run() {
 
 raft::PersistToken Wal::finish(Flush&& flush) {
   ensure(flush.job_ != nullptr, "a flush is finished once");
-  const std::unique_ptr<Flush::Job> job = std::move(flush.job_);
+  std::unique_ptr<Flush::Job> job = std::move(flush.job_);
   if (job->error && job->error->code != ErrorCode::no_space) {
     state_->dead = true;
   }
   switch (job->kind) {
     case Flush::Job::Kind::append:
       state_->finish_append(*job);
+      if (state_->overwrites_fail) {
+        job->error.reset();
+        state_->unwritten = std::move(job);
+      }
       break;
     case Flush::Job::Kind::install:
       state_->finish_install(*job);
@@ -171,14 +182,15 @@ bool Wal::State::give_end_back(Flush::Job& job) {
   flush_bytes = 0;
   writer = std::move(job.writer);
   if (job.closed) {
-    closed.push_back(*job.closed);
+    closed.push_back(*std::exchange(job.closed, std::nullopt));
     writer_bytes = writer.bytes;
   }
   if (job.spare && !job.spare_used) {
     spares.push_back(std::move(*job.spare));  // Of whatever size: it exists, so the next attempt takes it.
   }
+  job.spare.reset();
   if (job.error) {
-    if (job.error->code == ErrorCode::no_space) {
+    if (job.error->code == ErrorCode::no_space && !job.is_laid) {
       // Nothing of it was written: it waits, in its place before what came later.
       job.staged.append(staged);
       staged = std::move(job.staged);
@@ -193,9 +205,11 @@ void Wal::State::finish_append(Flush::Job& job) {
   if (!give_end_back(job)) {
     blocked = job.error->code == ErrorCode::no_space;
     refused = blocked;
+    overwrites_fail = blocked && job.is_laid;
     return;
   }
   refused = false;
+  overwrites_fail = false;
   is_in_doubt = is_in_doubt && !job.staged.ends_doubt;
   map_records(job.staged, log_position(writer.sequence, job.start));
   unproven = config.force_sync && (!job.staged.payload.empty() || job.staged.hard_state.has_value());
@@ -386,7 +400,14 @@ bool Wal::waits_for_space() const {
   return state_->refused;
 }
 
+bool Wal::overwrites_fail() const {
+  return state_->overwrites_fail;
+}
+
 std::uint64_t Wal::room() const {
+  if (state_->overwrites_fail) {
+    return 0;
+  }
   const std::uint64_t taken = state_->flush_bytes + state_->staged.payload.size();
   return state_->writer.room() - std::min(state_->writer.room(), taken);
 }

@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -87,9 +88,10 @@ class Wal {
     Flush(Flush&&) noexcept;
     Flush& operator=(Flush&&) noexcept;
     ~Flush();
-    // pwrite and fdatasync. ErrorCode::no_space only before anything of this flush was written: handed to
+    // pwrite and fdatasync. After ErrorCode::no_space nothing of this flush counts as written: handed to
     // finish(), its content is queued again. Any other error is final: the process stops.
-    Result<void> run();
+    // A flush that begins a new segment takes several fsyncs, and calls `on_sync` after each of the additional ones.
+    Result<void> run(std::function<void()> on_sync = {});
     std::int64_t duration_us = 0;  // Set by the shell that timed it, for mntr's fsync figures.
 
    private:
@@ -150,6 +152,8 @@ class Wal {
   [[nodiscard]] std::uint64_t disk_bytes() const;
   [[nodiscard]] bool low_on_space() const;     // Only what is open already, and the reserve, is left.
   [[nodiscard]] bool waits_for_space() const;  // Not even that: a flush found no space and has not been written since.
+  // That flush could not even overwrite the prewritten segment: the file system is copy-on-write.
+  [[nodiscard]] bool overwrites_fail() const;
   // What the open segment still takes, about, beside what is staged or under way.
   [[nodiscard]] std::uint64_t room() const;
   [[nodiscard]] std::uint64_t segments() const;

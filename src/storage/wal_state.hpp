@@ -32,7 +32,10 @@ struct Wal::State {
   WalConfig config;
   SegmentWriter writer;  // Empty while a flush is under way.
   Staged staged;
-  Staged spent;  // The last flush's buffers, for reuse.
+  // A flush that found no space to overwrite the segment. It is repeated as it is before `staged` is written.
+  std::unique_ptr<Flush::Job> unwritten;
+  bool overwrites_fail = false;  // From then until the repetition has succeeded.
+  Staged spent;                  // The last flush's buffers, for reuse.
   std::string spent_buffer;
   std::deque<Segment> closed;
   std::vector<Segment> voided;  // Older than those: nothing of them is needed.
