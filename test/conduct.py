@@ -196,7 +196,7 @@ def memory_budget(options):
     while not errors or errors[-1] == 0:
         check(len(errors) < 200, "nothing is refused")
         errors.append(connection.create(f"/n{len(errors)}", data).error)
-    same(errors[-1], -7, "the create beyond the budget")
+    same(errors[-1], -1, "the create beyond the budget")
     check(len(errors) > 60, f"only {len(errors)} creates")
     says(server, "limit: refusing writes that grow it")
     same(figure(server, "tree_limit_bytes"), 16 << 20, "zk_tree_limit_bytes")
@@ -208,7 +208,7 @@ def memory_budget(options):
     server.kill()
     server.start()
     connection = protocol.opened(server.port)
-    same(connection.create("/more", data).error, -7, "a create after a restart")
+    same(connection.create("/more", data).error, -1, "a create after a restart")
     says(server, "limit: refusing writes that grow it")
     for number in range(10):
         same(connection.delete(f"/n{number}").error, 0, "delete")

@@ -353,7 +353,7 @@ def large_multi_reads(court, count):
 
 
 def large_watches(court, count):
-    """Watches are bounded by the bytes of their paths: -7 beyond, and nothing is lost that stood before (S-202)."""
+    """Watches are bounded by the bytes of their paths: -1 beyond, and nothing is lost that stood before (S-202)."""
     if court.server.kind == "zookeeper":
         return "unbounded on ZooKeeper"
     before = court.server.resident()
@@ -364,7 +364,7 @@ def large_watches(court, count):
         path = f"/{number:06d}" + "w" * 1_000_000
         errors.append(watching.call(106, protocol.path_and_number(path, 0)).error)
     taken = errors.count(0)
-    same(errors, [0] * taken + [-7] * (count - taken), "the answers")
+    same(errors, [0] * taken + [-1] * (count - taken), "the answers")
     check(50 < taken < 70, f"{taken} watches of 1 MB were accepted")
     again = [protocol.buffer(f"/{number:06d}" + "w" * 1_000_000) for number in range(1)]
     same(watching.call(4, again[0] + b"\x01").error, -101, "a getData that sets no watch")

@@ -300,7 +300,7 @@ def power_fails_without_syncs(options):
 
 
 def disk_full(options, megabytes, settings, play):
-    """R-902: reads go on, writes get -7, service resumes by itself, and nothing acknowledged is lost."""
+    """R-902: reads go on, writes get -1, service resumes by itself, and nothing acknowledged is lost."""
     disk = FullDisk(megabytes)
     try:
         server = servers.tested(options, settings, directory=disk.mount / "data")
@@ -342,7 +342,7 @@ class Filled:
         first = self.number
         while self.write() == 0:
             check(self.number < first + 50_000, "the disk does not get full")
-        cases.same({error for _, error in self.refused}, {-7}, "error codes of refused writes")
+        cases.same({error for _, error in self.refused}, {-1}, "error codes of refused writes")
 
     def read(self, every=1):
         for path in list(self.acknowledged)[::every]:
@@ -372,7 +372,7 @@ def fill_and_free(server, disk):
     # Full: reads are answered, further writes refused with the same code and not executed, sessions end and expire.
     filled.read(every=5)
     for _ in range(5):
-        cases.same(filled.write(), -7, "a write on the full disk")
+        cases.same(filled.write(), -1, "a write on the full disk")
     cases.same(owners[1].close_session().error, 0, "closing a session on the full disk")
     cases.same(filled.connection.exists("/e1").error, -101, "the ephemeral of the session that closed")
     owners[0].close()

@@ -247,7 +247,7 @@ void Core::persisted(PersistToken token) {
     leader->flush_us = std::min(leader->flush_us, elapsed_us(pending_.front().since, now_));
   }
   pending_.erase(pending_.begin(), pending_.begin() + static_cast<std::ptrdiff_t>(confirmed));
-  if (confirmed > 0 && !pending_.empty()) {
+  if (!pending_.empty()) {
     pending_.front().since = now_;  // a disk that confirms does not hang, however much waits for it.
   }
   ensure(durable_term_ <= hard_state_.term, "the disk knows no term that this server does not");

@@ -86,7 +86,11 @@ class Core {
   void connected(NodeId peer);
 
   // The durable part named by `token`, and everything before it, is on disk.
+  // Repeating an old token says that the disk has completed a flush of something else, so it is not stalled.
   void persisted(PersistToken token);
+
+  // The file system is copy-on-write and so full that not even a vote can be written.
+  void set_overwrites_fail(bool do_fail) { overwrites_fail_ = do_fail; }
 
   // The state machine has applied everything up to `index`; older entries may leave memory.
   void applied(Index index);
@@ -131,6 +135,13 @@ class Core {
   [[nodiscard]] Index commit_index() const { return commit_; }
   [[nodiscard]] Index applied_index() const { return applied_; }
   [[nodiscard]] Index durable_index() const { return log_.durable(); }
+  // For how long a write has been waiting without the disk completing any flush, as of the last tick; 0: none waits.
+  [[nodiscard]] std::int64_t flush_wait_us() const {
+    return pending_.empty() ? 0 : elapsed_us(pending_.front().since, now_);
+  }
+  // Overwrites fail here, and no majority has shown that it can write. The other disks are probably just as full, so
+  // no successor could be elected, and reads would end with this leadership.
+  [[nodiscard]] bool is_best_left_leading() const { return overwrites_fail_ && commit_ <= log_.durable(); }
   [[nodiscard]] WallTime newest_time() const { return newest_time_; }
   // Whether it may still lack what it acknowledged before its start. Once it does not, all that is on disk.
   [[nodiscard]] bool is_in_doubt() const { return doubt_.has_value(); }
@@ -336,6 +347,7 @@ class Core {
   std::size_t uncommitted_bytes_ = 0;  // Of commands, those that it inherited too.
   std::size_t uncommitted_entries_ = 0;
   bool must_replicate_ = false;  // A leader has something to tell its peers in this turn.
+  bool overwrites_fail_ = false;
   std::uint64_t last_token_ = 0;
   std::vector<Pending> pending_;  // In order of their tokens.
   std::vector<Envelope> outbox_;

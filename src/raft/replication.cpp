@@ -39,6 +39,9 @@ void Core::tick_leader(Leader& leader) {
     make_way();
     return;
   }
+  if (is_best_left_leading() && !pending_.empty()) {
+    pending_.front().since = now_;  // The stall limit counts from when a majority can write again.
+  }
   if (is_stalled(leader)) {
     give_up_stalled_leadership(leader);
     if (role() != Role::leader) {

@@ -126,8 +126,9 @@ void Core::note_service(Leader& leader) const {
 bool Core::is_in_the_way(const Leader& leader) const {
   constexpr std::int64_t patience_us_min = 3'000'000;
   ensure(leader.served <= now_, "it is known since when nothing was committed");
+  const Timing& timing = config_.timing;
   const std::int64_t patience_us =
-      std::max({patience_us_min, 2 * config_.timing.stall_us, 2 * config_.timing.election_us});
+      std::max(patience_us_min, 2 * std::clamp(timing.stall_us, timing.election_us, 2 * timing.election_us));
   if (elapsed_us(leader.served, now_) <= patience_us) {
     return false;
   }

@@ -185,7 +185,8 @@ void Replica::State::answer_reads(const wire::Command& command, const Origin* or
   std::string& bytes = fronts[origin->front].mailbox->bytes;
   for (ByteView frames = origin->reads; !frames.empty();) {
     const std::size_t offset = bytes.size();
-    answer_next(bytes, tree, command.credentials, context.zxid, frames, offset > mail_bytes_max);
+    answer_next(bytes, tree, command.credentials, context.zxid, frames,
+                offset > mail_bytes_max ? status_of(Refusal::busy) : tree::Status::ok);
     post(*origin, MailItem::Kind::reply, offset);
   }
 }

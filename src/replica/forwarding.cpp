@@ -174,6 +174,9 @@ void Replica::State::look_for_room() {
   if (disk_space == DiskSpace::enough || core.role() != raft::Role::leader || now < next_hand_over) {
     return;
   }
+  if (core.is_best_left_leading()) {
+    return;
+  }
   next_hand_over = after_us(now, hand_over_timeouts * config.raft.timing.election_us);
   std::vector<NodeId> ids;
   for (const raft::Member& member : core.configuration().members) {

@@ -31,7 +31,7 @@ std::string path_of(int number) {
 int fill(Client& client) {
   for (int number = 0; number < 100; ++number) {
     if (const Reply reply = client.create(path_of(number), large); reply.error != 0) {
-      EXPECT_EQ(reply.error, -7);
+      EXPECT_EQ(reply.error, -1);
       return number;
     }
   }
@@ -56,12 +56,15 @@ TEST(Growth, what_grows_the_tree_is_refused_before_it_has_a_number) {
   EXPECT_LE(server.replica.tree().live_bytes(), budget);
   const Index before = server.replica.applied();
   for (const Opcode opcode : {Opcode::create, Opcode::create2, Opcode::create_container}) {
-    EXPECT_EQ(client.call(opcode, create_body("/more", large, opcode == Opcode::create_container ? 4 : 0)).error, -7);
+    EXPECT_EQ(client.call(opcode, create_body("/more", large, opcode == Opcode::create_container ? 4 : 0)).error, -1);
   }
-  EXPECT_EQ(client.call(Opcode::set_data, set_body("/zookeeper", large)).error, -7);
-  EXPECT_EQ(client.call(Opcode::multi, multi_of_create("/more", large)).error, -7);
+  EXPECT_EQ(client.call(Opcode::set_data, set_body("/zookeeper", large)).error, -1);
+  const Reply multi = client.call(Opcode::multi, multi_of_create("/more", large));
+  EXPECT_EQ(multi.error, -1);
+  // One error result and the terminator, without which the C client aborts.
+  EXPECT_EQ(multi.body, std::string(4, '\xff') + '\0' + std::string(12, '\xff') + '\1' + std::string(4, '\xff'));
   const std::string long_acl = Body().text("/n0").number(1).number(31).text("ip").text(large).number(-1).bytes;
-  EXPECT_EQ(client.call(Opcode::set_acl, long_acl).error, -7);
+  EXPECT_EQ(client.call(Opcode::set_acl, long_acl).error, -1);
   EXPECT_EQ(server.replica.applied(), before);
   EXPECT_EQ(server.replica.stats().refused_for_memory, 7U);
 }
@@ -79,7 +82,7 @@ TEST(Growth, reads_sessions_and_what_does_not_grow_the_tree_go_on) {
   EXPECT_EQ(newcomer.call(Opcode::multi, multi_of_delete("/n2")).error, 0);
   EXPECT_EQ(client.create("/n1", large).error, 0) << "what was deleted makes room";
   EXPECT_EQ(client.create("/n2", large).error, 0);
-  EXPECT_EQ(client.create(path_of(count), large).error, -7);
+  EXPECT_EQ(client.create(path_of(count), large).error, -1);
   EXPECT_EQ(client.call(Opcode::set_data, set_body("/n0", "short")).error, 0);
   EXPECT_EQ(client.create(path_of(count), large).error, 0);
   EXPECT_EQ(newcomer.call(Opcode::close_session).error, 0);
@@ -119,7 +122,7 @@ TEST(Growth, a_tree_far_over_its_budget_lets_clients_in) {
   const std::string data(3 * budget, 'x');
   ASSERT_EQ(tree.create(context, tree::Create{.path = "/a", .data = data, .acl = open}).status, tree::Status::ok);
   Client newcomer = Client::with_session(server);
-  EXPECT_EQ(newcomer.create("/b", large).error, -7);
+  EXPECT_EQ(newcomer.create("/b", large).error, -1);
   EXPECT_EQ(newcomer.call(Opcode::remove, delete_body("/a")).error, 0);
   EXPECT_EQ(newcomer.create("/b", large).error, 0);
 }
@@ -193,7 +196,7 @@ TEST(Growth, reads_behind_what_is_refused_are_answered) {  // S-206
     server.run();
     const auto replies = client.take_all();
     ASSERT_EQ(replies.size(), 4U);
-    EXPECT_EQ(replies[1].error, -7);
+    EXPECT_EQ(replies[1].error, -1);
     EXPECT_EQ(replies[2].error, 0) << round;
     EXPECT_EQ(replies[3].error, -101) << round;
     server.advance_ms(2000);

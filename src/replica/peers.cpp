@@ -138,6 +138,7 @@ void Replica::State::note_contact() {
   if (is_removed) {
     // the answer to a reconfig, and what its caller asks next, come before the farewell.
     contact = elapsed_us(*removed_since, now) < config.raft.timing.election_us ? contact : MonoTime{};
+    flushing_contact = MonoTime{};
     return;
   }
   // Marks of the way, for a server that is behind and goes on: its clients are as late as it is, and no later.
@@ -150,6 +151,43 @@ void Replica::State::note_contact() {
   while (!contact_marks.empty() && applied.index >= contact_marks.front().newest) {
     contact = std::max(contact, contact_marks.pop_front().heard);
   }
+  note_contact_while_flushing();
+}
+
+// A slow flush delays applying, but the committed entries are in memory. If none of them expires a session,
+// every session here was still alive when the leader was last heard, and there is no need to disconnect idle clients.
+void Replica::State::note_contact_while_flushing() {
+  constexpr std::size_t entries_a_call = 4096;
+  if (core.flush_wait_us() > config.raft.timing.stall_us || disk_space == DiskSpace::none) {
+    flushing_contact = MonoTime{};
+    return;
+  }
+  const Index commit = core.commit_index();
+  const bool waits_only_for_flush =
+      applied.index < commit && applied.index >= core.durable_index() && leader_applied <= commit;
+  // An ordinary flush is over before it is worth decoding the entries.
+  if (!waits_only_for_flush || elapsed_us(contact, core.contact()) <= mark_interval_us) {
+    return;
+  }
+  no_expiry_through = std::max(no_expiry_through, applied.index);
+  for (std::size_t count = 0; count < entries_a_call && no_expiry_through < commit; ++count) {
+    if (may_end_sessions(core.log().at(next(no_expiry_through)))) {
+      return;
+    }
+    no_expiry_through = next(no_expiry_through);
+  }
+  if (no_expiry_through >= commit) {
+    flushing_contact = core.contact();
+  }
+}
+
+// Without the session's own client asking for it. A configuration may remove this server.
+bool Replica::State::may_end_sessions(const raft::Entry& entry) {
+  if (entry.kind != raft::EntryKind::command) {
+    return entry.kind == raft::EntryKind::configuration;
+  }
+  const Result<wire::Command> command = wire::decode_command(entry.command.view(), identities);
+  return !command || command->kind == wire::CommandKind::expire_session;
 }
 
 // The leader may not know of the last words of those who are silent now (I-206).

@@ -146,6 +146,11 @@ bool Replica::submit(std::uint32_t front, const Submission& submission) {
   state_->stats.refused_for_log += has_log_room ? 0 : 1;
   if (!admitted || !has_log_room || !state_->has_memory(submission, origin.growth)) {
     ++state_->stats.refused;
+    // What was admitted and is still refused has met a memory limit.
+    const bool lasts = admitted || !has_log_room || state_->is_stopped() || state_->disk_space == DiskSpace::none;
+    state_->last_refusal = state_->disk_space == DiskSpace::low ? Refusal::disk_low
+                           : lasts                              ? Refusal::lasting
+                                                                : Refusal::busy;
     state_->look_for_room();
     return false;
   }
@@ -322,8 +327,12 @@ void Replica::tick(MonoTime now, WallTime wall) {
   }
 }
 
-bool Replica::lacks_room() const {
-  return state_->disk_space == DiskSpace::low;
+Refusal Replica::last_refusal() const {
+  return state_->last_refusal;
+}
+
+void Replica::set_overwrites_fail(bool do_fail) {
+  state_->core.set_overwrites_fail(do_fail);
 }
 
 void Replica::set_disk_space(DiskSpace space, std::uint64_t room) {
@@ -433,6 +442,15 @@ const std::set<NodeId>& Replica::refused_joiners() const {
 }
 MonoTime Replica::leader_contact() const {
   return state_->contact;
+}
+MonoTime Replica::contact_while_flushing() const {
+  return state_->flushing_contact;
+}
+Index Replica::known_commit() const {
+  return std::max(state_->core.commit_index(), state_->leader_applied);
+}
+bool Replica::is_removed() const {
+  return state_->removed_since.has_value();
 }
 bool Replica::is_outdated() const {
   return state_->streams.next(state_->own.id()) == 0;

@@ -103,8 +103,10 @@ class Replica {
   void attach(std::uint32_t front, Mailbox& mailbox, tree::WatchTable& watches);
 
   // Gives the write a number in this server's stream; false: refused before it had one (too much under way, disk full,
-  // the tree's budget used up, not yet serving) and the front answers -7 (Front::refused).
+  // the tree's budget used up, not yet serving) and the front answers with an error (Front::refused).
   [[nodiscard]] bool submit(std::uint32_t front, const Submission& submission);
+  // Why submit() last returned false.
+  [[nodiscard]] Refusal last_refusal() const;
   // Reports must reach the replica within SessionExpiry::report_lag_ms of `at`, and before a tick of the same turn.
   void touch(SessionId session, MonoTime at);
   // Moves time on, proposes what is due: expired sessions, containers. Once a turn, before take_output().
@@ -194,8 +196,8 @@ class Replica {
   // cleaning. With none left resume and closeSession are refused as well, rather than left without an answer.
   // `room`: bytes that the log still takes when that is not enough.
   void set_disk_space(DiskSpace space, std::uint64_t room = 0);
-  // The disk has no room for writes, though for sessions: the clients may go on elsewhere.
-  [[nodiscard]] bool lacks_room() const;
+  // See raft::Core::set_overwrites_fail().
+  void set_overwrites_fail(bool do_fail);
 
   // Snapshots: header and state are those of the applied index now; items follow from step_snapshot().
   [[nodiscard]] wire::SnapshotHeader snapshot_header() const;
@@ -211,6 +213,14 @@ class Replica {
   // When this server was last in contact with a leader, itself with a quorum behind it included. Clients whose sessions
   // are at risk are let go by it.
   [[nodiscard]] MonoTime leader_contact() const;
+  // When this server last heard a leader while it lagged only because of its own log flush, and none of the entries
+  // waiting for that flush expired a session. Idle clients can stay that long. It falls back to zero when the
+  // flush exceeds Timing::stall_us.
+  [[nodiscard]] MonoTime contact_while_flushing() const;
+  // The newest entry that this server knows to be committed, whether or not it has received it.
+  [[nodiscard]] Index known_commit() const;
+  // The applied configuration no longer has this server.
+  [[nodiscard]] bool is_removed() const;
   // The log knows a later start of this server, whose disk is an old image (F-706): no write of this start counts.
   [[nodiscard]] bool is_outdated() const;
   [[nodiscard]] tree::Tree& tree();

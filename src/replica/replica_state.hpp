@@ -104,6 +104,8 @@ struct Replica::State {
   void report_touches(std::vector<wire::PeerEnvelope>& into);
   void report_again();
   void note_contact();
+  void note_contact_while_flushing();
+  [[nodiscard]] bool may_end_sessions(const raft::Entry& entry);
   [[nodiscard]] wire::StateDigest own_state() const;
   void tell_who_lags();
   void tell_own_state();
@@ -232,6 +234,7 @@ struct Replica::State {
   bool serving = false;
   bool barrier_is_asked = false;  // The one that this server's service waits for.
   MonoTime barrier_not_before{};
+  Refusal last_refusal = Refusal::busy;
   DiskSpace disk_space = DiskSpace::enough;
   std::uint64_t disk_room = 0;  // Of the log, when the space is not enough.
   MonoTime next_hand_over{};    // To somebody who has more.
@@ -240,6 +243,8 @@ struct Replica::State {
   MonoTime now{};
   bool ticked = false;
   MonoTime contact{};                     // With a leader, or of this one with a quorum.
+  MonoTime flushing_contact{};            // Replica::contact_while_flushing().
+  Index no_expiry_through{};              // No unapplied entry up to this committed one ends a session.
   std::optional<MonoTime> removed_since;  // This server is no member any more.
   Ring<ContactMark> contact_marks;        // Each takes its place when it is applied.
   Index leader_applied{};                 // As it said last: heartbeats tell only what is committed here.

@@ -52,8 +52,8 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
             [this](NewClient&& client) {
               client_loops_.empty() ? port_.take(std::move(client), now_) : client_loops_.let_in(std::move(client));
             }),
-      log_(LogWriterConfig{.sync_warning_us = config.sync_warning_us}, *wal_, threads_->flusher, threads_->housekeeper,
-           inbox_),
+      log_(LogWriterConfig{.sync_warning_us = config.sync_warning_us, .may_flush_inline = config.cluster.is_alone()},
+           *wal_, threads_->flusher, threads_->housekeeper, inbox_),
       snapshotter_(config, *directory_, replica_, client_loops_.lock(), threads_->snapshots, inbox_, data.snapshots),
       admin_(config_,
              AdminDesk::Sources{.clients = {AdminDesk::Clients{.front = front_, .port = port_}},
@@ -67,6 +67,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
              descriptors_max, net::monotonic_now()),
       figures_(data.figures) {
   replica_.attach(0, mail_, front_.watches());
+  port_.explain_with(client_loops_.disconnect_cause());
   std::uint32_t number = 0;
   for (const std::unique_ptr<ClientLoop>& loop : client_loops_.all()) {
     replica_.attach(++number, loop->mail(), loop->front().watches());
@@ -120,10 +121,8 @@ void Loop::turn() {
   pass_on_touches();
   submit();
   pump();
-  // While a leader's own disk hangs for a moment, the others' go on (R-005; dissertation 10.2.1).
-  log_.flush(replica_.core()
-                 .peers()
-                 .empty());  // What is on disk is applied below, while the next batch may already be under way.
+  // What is on disk is applied below, while the next batch may already be under way.
+  log_.flush(replica_.core().peers().empty());
   if (take_durable() && peers_) {
     pump();  // What was promised to others leaves as soon as it is durable.
   }
@@ -182,7 +181,7 @@ void Loop::dispatch() {
 void Loop::submit() {
   for (const replica::Submission& submission : front_.submissions()) {
     if (front_.is_wanted(submission) && !replica_.submit(0, submission)) {
-      front_.refused(submission, replica_.lacks_room());
+      front_.refused(submission, replica_.last_refusal());
     }
   }
   front_.clear_submissions();
@@ -310,7 +309,7 @@ void Loop::take(std::uint32_t front, Handover& handover) {
   }
   for (const replica::Submission& write : handover.writes) {
     if (!replica_.submit(front, write)) {
-      client_loops_.at(front).refuse(write, replica_.lacks_room());
+      client_loops_.at(front).refuse(write, replica_.last_refusal());
     }
   }
   if (handover.barrier) {
@@ -406,11 +405,33 @@ bool Loop::is_better_elsewhere() {
          elapsed_us(*others_wrote_, now_) < news_us;
 }
 
+// Tells the fronts how long they may keep their clients, and what to log if they disconnect some.
+void Loop::publish_contact() {
+  MonoTime while_flushing{};
+  if (!is_better_elsewhere()) {
+    contact_ = replica_.leader_contact();
+    while_flushing = replica_.contact_while_flushing();
+  }
+  const raft::Core& core = replica_.core();
+  client_loops_.disconnect_cause().update({.is_removed = replica_.is_removed(),
+                                           .is_leader = core.role() == raft::Role::leader,
+                                           .is_disk_full = log_.is_disk_full(),
+                                           .silence_us = elapsed_us(std::max({core.contact(), contact_, began_}), now_),
+                                           .flush_us = core.flush_wait_us(),
+                                           .applied = replica_.applied(),
+                                           .received = core.log().last().index,
+                                           .durable = core.durable_index(),
+                                           .committed = replica_.known_commit()});
+  front_.set_leader_contact(contact_, while_flushing);
+  client_loops_.set_leader_contact(contact_, while_flushing);
+}
+
 void Loop::keep_time() {
   answer_words();
   obey_wish(front_.take_wanted_leader());
   work_left_ = work_left_ || (client_loops_.has_pending() && !client_loops_.is_full());
   replica_.set_disk_space(log_.space(), wal_->room());
+  replica_.set_overwrites_fail(wal_->overwrites_fail());
   if (!replica_.core().is_in_doubt()) {
     wal_->end_doubt();
   }
@@ -420,11 +441,7 @@ void Loop::keep_time() {
     log_.idle(replica_.core().commit_index());
   }
   if (peers_) {
-    if (!is_better_elsewhere()) {
-      contact_ = replica_.leader_contact();
-    }
-    front_.set_leader_contact(contact_);
-    client_loops_.set_leader_contact(contact_);
+    publish_contact();
     if (!has_served_ && replica_.is_serving()) {
       announce_service();
     }

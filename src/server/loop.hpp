@@ -74,6 +74,7 @@ class Loop {
   void look_after_snapshot();
   [[nodiscard]] Index release_before() const;
   void pass_on_touches();
+  void publish_contact();
   void keep_time();
   void tick();
   [[nodiscard]] bool is_better_elsewhere();

@@ -261,14 +261,14 @@ TEST(server_faults, a_burst_that_found_no_space_is_written_and_ends_the_refusals
   do {
     ++xid;
     other.send(create_request(xid, "/refused" + std::to_string(xid), "x"));
-    error = other.hears_within(3000) ? other.error() : -7;
+    error = other.hears_within(3000) ? other.error() : -1;
   } while (error == 0 && net::monotonic_now() < end);
-  EXPECT_EQ(error, -7);
+  EXPECT_EQ(error, -1);
   faults.full = false;
   std::vector<std::string> acknowledged;
   for (std::int32_t count = 0; count < writes; ++count) {
     error = writer.error();
-    ASSERT_TRUE(error == 0 || error == -7) << error;
+    ASSERT_TRUE(error == 0 || error == -1 || error == -7) << error;
     if (error == 0) {
       acknowledged.push_back("/b" + std::to_string(count));
     }
@@ -288,6 +288,65 @@ TEST(server_faults, a_burst_that_found_no_space_is_written_and_ends_the_refusals
   expect_all(running, acknowledged);
 }
 
+// a copy-on-write file system refuses even to overwrite the open segment, or the identity file when a segment
+// begins. The server either gets space back, or is stopped with the torn write in its log.
+TEST(server_faults, an_overwrite_without_space_waits_while_reads_go_on) {
+  for (const auto& [file, gets_space] :
+       {std::pair{"/log/", true}, {"/log/", false}, {"/identity", true}, {"/identity", false}}) {
+    SCOPED_TRACE(std::string(file) + (gets_space ? ", space returns" : ", stopped"));
+    Faults faults;
+    FaultyDisk disk(faults);
+    Running running(Config{}, &disk);
+    Client writer(running.port());
+    Client other(running.port());
+    ASSERT_NE(writer.handshake(), 0);
+    ASSERT_NE(other.handshake(), 0);
+    writer.send(create_request(1, "/before", "x"));
+    ASSERT_EQ(writer.error(), 0);
+    std::vector<std::string> acknowledged{"/before"};
+    wait_for_ready_files(running);
+    faults.not_overwritten = file;
+    const MonoTime end = after_ms(net::monotonic_now(), patience_ms);
+    std::int32_t xid = 1;
+    std::optional<std::string> waiting;
+    // Until the failed write has been repeated, and has failed again.
+    while (faults.torn_writes < 3 && !running.has_ended() && net::monotonic_now() < end) {
+      if (!waiting) {
+        waiting = "/n" + std::to_string(++xid);
+        writer.send(create_request(xid, *waiting, std::string(64 << 10, 'x')));
+      }
+      if (writer.hears_within(20)) {
+        if (writer.error() == 0) {
+          acknowledged.push_back(*waiting);
+        }
+        waiting.reset();
+      }
+    }
+    ASSERT_FALSE(running.has_ended());
+    other.send(create_request(++xid, "/refused", "x"));
+    EXPECT_EQ(other.error(), -1);
+    other.send(get_request(++xid, "/before"));
+    EXPECT_EQ(other.error(), 0);
+    if (gets_space) {
+      faults.not_overwritten = nullptr;
+      std::int32_t error = 0;
+      do {
+        other.send(create_request(++xid, "/again", "x"));
+        error = other.error();
+      } while (error == -1 && net::monotonic_now() < end);
+      EXPECT_EQ(error, 0);
+      acknowledged.emplace_back("/again");
+      if (waiting && writer.error() == 0) {
+        acknowledged.push_back(*waiting);
+      }
+    }
+    EXPECT_EQ(running.stop(), ExitCode::stopped);
+    faults.not_overwritten = nullptr;
+    running.start();
+    expect_all(running, acknowledged);
+  }
+}
+
 // snapshots let segments go while the log finds no space and writes are refused, so that none is due.
 TEST(server_faults, snapshots_relieve_a_full_log) {
   Faults faults;
@@ -300,7 +359,7 @@ TEST(server_faults, snapshots_relieve_a_full_log) {
   std::vector<std::string> acknowledged;
   wait_for_ready_files(running);
   faults.log_full = true;
-  ASSERT_EQ(write_until_refused(running, writer, "/n", 30 << 10, acknowledged), -7);
+  ASSERT_EQ(write_until_refused(running, writer, "/n", 30 << 10, acknowledged), -1);
   const MonoTime end = after_ms(net::monotonic_now(), patience_ms);
   std::int32_t error = 0;
   std::int32_t xid = 0;
@@ -308,7 +367,7 @@ TEST(server_faults, snapshots_relieve_a_full_log) {
     ++xid;
     second.send(create_request(xid, "/again" + std::to_string(xid), "x"));
     error = second.error();
-  } while (error == -7 && net::monotonic_now() < end);
+  } while (error == -1 && net::monotonic_now() < end);
   EXPECT_EQ(error, 0);
   running.stop();
   faults.log_full = false;
@@ -343,7 +402,7 @@ TEST(server_faults, surplus_snapshots_make_room_for_the_next_one) {
   EXPECT_GT(found.back(), full.back());
 }
 
-// reads go on, writes get -7, nothing acknowledged is lost, and service comes back by itself. A write that had
+// reads go on, writes get -1, nothing acknowledged is lost, and service comes back by itself. A write that had
 // its number when the disk filled up is answered when there is space.
 TEST(server_faults, a_full_disk_refuses_writes_until_there_is_space) {
   Faults faults;
@@ -368,10 +427,10 @@ TEST(server_faults, a_full_disk_refuses_writes_until_there_is_space) {
       acknowledged.push_back(path);
     }
   }
-  EXPECT_TRUE(waits || error == -7) << error;
+  EXPECT_TRUE(waits || error == -1) << error;
   std::int32_t xid = 0;
   other.send(create_request(++xid, "/refused", "x"));
-  EXPECT_EQ(other.error(), -7);
+  EXPECT_EQ(other.error(), -1);
   other.send(get_request(++xid, "/n0"));
   EXPECT_EQ(other.error(), 0);
   faults.full = false;
@@ -379,7 +438,7 @@ TEST(server_faults, a_full_disk_refuses_writes_until_there_is_space) {
   do {
     other.send(create_request(++xid, "/again", "x"));
     error = other.error();
-  } while (error == -7 && net::monotonic_now() < end);
+  } while (error == -1 && net::monotonic_now() < end);
   EXPECT_EQ(error, 0);
   if (waits) {
     EXPECT_EQ(writer.error(), 0);

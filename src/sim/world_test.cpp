@@ -138,6 +138,30 @@ TEST(World, disks_that_are_all_slow_are_waited_for) {
   EXPECT_EQ(report.leaders, 1U);
 }
 
+// F-308, R-113: quick disks all turn slow, a moment apart. The leader stays while a flush is shorter than syncLimit.
+TEST(World, disks_that_all_turn_slow_suddenly_keep_their_leader) {
+  const auto leaders = [](ProgramKind program, std::int64_t flush_us) {
+    Plan plan = make_plan(2, PlanOptions{.profile = "calm", .program = program, .servers = 3, .seconds = 60});
+    plan.knobs.is_calm = false;
+    plan.knobs.timing.stall_us = 10'000'000;
+    for (const NodeId server : {NodeId{1}, NodeId{2}, NodeId{3}}) {
+      plan.faults.push_back(Fault{.kind = Fault::Kind::slow_disk,
+                                  .at_us = 10'000'000 + std::int64_t{20'000} * raw(server),
+                                  .for_us = 30'000'000,
+                                  .server = server,
+                                  .amount = flush_us});
+    }
+    const Report report = run(plan);
+    EXPECT_FALSE(report.violation) << flush_us << ": " << report.violation->invariant << " " << report.violation->words;
+    return report.leaders;
+  };
+  for (const auto program : {ProgramKind::registers, ProgramKind::replica}) {
+    EXPECT_EQ(leaders(program, 3'000'000), 1U);
+    EXPECT_EQ(leaders(program, 8'000'000), 1U);
+    EXPECT_GT(leaders(program, 14'000'000), 1U);
+  }
+}
+
 // I-402: in `calm` nothing excuses a write that takes long.
 TEST(World, a_write_that_takes_too_long_is_found_out) {
   Plan plan = make_plan(2, PlanOptions{.profile = "calm", .servers = 3, .seconds = 20});

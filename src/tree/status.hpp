@@ -8,6 +8,7 @@ namespace quorate::tree {
 // Names, texts and "may be sent" stand in wire/errors.hpp.
 enum class Status : std::int32_t {
   ok = 0,
+  system_error = -1,  // A refusal that lasts. After operation_timeout, Curator and ClickHouse give up their sessions.
   runtime_inconsistency = -2,
   marshalling_error = -5,
   unimplemented = -6,

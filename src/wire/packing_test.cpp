@@ -170,7 +170,7 @@ TEST(opcodes, the_table_finds_itself) {
 
 // Protocol 13: a code outside the table breaks clients.
 TEST(errors, every_status_has_a_row_and_markers_are_never_sent) {
-  const std::vector<std::int32_t> sent = {0,    -2,   -5,   -6,   -7,   -8,   -13,  -14,  -101, -102, -103, -108,
+  const std::vector<std::int32_t> sent = {0,    -1,   -2,   -5,   -6,   -7,   -8,   -13,  -14,  -101, -102, -103, -108,
                                           -110, -111, -112, -114, -115, -119, -120, -121, -123, -124, -125, -127};
   std::vector<std::int32_t> table;
   for (const ErrorInfo& info : error_table()) {

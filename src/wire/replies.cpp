@@ -197,6 +197,17 @@ void encode_multi_reply(std::string& out, const ReplyHeader& header, std::span<c
   writer.end_frame(frame);
 }
 
+void encode_refused_multi(std::string& out, const ReplyHeader& header, std::size_t operations) {
+  ensure(is_error(header), "a refusal has an error code");
+  Writer writer(out);
+  const std::size_t frame = begin_reply(writer, header);
+  for (std::size_t i = 0; i < operations; ++i) {
+    write_multi_error(writer, header.status);
+  }
+  write_multi_end(writer);
+  writer.end_frame(frame);
+}
+
 void encode_stat_reply(std::string& out, const ReplyHeader& header, const tree::Stat& stat) {
   if (is_error(header)) {
     encode_header_only(out, header);

@@ -42,6 +42,9 @@ void encode_write_reply(std::string& out, const ReplyHeader& header, Opcode opco
                         const tree::OperationResult& result);
 void encode_multi_reply(std::string& out, const ReplyHeader& header, std::span<const Opcode> opcodes,
                         std::span<const tree::OperationResult> results);
+// A multi that was not executed. The header has the error, and so has a result for each operation: the C client reads
+// the results whatever the header says, and aborts if there are none.
+void encode_refused_multi(std::string& out, const ReplyHeader& header, std::size_t operations);
 void encode_stat_reply(std::string& out, const ReplyHeader& header, const tree::Stat& stat);
 void encode_data_reply(std::string& out, const ReplyHeader& header, ByteView data, const tree::Stat& stat);
 void encode_acl_reply(std::string& out, const ReplyHeader& header, tree::AclView acl, const tree::Stat& stat,

@@ -89,7 +89,7 @@ class RegisterClient(threading.Thread):
         invoked = now()
         try:
             answer = operation()
-        except exceptions.OperationTimeoutError:  # -7: refused before it had any effect.
+        except (exceptions.OperationTimeoutError, exceptions.SystemZookeeperError):  # -7, -1: not executed.
             self.history.lines.append(f"{self.number} {words} failed @ {invoked}..{now()}")
             self.refused += 1
             return

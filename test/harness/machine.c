@@ -3,7 +3,7 @@
 // BAD_INODE, BAD_FROM: this file cannot be read any more from that offset on (F-304).
 // MACHINE: a file with orders, which may change at any time: what becomes of a sync (F-306, F-308), by how many seconds
 // the wall clock is wrong (F-401), and in the midst of which change of the disk from now on the process is gone
-// (F-202).
+// (F-202); also how long a sync takes, whether writes find space, and whether directories can be synced.
 
 #include <errno.h>
 #include <fcntl.h>
@@ -23,6 +23,11 @@ struct orders {
   volatile int64_t sync;
   volatile int64_t wall_seconds;
   atomic_long changes_left;  // The last one is the crash; 0: none is due.
+  volatile int64_t sync_delay_ms;
+  volatile int64_t is_full;  // As a copy-on-write file system: even an overwrite fails, after half of it.
+  volatile int64_t has_no_directory_sync;
+  volatile int64_t watches_main_thread;
+  atomic_long main_thread_calls;  // Reads, changes and syncs of files by the main thread while it is watched.
 };
 static struct orders none;
 static struct orders* orders = &none;
@@ -40,7 +45,14 @@ static int is_crash_due(void) {
   return orders->changes_left > 0 && atomic_fetch_sub(&orders->changes_left, 1) == 1;
 }
 
+static void note_call(void) {
+  if (orders->watches_main_thread && syscall(SYS_gettid) == getpid()) {
+    ++orders->main_thread_calls;
+  }
+}
+
 static int change(long number, long a, long b) {
+  note_call();
   if (is_crash_due()) {
     _exit(crash_code);
   }
@@ -49,6 +61,12 @@ static int change(long number, long a, long b) {
 
 // Of the last write one half gets there.
 ssize_t pwrite(int file, const void* bytes, size_t count, off_t offset) {
+  note_call();
+  if (orders->is_full) {
+    syscall(SYS_pwrite64, file, bytes, count / 2, offset);
+    errno = ENOSPC;
+    return -1;
+  }
   if (is_crash_due()) {
     syscall(SYS_pwrite64, file, bytes, count / 2, offset);
     _exit(crash_code);
@@ -77,6 +95,7 @@ static int is_bad(int file, off_t end) {
 }
 
 ssize_t pread64(int file, void* into, size_t bytes, off_t offset) {
+  note_call();
   if (is_bad(file, offset + (off_t)bytes)) {
     errno = EIO;
     return -1;
@@ -89,6 +108,14 @@ ssize_t pread(int file, void* into, size_t bytes, off_t offset) {
 }
 
 static int synced(long number, int file) {
+  struct stat found;
+  if (orders->has_no_directory_sync && fstat(file, &found) == 0 && S_ISDIR(found.st_mode)) {
+    errno = EINVAL;
+    return -1;
+  }
+  if (orders->sync_delay_ms > 0) {
+    usleep((useconds_t)orders->sync_delay_ms * 1000);
+  }
   if (orders->sync == sync_hangs) {
     flock(orders_file, LOCK_SH);  // Whoever gave that order holds the file until it is over, or dies: never ask again.
     flock(orders_file, LOCK_UN);

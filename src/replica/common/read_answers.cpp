@@ -105,14 +105,14 @@ ReadsBehind reads_behind(ByteView input, const tree::Tree& tree, std::string_vie
 }
 
 void answer_next(std::string& out, const tree::Tree& tree, tree::CredentialsView credentials, Zxid zxid,
-                 ByteView& frames, bool is_refused) {
+                 ByteView& frames, tree::Status refusal) {
   const auto length = static_cast<std::size_t>(wire::Reader(frames).read_int());
   const std::optional<PlainRead> read = plain_read(frames.substr(length_bytes, length));
   ensure(read.has_value(), "only plain reads go with a write");
   frames.remove_prefix(length_bytes + length);
   wire::ReplyHeader header{.xid = read->header.xid, .zxid = zxid};
-  if (is_refused) {
-    header.status = tree::Status::operation_timeout;
+  if (refusal != tree::Status::ok) {
+    header.status = refusal;
     wire::encode_header_only(out, header);
     return;
   }

@@ -41,8 +41,9 @@ struct ReadsBehind {
 };
 [[nodiscard]] ReadsBehind reads_behind(ByteView input, const tree::Tree& tree, std::string_view written);
 
-// The next frame's reply, with the zxid of the state; the frame is taken off `frames`. `is_refused`: with -7 instead.
+// The next frame's reply, with the zxid of the state; the frame is taken off `frames`. Unless `refusal` is ok,
+// the reply is that error instead.
 void answer_next(std::string& out, const tree::Tree& tree, tree::CredentialsView credentials, Zxid zxid,
-                 ByteView& frames, bool is_refused);
+                 ByteView& frames, tree::Status refusal);
 
 }  // namespace quorate::replica

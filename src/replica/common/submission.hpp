@@ -12,6 +12,19 @@
 
 namespace quorate::replica {
 
+// Why the replica refused a write. In each case nothing was executed.
+enum class Refusal : std::uint8_t {
+  busy,      // It passes by itself: too much is under way, or the server is not serving yet.
+  lasting,   // It may need an operator: the tree's memory limit, no disk space at all, or replicas that disagree.
+  disk_low,  // Lasting too, but sessions can still be resumed, so the client may move to a server that has space.
+};
+
+// The error code that the client gets. Curator and ClickHouse take OperationTimeout for a lost connection and give up
+// their sessions if it persists, so it is only for refusals that pass.
+[[nodiscard]] constexpr tree::Status status_of(Refusal refusal) {
+  return refusal == Refusal::busy ? tree::Status::operation_timeout : tree::Status::system_error;
+}
+
 // A write on its way to the replica; or, of the kind abandoned, the news that nobody waits for those of this connection
 // any more. Views are valid until Front::clear_submissions().
 struct Submission {

@@ -30,8 +30,7 @@ std::string_view describe(CloseReason reason) {
       "too many bytes of large requests are in flight (largeRequestMaxBytes)",
       "a request waited longer than the session's timeout (requestStaleLatencyCheck)",
       "the server is refusing writes, so it cannot create or resume a session",
-      "this server has no leader, was removed from the cluster, or has no room on its disk; another one can go on with "
-      "the session",
+      "this server cannot serve the session now",
       "a leader is available again, which ends read-only sessions",
       "this server is resyncing from the leader's snapshot",
   });

@@ -13,6 +13,7 @@
 #include "base/ids.hpp"
 #include "replica/common/mailbox.hpp"
 #include "replica/common/ring.hpp"
+#include "replica/common/submission.hpp"
 #include "replica/front/close_reason.hpp"
 #include "replica/front/front_stats.hpp"
 #include "replica/front/read_level.hpp"
@@ -101,9 +102,11 @@ class OutputQueue {
 struct Unanswered {
   MonoTime received{};
   std::int32_t xid = 0;
-  std::uint32_t bytes = 0;        // Of its body and its credentials.
-  std::uint32_t large_bytes = 0;  // Counted against the limit of protocol 14.4; 0: not large.
+  std::uint32_t bytes = 0;             // Of its body and its credentials.
+  std::uint32_t large_bytes = 0;       // Counted against the limit of protocol 14.4; 0: not large.
+  std::uint32_t multi_operations = 0;  // 0: it is no multi, or an empty one.
   bool is_refused = false;
+  Refusal refusal = Refusal::busy;  // Why, if it is refused.
   // A reconfig: nothing that follows it is begun. Whether reconfigs are allowed may change before it is applied.
   bool takes_long = false;
   bool is_read = false;    // It went with the write before it.

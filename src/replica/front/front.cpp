@@ -256,7 +256,7 @@ void Front::clear_submissions() {
   state.unreleased_inputs.clear();
 }
 
-void Front::refused(const Submission& submission, bool may_fit_elsewhere) {
+void Front::refused(const Submission& submission, Refusal refusal) {
   State& state = *state_;
   Connection* connection = state.find(submission.connection);
   if (connection == nullptr) {
@@ -274,6 +274,7 @@ void Front::refused(const Submission& submission, bool may_fit_elsewhere) {
   state.refused_last = state.now;
   Unanswered& write = connection->unanswered[submission.ordinal - connection->first_ordinal];
   write.is_refused = true;
+  write.refusal = refusal;
   write.has_reads = submission.reads_behind > 0;
   if (write.has_reads) {
     ensure(!submission.reads.empty(), "a refused write comes back with the reads that went with it");
@@ -288,7 +289,7 @@ void Front::refused(const Submission& submission, bool may_fit_elsewhere) {
   } else {
     state.answer_refused_ones(*connection);
   }
-  state.send_on(*connection, may_fit_elsewhere);
+  state.send_on(*connection, refusal == Refusal::disk_low);
 }
 
 std::optional<ReadBarrier> Front::take_barrier() {
@@ -305,11 +306,12 @@ void Front::barrier_refused(std::uint64_t id) {
   state_->barrier_ended(false);
 }
 
-void Front::set_leader_contact(MonoTime at) {
+void Front::set_leader_contact(MonoTime at, MonoTime while_flushing) {
   if (state_->leader_contact && at < *state_->leader_contact) {
     state_->next_farewell = MonoTime{};  // It was taken back, for the cluster goes on without this server: at once.
   }
   state_->leader_contact = at;
+  state_->flushing_contact = while_flushing;
 }
 
 void Front::take_actions(std::vector<Action>& into) {

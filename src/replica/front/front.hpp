@@ -63,7 +63,7 @@ struct FrontConfig {
   // at its pace is closed, the most behind first; beyond four times as much nothing but pings is served. With the
   // requests that wait: beyond it only those are read from of which none does.
   std::size_t queued_bytes_max = 256U << 20;
-  // Watches (S-202): a connection's, their paths' bytes, and the memory of all. Beyond: -7, no watch, no result; a
+  // Watches (S-202): a connection's, their paths' bytes, and the memory of all. Beyond: -1, no watch, no result; a
   // setWatches closes the connection, because clients take its failure for success.
   tree::WatchLimits watches;
   std::string super_digest;  // DigestAuthenticationProvider.superDigest; empty: none.
@@ -129,9 +129,8 @@ class Front {
   // False: its connection has closed since, by an earlier refusal perhaps; then it must not be executed any more.
   [[nodiscard]] bool is_wanted(const Submission& submission) const;
   void clear_submissions();
-  // The replica refused this submission before it got a number: the client gets -7. `may_fit_elsewhere`:
-  // Replica::lacks_room().
-  void refused(const Submission& submission, bool may_fit_elsewhere);
+  // The replica refused this submission before it got a number: the client gets status_of(refusal).
+  void refused(const Submission& submission, Refusal refusal);
 
   // Read barriers: of syncs, of reads at the levels linearizable and lease, and of handshakes that know
   // more than this server does. After each serve() the shell takes the one that its requests share, if they need one,
@@ -142,7 +141,8 @@ class Front {
   void barrier_refused(std::uint64_t id);
 
   // When this server last knew itself in contact with a leader. Without a call there is no limit.
-  void set_leader_contact(MonoTime at);
+  // `while_flushing`: Replica::contact_while_flushing(), which counts for clients that are not waiting for a write.
+  void set_leader_contact(MonoTime at, MonoTime while_flushing = {});
   // There has been none for long enough that clients who asked for it are served without (serves_read_only).
   [[nodiscard]] bool is_read_only() const;
 

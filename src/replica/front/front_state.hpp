@@ -51,8 +51,8 @@ struct Front::State {
   void deliver_event(Connection& connection, Zxid zxid, ByteView bytes);
   void deliver_reply(Connection& connection, const MailItem& item, ByteView bytes);
   void answer_refused_ones(Connection& connection);
-  void answer_reads(Connection& connection, ByteView frames, bool is_late);
-  void answer_left_reads(Connection& connection);
+  void answer_reads(Connection& connection, ByteView frames, tree::Status refusal);
+  void answer_left_reads(Connection& connection, tree::Status refusal);
   Unanswered pop_unanswered(Connection& connection);
   void close_session_holder(SessionId session, CloseReason reason, std::optional<std::uint32_t> but_generation);
   void close_all_clients();
@@ -243,6 +243,7 @@ struct Front::State {
   Barriers barriers;
   std::vector<ConnectionRef> barrier_scratch;
   std::optional<MonoTime> leader_contact;  // None: this server needs no other.
+  MonoTime flushing_contact{};             // See Front::set_leader_contact().
   MonoTime next_farewell{};                // Until then nobody can be cut off for too long.
 
   struct Fresh {

@@ -55,8 +55,16 @@ MonoTime Front::State::patience_ends(const Connection& connection, MonoTime sinc
   return after_ms(since, std::min(connection.timeout_ms / 2, config.sync_limit_ms));
 }
 
+// A slow flush on this server counts against a client only from the moment when it sends a write.
 bool Front::State::is_cut_off(const Connection& connection) const {
-  return leader_contact && patience_ends(connection, *leader_contact) <= now;
+  if (!leader_contact) {
+    return false;
+  }
+  MonoTime excused = connection.phase == Phase::serving ? flushing_contact : MonoTime{};
+  if (!connection.unanswered.empty()) {
+    excused = std::min(excused, connection.unanswered[0].received);
+  }
+  return patience_ends(connection, std::max(*leader_contact, excused)) <= now;
 }
 
 void Front::State::let_go_of_cut_off() {

@@ -144,18 +144,22 @@ void Front::State::deliver_reply(Connection& connection, const MailItem& item, B
   }
 }
 
-// -7 for writes that never got a number, each in its place among the replies. With the zxid of the one before: those
-// behind may still wait in the mailbox with lower ones than the tree's, and a session's zxids never go back (I-201).
+// Errors for writes that never got a number, each in its place among the replies. With the zxid of the one before:
+// those behind may still wait in the mailbox with lower ones than the tree's, and a session's zxids never go back
+// (I-201).
 void Front::State::answer_refused_ones(Connection& connection) {
   while (!connection.unanswered.empty() && connection.unanswered.front().is_refused) {
     const Unanswered write = pop_unanswered(connection);
     const std::size_t before = connection.output.bytes().size();
-    wire::encode_header_only(
-        connection.output.bytes(),
-        {.xid = write.xid, .zxid = connection.last_zxid, .status = tree::Status::operation_timeout});
+    const wire::ReplyHeader header{.xid = write.xid, .zxid = connection.last_zxid, .status = status_of(write.refusal)};
+    if (write.multi_operations > 0) {
+      wire::encode_refused_multi(connection.output.bytes(), header, write.multi_operations);
+    } else {
+      wire::encode_header_only(connection.output.bytes(), header);
+    }
     queued_output(connection, before);
     if (write.has_reads && connection.phase == Phase::serving) {  // That answer may have been one too many.
-      answer_left_reads(connection);
+      answer_left_reads(connection, status_of(write.refusal));
     }
     if (!connection.input.empty()) {
       make_ready(connection);
@@ -165,19 +169,20 @@ void Front::State::answer_refused_ones(Connection& connection) {
 
 // They would have gone with a write that was refused. Where the state is ahead of what has been delivered, it would
 // show a change before its event (I-207), or before the answer to a later write: then the reads share that one's fate.
-void Front::State::answer_left_reads(Connection& connection) {
+void Front::State::answer_left_reads(Connection& connection, tree::Status refusal) {
   ensure(!connection.left_reads.empty(), "a refused write leaves its reads");
   const std::string frames = std::move(connection.left_reads.front());
   connection.left_reads.erase(connection.left_reads.begin());
-  answer_reads(connection, frames, tree->last_zxid() > told_up_to);
+  answer_reads(connection, frames, tree->last_zxid() > told_up_to ? refusal : tree::Status::ok);
 }
 
-void Front::State::answer_reads(Connection& connection, ByteView frames, bool is_late) {
+void Front::State::answer_reads(Connection& connection, ByteView frames, tree::Status refusal) {
+  const bool is_late = refusal != tree::Status::ok;
   while (!frames.empty() && connection.phase == Phase::serving) {
     const Unanswered read = pop_unanswered(connection);
     const std::size_t before = connection.output.bytes().size();
     connection.last_zxid = is_late ? connection.last_zxid : tree->last_zxid();
-    answer_next(connection.output.bytes(), *tree, connection.credentials.view(), connection.last_zxid, frames, is_late);
+    answer_next(connection.output.bytes(), *tree, connection.credentials.view(), connection.last_zxid, frames, refusal);
     record_latency(connection, read.received, false);
     queued_output(connection, before);
     connection.output.end_reply();

@@ -68,7 +68,7 @@ void Front::State::answer_exists(Connection& connection, wire::ReplyHeader heade
   const bool watches_it = wanted.watch && path.find('\0') == std::string_view::npos &&
                           access_to(*tree, credentials, path) != Access::denied;
   if (watches_it && !add_watch(connection, path, tree::WatchKind::data)) {
-    header.status = tree::Status::operation_timeout;
+    header.status = status_of(Refusal::lasting);
     wire::encode_header_only(connection.output.bytes(), header);
     return;
   }
@@ -96,7 +96,7 @@ void Front::State::answer_data(Connection& connection, wire::ReplyHeader header)
   const tree::CredentialsView credentials = connection.credentials.view();
   if (wanted.watch && access_to(*tree, credentials, path) == Access::granted &&
       !add_watch(connection, path, tree::WatchKind::data)) {
-    header.status = tree::Status::operation_timeout;
+    header.status = status_of(Refusal::lasting);
     wire::encode_header_only(connection.output.bytes(), header);
     return;
   }
@@ -111,7 +111,7 @@ void Front::State::answer_children(Connection& connection, wire::ReplyHeader hea
     return;
   }
   if (wanted.watch && !add_watch(connection, path, tree::WatchKind::child)) {
-    header.status = tree::Status::operation_timeout;
+    header.status = status_of(Refusal::lasting);
     wire::encode_header_only(connection.output.bytes(), header);
     return;
   }

@@ -346,6 +346,8 @@ bool Front::State::handle_write(Connection& connection, const wire::RequestHeade
   if (config.checks_acls_early && judge_early(connection) != tree::Status::ok) {
     return false;
   }
+  const auto* multi = info.opcode == wire::Opcode::multi ? std::get_if<wire::MultiRequest>(&request) : nullptr;
+  const auto operations = static_cast<std::uint32_t>(multi != nullptr ? multi->operations.size() : 0);
   const std::size_t large = is_large(frame.size()) ? frame.size() : 0;
   const ByteView mended = readable(body);
   const std::size_t counted = mended.size() + connection.credentials_bytes;
@@ -366,6 +368,7 @@ bool Front::State::handle_write(Connection& connection, const wire::RequestHeade
                                              .xid = header.xid,
                                              .bytes = static_cast<std::uint32_t>(counted),
                                              .large_bytes = static_cast<std::uint32_t>(large),
+                                             .multi_operations = operations,
                                              .takes_long = info.opcode == wire::Opcode::reconfig});
   connection.last_operation = info.short_name;
   connection.last_xid = header.xid;

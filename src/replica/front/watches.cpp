@@ -33,7 +33,7 @@ bool Front::State::add_watch(Connection& connection, std::string_view path, tree
 void Front::State::answer_add_watch(Connection& connection, wire::ReplyHeader header) {
   const auto& wanted = std::get<wire::AddWatchRequest>(request);
   if (!add_watch(connection, wanted.path, wanted.kind)) {
-    header.status = tree::Status::operation_timeout;
+    header.status = status_of(Refusal::lasting);
   }
   wire::encode_int_reply(connection.output.bytes(), header, 0);
 }

@@ -345,7 +345,7 @@ class Server {
   void submit() {
     for (const Submission& submission : front.submissions()) {
       if (front.is_wanted(submission) && !replica.submit(0, submission)) {
-        front.refused(submission, replica.lacks_room());
+        front.refused(submission, replica.last_refusal());
       }
     }
     front.clear_submissions();

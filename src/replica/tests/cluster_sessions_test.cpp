@@ -150,6 +150,101 @@ TEST(ClusterSessions, contact_with_a_leader_is_worth_nothing_with_a_disk_that_ha
   EXPECT_LE(silence_us(), 150'000);
 }
 
+ServerOptions with_sync_limit() {
+  ServerOptions options;
+  options.timing.stall_us = 10'000'000;
+  return options;
+}
+
+// As ping_for(), and the front of server `id` learns about its contact as it does in a server.
+void ping_with_contact(Cluster& cluster, unsigned id, Client& client, int milliseconds) {
+  for (int passed = 0; passed < milliseconds; passed += 50) {
+    const Replica& replica = cluster.replica(id);
+    cluster.server(id).front.set_leader_contact(replica.leader_contact(), replica.contact_while_flushing());
+    if (passed % 500 == 0 && !client.is_closed()) {
+      client.send(request_frame(-2, Opcode::ping));
+    }
+    cluster.run_ms(50);
+  }
+}
+
+TEST(ClusterSessions, idle_clients_stay_during_a_slow_flush_until_the_sync_limit) {  // R-717, F-308
+  Cluster cluster(3, with_sync_limit());
+  cluster.settle();
+  const unsigned follower = cluster.follower();
+  Client idle = Client::with_session(cluster.server(follower), timeout_ms);
+  Client writer = Client::with_session(cluster.server(follower), timeout_ms);
+  Client elsewhere = Client::with_session(cluster.server(cluster.leader()), 40'000);
+  cluster.server(follower).set_disk_slow(true);
+  writer.post(Opcode::close_session, "");
+  ping_with_contact(cluster, follower, idle, 1500);
+  EXPECT_FALSE(writer.is_closed());
+  ping_with_contact(cluster, follower, idle, 1000);
+  EXPECT_TRUE(writer.is_closed()) << "a client that waits for this disk moves on after half of its timeout";
+  EXPECT_EQ(elsewhere.create("/a").error, 0);
+  ping_with_contact(cluster, follower, idle, 7000);
+  EXPECT_FALSE(idle.is_closed());
+  ping_with_contact(cluster, follower, idle, 1000);
+  EXPECT_TRUE(idle.is_closed());
+}
+
+// The expired session may be one that is connected here, and its client must not go on believing in its locks.
+TEST(ClusterSessions, a_slow_flush_does_not_hide_an_expiry) {  // R-717, I-206
+  Cluster cluster(3, with_sync_limit());
+  const unsigned leader = cluster.settle();
+  const unsigned follower = cluster.follower();
+  Client client = Client::with_session(cluster.server(follower), timeout_ms);
+  Client elsewhere = Client::with_session(cluster.server(leader), 40'000);
+  cluster.copies = [](const Packet& packet) {
+    return std::holds_alternative<wire::SessionTouches>(packet.message) ? 0U : 1U;
+  };
+  cluster.server(follower).set_disk_slow(true);
+  EXPECT_EQ(elsewhere.create("/a").error, 0);
+  for (int round = 0; round < 90 && has_session(cluster, leader, client); ++round) {
+    ping_with_contact(cluster, follower, client, 100);
+  }
+  ASSERT_FALSE(has_session(cluster, leader, client));
+  EXPECT_FALSE(client.is_closed());
+  ping_with_contact(cluster, follower, client, timeout_ms / 2 + 200);
+  ASSERT_LT(cluster.replica(follower).core().flush_wait_us(), 10'000'000);
+  EXPECT_TRUE(client.is_closed());
+}
+
+TEST(ClusterSessions, a_flush_of_something_else_shows_that_the_leaders_disk_works) {
+  Cluster cluster(3, with_sync_limit());
+  const unsigned leader = cluster.settle();
+  Client client = Client::with_session(cluster.server(leader), 40'000);
+  cluster.server(leader).set_disk_slow(true);
+  client.post(Opcode::set_data, set_body("/", ""));
+  cluster.run_ms(6000);
+  cluster.replica(leader).persisted(raft::PersistToken{});
+  cluster.run_ms(9000);
+  EXPECT_EQ(cluster.leader(), leader);
+  cluster.run_ms(2500);
+  EXPECT_NE(cluster.leader(), leader);
+}
+
+// On full copy-on-write file systems no vote can be written, so a leader that stepped down would have no successor.
+TEST(ClusterSessions, a_leader_that_cannot_overwrite_stays_until_a_majority_can) {
+  Cluster cluster(3);
+  const unsigned leader = cluster.settle();
+  Client client = Client::with_session(cluster.server(leader), 40'000);
+  const auto set_full = [&cluster](unsigned id, bool is_full) {
+    cluster.server(id).set_disk_slow(is_full);
+    cluster.replica(id).set_overwrites_fail(is_full);
+  };
+  for (unsigned id = 1; id <= 3; ++id) {
+    set_full(id, true);
+  }
+  client.post(Opcode::set_data, set_body("/", ""));
+  cluster.run_ms(8000);
+  EXPECT_EQ(cluster.leader(), leader);
+  for (unsigned id = 1; id <= 3; ++id) {
+    set_full(id, id == leader);
+  }
+  cluster.run_until([&] { return cluster.leader() != leader && cluster.leader() != 0; });
+}
+
 // heartbeats arrive and say nothing newer than what is here; the leader's digests do.
 TEST(ClusterSessions, contact_with_a_leader_is_worth_nothing_on_a_path_that_loses_entries) {
   Cluster cluster(3);

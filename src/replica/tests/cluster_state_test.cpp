@@ -180,7 +180,7 @@ TEST(FullDisks, of_one_server_keep_nobody_from_writing_elsewhere) {  // R-902, F
   Client reader = Client::with_session(cluster.server(full), 40'000);
   cluster.run_ms(100);
   cluster.replica(full).set_disk_space(DiskSpace::low);
-  EXPECT_EQ(writer.create("/a").error, -7);
+  EXPECT_EQ(writer.create("/a").error, -1);
   cluster.run_until([&] { return cluster.leader() != full; }, 1000);
   for (int second = 0; second < 12 && !writer.is_closed(); ++second) {
     cluster.server(full).front.set_leader_contact(cluster.server(full).now);
@@ -282,7 +282,7 @@ TEST(StateDigests, without_a_majority_writes_stop) {  // R-907
     EXPECT_TRUE(cluster.replica(id).stats().disputed_at) << id;
     EXPECT_FALSE(cluster.machine(id).divergence) << id;
   }
-  EXPECT_EQ(client.create("/b").error, -7);
+  EXPECT_EQ(client.create("/b").error, -1);
   EXPECT_EQ(client.call(Opcode::get_data, watch_body("/a")).error, 0);  // Reads go on.
 }
 

@@ -153,15 +153,15 @@ TEST(Limits, watches_of_a_connection_are_bounded) {  // S-202
   const auto add_watch = [&client](const std::string& path) {
     return client.call(Opcode::add_watch, Body().text(path).number(0).bytes).error;
   };
-  EXPECT_EQ(add_watch("/" + std::string(1000, 'p')), -7);
+  EXPECT_EQ(add_watch("/" + std::string(1000, 'p')), -1);
   for (int i = 0; i < 5; ++i) {
     EXPECT_EQ(add_watch("/p" + std::to_string(i)), 0);
   }
-  EXPECT_EQ(add_watch("/p5"), -7);
+  EXPECT_EQ(add_watch("/p5"), -1);
   EXPECT_EQ(add_watch("/p4"), 0);
-  EXPECT_EQ(client.call(Opcode::exists, watch_body("/", true)).error, -7);
-  EXPECT_EQ(client.call(Opcode::get_data, watch_body("/", true)).error, -7);
-  EXPECT_EQ(client.call(Opcode::get_children, watch_body("/", true)).error, -7);
+  EXPECT_EQ(client.call(Opcode::exists, watch_body("/", true)).error, -1);
+  EXPECT_EQ(client.call(Opcode::get_data, watch_body("/", true)).error, -1);
+  EXPECT_EQ(client.call(Opcode::get_children, watch_body("/", true)).error, -1);
   EXPECT_EQ(client.call(Opcode::get_children2, watch_body("/", false)).error, 0);
   EXPECT_EQ(server.front.watches().watch_count(), 10U);  // Each in both registries.
 }
@@ -635,7 +635,7 @@ TEST(Limits, a_full_disk_refuses_writes_before_they_have_a_number) {  // R-902
   client.create("/a", "x");
   const Index before = server.replica.applied();
   server.replica.set_disk_space(DiskSpace::low);
-  EXPECT_EQ(client.create("/b").error, -7);
+  EXPECT_EQ(client.create("/b").error, -1);
   EXPECT_EQ(client.call(Opcode::get_data, watch_body("/a")).error, 0);
   EXPECT_EQ(server.replica.applied(), before);
   // A new session is a write like any other; there is no error to answer it with.
@@ -654,7 +654,7 @@ TEST(Limits, a_full_disk_refuses_writes_before_they_have_a_number) {  // R-902
   late.send(connect_frame(10000, client.session.session, client.session.password));
   server.run();
   EXPECT_TRUE(late.is_closed());
-  EXPECT_EQ(again.call(Opcode::close_session).error, -7);
+  EXPECT_EQ(again.call(Opcode::close_session).error, -1);
   server.replica.set_disk_space(DiskSpace::low);
   EXPECT_EQ(again.call(Opcode::close_session).error, 0);
   server.replica.set_disk_space(DiskSpace::enough);
@@ -683,7 +683,7 @@ TEST(Limits, a_refusal_keeps_its_place_among_the_replies) {  // R-902, protocol 
   ASSERT_EQ(replies.size(), 4U);
   EXPECT_EQ(replies[0].xid, first);
   EXPECT_EQ(replies[1].xid, second);
-  EXPECT_EQ(replies[1].error, -7);
+  EXPECT_EQ(replies[1].error, -1);
   EXPECT_EQ(replies[2].xid, third);
   EXPECT_EQ(replies[2].error, 0);
   EXPECT_TRUE(std::ranges::is_sorted(replies, {}, &Reply::zxid)) << "a session's zxids never go back (I-201)";

@@ -100,7 +100,7 @@ TEST(Order, reads_behind_a_refused_write_are_answered) {  // R-902
     server.run();
     const auto replies = client.take_all();
     ASSERT_EQ(replies.size(), 2U);
-    EXPECT_EQ(replies[0].error, -7);
+    EXPECT_EQ(replies[0].error, -1);
     EXPECT_EQ(replies[1].xid, 102);
     EXPECT_EQ(replies[1].error, 0) << round;
   }

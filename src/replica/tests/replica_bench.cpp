@@ -23,7 +23,7 @@ struct Loop {
     server.front.serve(server.mail, server.now);
     for (const Submission& submission : server.front.submissions()) {
       if (server.front.is_wanted(submission) && !server.replica.submit(0, submission)) {
-        server.front.refused(submission, server.replica.lacks_room());
+        server.front.refused(submission, server.replica.last_refusal());
       }
     }
     server.front.clear_submissions();

@@ -541,7 +541,7 @@ TEST(Session, a_write_refused_between_two_events_of_a_change_is_answered_after_b
   while (server.replica.apply(64)) {
   }
   EXPECT_TRUE(server.front.serve(server.mail, server.now));
-  server.front.refused(write, false);
+  server.front.refused(write, Refusal::busy);
   server.set_disk_slow(false);
   server.run();
   const std::vector<Reply> told = watcher.take_all();
@@ -572,7 +572,7 @@ TEST(Session, reads_behind_a_refused_write_are_answered_after_what_has_happened)
   server.finish_disk();
   while (server.replica.apply(64)) {
   }
-  server.front.refused(write, false);
+  server.front.refused(write, Refusal::busy);
   server.set_disk_slow(false);
   server.run();
   const std::vector<Reply> told = client.take_all();

@@ -31,6 +31,9 @@ ClientLoop::ClientLoop(const replica::FrontConfig& config, const Surroundings& a
     : around_(around), front_(config, around.tree, Prng(true_random())), port_(around.limits, poller_, front_) {
   ensure(poller_.add(inbox_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
          "the inbox is watched before anything else");
+  if (around_.disconnect_cause != nullptr) {
+    port_.explain_with(*around_.disconnect_cause);
+  }
 }
 
 ClientLoop::~ClientLoop() {
@@ -65,8 +68,8 @@ std::unique_lock<std::mutex> ClientLoop::pause() {
   return paused;
 }
 
-void ClientLoop::refuse(const replica::Submission& write, bool may_fit_elsewhere) {
-  Refused& refused = pending_.refused.emplace_back(write, std::string(write.reads), may_fit_elsewhere);
+void ClientLoop::refuse(const replica::Submission& write, replica::Refusal refusal) {
+  Refused& refused = pending_.refused.emplace_back(write, std::string(write.reads), refusal);
   refused.write.request = {};
   refused.write.credentials = {};
 }
@@ -154,7 +157,7 @@ void ClientLoop::dispatch() {
 // In portions, so that who changes the tree waits for one of them at most (design chapter 4).
 void ClientLoop::serve() {
   if (around_.leader_contact != nullptr) {
-    front_.set_leader_contact(*around_.leader_contact);
+    front_.set_leader_contact(*around_.leader_contact, *around_.flushing_contact);
   }
   // Replies leave behind them, and who answers a four-letter word waits for the whole turn.
   const MonoTime end = after_ms(net::monotonic_now(), turn_ms_max);  // From here on: what was read took its time.
@@ -168,7 +171,7 @@ void ClientLoop::serve_portion() {
   const TreeLock::Reading reading(around_.lock);
   for (Refused& refused : posted_.refused) {
     refused.write.reads = refused.reads;
-    front_.refused(refused.write, refused.may_fit_elsewhere);
+    front_.refused(refused.write, refused.refusal);
   }
   posted_.refused.clear();
   for (const Barrier& barrier : posted_.barriers) {

@@ -35,6 +35,8 @@ class ClientLoop {
     ClientLimits& limits;
     const std::atomic<MonoTime>* leader_contact;                // Null: this server needs no other.
     std::function<void(std::unique_ptr<Handover>)> to_replica;  // Any thread.
+    const std::atomic<MonoTime>* flushing_contact = nullptr;    // Needed with leader_contact.
+    const DisconnectCause* disconnect_cause = nullptr;
   };
   ClientLoop(const replica::FrontConfig& config, const Surroundings& around);
   ~ClientLoop();  // Without ceremony: finish() comes before, if the server ends as it should.
@@ -49,7 +51,7 @@ class ClientLoop {
   // What the loop handed over was taken.
   void taken(const Handover& handover);
   // The replica did not take this write.
-  void refuse(const replica::Submission& write, bool may_fit_elsewhere);
+  void refuse(const replica::Submission& write, replica::Refusal refusal);
   void end_barrier(std::uint64_t id, bool has_passed);
   [[nodiscard]] bool has_pending() const { return !pending_.refused.empty() || !pending_.barriers.empty(); }
   // Under the writer lock, before entries are applied: what was refused until now is older than what they answer.
@@ -78,7 +80,7 @@ class ClientLoop {
   struct Refused {
     replica::Submission write;  // Without what it viewed, but for
     std::string reads;
-    bool may_fit_elsewhere = false;
+    replica::Refusal refusal = replica::Refusal::busy;
   };
   struct News {
     std::vector<Refused> refused;

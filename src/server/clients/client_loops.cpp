@@ -34,17 +34,19 @@ std::size_t client_loops(const Config& config) {
 
 ClientLoops::ClientLoops(const Config& config, std::size_t count, tree::Tree& tree, ClientLimits& limits,
                          const std::function<void(std::uint32_t front, std::unique_ptr<Handover>)>& to_replica)
-    : lock_(count > 0) {
+    : lock_(count > 0), disconnect_cause_(config.log_directory, config.cluster.heartbeat_ms) {
   for (std::uint32_t front = 1; front <= count; ++front) {
     loops_.push_back(std::make_unique<ClientLoop>(
         in_portions(front_config(config, count)),
-        ClientLoop::Surroundings{.tree = tree,
-                                 .lock = lock_,
-                                 .limits = limits,
-                                 .leader_contact = config.cluster.is_alone() ? nullptr : &leader_contact_,
-                                 .to_replica = [to_replica, front](std::unique_ptr<Handover> handover) {
-                                   to_replica(front, std::move(handover));
-                                 }}));
+        ClientLoop::Surroundings{
+            .tree = tree,
+            .lock = lock_,
+            .limits = limits,
+            .leader_contact = config.cluster.is_alone() ? nullptr : &leader_contact_,
+            .to_replica = [to_replica,
+                           front](std::unique_ptr<Handover> handover) { to_replica(front, std::move(handover)); },
+            .flushing_contact = &flushing_contact_,
+            .disconnect_cause = &disconnect_cause_}));
   }
 }
 

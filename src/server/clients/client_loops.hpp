@@ -13,6 +13,7 @@
 
 #include "server/clients/client_loop.hpp"
 #include "server/config/config.hpp"
+#include "server/process/disconnect_cause.hpp"
 
 namespace quorate::server {
 
@@ -30,7 +31,12 @@ class ClientLoops {
   void start();
   // To the loop with the fewest clients.
   void let_in(NewClient&& client);
-  void set_leader_contact(MonoTime at) { leader_contact_ = at; }
+  // See replica::Front::set_leader_contact().
+  void set_leader_contact(MonoTime at, MonoTime while_flushing) {
+    flushing_contact_ = while_flushing;
+    leader_contact_ = at;
+  }
+  [[nodiscard]] DisconnectCause& disconnect_cause() { return disconnect_cause_; }
 
   [[nodiscard]] bool has_pending() const;
   // Under the writer lock, before entries are applied. False: a loop has so much mail that nothing may be added; it
@@ -52,6 +58,8 @@ class ClientLoops {
  private:
   TreeLock lock_;
   std::atomic<MonoTime> leader_contact_{};
+  std::atomic<MonoTime> flushing_contact_{};
+  DisconnectCause disconnect_cause_;
   std::vector<std::unique_ptr<ClientLoop>> loops_;
   std::vector<ClientLoop*> to_wake_;
   bool is_full_ = false;

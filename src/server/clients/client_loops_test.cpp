@@ -90,8 +90,8 @@ TEST(client_loops, refused_writes_are_answered_in_order) {
       ASSERT_TRUE(answer);
       ASSERT_EQ(read_int32(*answer, 0), next);
       const std::int32_t error = read_int32(*answer, 12);
-      ASSERT_TRUE(error == 0 || (error == -7 && next == xid + 1)) << next << ": " << error;
-      refused += error == -7 ? 1 : 0;
+      ASSERT_TRUE(error == 0 || (error == -1 && next == xid + 1)) << next << ": " << error;
+      refused += error == -1 ? 1 : 0;
     }
   }
   EXPECT_GT(refused, 100);

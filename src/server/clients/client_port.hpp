@@ -29,6 +29,8 @@ class ClientPort {
  public:
   ClientPort(ClientLimits& limits, net::Poller& poller, replica::Front& front);
 
+  // See CloseLines::explain_with().
+  void explain_with(const DisconnectCause& cause) { close_lines_.explain_with(cause); }
   void take(NewClient&& client, MonoTime now);
   // A report whose tag is a connection or a lingering one.
   void on_ready(const net::Ready& ready, MonoTime now);

@@ -15,7 +15,7 @@ raft::Timing timing_of(const ClusterConfig& cluster) {
   raft::Timing timing;
   timing.heartbeat_us = cluster.heartbeat_ms * 1000;
   timing.election_us = cluster.election_ms * 1000;
-  timing.stall_us = 2 * timing.election_us;
+  timing.stall_us = cluster.leader_silence_ms * 1000;  // syncLimit
   timing.catch_up_us = cluster.catch_up_ms * 1000;
   return timing;
 }

@@ -43,7 +43,7 @@ void LogWriter::flush(bool may_wait) {
       staged_entries_ <= config_.inline_entries_max && wal_.staged_bytes() <= config_.inline_bytes_max;
   // Nor where the segment may end: the next one takes several syncs.
   const bool is_quick = net::monotonic_now() >= quick_since_;
-  if (may_wait && is_small && is_quick && wal_.room() > config_.inline_bytes_max) {
+  if (config_.may_flush_inline && may_wait && is_small && is_quick && wal_.room() > config_.inline_bytes_max) {
     flush_inline();
   } else {
     flush_on_thread();
@@ -85,6 +85,7 @@ void LogWriter::begin_installation() {
       done(result);
       if (result) {
         durable_ = durable;
+        has_synced_ = true;
       }
       judge_space(result);
       keep_house();
@@ -93,12 +94,12 @@ void LogWriter::begin_installation() {
 }
 
 std::optional<raft::PersistToken> LogWriter::take_durable() {
-  return std::exchange(durable_, std::nullopt);
+  return std::exchange(has_synced_, false) ? std::optional(durable_) : std::nullopt;
 }
 
-LogWriter::Outcome LogWriter::run(storage::Wal::Flush& flush) {
+LogWriter::Outcome LogWriter::run(storage::Wal::Flush& flush, std::function<void()> on_sync) {
   const MonoTime start = net::monotonic_now();
-  Outcome outcome{.result = flush.run()};
+  Outcome outcome{.result = flush.run(std::move(on_sync))};
   outcome.took_us = elapsed_us(start, net::monotonic_now());
   flush.duration_us = outcome.took_us;
   return outcome;
@@ -115,7 +116,7 @@ void LogWriter::flush_inline() {
 void LogWriter::flush_on_thread() {
   stats_.batch_entries.record(std::exchange(staged_entries_, 0));
   flusher_.post([this, flush = wal_.take_flush()]() mutable {
-    Outcome outcome = run(flush);
+    Outcome outcome = run(flush, [this] { inbox_.post([this] { has_synced_ = true; }); });
     inbox_.post([this, flush = std::move(flush), outcome = std::move(outcome)]() mutable {
       take_back(std::move(flush), outcome);
     });
@@ -133,6 +134,7 @@ void LogWriter::take_back(storage::Wal::Flush&& flush, const Outcome& outcome) {
   }
   if (outcome.result) {
     durable_ = durable;
+    has_synced_ = true;
   }
   stats_.flush_us.record(static_cast<std::uint64_t>(outcome.took_us));
   if (outcome.took_us > config_.sync_warning_us) {

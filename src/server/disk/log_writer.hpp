@@ -1,8 +1,8 @@
 #pragma once
 
-// Carries the replica's output to the write-ahead log: in the loop while one small batch is all there is, on a thread
-// of its own under load, because handing over costs about half a flush (docs/performance.md). At most one flush is
-// under way; what is staged meanwhile is the next one.
+// Carries the replica's output to the write-ahead log, on a thread of its own. Only a standalone server flushes in the
+// loop, while one small batch is all there is, because handing over costs about half a flush (docs/performance.md). At
+// most one flush is under way; what is staged meanwhile is the next one.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,6 +22,7 @@ namespace quorate::server {
 
 struct LogWriterConfig {
   std::int64_t sync_warning_us = 1'000'000;  // fsync.warningthresholdms
+  bool may_flush_inline = false;             // Never in a cluster: peers and clients must not wait for this disk.
   // A batch of at most this many entries is flushed in the loop, while the disk is quick: heartbeats and reads must not
   // wait for one that is not (F-308).
   std::size_t inline_entries_max = 8;
@@ -44,7 +45,7 @@ class LogWriter {
   // Takes the durable part of the replica's output.
   void stage(const replica::Output& output);
   // Starts to write what is staged, unless a flush is under way already. `may_wait`: here and now, if the disk is
-  // quick.
+  // quick and the configuration allows it.
   void flush(bool may_wait);
   // The same, and does not return before all that is staged is durable, or cannot be made so.
   void flush_all();
@@ -53,7 +54,7 @@ class LogWriter {
   // nothing has changed. Other errors are failed()'s.
   using Installed = std::move_only_function<void(const Result<void>&)>;
   void install(std::string staged, raft::LogId point, Installed done);
-  // The newest token that became durable since the last call.
+  // The newest durable token, if the disk has completed an fsync since the last call. It may be the same as before.
   std::optional<raft::PersistToken> take_durable();
 
   // With nothing else to do: proves the last record durable, and notes how much is committed; each once.
@@ -77,7 +78,7 @@ class LogWriter {
     Result<void> result;
     std::int64_t took_us = 0;
   };
-  static Outcome run(storage::Wal::Flush& flush);
+  static Outcome run(storage::Wal::Flush& flush, std::function<void()> on_sync = {});
   struct Installation {
     std::string staged;
     raft::LogId point;
@@ -99,7 +100,8 @@ class LogWriter {
   std::size_t staged_entries_ = 0;
   std::optional<Installation> installation_;  // Waits for the flush that is under way.
   MonoTime quick_since_{};                    // When a flush in the loop is allowed again.
-  std::optional<raft::PersistToken> durable_;
+  raft::PersistToken durable_{};
+  bool has_synced_ = false;  // Since take_durable().
   bool disk_full_ = false;
   bool may_wait_ = true;       // As it was said last.
   bool is_full_told_ = false;  // To whoever reads the server's log.

@@ -27,7 +27,11 @@ std::optional<EventLine> CloseLines::line_for(const replica::Front::Action& acti
   if (action.session != SessionId{}) {
     line.text += fmt::format(" with session 0x{:x}", static_cast<std::uint64_t>(raw(action.session)));
   }
-  line.text += fmt::format(": {}", replica::describe(action.reason));
+  if (action.reason == replica::CloseReason::no_leader && cause_ != nullptr) {
+    line.text += ": " + cause_->describe();
+  } else {
+    line.text += fmt::format(": {}", replica::describe(action.reason));
+  }
   if (action.reason == replica::CloseReason::frame_too_large) {
     line.text += fmt::format(": {} bytes, allowed range 0 to {}", action.refused_length, frame_bytes_max_);
   }

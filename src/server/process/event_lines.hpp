@@ -13,6 +13,7 @@
 #include "raft/types.hpp"
 #include "replica/front/front.hpp"
 #include "replica/replica.hpp"
+#include "server/process/disconnect_cause.hpp"
 #include "server/process/line_limit.hpp"
 #include "server/process/logging.hpp"
 #include "tree/quota_excess.hpp"
@@ -29,12 +30,15 @@ class CloseLines {
  public:
   explicit CloseLines(std::size_t frame_bytes_max) : frame_bytes_max_(frame_bytes_max) {}
 
+  // Lines about CloseReason::no_leader name this cause from now on. Keeps a reference to it.
+  void explain_with(const DisconnectCause& cause) { cause_ = &cause; }
   // `action` closes a connection from `host` and `port`; nothing if its kind has had its line this second.
   std::optional<EventLine> line_for(const replica::Front::Action& action, std::string_view host, std::uint16_t port,
                                     MonoTime now);
 
  private:
   std::size_t frame_bytes_max_;
+  const DisconnectCause* cause_ = nullptr;
   std::array<LineLimit, replica::close_reasons> limits_;
 };
 

@@ -145,7 +145,13 @@ void look_up_user(admin::EnvironmentStatus& into) {
 }  // namespace
 
 admin::EnvironmentStatus environment() {
-  admin::EnvironmentStatus status;
+  // The file is read by the first call only, so that an event loop need not wait for a disk.
+  static const admin::EnvironmentStatus user = [] {
+    admin::EnvironmentStatus found;
+    look_up_user(found);
+    return found;
+  }();
+  admin::EnvironmentStatus status = user;
   utsname name{};
   if (::uname(&name) == 0) {
     status.host_name = name.nodename;
@@ -153,7 +159,6 @@ admin::EnvironmentStatus environment() {
     status.os_arch = name.machine;
     status.os_version = name.release;
   }
-  look_up_user(status);
   std::array<char, 4096> path{};
   if (::getcwd(path.data(), path.size()) != nullptr) {
     status.user_directory = path.data();

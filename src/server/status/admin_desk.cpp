@@ -45,7 +45,9 @@ AdminDesk::AdminDesk(const Config& config, Sources sources, std::size_t descript
       sources_(std::move(sources)),
       whitelist_(config.four_letter_words, config.serves_read_only),
       descriptors_max_(descriptors_max),
-      started_(started) {}
+      started_(started) {
+  (void)environment();  // The first call reads a file, which must not happen during service.
+}
 
 void AdminDesk::answer(std::uint32_t front, const replica::Front::AdminRequest& request, MonoTime now, WallTime wall) {
   now_ = now;

@@ -35,7 +35,9 @@ std::string peer_state(const replica::Replica& replica, bool has_contact) {
 }
 
 bool has_contact(const replica::Replica& replica, const ClusterConfig& cluster, MonoTime now) {
-  return elapsed_us(replica.leader_contact(), now) < 2 * cluster.election_ms * 1000;
+  // A slow flush must not fail a readiness probe before syncLimit.
+  const MonoTime contact = std::max(replica.leader_contact(), replica.contact_while_flushing());
+  return elapsed_us(contact, now) < 2 * cluster.election_ms * 1000;
 }
 
 admin::LeaderStatus leader_status(const replica::Replica& replica, const PeerDesk& peers, MonoTime now) {

@@ -35,11 +35,13 @@ struct Faults {
   std::atomic<const char*> file_not_synced{nullptr};       // Whose path contains this.
   std::atomic<const char*> directory_not_synced{nullptr};  // Whose path ends with this.
   std::atomic<bool> full{false};
-  std::atomic<bool> log_full{false};                 // As if dataLogDir were a disk of its own.
-  std::atomic<bool> stalls{false};                   // Syncs take until this changes,
-  std::atomic<bool> snapshots_stall{false};          // and writes of snapshots until this does.
-  std::atomic<std::size_t> snapshots_max{SIZE_MAX};  // With so many there is no room for another one,
-  std::atomic<std::size_t> refusals{0};              // which whoever asked for it was told so often.
+  std::atomic<const char*> not_overwritten{nullptr};  // A write to a path with this in it ends halfway, as on full ZFS.
+  std::atomic<std::size_t> torn_writes{0};            // How often that has happened.
+  std::atomic<bool> log_full{false};                  // As if dataLogDir were a disk of its own.
+  std::atomic<bool> stalls{false};                    // Syncs take until this changes,
+  std::atomic<bool> snapshots_stall{false};           // and writes of snapshots until this does.
+  std::atomic<std::size_t> snapshots_max{SIZE_MAX};   // With so many there is no room for another one,
+  std::atomic<std::size_t> refusals{0};               // which whoever asked for it was told so often.
 
   [[nodiscard]] bool has_no_space_for(const std::string& path) const {
     return full || (log_full && path.find("/log/") != std::string::npos) || lacks_room_for_snapshot(path);
@@ -59,6 +61,11 @@ class FaultyFile final : public storage::File {
 
   Result<std::size_t> read(std::uint64_t offset, std::span<char> into) override { return file_->read(offset, into); }
   Result<void> write(std::uint64_t offset, ByteView bytes) override {
+    if (const char* part = faults_.not_overwritten; part != nullptr && path_.contains(part)) {
+      (void)file_->write(offset, bytes.substr(0, bytes.size() / 2));
+      ++faults_.torn_writes;
+      return failure(ErrorCode::no_space, "the test's disk has no space for a copy on write");
+    }
     // What was written before the disk filled up has its room; only new files find none.
     if (faults_.has_no_space_for(path_) && !is_old_) {
       return failure(ErrorCode::no_space, "the test's disk is full");

@@ -451,6 +451,9 @@ void draw_cluster(Prng& prng, Plan& plan) {
   const bool is_swarm = plan.profile == "swarm";
   Knobs& knobs = plan.knobs;
   knobs.is_calm = plan.profile == "calm";
+  if (plan.seed % 4 == 3) {
+    knobs.timing.stall_us = 10 * second;  // A server's default syncLimit. The shorter one is reached by more faults.
+  }
   knobs.servers = is_swarm ? 1 + static_cast<unsigned>(prng.below(7)) : prng.chance(1, 3) ? 5 : 3;
   knobs.servers = plan.servers != 0 ? plan.servers : knobs.servers;
   draw_spares(prng, plan);

@@ -166,7 +166,7 @@ void ReplicaServer::serve(std::size_t number) {
   ReplicaProgram::ClientLoop& clients = program_->loops()[number];
   // Before the mail: a refusal is older than the answers to later writes.
   for (; !loop.refused.empty(); loop.refused.pop_front()) {
-    clients.front.refused(loop.refused.front()->submission, program_->replica().lacks_room());
+    clients.front.refused(loop.refused.front()->submission, loop.refused.front()->refusal);
   }
   for (const ReplicaProgram::Barrier& barrier : std::exchange(clients.barriers, {})) {
     if (barrier.has_passed) {
@@ -175,7 +175,7 @@ void ReplicaServer::serve(std::size_t number) {
       clients.front.barrier_refused(barrier.id);
     }
   }
-  clients.front.set_leader_contact(program_->replica().leader_contact());
+  clients.front.set_leader_contact(program_->replica().leader_contact(), program_->replica().contact_while_flushing());
   if (clients.front.serve(clients.mail, now())) {
     wake(number);
   }
@@ -204,7 +204,7 @@ void ReplicaServer::gather(std::size_t number) {
     if (number != 0) {
       loop.handed.push_back(std::make_unique<Handed>(submission));
     } else if (!program_->submit(0, submission)) {
-      front.refused(submission, program_->replica().lacks_room());
+      front.refused(submission, program_->replica().last_refusal());
     }
   }
   front.clear_submissions();
@@ -218,6 +218,7 @@ void ReplicaServer::submit_handed(std::size_t number) {
   loop.is_handing = false;
   for (; !loop.handed.empty(); loop.handed.pop_front()) {
     if (!program_->submit(static_cast<std::uint32_t>(number), loop.handed.front()->submission)) {
+      loop.handed.front()->refusal = program_->replica().last_refusal();
       loop.refused.push_back(std::move(loop.handed.front()));
       wake(number);
     }

@@ -67,6 +67,7 @@ class ReplicaServer final : public Server {
     std::string reads;
     std::vector<std::string> words;
     std::vector<tree::Identity> credentials;
+    replica::Refusal refusal = replica::Refusal::busy;  // On its way back.
   };
   struct Loop {
     bool is_due = false;

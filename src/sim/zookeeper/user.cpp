@@ -546,7 +546,7 @@ void User::judge_service() const {
 void User::answered(const Request& request, const UserReply& reply) {
   society_.told = std::max(society_.told, reply.zxid);
   society_.answered += request.opcode == Opcode::ping ? 0U : 1U;
-  society_.refused += reply.status == Status::operation_timeout ? 1U : 0U;
+  society_.refused += reply.is_refusal() ? 1U : 0U;
   if (request.recorded) {
     record(request, reply);
   }

@@ -126,7 +126,7 @@ void Witness::is_refused() {
 
 void Witness::reply(const Call& call, const UserReply& reply) {
   judge_time(call, reply);
-  if (reply.status == Status::operation_timeout) {  // Refused before it had a number.
+  if (reply.is_refusal()) {  // Refused before it had a number.
     if (is_write(call.opcode)) {
       refused_.emplace_back(session_, call.xid);
     }
@@ -162,7 +162,7 @@ void Witness::judge_time(const Call& call, const UserReply& reply) {
                                  raw(reply.zxid), raw(seen_), raw(chronicle_.last())));
   }
   const bool is_late = is_write(call.opcode) ? reply.zxid <= call.floor : reply.zxid < call.floor;
-  if (call.is_linearizable && is_late && reply.status != Status::operation_timeout) {
+  if (call.is_linearizable && is_late && !reply.is_refusal()) {
     violate("I-203", fmt::format("{} {} is answered at zxid {}, and {} was known before it was called",
                                  name_of(call.opcode), call.path, raw(reply.zxid), raw(call.floor)));
   }

@@ -37,6 +37,11 @@ struct UserReply {
   tree::Status status = tree::Status::ok;
   ByteView whole;  // With the header.
   ByteView body;
+
+  // The request was not executed.
+  [[nodiscard]] bool is_refusal() const {
+    return status == tree::Status::operation_timeout || status == tree::Status::system_error;
+  }
 };
 [[nodiscard]] UserReply parse_reply(ByteView payload);
 
