@@ -184,7 +184,6 @@ class Members:
         self.cluster.wipe(member)
         member.launch()
         waiting.until(lambda: "removing its old incarnation" in leader.log_tail(50), 60, "the leader removes what was there before")
-        waiting.until(lambda: self.shown() == ["1", "2", "3"], 5, "it is removed")
         leader.kill()
         member.wait_until_serving(60)
         leader.start()

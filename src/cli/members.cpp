@@ -76,8 +76,10 @@ std::string explain(std::int32_t error) {
   } else if (error == reconfig_disabled) {
     text += ": set reconfigEnabled=true on every server and restart them";
   } else if (error == bad_arguments) {
-    text +=
-        fmt::format(": a cluster needs 2 to {} participants, each with a unique id and unique ports", raft::voters_max);
+    text += fmt::format(
+        ": a cluster needs 2 to {} participants (1 is allowed with standaloneEnabled=false), each with a unique id and "
+        "unique ports",
+        raft::voters_max);
   } else if (error == no_quorum) {
     text += ": a majority of the new members must be running, and a joining server must catch up; see the leader's log";
   } else if (error == unimplemented) {

@@ -73,7 +73,7 @@ tree::Status Replica::State::judge_reconfig(const wire::Command& command, Reconf
   if (!may_change && command.request.size() > long_bytes) {
     return tree::Status::no_auth;
   }
-  change = reconfigure(current, wanted);
+  change = reconfigure(current, wanted, permits_single_voter(command.credentials) ? 1 : 2);
   if (change.status != tree::Status::ok) {
     return change.status;
   }
@@ -314,6 +314,10 @@ std::vector<wire::ServerLine> Replica::wanted_members() const {
     std::ranges::copy_if(parse_servers(state_->pending_change->servers), std::back_inserter(wanted), is_missing);
   }
   return wanted;
+}
+
+void Replica::allow_single_voter(bool is_allowed) {
+  state_->allows_single_voter = is_allowed;
 }
 
 void Replica::set_candidate(NodeId server, raft::Incarnation incarnation) {

@@ -522,6 +522,43 @@ TEST(Members, a_change_that_only_the_next_leader_allows_is_answered_in_its_turn)
 }
 
 // The entry of the refused request is carried out again at each start, also when the file has server lines by then.
+// Protocol 12.2, check 8. Only the server that takes the request has the setting, and all replicas decide alike.
+TEST(Members, shrink_to_one_voter_and_add_an_observer_only_without_standalone) {
+  Cluster cluster(2, with_founders(2));
+  const unsigned stays = cluster.settle();
+  const std::string leaves = std::to_string(3 - stays);
+  Client client = super_client(cluster.server(stays));
+  client.post(Opcode::reconfig, reconfig_body(null_bytes, leaves));
+  EXPECT_EQ(wait_for_reply(cluster, client)[0].error, -8);
+  cluster.replica(stays).allow_single_voter(true);
+  client.post(Opcode::reconfig, reconfig_body(line_of(3 - stays, "observer")));
+  EXPECT_EQ(wait_for_reply(cluster, client)[0].error, 0);
+  client.post(Opcode::reconfig, reconfig_body(line_of(3, "observer")));
+  EXPECT_EQ(wait_for_reply(cluster, client)[0].error, 0);
+  client.post(Opcode::reconfig, reconfig_body(null_bytes, std::to_string(stays)));
+  EXPECT_EQ(wait_for_reply(cluster, client)[0].error, -8) << "no voter would be left";
+  cluster.run_ms(100);
+  cluster.expect_equal_states();
+  client.post(Opcode::reconfig, reconfig_body(null_bytes, leaves + ",3"));
+  EXPECT_EQ(wait_for_reply(cluster, client)[0].error, 0);
+  EXPECT_EQ(published(client).servers, line_of(stays));
+}
+
+TEST(Members, a_refused_step_to_one_voter_stays_refused_when_the_log_is_replayed) {
+  Cluster cluster(2, with_founders(2));
+  Client client = super_client(cluster.server(cluster.settle()));
+  client.post(Opcode::reconfig, reconfig_body(null_bytes, "2"));
+  EXPECT_EQ(wait_for_reply(cluster, client)[0].error, -8);
+  for (const unsigned id : {1U, 2U}) {
+    cluster.kill(id);
+    cluster.restart(id);
+    cluster.replica(id).allow_single_voter(true);
+  }
+  const unsigned leader = cluster.settle();
+  cluster.run_ms(500);
+  EXPECT_EQ(cluster.replica(leader).core().configuration().members.size(), 2U);
+}
+
 TEST(Members, what_a_lone_server_refused_stays_refused) {
   ServerOptions options = with_founders(0);
   Server alone(options);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "base/limits.hpp"
 #include "replica/growth.hpp"
 #include "replica/replica_state.hpp"
 #include "wire/configuration.hpp"
@@ -162,6 +163,14 @@ bool Replica::submit(std::uint32_t front, const Submission& submission) {
                         .xid = submission.xid,
                         .opcode = submission.opcode,
                         .request = submission.request};
+  std::vector<tree::Identity> with_permit;
+  if (submission.opcode == wire::Opcode::reconfig && state_->allows_single_voter) {
+    with_permit.assign(submission.credentials.begin(), submission.credentials.end());
+    with_permit.push_back(single_voter_permit);
+    if (wire::credentials_bytes(with_permit) <= limits::credentials_bytes_max) {
+      command.credentials = with_permit;
+    }
+  }
   state_->enqueue(command, origin);
   return true;
 }

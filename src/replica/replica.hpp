@@ -165,6 +165,8 @@ class Replica {
   // A server that is no member speaks to this one, with this data directory: a reconfig that names it admits that one
   // . May be called at any time, and again.
   void set_candidate(NodeId server, raft::Incarnation incarnation);
+  // Whether a reconfig that a client submits here may leave one voter (standaloneEnabled=false). Initially not.
+  void allow_single_voter(bool is_allowed);
   // Why this server, as leader, has refused a reconfig since the last call: clients get a number.
   [[nodiscard]] std::optional<std::string> take_change_refusal();
   // Whom the reconfig under way, or the configuration, names and nobody has come for: an observer may be a member

@@ -195,6 +195,7 @@ struct Replica::State {
   // does not know it.
   std::vector<std::uint64_t> change_leaving;
   std::set<NodeId> refused_joiners;  // Replica::refused_joiners().
+  bool allows_single_voter = false;  // Replica::allow_single_voter().
   // What this server has done about the pending change as the leader of a term.
   struct ChangeAttempt {
     Term term{};

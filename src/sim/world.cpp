@@ -561,7 +561,8 @@ void World::count_faults(Report& report) const {
     // Registers' clients need no descriptors, and their operators let nobody in who asks. A relapse would make the
     // chronicle of the replica's state untrue.
     const auto fault = static_cast<Fault::Kind>(kind);
-    const bool is_for_replicas = fault == Fault::Kind::crowded || fault == Fault::Kind::twin;
+    const bool is_for_replicas = fault == Fault::Kind::crowded || fault == Fault::Kind::twin ||
+                                 fault == Fault::Kind::edit_files || fault == Fault::Kind::roll_empty;
     if (plan_.program == ProgramKind::registers ? is_for_replicas : fault == Fault::Kind::relapse) {
       continue;
     }

@@ -20,6 +20,7 @@ constexpr std::size_t sequence_at = 16;
 
 constexpr std::size_t small = 256;  // A dozen numbers.
 constexpr std::size_t founding_bytes_max = 512U << 10;
+constexpr std::size_t listed_bytes_max = 4U << 10;
 constexpr std::size_t touches_bytes_max = 64U << 10;
 
 constexpr std::size_t idle_bytes_max = 1U << 20;  // Of a reader's buffer.
@@ -27,6 +28,7 @@ constexpr std::size_t idle_bytes_max = 1U << 20;  // Of a reader's buffer.
 constexpr std::array rules{
     FrameRule{.type = FrameType::ping, .lane = Lane::control, .payload_bytes_max = 0},
     FrameRule{.type = FrameType::pong, .lane = Lane::control, .payload_bytes_max = 0},
+    FrameRule{.type = FrameType::listed_servers, .lane = Lane::control, .payload_bytes_max = listed_bytes_max},
     FrameRule{.type = FrameType::founding, .lane = Lane::founding, .payload_bytes_max = founding_bytes_max},
     FrameRule{.type = FrameType::vote_request, .lane = Lane::control, .payload_bytes_max = small},
     FrameRule{.type = FrameType::vote_reply, .lane = Lane::control, .payload_bytes_max = small},

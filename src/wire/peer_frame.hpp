@@ -19,8 +19,9 @@ namespace quorate::wire {
 
 // The numbers are final. 16 and up stand for the alternatives of raft::Message, 32 and up for those of PeerMessage.
 enum class FrameType : std::uint8_t {
-  ping = 1,  // Either side's question whether the other one lives; empty.
-  pong = 2,  // Its answer; empty.
+  ping = 1,            // Either side's question whether the other one lives; empty.
+  pong = 2,            // Its answer; empty.
+  listed_servers = 3,  // listed_payload.hpp.
   founding = 8,
   vote_request = 16,
   vote_reply = 17,

@@ -10,6 +10,7 @@
 #include "base/checksum.hpp"
 #include "base/ensure.hpp"
 #include "wire/founding_payload.hpp"
+#include "wire/listed_payload.hpp"
 #include "wire/packing.hpp"
 #include "wire/peer_frame.hpp"
 #include "wire/peer_hello.hpp"
@@ -53,6 +54,12 @@ void read_payload(const wire::Frame& frame) {
       return;
     }
     wire::encode_founding_message(again, *message, counter);
+  } else if (frame.type == wire::FrameType::listed_servers) {
+    const auto ids = wire::decode_listed_servers(frame);
+    if (!ids) {
+      return;
+    }
+    wire::encode_listed_servers(again, *ids, counter);
   } else {
     const auto message = wire::decode_peer_message(frame);
     if (!message) {

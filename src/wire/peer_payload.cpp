@@ -262,6 +262,7 @@ Result<PeerMessage> decode_peer_message(const Frame& frame) {
       return decode<StateDigest>(frame.payload);
     case FrameType::ping:
     case FrameType::pong:
+    case FrameType::listed_servers:
     case FrameType::founding:
       break;
   }

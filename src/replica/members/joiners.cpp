@@ -55,6 +55,14 @@ std::optional<Joiners::Step> Joiners::next(const raft::Configuration& current,
   const auto is_forgotten = [this](const auto& each) { return !joiners_.contains(each.first); };
   std::erase_if(unseen_since_, is_forgotten);
   std::erase_if(at_home_, is_forgotten);
+  std::erase_if(unlinked_since_, [&](const auto& each) {
+    return raft::find_member(current, each.first) == nullptr || is_connected(each.first);
+  });
+  for (const raft::Member& member : current.members) {
+    if (!is_connected(member.id)) {
+      unlinked_since_.try_emplace(member.id, now);
+    }
+  }
   if (raft::is_joint(current)) {
     return std::nullopt;
   }
@@ -206,9 +214,11 @@ std::optional<Joiners::Step> Joiners::replace(const raft::Configuration& current
     at_home_.erase(former.id);
     return std::nullopt;
   }
-  const MonoTime since = unseen_since_.try_emplace(former.id, now).first->second;
+  const MonoTime asking_since = unseen_since_.try_emplace(former.id, now).first->second;
   const auto home = at_home_.find(former.id);
   const bool is_at_home = home != at_home_.end() && home->second == successor;
+  // The time before the successor started counts too if it has taken over the address: a rolling update does not wait.
+  const MonoTime since = is_at_home ? unlinked_since_.try_emplace(former.id, now).first->second : asking_since;
   const std::int64_t timeouts = is_at_home ? election_timeouts_replaced : election_timeouts_unseen;
   if (now < after_ms(since, timeouts * election_ms_) ||
       (!is_at_home && is_twin({.id = former.id, .incarnation = successor}))) {

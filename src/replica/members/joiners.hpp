@@ -49,8 +49,8 @@ class Joiners {
     std::string words;                 // What it does, for the log.
     bool is_warning = false;
   };
-  // The leader's, once a second or so. `is_connected`: a link with the member of this id stands. nullopt: nobody waits,
-  // or has to wait longer.
+  // The leader's, several times a second. `is_connected`: a link with the member of this id stands. nullopt: nobody
+  // waits, or has to wait longer.
   [[nodiscard]] std::optional<Step> next(const raft::Configuration& current,
                                          const std::function<bool(NodeId)>& is_connected, MonoTime now);
   // Where clients move no members (reconfigEnabled, reconfigMovesServers) the files say where everybody is: what it
@@ -61,6 +61,7 @@ class Joiners {
   // Another server leads: what was seen of links counts no more when this one leads again.
   void pause() {
     unseen_since_.clear();
+    unlinked_since_.clear();
     at_home_.clear();
   }
 
@@ -99,6 +100,7 @@ class Joiners {
   std::map<NodeId, paxos::Incarnation> at_home_;
   std::map<NodeId, paxos::Incarnation> twins_;  // F-702: of members that were there all the same.
   std::map<NodeId, MonoTime> unseen_since_;     // Members whose successors wait: since when no link with them stands.
+  std::map<NodeId, MonoTime> unlinked_since_;   // The same for every member, whether or not a successor waits.
 };
 
 }  // namespace quorate::replica

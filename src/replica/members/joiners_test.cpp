@@ -93,6 +93,22 @@ TEST(Joiners, a_successor_at_the_same_address_waits_for_an_election_timeout_alon
   EXPECT_EQ(waited_ms(seat(2, 24)), 10 * election_ms) << "another one is there";
 }
 
+TEST(Joiners, the_wait_for_a_successor_at_the_address_begins_when_the_link_is_lost) {
+  const std::vector<wire::ServerLine> listed = three_and_an_observer();
+  const raft::Configuration current{.members = {member(1, 11), member(2, 22), member(3, 33)}};
+  Joiners joiners(listed, election_ms);
+  EXPECT_FALSE(joiners.next(current, nobody, start));
+  EXPECT_FALSE(joiners.next(current, everybody, after_ms(start, 100))) << "an earlier outage does not count";
+  const MonoTime lost = after_ms(start, 200);
+  EXPECT_FALSE(joiners.next(current, nobody, lost));
+  joiners.asked(seat(2, 23), false, after_ms(lost, election_ms - 1));
+  joiners.found_at_home(seat(2, 23));
+  EXPECT_FALSE(joiners.next(current, nobody, after_ms(lost, election_ms - 1)));
+  const auto step = joiners.next(current, nobody, after_ms(lost, election_ms));
+  ASSERT_TRUE(step);
+  EXPECT_EQ(ids_of(*step), (std::vector<std::uint32_t>{1, 3})) << "the old vote is removed, not handed over";
+}
+
 TEST(Joiners, who_is_not_listed_or_was_removed_waits_for_the_operator) {
   const std::vector<wire::ServerLine> listed = three_and_an_observer();
   Joiners joiners(listed, election_ms);

@@ -30,7 +30,7 @@ TEST(peer_admission, refuses_every_mismatch) {
   };
   const std::vector<Case> cases = {
       {Verdict::welcome, [](wire::Hello&, Acquaintance&) {}},
-      {Verdict::version, [](wire::Hello& it, Acquaintance&) { it.versions = {.lowest = 2, .highest = 3}; }},
+      {Verdict::version, [](wire::Hello& it, Acquaintance&) { it.versions = {.lowest = 98, .highest = 99}; }},
       {Verdict::foreign_cluster, [](wire::Hello& it, Acquaintance&) { it.sender.cluster.low = 9; }},
       {Verdict::foreign_cluster, [](wire::Hello& it, Acquaintance&) { it.sender.cluster.high = 9; }},
       {Verdict::no_cluster, [](wire::Hello& it, Acquaintance&) { it.sender.cluster = {}; }},

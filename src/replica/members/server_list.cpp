@@ -187,8 +187,13 @@ bool has_possible_ids(const ServerList& servers) {
       servers, [](const wire::ServerLine& line) { return line.id >= 1 && line.id <= limits::node_id_max; });
 }
 
-Reconfiguration reconfigure(const ServerList& current, const wire::ReconfigRequest& request) {
-  constexpr std::size_t voters_min = 2;
+bool permits_single_voter(tree::CredentialsView credentials) {
+  return std::ranges::any_of(credentials, [](const tree::Identity& identity) {
+    return identity.scheme == single_voter_permit.scheme && identity.id == single_voter_permit.id;
+  });
+}
+
+Reconfiguration reconfigure(const ServerList& current, const wire::ReconfigRequest& request, std::size_t voters_min) {
   const bool is_whole = !is_null(request.new_members);
   Reconfiguration result{.status = tree::Status::ok, .servers = current, .leaving = {}, .is_whole = is_whole};
   if (is_whole && request.new_members.empty()) {

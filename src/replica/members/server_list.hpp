@@ -14,6 +14,7 @@
 #include "base/result.hpp"
 #include "raft/configuration.hpp"
 #include "tree/status.hpp"
+#include "tree/tree.hpp"
 #include "wire/requests.hpp"
 #include "wire/server_line.hpp"
 
@@ -42,14 +43,21 @@ struct VersionedServers {
 // Whether each can be a member here: 1 to 254, for the id is the high byte of the sessions that it creates.
 [[nodiscard]] bool has_possible_ids(const ServerList& servers);
 
-// Protocol 12.2, checks 7 and 8: what `request` makes of the members `current`. Two voters are left at least, as with
-// ZooKeeper's default of standaloneEnabled.
+// Protocol 12.2, checks 7 and 8: what `request` makes of the members `current`. It must leave `voters_min` voters:
+// two with ZooKeeper's default of standaloneEnabled, otherwise one.
 struct Reconfiguration {
   tree::Status status = tree::Status::ok;
   ServerList servers;
   std::vector<std::uint64_t> leaving;  // Whom the request names so, members or not; with a whole list, all others.
   bool is_whole = false;
 };
-[[nodiscard]] Reconfiguration reconfigure(const ServerList& current, const wire::ReconfigRequest& request);
+[[nodiscard]] Reconfiguration reconfigure(const ServerList& current, const wire::ReconfigRequest& request,
+                                          std::size_t voters_min = 2);
+
+// A server with standaloneEnabled=false adds this to the credentials in the log entry of a reconfig, which may then
+// leave one voter. The permission is part of the entry so that every replica, and every replay of an older log, decides
+// alike whatever its own settings are. No client can authenticate with this scheme, and no ACL can name it.
+inline constexpr tree::Identity single_voter_permit{.scheme = "quorate", .id = "single-voter"};
+[[nodiscard]] bool permits_single_voter(tree::CredentialsView credentials);
 
 }  // namespace quorate::replica

@@ -17,12 +17,13 @@ struct ClusterConfig {
   // The server lines, ascending by id; empty: this server runs alone. They found a cluster and locate its members
   // who is one, its log says (design chapter 5).
   std::vector<wire::ServerLine> servers;
-  bool listens_everywhere = false;  // quorumListenOnAllIPs
-  bool reconfig_moves = true;       // reconfigMovesServers
-  bool is_told_to_found = false;    // `quorate serve --found`
-  std::int64_t heartbeat_ms = 100;  // T_hb of the Raft rules.
-  std::int64_t election_ms = 1000;  // T_el
-  unsigned priority = 100;          // below 100 this server leaves it to others to lead.
+  bool listens_everywhere = false;   // quorumListenOnAllIPs
+  bool reconfig_moves = true;        // reconfigMovesServers
+  bool allows_single_voter = false;  // standaloneEnabled=false
+  bool is_told_to_found = false;     // `quorate serve --found`
+  std::int64_t heartbeat_ms = 100;   // T_hb of the Raft rules.
+  std::int64_t election_ms = 1000;   // T_el
+  unsigned priority = 100;           // below 100 this server leaves it to others to lead.
   std::int64_t catch_up_ms = 30'000;
   std::int64_t leader_silence_ms = 15'000;
 

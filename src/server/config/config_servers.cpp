@@ -126,6 +126,7 @@ class ServersReader {
     cluster.servers = lines_;
     cluster.listens_everywhere = values_.is_true("quorumListenOnAllIPs");
     cluster.reconfig_moves = values_.is_true("reconfigMovesServers");
+    cluster.allows_single_voter = !values_.is_true("standaloneEnabled");
     fill_times(cluster);
   }
 

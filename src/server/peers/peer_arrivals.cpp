@@ -138,6 +138,7 @@ bool PeerPort::take_hello(Link& link) {
   link.connection = hello.connection;
   link.announced_address = hello.origin.address;
   open_link(link, (*greeting)->bytes, hello.sender, hello.feature_level);
+  report_listed(link, hello.versions);
   list(link);
   return true;
 }

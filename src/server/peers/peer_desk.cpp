@@ -8,12 +8,15 @@
 #include "server/peers/peer_list.hpp"
 #include "server/peers/relocation.hpp"
 #include "server/process/logging.hpp"
+#include "wire/listed_payload.hpp"
 
 namespace quorate::server {
 
 namespace {
 
 constexpr std::int64_t hurried_tick_ms = 5;
+// A replacement takes three steps (removal, admission, promotion), and has to be over within two seconds.
+constexpr std::int64_t management_ms = 50;
 constexpr std::int64_t look_ms = 4'000;  // At one address: longer than a name may take to be resolved.
 constexpr std::ptrdiff_t said_max = 16;
 constexpr std::int64_t difference_patience_ms = 30'000;
@@ -57,10 +60,13 @@ PeerDesk::PeerDesk(const Config& config, storage::DataDirectory& directory, cons
                                       .last_index = replica.core().log().last().index,
                                       .is_bound = !config.cluster.listens_everywhere,
                                       .is_copy = is_copy_},
-                           .incumbent_of = [this](NodeId id) { return incumbent_of(id); }},
+                           .incumbent_of = [this](NodeId id) { return incumbent_of(id); },
+                           .listed = config.reconfig_enabled ? std::vector<NodeId>()
+                                                             : replica::listed_ids(config.cluster.servers)},
             poller, std::move(listeners)),
       founding_(config, directory, member_of(cluster)),
-      joiners_(config_.cluster.servers, config_.cluster.election_ms) {}
+      joiners_(config_.cluster.servers, config_.cluster.election_ms),
+      listings_(config_.node, config_.cluster.servers) {}
 
 void PeerDesk::receive(MonoTime now) {
   if (replica_.core().configuration_id() != followed_ || replica_.departed() != departed_) {
@@ -71,6 +77,10 @@ void PeerDesk::receive(MonoTime now) {
   }
   port_.read(now);
   port_.tick(now);
+  if (now >= next_management_) {
+    next_management_ = after_ms(now, management_ms);
+    manage_members(now);
+  }
   if (!port_.has_work()) {
     return;
   }
@@ -189,6 +199,11 @@ void PeerDesk::remember_members(const raft::Configuration& configuration) {
 
 // Under a removed server's number another machine may be meant: who is asked for is the last one, where it was.
 paxos::Seats PeerDesk::wanted_anew() const {
+  if (!config_.reconfig_enabled) {
+    const raft::Core& core = replica_.core();
+    return led_term_ ? listings_.recalled(core.configuration_at(core.commit_index()).configuration, port_.strangers())
+                     : paxos::Seats{};
+  }
   paxos::Seats wanted;
   for (const wire::ServerLine& line : replica_.wanted_members()) {
     const auto former = former_.find(NodeId{static_cast<std::uint32_t>(line.id)});
@@ -235,6 +250,9 @@ void PeerDesk::take_founding(MonoTime now) {
       const bool has_namesake = is_namesake_of_member(seat);
       const bool is_twin = has_namesake && port_.is_connected(from);
       joiners_.asked(seat, is_twin, now);
+      if (ask != nullptr && has_namesake && !is_twin && led_term_ && !paxos::holds(port_.strangers(), seat)) {
+        port_.look_again(from);  // It replaces the member quickly only if the member's name leads to it.
+      }
       if (is_twin || (has_namesake && joiners_.is_twin(seat))) {
         tell_of_twin(from, is_twin);
       }
@@ -254,13 +272,15 @@ void PeerDesk::tick(MonoTime now) {
   look_elsewhere(now);
   follow_configuration(now);  // Who was removed is served for a while only.
   port_.set_feature_level(replica_.feature_level());
-  port_.set_wanted(wanted_anew());
   replica_.set_common_level(common_level());
   const raft::Core& core = replica_.core();
   is_copy_ = is_copy_ && raw(core.leader()) == 0;
-  founding_.follow(core.configuration_at(core.commit_index()).configuration);
   answer_founding(now);
-  admit(now);
+  const bool is_led = elapsed_us(replica_.leader_contact(), now) < config_.cluster.election_ms * 1000;
+  port_.set_probing(!config_.reconfig_enabled && !is_led);
+  if (led_term_) {
+    ask_absent();
+  }
   if (const std::optional<std::string> why = replica_.take_change_refusal()) {
     log_warning("membership change refused: " + *why);
   }
@@ -301,7 +321,7 @@ void PeerDesk::ask_absent() {
       port_.send_home(NodeId{static_cast<std::uint32_t>(line.id)}, question);
     }
   }
-  for (const auto& [id, address] : departed_) {  // It may know none of those who can lead by now.
+  for (const auto& [id, address] : may_return()) {  // It may know none of those who can lead by now.
     if (!port_.is_connected(id)) {
       port_.send_home(id, question);
     }
@@ -309,21 +329,57 @@ void PeerDesk::ask_absent() {
   port_.flush();
 }
 
-void PeerDesk::admit(MonoTime now) {
-  if (replica_.core().role() != raft::Role::leader) {
+void PeerDesk::manage_members(MonoTime now) {
+  const raft::Core& core = replica_.core();
+  founding_.follow(core.configuration_at(core.commit_index()).configuration);
+  replica_.allow_single_voter(config_.cluster.allows_single_voter && !has_old_member());
+  const std::optional<Term> term = core.role() == raft::Role::leader ? std::optional(core.term()) : std::nullopt;
+  if (std::exchange(led_term_, term) != term) {
     joiners_.pause();
-    led_term_.reset();
-    return;
-  }
-  if (std::exchange(led_term_, replica_.core().term()) != replica_.core().term()) {
-    joiners_.pause();
+    listings_.reset();
     led_since_ = now;
   }
+  port_.set_wanted(wanted_anew());
+  if (term && (config_.reconfig_enabled || !retire_unlisted(now))) {
+    admit(now);
+  }
+}
+
+// The release before version 2 of the peer protocol would refuse a reconfig to one voter that the others accept.
+bool PeerDesk::has_old_member() const {
+  return std::ranges::any_of(replica_.core().configuration().members,
+                             [this](const raft::Member& member) { return port_.version_of(member.id) == 1; });
+}
+
+// Returns whether a retirement has begun.
+bool PeerDesk::retire_unlisted(MonoTime now) {
+  const raft::Core& core = replica_.core();
+  const auto report_of = [&](NodeId id) {
+    const std::span<const raft::Progress> peers = core.peers();
+    const auto peer = std::ranges::find(peers, id, &raft::Progress::id);
+    return replica::MemberReport{.is_linked = port_.is_connected(id),
+                                 .has_acknowledged = peer != peers.end() && peer->match() > Index{},
+                                 .listed = port_.listed_by(id)};
+  };
+  listings_.observe(core.configuration(), report_of, now);
+  std::optional<replica::Joiners::Step> step = listings_.retire(core.configuration());
+  if (!step || !replica_.change_members(std::move(step->target))) {
+    return false;
+  }
+  log_warning(step->words);
+  return true;
+}
+
+// Without reconfig, a former member returns only while somebody lists it.
+std::map<NodeId, std::string> PeerDesk::may_return() const {
+  return config_.reconfig_enabled ? replica_.departed() : listings_.still_listed(replica_.departed());
+}
+
+void PeerDesk::admit(MonoTime now) {
   for (const paxos::Seat& seat : port_.strangers()) {
     joiners_.found_at_home(seat);
   }
-  ask_absent();
-  joiners_.set_departed(replica_.departed());
+  joiners_.set_departed(may_return());
   joiners_.set_refused(replica_.refused_joiners());
   std::optional<replica::Joiners::Step> step =
       joiners_.next(replica_.core().configuration(), [this](NodeId id) { return port_.is_connected(id); }, now);
@@ -331,6 +387,10 @@ void PeerDesk::admit(MonoTime now) {
     step = joiners_.follow_files(replica_.core().configuration());
   }
   if (!step) {
+    return;
+  }
+  if (!replica_.core().takes_changes()) {
+    joiners_.put_off();  // The previous step is not committed yet, which is not worth a log line.
     return;
   }
   for (raft::Member& member : step->target) {
@@ -342,7 +402,7 @@ void PeerDesk::admit(MonoTime now) {
   }
   const Result<void> taken = replica_.change_members(std::move(step->target));
   if (!taken) {
-    // While another change is under way, or the term has only begun, or for good: the next tick tries the next one.
+    // The next round tries the next one.
     joiners_.put_off();
     step->words += fmt::format("; postponed: {}", taken.error().message);
   }
@@ -423,6 +483,10 @@ bool PeerDesk::must_begin_anew() const {
       .id = self_.server, .incarnation_high = self_.incarnation.high, .incarnation_low = self_.incarnation.low};
   const std::vector<raft::RemovedMember>& removed = core.configuration_at(core.commit_index()).configuration.removed;
   const bool is_known = std::ranges::find(removed, self) != removed.end();
+  // A retired member was down when it was removed, so its log cannot know. The leader recalls it only after the commit.
+  if (!config_.reconfig_enabled && port_.is_wanted_anew()) {
+    return true;
+  }
   return is_known ? port_.is_wanted_anew() : is_copy_ && port_.is_removed();
 }
 

@@ -18,6 +18,7 @@
 #include "raft/entry.hpp"
 #include "replica/members/held_entries.hpp"
 #include "replica/members/joiners.hpp"
+#include "replica/members/listings.hpp"
 #include "replica/replica.hpp"
 #include "server/config/config.hpp"
 #include "server/peers/founding_desk.hpp"
@@ -41,7 +42,7 @@ class PeerDesk {
   // At once, with one system call a link.
   void send(const std::vector<wire::PeerEnvelope>& messages);
 
-  // Once a second: who the peers are, who asks to be admitted.
+  // Once a second: who the peers are, and who is missing.
   void tick(MonoTime now);
 
   [[nodiscard]] bool has_work() const { return port_.has_work(); }
@@ -74,7 +75,11 @@ class PeerDesk {
   [[nodiscard]] std::uint32_t common_level() const;
   void take_founding(MonoTime now);
   void answer_founding(MonoTime now);
+  void manage_members(MonoTime now);
   void admit(MonoTime now);
+  bool retire_unlisted(MonoTime now);
+  [[nodiscard]] std::map<NodeId, std::string> may_return() const;
+  [[nodiscard]] bool has_old_member() const;
   void ask_absent();
   [[nodiscard]] bool is_namesake_of_member(const paxos::Seat& seat) const;
   void tell_of_twin(NodeId id, bool is_member_here);
@@ -94,6 +99,8 @@ class PeerDesk {
   PeerPort port_;
   FoundingDesk founding_;
   replica::Joiners joiners_;
+  replica::Listings listings_;
+  MonoTime next_management_{};
   std::optional<raft::LogId> followed_;             // The configuration that the port knows.
   paxos::Seats seen_;                               // By id, the data directory that was a member last.
   std::map<NodeId, raft::Member> former_;           // The same as a member, and never one that is still awaited.

@@ -40,7 +40,9 @@ bool PeerPort::wants_link(const Neighbour& neighbour, wire::Lane lane) const {
   if (lane == wire::Lane::founding) {
     return !neighbour.waiting.empty();
   }
-  return neighbour.peer.incarnation != paxos::Incarnation{} && config_.self.cluster != paxos::ClusterId{};
+  const bool is_probed = is_probing_ && lane == wire::Lane::control;
+  return (is_probed || neighbour.peer.incarnation != paxos::Incarnation{}) &&
+         config_.self.cluster != paxos::ClusterId{};
 }
 
 void PeerPort::dial_due(Neighbour& neighbour) {
@@ -113,6 +115,20 @@ std::optional<net::Address> PeerPort::next_address(Neighbour& neighbour, Dialing
   return neighbour.addresses[neighbour.next_address++ % neighbour.addresses.size()];
 }
 
+void PeerPort::look_again(NodeId peer) {
+  Neighbour* const neighbour = find_neighbour(peer);
+  if (neighbour == nullptr || neighbour->peer.host.empty()) {
+    return;
+  }
+  if (net::parse_address(neighbour->peer.host, neighbour->peer.port)) {
+    neighbour->dialing[at(wire::Lane::control)].next = now_;
+    schedule(now_);
+  } else if (!neighbour->asked) {
+    neighbour->asked = now_;  // The answer brings the next attempt forward.
+    names_.ask(peer, neighbour->peer.host, neighbour->peer.port);
+  }
+}
+
 void PeerPort::take_names() {
   names_.waker().drain();
   names_.take_answers(answers_);
@@ -140,6 +156,15 @@ void PeerPort::note_answer(Neighbour& neighbour, Result<std::vector<net::Address
         fmt::format("cannot resolve the address of server {}: {}", raw(neighbour.peer.id), addresses.error().message));
   } else if (!addresses->empty()) {
     neighbour.addresses = std::move(*addresses);
+    // The former address of a replaced pod often drops packets, and an attempt there would wait for its timeout.
+    const auto is_outdated = [&neighbour](const net::Address& address) {
+      return std::ranges::find(neighbour.addresses, address) == neighbour.addresses.end();
+    };
+    if (neighbour.reached && !is_connected(neighbour.peer.id) && is_outdated(*neighbour.reached)) {
+      neighbour.reached.reset();
+    }
+    close_links(neighbour.peer.id, "the server's name resolves to another address now",
+                [&](const Link& link) { return link.stage == Stage::connecting && is_outdated(link.address); });
   }
   const bool has_address = !neighbour.addresses.empty();
   neighbour.resolved = has_address ? now_ : neighbour.resolved;
@@ -218,6 +243,7 @@ bool PeerPort::take_answer(Link& link) {
       link.announced_address = answer.origin.address;
       neighbour.reached = link.address;
       open_link(link, (*greeting)->bytes, answer.sender, answer.feature_level);
+      report_listed(link, answer.versions);
       for (const paxos::FoundingMessage& message : std::exchange(neighbour.waiting, {})) {
         send(link.peer, message);
       }
@@ -226,8 +252,7 @@ bool PeerPort::take_answer(Link& link) {
     is_wanted_anew_ = is_wanted_anew_ || verdict == wire::Verdict::wanted_anew;
     is_removed_ = is_removed_ || answer.verdict == wire::Verdict::removed;  // Not what is thought of it here.
     is_refused_as_copy_ = is_refused_as_copy_ || answer.verdict == wire::Verdict::copy;
-    if (answer.sender.server == link.peer && answer.sender.incarnation != neighbour.peer.incarnation &&
-        link.address.host() == neighbour.home) {
+    if (answer.sender.server == link.peer && answer.sender.incarnation != neighbour.peer.incarnation) {
       neighbour.stranger = answer.sender.incarnation;
     }
     why = fmt::format("{}. Remote: {}; local: {}", wire::describe(verdict), wire::describe(answer.sender),

@@ -8,6 +8,7 @@
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
 #include "wire/founding_payload.hpp"
+#include "wire/listed_payload.hpp"
 
 namespace quorate::server {
 
@@ -216,6 +217,14 @@ Result<void> PeerPort::take_frame(Link& link, const wire::Frame& frame) {
     return {};
   }
   if (frame.type == wire::FrameType::pong) {
+    return {};
+  }
+  if (frame.type == wire::FrameType::listed_servers) {
+    Result<std::vector<NodeId>> listed = wire::decode_listed_servers(frame);
+    if (!listed) {
+      return std::unexpected(std::move(listed.error()));
+    }
+    link.listed = std::move(*listed);
     return {};
   }
   if (frame.type == wire::FrameType::founding) {

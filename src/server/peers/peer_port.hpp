@@ -60,6 +60,7 @@ struct PeerPortConfig {
   wire::Origin origin = {};
   // What the consensus state says of a member whose later start greets: `held` and `is_dispensable`. May be empty.
   std::function<replica::RestartCheck::Incumbent(NodeId)> incumbent_of = {};
+  std::vector<NodeId> listed = {};  // The ids that this server reports on each control lane; empty: it reports none.
 };
 
 enum class LinkChange : std::uint8_t {
@@ -102,7 +103,12 @@ class PeerPort {
   void set_feature_level(std::uint32_t level) { config_.feature_level = level; }
   // Removed ones for which a change of the members asks: they are told so.
   void set_wanted(paxos::Seats seats) { wanted_ = std::move(seats); }
-  // This server was told so.
+  // While set, control lanes are also opened to peers that are not members here. A server that was removed while it was
+  // down learns of that from their answers, even if all the members it knew have been replaced since.
+  void set_probing(bool is_probing) { is_probing_ = is_probing; }
+  // Resolves the peer's name again and redials without a pause, because the server may have a new address.
+  void look_again(NodeId peer);
+  // This server was told that it is wanted with a new data directory.
   [[nodiscard]] bool is_wanted_anew() const { return is_wanted_anew_; }
   // Or that it was removed, and no more.
   [[nodiscard]] bool is_removed() const { return is_removed_; }
@@ -161,7 +167,11 @@ class PeerPort {
   [[nodiscard]] paxos::Seats strangers() const;
   // The highest feature level that the member of this id can read, as it says itself; 0: no link with it stands.
   [[nodiscard]] std::uint32_t feature_level_of(NodeId peer) const;
-  // Why there is none, in plain words, as it was logged; empty if nothing is known.
+  // The ids in the configuration file of the linked member; null if there is no link or it has reported none.
+  [[nodiscard]] const std::vector<NodeId>* listed_by(NodeId peer) const;
+  // The protocol version of the latest control lane with this peer, even if that has ended; 0: there was none.
+  [[nodiscard]] std::uint16_t version_of(NodeId peer) const;
+  // Why there is no link, in plain words, as it was logged; empty if nothing is known.
   [[nodiscard]] std::string trouble_with(NodeId peer) const;
   [[nodiscard]] const PeerPortStats& stats() const { return stats_; }
   [[nodiscard]] const std::vector<net::Listener>& listeners() const { return listeners_; }
@@ -186,7 +196,8 @@ class PeerPort {
     std::uint64_t start = 0;
     std::uint64_t announced_address = 0;  // Origin::address.
     std::uint32_t feature_level = 0;
-    MonoTime deadline{};  // Of the greetings.
+    std::vector<NodeId> listed = {};  // As the other side reported them.
+    MonoTime deadline{};              // Of the greetings.
     MonoTime opened{};
     MonoTime heard{};           // When something came last.
     MonoTime used{};            // When it last carried a founding message.
@@ -223,7 +234,7 @@ class PeerPort {
     std::uint64_t start = 0;              // The latest that was heard of, of the member's incarnation.
     std::uint64_t announced_address = 0;  // By that start.
     replica::RestartCheck restart_check;
-    std::string home;                             // The host of its newest link.
+    std::uint16_t version = 0;                    // See version_of().
     paxos::Incarnation stranger;                  // Who answers there instead, by the same id.
     bool is_connected = false;                    // As last told.
     bool is_alive = false;                        // A link stood since its last death was told.
@@ -282,6 +293,7 @@ class PeerPort {
   [[nodiscard]] bool takes_messages(const Neighbour& neighbour, wire::Lane lane) const;
   void open_link(Link& link, std::size_t greeting_bytes, const wire::PeerIdentity& identity,
                  std::uint32_t feature_level);
+  void report_listed(Link& link, wire::VersionRange versions);
   void forget_link(Neighbour& neighbour, const Link& link, std::string_view why);
   void welcome_member(Neighbour& neighbour);
   void end_process(NodeId peer);
@@ -302,6 +314,7 @@ class PeerPort {
   bool is_wanted_anew_ = false;
   bool is_removed_ = false;
   bool is_refused_as_copy_ = false;
+  bool is_probing_ = false;
   MonoTime now_;
   MonoTime last_turn_;
   MonoTime next_tick_{};

@@ -5,6 +5,7 @@
 
 #include "server/peers/peer_port.hpp"
 #include "server/process/logging.hpp"
+#include "wire/listed_payload.hpp"
 
 namespace quorate::server {
 
@@ -124,6 +125,30 @@ std::uint32_t PeerPort::feature_level_of(NodeId peer) const {
   return link != nullptr && is_member(*neighbour, link) ? link->feature_level : 0;
 }
 
+const std::vector<NodeId>* PeerPort::listed_by(NodeId peer) const {
+  const Neighbour* const neighbour = find_neighbour(peer);
+  const Link* const link = neighbour != nullptr ? route(*neighbour, wire::Lane::control) : nullptr;
+  return link != nullptr && is_member(*neighbour, link) && !link->listed.empty() ? &link->listed : nullptr;
+}
+
+std::uint16_t PeerPort::version_of(NodeId peer) const {
+  const Neighbour* const neighbour = find_neighbour(peer);
+  return neighbour != nullptr ? neighbour->version : std::uint16_t{0};
+}
+
+// The report lives and ends with its link, so it always describes the file of the process at the other end.
+void PeerPort::report_listed(Link& link, wire::VersionRange versions) {
+  if (link.lane != wire::Lane::control) {
+    return;
+  }
+  const std::uint16_t version = wire::common_version(wire::known_versions, versions).value_or(0);
+  neighbours_[link.peer].version = version;
+  if (version >= wire::listed_servers_version && !config_.listed.empty()) {
+    wire::encode_listed_servers(link.pipe.outgoing(), config_.listed, link.pipe.counter());
+    list(link);
+  }
+}
+
 std::string PeerPort::trouble_with(NodeId peer) const {
   const Neighbour* const neighbour = find_neighbour(peer);
   if (neighbour == nullptr) {
@@ -144,9 +169,6 @@ void PeerPort::open_link(Link& link, std::size_t greeting_bytes, const wire::Pee
   link.pipe.begin_frames(greeting_bytes, link.lane, link.connection);
   link.stage = Stage::open;
   link.opened = link.heard = link.used = now_;
-  if (link.lane != wire::Lane::founding && is_member(neighbour, &link)) {
-    neighbour.home = link.pipe.stream().peer_address().host();
-  }
   neighbour.troubles[link.is_own ? 1 : 0] = {};
   if (!link.is_own) {
     neighbour.theirs[at(link.lane)] = &link;

@@ -20,6 +20,7 @@ Nemesis::Nemesis(const Surroundings& around, std::vector<std::unique_ptr<Server>
       servers_(servers),
       workload_(workload),
       prng_(prng),
+      supervisor_(around, servers, [this](Server& server) { down(server, false, start_us); }),
       down_until_(servers.size()),
       counts_(std::to_underlying(Fault::Kind::snapshot) + 1U) {}
 
@@ -418,7 +419,8 @@ bool Nemesis::may_lose(const Server& server) const {
     }
     ++voters;
     const bool is_lost = each == &server || each == nullptr || each->incarnation() != member.incarnation_high ||
-                         each->is_out() || each->is_in_doubt();
+                         each->is_out() || each->is_in_doubt() ||
+                         (around_.knobs.is_managed_by_files && !supervisor_.is_listed(member.id));
     lost += is_lost ? 1U : 0U;
   }
   return lost <= (voters - 1) / 2 && is_followed(*leading);

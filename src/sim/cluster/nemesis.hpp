@@ -11,6 +11,7 @@
 
 #include "base/prng.hpp"
 #include "sim/cluster/server.hpp"
+#include "sim/cluster/supervisor.hpp"
 #include "sim/cluster/workload.hpp"
 #include "sim/plan/faults.hpp"
 
@@ -59,6 +60,8 @@ class Nemesis {
   [[nodiscard]] std::vector<raft::Member> draw_change(const Server& leading, std::uint64_t seed) const;
   [[nodiscard]] std::vector<raft::Member> draw_exchange(const Server& leading, std::uint64_t seed) const;
   [[nodiscard]] std::vector<raft::Member> draw_members(const Server& leading, std::uint64_t seed) const;
+  bool edit_files(const Fault& fault);
+  bool roll_empty(std::uint32_t id, std::int64_t pace_us);
   bool lose_joiner(const Fault& fault);
   bool exchange_directories(const Fault& fault, Server& server);
   bool put_back(const Fault& fault, Server& server);
@@ -99,6 +102,7 @@ class Nemesis {
   std::vector<std::unique_ptr<Server>>& servers_;
   const Workload& workload_;
   Prng prng_;
+  Supervisor supervisor_;
   bool is_healed_ = false;
   bool is_at_rest_ = false;
   bool is_ruined_ = false;

@@ -39,6 +39,10 @@ bool Nemesis::let_operators(const Fault& fault, Server& server) {
       server.set_twin(true);
       until(fault.for_us, [&server] { server.set_twin(false); });
       return true;
+    case Fault::Kind::edit_files:
+      return edit_files(fault);
+    case Fault::Kind::roll_empty:
+      return roll_empty(1, fault.for_us);
     case Fault::Kind::transfer: {
       Server* from = leader();
       return from != nullptr && (fault.amount == 0 || server.id() != from->id()) &&
@@ -54,6 +58,24 @@ bool Nemesis::let_operators(const Fault& fault, Server& server) {
     default:
       fail("operators do nothing else");
   }
+}
+
+bool Nemesis::edit_files(const Fault& fault) {
+  const Server* leading = who_changes_members();
+  return leading != nullptr && is_settled(leading->core()) && is_followed(*leading) &&
+         supervisor_.edit(leading->core().configuration(), static_cast<std::uint64_t>(fault.amount), fault.for_us);
+}
+
+// A rolling update of pods without volumes, from machine `id` on. It stops where the cluster could not spare the disk.
+bool Nemesis::roll_empty(std::uint32_t id, std::int64_t pace_us) {
+  while (id <= servers_.size() && !supervisor_.is_listed(NodeId{id})) {
+    ++id;
+  }
+  if (id > servers_.size() || !lose_some(Fault{.kind = Fault::Kind::wipe}, *servers_[id - 1], std::nullopt)) {
+    return false;
+  }
+  until(pace_us, [this, id, pace_us] { (void)roll_empty(id + 1, pace_us); });
+  return true;
 }
 
 // The leader may still take a lost joiner for a healthy one, and give it its vote: the others have to be able to do
@@ -180,7 +202,10 @@ void Nemesis::supervise() {
   const Server* leading = leader();
   const bool may_replace = !is_ruined_ || (leading != nullptr && is_followed(*leading));
   for (const auto& server : servers_) {
-    if (server->is_out() && may_replace && !has_relapsed_) {
+    if (supervisor_.is_switched_off(server->id())) {
+      continue;
+    }
+    if (server->is_recalled() || (server->is_out() && may_replace && !has_relapsed_)) {
       down(*server, false, start_us);
       server->wipe();
     }
@@ -200,7 +225,7 @@ bool Nemesis::was_removed(const raft::Configuration& now, const Server& server) 
 
 void Nemesis::replace_lost() {
   Server* from = leader();
-  if (is_at_rest_ || from == nullptr || !is_settled(from->core())) {
+  if (is_at_rest_ || around_.knobs.is_managed_by_files || from == nullptr || !is_settled(from->core())) {
     return;
   }
   const raft::Configuration& now = from->core().configuration();
@@ -267,6 +292,7 @@ void Nemesis::harass(Server& server) {
 
 void Nemesis::heal() {
   is_healed_ = true;
+  supervisor_.finish();
   around_.network.mend_all();
   around_.network.weather() = Weather{};
   for (const auto& server : servers_) {

@@ -15,6 +15,7 @@
 #include "base/ids.hpp"
 #include "base/prng.hpp"
 #include "raft/core.hpp"
+#include "sim/cluster/deployment.hpp"
 #include "sim/cluster/network.hpp"
 #include "sim/cluster/program.hpp"
 #include "sim/cluster/surroundings.hpp"
@@ -81,6 +82,12 @@ class Server {
   [[nodiscard]] std::uint64_t twin() const { return twin_; }  // Its incarnation; 0: there is none.
   // From its next start on it runs the version that knows this feature level (F-207), as far as this binary has it.
   void set_version(std::uint32_t feature_level);
+  // Its configuration file and binary from its next start on (F-507). Nullopt: as the cluster began.
+  void deploy(const Deployment& deployment) { deployment_ = deployment; }
+  [[nodiscard]] const std::optional<Deployment>& deployment() const { return deployment_; }
+  // A leader has told this incarnation to set its data aside and rejoin.
+  void recall() { recalled_ = incarnation_; }
+  [[nodiscard]] bool is_recalled() const { return recalled_ == incarnation_; }
   // Disk and clock are well from now on, and nothing more happens to them.
   void heal();
   enum class Damage : std::uint8_t {
@@ -229,6 +236,8 @@ class Server {
   bool is_spared_ = false;
   bool is_crowded_ = false;
   std::uint64_t twin_ = 0;
+  std::optional<Deployment> deployment_;
+  std::uint64_t recalled_ = 0;  // An incarnation.
   unsigned priority_ = raft::priority_default;
   std::uint32_t version_ = wire::first_feature_level;
   std::uint32_t newest_version_ = 0;

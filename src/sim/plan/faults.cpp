@@ -8,6 +8,7 @@
 #include <tuple>
 
 #include "base/ensure.hpp"
+#include "sim/plan/file_changes.hpp"
 #include "sim/plan/scenes.hpp"
 
 namespace quorate::sim {
@@ -229,6 +230,8 @@ constexpr std::array names{
     Name{Kind::found, "found"},
     Name{Kind::twin, "twin"},
     Name{Kind::clone, "clone"},
+    Name{Kind::edit_files, "edit_files"},
+    Name{Kind::roll_empty, "roll_empty"},
 };
 
 unsigned machines_of(const Knobs& knobs) {
@@ -568,6 +571,7 @@ Plan make_plan(std::uint64_t seed, const PlanOptions& options) {
     draw_founding(prng, plan);
   } else {
     draw_cluster(prng, plan);
+    draw_file_changes(plan);
   }
   std::ranges::sort(plan.faults, {},
                     [](const Fault& fault) { return std::tuple(fault.at_us, fault.kind, fault.server, fault.amount); });

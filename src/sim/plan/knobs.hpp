@@ -39,10 +39,12 @@ struct Knobs {
   std::size_t mail_a_call = 8192;  // Answers and events that a client loop hands out before it looks at anything else.
   std::int32_t session_tick_ms = 200;
   unsigned users = 8;
-  bool users_stay = false;         // Each knows one server alone, as who runs beside it does.
-  bool sets_acls = false;          // They change who may do what, all the time.
-  bool asks_for_leases = true;     // Some of them choose reads that may rest on the leader's lease.
-  std::size_t tree_bytes_max = 0;  // F-208: what would make the tree larger is refused; 0: nothing.
+  bool users_stay = false;           // Each knows one server alone, as who runs beside it does.
+  bool sets_acls = false;            // They change who may do what, all the time.
+  bool asks_for_leases = true;       // Some of them choose reads that may rest on the leader's lease.
+  bool is_managed_by_files = false;  // F-507: reconfig is off, and a supervisor edits the server lines.
+  bool allows_single_voter = false;  // standaloneEnabled=false
+  std::size_t tree_bytes_max = 0;    // F-208: what would make the tree larger is refused; 0: nothing.
 
   raft::Timing timing;
   Term first_term{};  // F-405: founders begin there, as if they had been at it for ages.

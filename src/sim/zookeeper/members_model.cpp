@@ -75,7 +75,9 @@ Status MembersModel::ask(const wire::Command& command, const wire::ReconfigReque
   Lines wanted = wanted_by(request);
   const auto voters = static_cast<std::size_t>(
       std::ranges::count_if(wanted, [](const auto& each) { return !each.second.contains(observer_mark); }));
-  if (voters < 2 || voters > raft::voters_max) {
+  const bool has_permit =
+      std::ranges::find(command.credentials, "single-voter", &tree::Identity::id) != command.credentials.end();
+  if (voters < (has_permit ? 1U : 2U) || voters > raft::voters_max) {
     return Status::bad_arguments;
   }
   if (std::ranges::find(command.credentials, "super", &tree::Identity::scheme) == command.credentials.end()) {

@@ -37,10 +37,10 @@ void ReplicaProgram::begin(Restart restart) {
   config.raft = restart.config;
   config.stream =
       wire::StreamId{.server = id_, .incarnation = restart.identity.incarnation_high, .start = restart.identity.starts};
-  config.term_start =
-      wire::TermStart{.leader = id_,
-                      .switches = {.extended_types = true, .reconfig_enabled = true, .leases = knobs.has_leases},
-                      .hash_secret = restart.prng.next_u64()};
+  config.term_start = wire::TermStart{
+      .leader = id_,
+      .switches = {.extended_types = true, .reconfig_enabled = !knobs.is_managed_by_files, .leases = knobs.has_leases},
+      .hash_secret = restart.prng.next_u64()};
   config.tick_ms = knobs.session_tick_ms;
   config.snapshot_entries = knobs.snapshot_entries;
   config.container_check_ms = container_check_ms;
@@ -58,6 +58,7 @@ void ReplicaProgram::begin(Restart restart) {
     restored.pending_change = restart.header->pending_change;
   }
   replica_.emplace(config, std::move(restored), Prng(restart.prng.next_u64()));
+  replica_->allow_single_voter(knobs.allows_single_voter);
   for (std::uint32_t loop = 0; loop < knobs.client_loops; ++loop) {
     replica::FrontConfig front;
     front.min_session_timeout_ms = 1;

@@ -14,11 +14,16 @@ constexpr std::int64_t look_us = 50'000;        // Loops wake so often without a
 constexpr std::int64_t own_turn_us = 20;        // Until the replica's own loop comes to its clients.
 constexpr std::uint64_t connections_step = 16;  // Ids of different servers never meet.
 
-// As all files have them: spare machines are listed nowhere, and somebody has to ask for them.
-std::vector<wire::ServerLine> server_lines(const Knobs& knobs, std::size_t machines) {
+// Until a supervisor edits them all files are the same: spare machines are listed nowhere, and somebody has to ask for
+// them.
+std::vector<wire::ServerLine> server_lines(const Knobs& knobs, std::size_t machines,
+                                           const std::optional<Deployment>& deployment) {
   std::vector<wire::ServerLine> lines;
-  for (std::uint32_t id = 1; id <= (knobs.spares > 0 ? knobs.servers : machines); ++id) {
-    const auto role = id <= knobs.servers ? raft::MemberRole::voter : raft::MemberRole::learner;
+  for (std::uint32_t id = 1; id <= machines; ++id) {
+    if (deployment ? !deployment->listed.contains(NodeId{id}) : knobs.spares > 0 && id > knobs.servers) {
+      continue;
+    }
+    const auto role = deployment || id <= knobs.servers ? raft::MemberRole::voter : raft::MemberRole::learner;
     const auto line = wire::parse_server_line(fmt::format("server.{}", id), place_of(NodeId{id}, role));
     ensure(line.has_value(), "a machine's place is a server line");
     lines.push_back(*line);
@@ -57,7 +62,10 @@ std::unique_ptr<Program> ReplicaServer::boot(Counters& counters) {
       std::make_unique<ReplicaProgram>(id(), around(), chronicle_, counters, [this](std::size_t loop) { wake(loop); });
   program_ = program.get();
   loops_ = std::vector<Loop>(around().knobs.client_loops);
-  listed_ = server_lines(around().knobs, all_.size());
+  listed_ = server_lines(around().knobs, all_.size(), deployment());
+  listed_ids_ = replica::listed_ids(listed_);
+  reports_files_ = !deployment() || !deployment()->is_old_release;
+  listings_.emplace(id(), listed_);
   joiners_.emplace(listed_, around().knobs.timing.election_us / 1000);
   later(look_us, [this] { look_after_time(); });
   return program;
@@ -129,7 +137,12 @@ void ReplicaServer::admit() {
     joiners_->pause();
     return;
   }
-  joiners_->set_departed(program_->replica().departed());
+  const bool uses_files = around().knobs.is_managed_by_files && reports_files_;
+  if (uses_files && manage_by_files()) {
+    return;
+  }
+  const std::map<NodeId, std::string>& departed = program_->replica().departed();
+  joiners_->set_departed(uses_files ? listings_->still_listed(departed) : departed);
   joiners_->set_refused(program_->replica().refused_joiners());
   std::optional<replica::Joiners::Step> step =
       joiners_->next(core().configuration(), [this](NodeId id) { return is_linked(id); }, now());
@@ -142,6 +155,56 @@ void ReplicaServer::admit() {
     around().trace.event(id(), "admits", step->words);
   } else {
     joiners_->put_off();
+  }
+}
+
+// The leader's part of R-420, as in server::PeerDesk. Returns whether a retirement has begun.
+bool ReplicaServer::manage_by_files() {
+  if (std::exchange(led_term_, core().term()) != core().term()) {
+    listings_->reset();
+  }
+  const auto report_of = [this](NodeId member) {
+    const ReplicaServer& other = *all_[raw(member) - 1];
+    const std::span<const raft::Progress> peers = core().peers();
+    const auto peer = std::ranges::find(peers, member, &raft::Progress::id);
+    return replica::MemberReport{.is_linked = is_linked(member),
+                                 .has_acknowledged = peer != peers.end() && peer->match() > Index{},
+                                 .listed = other.reports_files_ ? &other.listed_ids_ : nullptr};
+  };
+  listings_->observe(core().configuration(), report_of, now());
+  for (const paxos::Seat& seat :
+       listings_->recalled(core().configuration_at(core().commit_index()).configuration, {})) {
+    ReplicaServer& other = *all_[raw(seat.id) - 1];
+    const bool is_cut = around().network.is_cut(seat.id, id()) || around().network.is_cut(id(), seat.id);
+    if (other.incarnation() == seat.incarnation.high && other.is_serving() && other.reports_files_ && !is_cut) {
+      other.recall();
+    }
+  }
+  const std::optional<replica::Joiners::Step> step = listings_->retire(core().configuration());
+  if (!step) {
+    return false;
+  }
+  check_retirement(step->target);
+  if (!program_->replica().change_members(step->target)) {
+    return false;
+  }
+  ++retirements_;
+  around().trace.event(id(), "retires", step->words);
+  return true;
+}
+
+// R-420, against the files that the running processes have really read, including those that cannot report them.
+void ReplicaServer::check_retirement(const std::vector<raft::Member>& target) const {
+  const std::vector<raft::Member>& members = core().configuration().members;
+  for (const raft::Member& gone : members) {
+    const auto keeps_it = [&](const raft::Member& member) {
+      const std::vector<NodeId>& ids = all_[raw(member.id) - 1]->listed_ids_;
+      return is_linked(member.id) && (member.id == gone.id || std::ranges::find(ids, gone.id) != ids.end());
+    };
+    if (std::ranges::find(target, gone) == target.end() && std::ranges::any_of(members, keeps_it)) {
+      around().judges.violate("R-420",
+                              fmt::format("server {} is retired while it is reachable or listed", raw(gone.id)));
+    }
   }
 }
 

@@ -14,6 +14,7 @@
 #include "base/bytes.hpp"
 #include "base/prng.hpp"
 #include "replica/members/joiners.hpp"
+#include "replica/members/listings.hpp"
 #include "sim/cluster/server.hpp"
 #include "sim/zookeeper/replica_program.hpp"
 
@@ -42,6 +43,8 @@ class ReplicaServer final : public Server {
 
   // Steps by which it, as a leader, has let others in or made room for them.
   [[nodiscard]] std::uint64_t admissions() const { return admissions_; }
+  // Members that it has retired because no file listed them.
+  [[nodiscard]] std::uint64_t retirements() const { return retirements_; }
 
  private:
   struct Arrival {
@@ -89,6 +92,8 @@ class ReplicaServer final : public Server {
   void hear_twin(NodeId id, std::uint64_t incarnation);
   void judge_admission(const std::vector<raft::Member>& target) const;
   void admit();
+  bool manage_by_files();
+  void check_retirement(const std::vector<raft::Member>& target) const;
   [[nodiscard]] bool is_linked(NodeId member) const;
   void send(Connection& connection, Arrival&& arrival);
   void schedule_arrival(MonoTime when, ConnectionId id);
@@ -104,7 +109,12 @@ class ReplicaServer final : public Server {
   ReplicaProgram* program_ = nullptr;  // Of the process that is up.
   std::vector<wire::ServerLine> listed_;
   std::optional<replica::Joiners> joiners_;  // Of that process, too.
+  std::optional<replica::Listings> listings_;
+  std::vector<NodeId> listed_ids_;
+  bool reports_files_ = true;  // False for the old release.
+  Term led_term_{};
   std::uint64_t admissions_ = 0;
+  std::uint64_t retirements_ = 0;
   std::vector<Loop> loops_;
   std::vector<Connection> connections_;
   std::uint64_t last_connection_ = 0;

@@ -172,6 +172,7 @@ void ReplicaWorkload::add_to(Report& report) const {
   for (const ReplicaServer* server : servers_) {
     report.goals["writes refused for memory"] += server->counters().refused_for_memory;
     report.goals["servers let in, or their former selves removed"] += server->admissions();
+    report.goals["members retired because no file lists them"] += server->retirements();
   }
   const auto answered = [this](tree::Status status) {
     const auto found = society_.members_answered.find(status);

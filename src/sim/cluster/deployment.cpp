@@ -1,0 +1,37 @@
+#include "sim/cluster/deployment.hpp"
+
+#include <bit>
+
+#include "raft/quorum.hpp"
+
+namespace quorate::sim {
+
+MachineSet MachineSet::first(unsigned count) {
+  MachineSet set;
+  set.bits_ = (std::uint32_t{1} << count) - 1;
+  return set;
+}
+
+unsigned MachineSet::size() const {
+  return static_cast<unsigned>(std::popcount(bits_));
+}
+
+std::optional<MachineSet> draw_listing(const MachineSet& listed, unsigned machines, Prng& prng) {
+  MachineSet next = listed;
+  std::uint64_t to_remove = prng.below((listed.size() - 1) / 2 + 1);
+  std::uint64_t to_add = prng.below(3);
+  const std::uint64_t offset = prng.below(machines);
+  for (unsigned step = 0; step < machines; ++step) {
+    const NodeId id{1 + static_cast<std::uint32_t>((offset + step) % machines)};
+    if (listed.contains(id) && to_remove > 0) {
+      next.erase(id);
+      --to_remove;
+    } else if (!listed.contains(id) && to_add > 0 && next.size() < raft::voters_max) {
+      next.insert(id);
+      --to_add;
+    }
+  }
+  return next == listed ? std::nullopt : std::optional(next);
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,74 @@
+#include "sim/cluster/supervisor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::sim {
+
+Supervisor::Supervisor(const Surroundings& around, Servers& servers, std::function<void(Server&)> stop)
+    : around_(around), servers_(servers), stop_(std::move(stop)), listed_(MachineSet::first(around.knobs.servers)) {}
+
+bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, std::int64_t pace_us) {
+  const auto is_as_listed = [this](const raft::Member& member) {
+    const Server& server = *servers_[raw(member.id) - 1];
+    return listed_.contains(member.id) && member.role == raft::MemberRole::voter &&
+           member.incarnation_high == server.incarnation() && !server.is_out() && !server.is_in_doubt();
+  };
+  if (is_rolling() || current.members.size() != listed_.size() || !std::ranges::all_of(current.members, is_as_listed)) {
+    return false;
+  }
+  Prng prng(seed);
+  const std::optional<MachineSet> next = draw_listing(listed_, static_cast<unsigned>(servers_.size()), prng);
+  if (!next) {
+    return false;
+  }
+  const auto insert_somewhere = [&](Step step) {
+    steps_.insert(steps_.begin() + static_cast<std::ptrdiff_t>(prng.below(steps_.size() + 1)), step);
+  };
+  std::vector<Step> upgrades;
+  for (const auto& server : servers_) {
+    if (listed_.contains(server->id()) || next->contains(server->id())) {
+      const bool is_old_release = next->contains(server->id()) && prng.chance(1, 8);
+      insert_somewhere({.server = server->id(), .is_old_release = is_old_release});
+      if (is_old_release) {
+        upgrades.push_back({.server = server->id()});
+      }
+    }
+  }
+  steps_.insert(steps_.begin(), upgrades.begin(), upgrades.end());
+  listed_ = *next;
+  roll(pace_us);
+  return true;
+}
+
+void Supervisor::roll(std::int64_t pace_us) {
+  if (is_rolling()) {
+    take_step();
+  }
+  if (is_rolling()) {
+    around_.scheduler.after(pace_us, [this, pace_us] { roll(pace_us); });
+  }
+}
+
+void Supervisor::take_step() {
+  const Step step = steps_.back();
+  steps_.pop_back();
+  Server& server = *servers_[raw(step.server) - 1];
+  if (listed_.contains(step.server)) {
+    around_.trace.event(step.server, "files", step.is_old_release ? "edited, old release" : "edited");
+    off_.erase(step.server);
+    server.deploy({.listed = listed_, .is_old_release = step.is_old_release});
+  } else {
+    around_.trace.event(step.server, "files", "switched off");
+    off_.insert(step.server);
+  }
+  stop_(server);
+}
+
+void Supervisor::finish() {
+  while (is_rolling()) {
+    take_step();
+  }
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,52 @@
+#pragma once
+
+// A chart or supervisor that manages a simulated cluster by its configuration files (F-507). It edits the server lines,
+// restarts the servers one at a time, and switches off the machines that are no longer listed. It never talks to the
+// cluster, so the run converges only if the leader retires those machines by itself.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "raft/configuration.hpp"
+#include "sim/cluster/deployment.hpp"
+#include "sim/cluster/server.hpp"
+
+namespace quorate::sim {
+
+class Supervisor {
+ public:
+  using Servers = std::vector<std::unique_ptr<Server>>;
+
+  // `stop` ends a server's process; whoever starts stopped servers asks is_switched_off() first.
+  Supervisor(const Surroundings& around, Servers& servers, std::function<void(Server&)> stop);
+
+  // Starts one edit, drawn from `seed`, with `pace_us` between two restarts. `current` is the leader's settled
+  // configuration. False: the previous edit has not taken effect yet, or a member has lost data.
+  bool edit(const raft::Configuration& current, std::uint64_t seed, std::int64_t pace_us);
+  // Completes the edit under way at once, and upgrades servers of the old release.
+  void finish();
+
+  [[nodiscard]] bool is_rolling() const { return !steps_.empty(); }
+  [[nodiscard]] bool is_listed(NodeId id) const { return listed_.contains(id); }
+  [[nodiscard]] bool is_switched_off(NodeId id) const { return off_.contains(id); }
+
+ private:
+  struct Step {
+    NodeId server{};
+    bool is_old_release = false;
+  };
+  void roll(std::int64_t pace_us);
+  void take_step();
+
+  Surroundings around_;
+  Servers& servers_;
+  std::function<void(Server&)> stop_;
+  MachineSet listed_;
+  MachineSet off_;
+  std::vector<Step> steps_;  // The last one is next.
+};
+
+}  // namespace quorate::sim
