@@ -125,7 +125,8 @@ int run(const UpArguments& arguments) {
                                                .servers = arguments.servers,
                                                .client_port = arguments.client_port,
                                                .peer_port = arguments.peer_port,
-                                               .settings = arguments.settings},
+                                               .settings = arguments.settings,
+                                               .first = up::find_first_server(directory)},
                                               up::count_servers(directory));
   if (!layout) {
     return complain(layout.error(), ExitCode::invalid_config);

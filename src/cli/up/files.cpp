@@ -44,7 +44,6 @@ Result<void> write(const std::string& directory, const std::string& name, const 
   return {};
 }
 
-// In the configuration of server 1, which is there whatever became of the others' directories.
 int count_server_lines(const std::string& path) {
   std::ifstream file(path);
   int count = 0;
@@ -80,11 +79,27 @@ Result<void> write_files_of(const Layout& layout, const Place& place) {
 
 }  // namespace
 
+FirstServer find_first_server(const std::string& base) {
+  std::error_code error;
+  if (!says_something(base + "/zoo.cfg") && std::filesystem::is_directory(directory_of(base, 1), error)) {
+    return FirstServer::in_subdirectory;
+  }
+  // Damaged data and ZooKeeper's data count too: the server has to report them, and not start empty beside them.
+  for (const char* name : {"zoo.cfg", "myid", "identity", "log", "snapshots", "version-2"}) {
+    if (std::filesystem::exists(base + "/" + name, error)) {
+      return FirstServer::in_base;
+    }
+  }
+  return FirstServer::nowhere;
+}
+
 int count_servers(const std::string& base) {
-  const std::string config = base + "/zoo.cfg";
-  const bool is_own = first_line(config) == config_mark;
-  int count = is_own ? std::max(1, count_server_lines(config)) : 0;
-  // Any of them may have lost its disk.
+  // Any of them may have lost its disk: the first configuration that is left lists them all.
+  int count = 0;
+  for (int number = 0; number <= servers_max && count == 0; ++number) {
+    const std::string config = (number == 0 ? base : directory_of(base, number)) + "/zoo.cfg";
+    count = first_line(config) == config_mark ? std::max(1, count_server_lines(config)) : 0;
+  }
   for (int number = 2; number <= servers_max; ++number) {
     std::error_code error;
     count = std::filesystem::is_directory(directory_of(base, number), error) ? std::max(count, number) : count;

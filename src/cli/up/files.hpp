@@ -9,6 +9,8 @@
 
 namespace quorate::cli::up {
 
+FirstServer find_first_server(const std::string& base);
+
 // How many servers quorate up ran in `base` the last time; 0: none yet, though `quorate serve` may have run one there.
 int count_servers(const std::string& base);
 

@@ -25,6 +25,25 @@ TEST(Files, tell_how_many_servers_there_were) {
   std::filesystem::remove_all(directory);
 }
 
+TEST(Files, server_1_stays_where_it_is) {
+  std::array<char, 64> name{"/tmp/quorate-up-test-XXXXXX"};
+  const std::string directory = ::mkdtemp(name.data());
+  for (const FirstServer first : {FirstServer::in_base, FirstServer::in_subdirectory}) {
+    std::filesystem::remove_all(directory);
+    EXPECT_EQ(find_first_server(directory), FirstServer::nowhere);
+    const Result<Layout> layout =
+        plan_layout({.directory = directory, .servers = 3, .peer_port = {}, .settings = {}, .first = first}, 0);
+    ASSERT_TRUE(layout && write_files(*layout));
+    EXPECT_EQ(layout->servers[0].directory, first == FirstServer::in_base ? directory : directory + "/server1");
+    EXPECT_EQ(find_first_server(directory), first);
+    EXPECT_EQ(count_servers(directory), 3);
+  }
+  std::filesystem::remove_all(directory + "/server1");
+  std::filesystem::remove_all(directory + "/server3");
+  EXPECT_EQ(count_servers(directory), 3);
+  std::filesystem::remove_all(directory);
+}
+
 TEST(Files, that_a_full_disk_has_left_empty_are_written_anew) {
   std::array<char, 64> name{"/tmp/quorate-up-test-XXXXXX"};
   const std::string directory = ::mkdtemp(name.data());

@@ -21,7 +21,7 @@ std::unexpected<Error> wrong(std::string text) {
 }  // namespace
 
 std::string directory_of(const std::string& base, int number) {
-  return number == 1 ? base : fmt::format("{}/server{}", base, number);
+  return fmt::format("{}/server{}", base, number);
 }
 
 Result<Layout> plan_layout(const Wishes& wishes, int found) {
@@ -29,12 +29,14 @@ Result<Layout> plan_layout(const Wishes& wishes, int found) {
   if (count < 1 || count > servers_max) {
     return wrong(fmt::format("--servers: {} is not a number from 1 to {}", count, servers_max));
   }
+  const bool is_in_base = wishes.first == FirstServer::in_base || (wishes.first == FirstServer::nowhere && count == 1);
+  const std::string first = is_in_base ? wishes.directory : directory_of(wishes.directory, 1);
   if (count < found) {
     return wrong(
         fmt::format("{0} holds a cluster of {1} servers, which may not work with {2}: omit --servers, or use another "
                     "--data-dir. To shrink it, run quorate members remove, stop the cluster, and delete {0}/serverN "
-                    "and its line in {0}/zoo.cfg",
-                    wishes.directory, found, count));
+                    "and its line in {3}/zoo.cfg",
+                    wishes.directory, found, count, first));
   }
   const int peer_port = wishes.peer_port ? *wishes.peer_port : wishes.client_port + peer_distance;
   const int port_last = std::max<int>(wishes.client_port, peer_port + election_distance) + count - 1;
@@ -50,7 +52,7 @@ Result<Layout> plan_layout(const Wishes& wishes, int found) {
   for (int number = 1; number <= count; ++number) {
     const int offset = number - 1;
     layout.servers.push_back({.number = number,
-                              .directory = directory_of(wishes.directory, number),
+                              .directory = number == 1 ? first : directory_of(wishes.directory, number),
                               .client_port = static_cast<std::uint16_t>(wishes.client_port + offset),
                               .peer_port = static_cast<std::uint16_t>(peer_port + offset),
                               .election_port = static_cast<std::uint16_t>(peer_port + election_distance + offset)});

@@ -29,15 +29,20 @@ struct Layout {
   std::string super_digest;           // Of who may do everything; empty: nobody.
 };
 
+// Where server 1 has its data so far. It stays there. In a new directory each server of a cluster gets a subdirectory,
+// and a single server uses the directory itself, as `quorate serve` does.
+enum class FirstServer : std::uint8_t { nowhere, in_base, in_subdirectory };
+
 struct Wishes {
-  std::string directory;       // Absolute. Server 1 has its data right here, as `quorate serve` would.
+  std::string directory;       // Absolute.
   std::optional<int> servers;  // Not said: as many as there were, three at the first time.
   std::uint16_t client_port = 2181;
   std::optional<std::uint16_t> peer_port;  // Not said: as far from the client port as ZooKeeper's 2888 from its 2181.
   std::vector<std::string> settings;
+  FirstServer first = FirstServer::nowhere;
 };
 
-// The directory of server `number`.
+// The subdirectory of `base` for server `number`.
 std::string directory_of(const std::string& base, int number);
 
 // `found`: how many servers there were, from 0. An error names the option to change.

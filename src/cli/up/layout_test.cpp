@@ -13,10 +13,10 @@ Layout plan(const Wishes& wishes, int found = 0) {
   return layout.value_or(Layout{});
 }
 
-TEST(Layout, three_servers_take_zookeepers_ports_and_the_first_one_the_directory_itself) {
+TEST(Layout, three_servers_take_zookeepers_ports_and_sibling_directories) {
   const Layout layout = plan({.directory = "/data", .servers = {}, .peer_port = {}, .settings = {}});
   ASSERT_EQ(layout.servers.size(), 3U);
-  EXPECT_EQ(layout.servers[0].directory, "/data");  // Where quorate serve had it: that one server goes on as the first.
+  EXPECT_EQ(layout.servers[0].directory, "/data/server1");
   EXPECT_EQ(layout.servers[2].directory, "/data/server3");
   EXPECT_EQ(layout.servers[2].client_port, 2183);
   EXPECT_EQ(layout.servers[2].peer_port, 2890);
