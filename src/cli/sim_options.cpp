@@ -5,8 +5,8 @@
 #include <charconv>
 #include <fmt/format.h>
 #include <map>
-#include <thread>
 
+#include "server/process/process_facts.hpp"
 #include "sim/campaign.hpp"
 
 namespace quorate::cli {
@@ -63,13 +63,14 @@ std::map<std::string, sim::ProgramKind> programs() {
 void add_plan_options(CLI::App& command, SimOptions& options, CLI::Option* seed) {
   command.add_option("--profile", options.plan.profile, profile_help())->check(judge_profile)->capture_default_str();
   command
-      .add_option("--program", options.plan.program,
-                  "What the simulated servers run\n"
-                  "registers: the Raft core with a few registers\n"
-                  "replica: a whole server except its sockets, with ZooKeeper protocol clients\n"
-                  "founding: cluster bootstrap; uses the same faults in every profile")
-      ->transform(CLI::CheckedTransformer(programs()))
-      ->capture_default_str();
+      .add_option_function<std::string>(
+          "--program", [&options](const std::string& name) { options.plan.program = programs().at(name); },
+          "What the simulated servers run\n"
+          "registers: the Raft core with a few registers\n"
+          "replica: a whole server except its sockets, with ZooKeeper protocol clients\n"
+          "founding: cluster bootstrap; uses the same faults in every profile")
+      ->check(CLI::IsMember(programs()))
+      ->default_str(std::string(sim::name_of(options.plan.program)));
   command.add_option("--servers", options.plan.servers, "Initial number of voters; 0: chosen by the seed")
       ->check(number_between(0, 7))
       ->capture_default_str();
@@ -129,7 +130,7 @@ std::optional<std::vector<std::size_t>> parse_positions(std::string_view text) {
 }
 
 void add_sim_options(CLI::App& command, SimOptions& options) {
-  options.jobs = std::clamp(std::thread::hardware_concurrency(), 1U, 256U);
+  options.jobs = static_cast<unsigned>(std::clamp<std::size_t>(server::usable_processors(), 1, 256));
   CLI::Option* seed = command.add_option("--seed", options.seed, "Run one seed")->check(number_between(0, UINT64_MAX));
   CLI::Option* seeds = command.add_option("--seeds", options.seeds, "Run a range of seeds, A..B");
   seeds

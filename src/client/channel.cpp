@@ -85,7 +85,7 @@ Result<std::vector<net::Address>> resolve_servers(std::string_view servers) {
     }
     const Result<std::vector<net::Address>> found = net::resolve(parsed->host, parsed->port);
     if (found) {
-      addresses.push_back(found->front());
+      addresses.insert(addresses.end(), found->begin(), found->end());  // The server may listen on any one of them.
     } else {
       unknown = found.error();
     }

@@ -14,6 +14,8 @@
 #include <unistd.h>
 #include <utility>
 
+#include "base/utf8.hpp"
+
 namespace quorate::server {
 
 namespace {
@@ -89,18 +91,10 @@ void log(spdlog::level::level_enum level, std::string_view line) {
 
 // Bytes of the well-formed UTF-8 sequence at the start; 0 if there is none.
 std::size_t utf8_length(std::string_view text) {
-  const auto byte = [text](std::size_t at) { return at < text.size() ? static_cast<unsigned char>(text[at]) : 0U; };
-  const auto follows = [&byte](std::size_t at) { return (byte(at) & 0xC0U) == 0x80U; };
-  if (byte(0) < 0x80) {
-    return 1;
-  }
-  if (byte(0) >= 0xC2 && byte(0) <= 0xDF) {
-    return follows(1) ? 2 : 0;
-  }
-  if (byte(0) >= 0xE0 && byte(0) <= 0xEF) {
-    return follows(1) && follows(2) ? 3 : 0;
-  }
-  return byte(0) >= 0xF0 && byte(0) <= 0xF4 && follows(1) && follows(2) && follows(3) ? 4 : 0;
+  const auto lead = static_cast<unsigned char>(text.front());
+  const std::string_view sequence = text.substr(0, lead < 0x80 ? 1 : lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4);
+  std::string repaired;
+  return as_utf8(sequence, repaired).data() == sequence.data() ? sequence.size() : 0;
 }
 
 }  // namespace

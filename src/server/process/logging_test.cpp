@@ -38,6 +38,14 @@ TEST(logging, control_characters_and_broken_text_are_escaped) {
   }
 }
 
+TEST(logging, only_valid_utf8_is_passed_on) {
+  EXPECT_EQ(escape_line("\xED\xA0\x80", LogFormat::json), R"(\\xed\\xa0\\x80)") << "a surrogate";
+  EXPECT_EQ(escape_line("\xE0\x80\xAF", LogFormat::json), R"(\\xe0\\x80\\xaf)") << "an overlong form";
+  EXPECT_EQ(escape_line("\xF0\x80\x80\xAF", LogFormat::text), R"(\xf0\x80\x80\xaf)") << "an overlong form";
+  EXPECT_EQ(escape_line("\xF4\x90\x80\x80", LogFormat::text), R"(\xf4\x90\x80\x80)") << "above U+10FFFF";
+  EXPECT_EQ(escape_line("\xEF\xBF\xBD\xF4\x8F\xBF\xBF", LogFormat::json), "\xEF\xBF\xBD\xF4\x8F\xBF\xBF");
+}
+
 TEST(logging, overlong_lines_are_cut) {
   for (const LogFormat format : {LogFormat::text, LogFormat::json}) {
     const std::string line = escape_line(std::string(1'000'000, '\n'), format);

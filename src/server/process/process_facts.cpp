@@ -88,7 +88,8 @@ std::uint64_t usable_memory() {
     limits.push_back(group + "/memory.limit_in_bytes");
   }
   for (const std::string& group : control_groups()) {
-    limits.push_back(group + "/memory.max");  // "max": no limit.
+    limits.push_back(group + "/memory.max");   // "max": no limit.
+    limits.push_back(group + "/memory.high");  // Above it the kernel throttles the process.
   }
   rlimit space{};
   if (::getrlimit(RLIMIT_AS, &space) == 0 && space.rlim_cur != RLIM_INFINITY) {

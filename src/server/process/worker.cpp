@@ -10,6 +10,8 @@
 #include <unistd.h>
 #include <utility>
 
+#include "server/process/process_facts.hpp"
+
 namespace quorate::server {
 
 namespace {
@@ -71,7 +73,7 @@ void run_in_parallel(std::vector<std::function<void()>>& tasks) {
       tasks[mine]();
     }
   };
-  const std::size_t wanted = std::min<std::size_t>(std::max(1U, std::thread::hardware_concurrency()), tasks.size());
+  const std::size_t wanted = std::min(usable_processors(), tasks.size());
   std::vector<std::thread> threads;
   for (std::size_t count = 1; count < wanted && add_thread(threads, work); ++count) {
   }
