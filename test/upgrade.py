@@ -50,7 +50,12 @@ class Upgrade:
         return "; ".join(said)
 
     def level_rises(self):
-        waiting.until(lambda: {level(member) for member in self.cluster} == {self.before + 1}, 10, "the level is raised everywhere")
+        def is_raised():
+            levels = {level(member) for member in self.cluster}
+            return len(levels) == 1 and (levels.pop() or 0) > self.before
+
+        waiting.until(is_raised, 10, "the level is raised everywhere")
+        self.after = level(self.cluster.leader())
 
     def old_one_is_refused(self):
         """What it could misread it does not touch: neither its own directory, nor the others' log with an empty one."""
@@ -59,7 +64,7 @@ class Upgrade:
         member.binary = os.path.abspath(self.options.quorate)
         member.launch()
         cases.same(member.process.wait(30), NEWER_FORMAT, "exit code of the old version, on data that it cannot read")
-        check("feature level 2" in member.log_tail(), f"it does not say why:\n{member.log_tail()}")
+        check(f"feature level {self.after}" in member.log_tail(), f"it does not say why:\n{member.log_tail()}")
         directory = sorted(path.name for path in member.data.iterdir())
         member.binary = self.options.next
         member.start()

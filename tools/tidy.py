@@ -26,6 +26,10 @@ IMPURE = re.compile(
     r"sys/[^>]*|unistd\.h|fcntl\.h|netinet/[^>]*|arpa/[^>]*|poll\.h|pthread\.h|time\.h)>"
     r"|_clock::now|random_device|\bstd::thread\b|\bgettimeofday\b|\bclock_gettime\b"
 )
+SERVER_ID_MISUSE = re.compile(
+    r"NodeId(?: \w+)?\{(?:static_cast<std::uint32_t>|\w+\.id\})"
+    r"|raw\([\w.>()-]*(?:leader_?|leader\(\)|vote|self_?|node|server|peer|successor|[.>]id)\) [=!]= 0\b"
+)
 ASSERTION = re.compile(r"\b(?:ensure|fail)\(")
 ASSERTING = {"raft"}  # Rooms with at least one assertion a function on average, in their .cpp files.
 THREADS = re.compile(r"\bstd::j?thread\b")
@@ -221,6 +225,10 @@ def check_source(path, relative, allowed, pure, report):
             report(relative, number, "the simulator runs in its own world: no clock, thread, file or socket")
         if room and room not in THREAD_HOMES and not test and THREADS.search(code):
             report(relative, number, "threads start in server and cli only")
+        if room and room != "sim" and not test and SERVER_ID_MISUSE.search(code):
+            report(relative, number, "server ids have 64 bits and may be 0: use node_id(n), and compare with NodeId{}")
+        if "hardware_concurrency" in code:
+            report(relative, number, "hardware_concurrency ignores CPU quotas: use server::usable_processors()")
         macro = MACRO.match(line)
         if macro and macro.group(1) not in MACROS_ALLOWED:
             report(relative, number, f"a macro of our own: {macro.group(1)}")

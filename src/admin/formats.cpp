@@ -310,7 +310,8 @@ std::string format_mntr(const ServerStatus& server, const Metrics* metrics) {
       case Metric::Kind::gauge:
       case Metric::Kind::counter:
         fmt::format_to(append, "zk_{}{}\t{}\n", metric.name,
-                       raw(metric.server) == 0 ? std::string() : fmt::format("_{}", raw(metric.server)), metric.value);
+                       metric.server == NodeId{} ? std::string() : fmt::format("_{}", raw(metric.server)),
+                       metric.value);
         break;
       case Metric::Kind::fraction:
         fmt::format_to(append, "zk_{}\t{}\n", metric.name, decimal(metric.numerator, metric.denominator));

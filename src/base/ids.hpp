@@ -2,6 +2,8 @@
 
 // Ids that cannot be mixed: scoped enums cost nothing, hash and order for free, and refuse arithmetic.
 
+#include <bit>
+#include <compare>
 #include <cstdint>
 #include <utility>
 
@@ -11,7 +13,7 @@ enum class Term : std::uint64_t {};
 enum class Index : std::uint64_t {};     // Position in the replicated log; the first entry has 1, 0 means none.
 enum class Zxid : std::int64_t {};       // base + Index (design chapter 5); what clients see.
 enum class SessionId : std::int64_t {};  // 0 means none.
-enum class NodeId : std::uint32_t {};    // A server's id ("myid"), 1 to 254; 0 means none.
+enum class NodeId : std::uint64_t {};    // A server; NodeId{} means none. See node_id().
 enum class WallTime : std::int64_t {};   // Milliseconds since 1970, from a leader's clock; stamped into entries.
 enum class MonoTime : std::int64_t {};   // Microseconds of a clock that never goes back; never leaves its server.
 
@@ -36,14 +38,56 @@ constexpr std::int64_t raw(Zxid zxid) {
 constexpr std::int64_t raw(SessionId id) {
   return std::to_underlying(id);
 }
-constexpr std::uint32_t raw(NodeId id) {
-  return std::to_underlying(id);
-}
 constexpr std::int64_t raw(WallTime time) {
   return std::to_underlying(time);
 }
 constexpr std::int64_t raw(MonoTime time) {
   return std::to_underlying(time);
+}
+
+// A server id ("myid") is 0 to 2^63 - 1, as in ZooKeeper. Memory and all formats use 0 for "no server", so server 0 is
+// encoded as 2^63, and every other id as itself.
+inline constexpr std::uint64_t server_id_max = INT64_MAX;
+
+// The server that has this id, which is at most server_id_max.
+constexpr NodeId node_id(std::uint64_t server_id) {
+  return NodeId{server_id == 0 ? server_id_max + 1 : server_id};
+}
+// The id as operators write and read it. It is 0 for server 0 and for none: to test for none, compare with NodeId{}.
+constexpr std::uint64_t raw(NodeId id) {
+  return std::to_underlying(id) & server_id_max;
+}
+// The value that files and peer messages hold; NodeId{value} reads it back.
+constexpr std::uint64_t encoded(NodeId id) {
+  return std::to_underlying(id);
+}
+constexpr bool is_server(NodeId id) {
+  return id != NodeId{} && encoded(id) <= server_id_max + 1;
+}
+
+// Servers are ordered by their ids, as server lines are: none, 0, 1, 2, ... Compilers prefer the built-in comparisons
+// of an enum to ones derived from <=>, so each is declared.
+constexpr std::strong_ordering operator<=>(NodeId a, NodeId b) {
+  return std::rotl(encoded(a), 1) <=> std::rotl(encoded(b), 1);
+}
+constexpr bool operator<(NodeId a, NodeId b) {
+  return std::rotl(encoded(a), 1) < std::rotl(encoded(b), 1);
+}
+constexpr bool operator>(NodeId a, NodeId b) {
+  return b < a;
+}
+constexpr bool operator<=(NodeId a, NodeId b) {
+  return !(b < a);
+}
+constexpr bool operator>=(NodeId a, NodeId b) {
+  return !(a < b);
+}
+
+// Ids 1 to 254 fit into one byte, and every version reads them. The others are "extended": they have longer encodings
+// and need feature level 2 (docs/internals/formats/server-ids.md).
+inline constexpr std::uint64_t short_id_max = 254;
+constexpr bool is_extended(NodeId id) {
+  return encoded(id) > short_id_max;
 }
 
 // later - earlier, in microseconds.

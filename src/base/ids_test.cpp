@@ -1,9 +1,11 @@
 #include "base/ids.hpp"
 
+#include <algorithm>
 #include <concepts>
 #include <cstdint>
 #include <gtest/gtest.h>
 #include <type_traits>
+#include <vector>
 
 namespace quorate {
 namespace {
@@ -19,7 +21,7 @@ static_assert(!std::convertible_to<std::uint64_t, Index> && !std::convertible_to
 static_assert(!comparable<Index, Term> && !comparable<Zxid, SessionId> && !comparable<WallTime, MonoTime>);
 static_assert(!addable<Index> && !addable<Zxid>);
 static_assert(comparable<Index, Index> && comparable<Zxid, Zxid>);
-static_assert(sizeof(NodeId) == 4 && sizeof(Zxid) == 8);
+static_assert(sizeof(NodeId) == 8 && sizeof(Zxid) == 8);
 
 TEST(ids, next_and_previous_are_neighbours) {
   EXPECT_EQ(next(Index{41}), Index{42});
@@ -43,6 +45,23 @@ TEST(ids, monotonic_time_counts_microseconds) {
   EXPECT_EQ(after_ms(start, 7), MonoTime{1'007'000});
   EXPECT_EQ(elapsed_us(start, after_ms(start, 3)), 3000);
   EXPECT_EQ(elapsed_us(after_ms(start, 3), start), -3000);
+}
+
+struct Holder {
+  NodeId id;
+  friend auto operator<=>(const Holder&, const Holder&) = default;
+};
+
+TEST(ids, server_0_is_a_server_and_the_first_one) {
+  EXPECT_TRUE(is_server(node_id(0)));
+  EXPECT_FALSE(is_server(NodeId{}));
+  const std::vector<NodeId> ascending{NodeId{}, node_id(0), node_id(1), node_id(255), node_id(server_id_max)};
+  std::vector<NodeId> sorted(ascending.rbegin(), ascending.rend());
+  std::ranges::sort(sorted);
+  EXPECT_EQ(sorted, ascending);
+  EXPECT_EQ(raw(sorted[1]), 0U);
+  EXPECT_EQ(raw(sorted[4]), server_id_max);
+  EXPECT_LT(Holder{node_id(0)}, Holder{node_id(1)}) << "defaulted comparisons use the same order";
 }
 
 }  // namespace

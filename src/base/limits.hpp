@@ -25,6 +25,6 @@ inline constexpr std::size_t batch_bytes_max = batch_bytes_soft + entry_bytes_ma
 static_assert(batch_bytes_max < (std::size_t{1} << 31));
 
 inline constexpr std::size_t password_bytes = 16;
-inline constexpr std::uint32_t node_id_max = 254;  // The top byte of session ids; 255 marks TTL owners (protocol 1.6).
+inline constexpr std::size_t servers_max = 254;  // In one cluster, observers included.
 
 }  // namespace quorate::limits

@@ -12,13 +12,27 @@
 #include "server/config/config.hpp"
 #include "server/config/settings.hpp"
 #include "server/process/exit_codes.hpp"
+#include "server/process/logging.hpp"
+#include "server/startup/start_check.hpp"
 
 namespace quorate::cli {
 
 namespace {
 
+// A file may hold any bytes: they are shown as the log shows them.
+void print_line(const std::string& line, std::FILE* to) {
+  std::fputs((server::escape_line(line, server::LogFormat::text) + "\n").c_str(), to);
+}
+
 int check(const ConfigArguments& arguments) {
-  const server::ConfigReading reading = read_configuration(arguments);
+  server::ConfigReading reading = read_configuration(arguments);
+  server::resolve_machine_defaults(reading);
+  server::ExitCode code = server::ExitCode::invalid_config;
+  if (reading.is_usable()) {
+    const server::StartCheck start = server::check_start(reading.config);
+    code = start.code;
+    reading.findings.insert(reading.findings.end(), start.findings.begin(), start.findings.end());
+  }
   std::size_t widest_name = 0;
   std::size_t widest_value = 0;
   for (const server::Effective& each : reading.effective) {
@@ -26,22 +40,23 @@ int check(const ConfigArguments& arguments) {
     widest_value = std::max(widest_value, std::min<std::size_t>(each.value.size(), 40));
   }
   for (const server::Effective& each : reading.effective) {
-    std::fputs(
-        fmt::format("{:<{}}  {:<{}}  {}\n", each.setting->name, widest_name, each.value, widest_value, each.origin)
-            .c_str(),
-        stdout);
+    const bool has_effect =
+        each.setting->effect == server::Effect::active || each.setting->effect == server::Effect::implied;
+    print_line(fmt::format("{:<{}}  {:<{}}  {}{}", each.setting->name, widest_name, each.value, widest_value,
+                           each.origin, has_effect ? "" : " (no effect)"),
+               stdout);
   }
   for (const server::Finding& finding : reading.findings) {
-    std::fputs((server::describe(finding) + "\n").c_str(), stderr);
+    print_line(server::describe(finding), stderr);
   }
-  return static_cast<int>(reading.is_usable() ? server::ExitCode::stopped : server::ExitCode::invalid_config);
+  return static_cast<int>(code);
 }
 
 }  // namespace
 
 void add_check_config(CLI::App& app, int& exit_code) {
-  CLI::App* command =
-      app.add_subcommand("check-config", "Show the effective settings and their sources; exit 2 if they are invalid");
+  CLI::App* command = app.add_subcommand(
+      "check-config", "Show the effective settings and their sources; exit with the code that serve would fail with");
   const std::shared_ptr<ConfigArguments> arguments = add_config_arguments(*command);
   auto markdown = std::make_shared<bool>(false);
   command->add_flag("--markdown", *markdown, "Print the settings reference as Markdown instead");

@@ -43,20 +43,30 @@ Digests parse_digests(const std::string& answer) {
   return digests;
 }
 
-Comparison compare(const std::map<std::uint64_t, Digests>& servers) {
+Comparison compare(const std::map<std::uint64_t, std::optional<Digests>>& servers) {
   Comparison comparison;
+  comparison.is_too_early = !servers.empty() && std::ranges::all_of(servers, [](const auto& each) {
+    return each.second.has_value();
+  }) && std::ranges::count_if(servers, [](const auto& each) { return each.second && !each.second->empty(); }) <= 1;
   for (const auto& [server, digests] : servers) {
     comparison.text += fmt::format("server {}: ", server);
-    std::string words =
-        digests.empty() ? "no digest: the server is down, has just started, or lacks `hash` in 4lw.commands.whitelist"
-                        : "";
+    if (!digests || digests->empty()) {
+      comparison.text +=
+          digests ? "no digest yet: a server keeps one every 128 changes\n"
+                  : "no digest: the server is down, is not serving, or lacks `hash` in 4lw.commands.whitelist\n";
+      continue;
+    }
+    std::string words;
     for (const auto& [other, others] : servers) {
-      const std::optional<std::int64_t> common = newest_common(digests, others);
-      if (other == server || !common) {
+      if (other == server || !others) {
+        continue;
+      }
+      const std::optional<std::int64_t> common = newest_common(*digests, *others);
+      if (!common) {
         continue;
       }
       comparison.is_shown = true;
-      const std::optional<std::int64_t> difference = first_difference(digests, others);
+      const std::optional<std::int64_t> difference = first_difference(*digests, *others);
       comparison.differs = comparison.differs || difference;
       words += words.empty() ? "" : ", ";
       words += difference ? fmt::format("DIFFERS from server {} at zxid 0x{:x}", other, *difference)

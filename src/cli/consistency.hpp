@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "net/address.hpp"
@@ -21,8 +22,9 @@ struct Comparison {
   std::string text;       // For people, a line for each server.
   bool is_shown = false;  // Two servers at least have a digest at one zxid.
   bool differs = false;
+  bool is_too_early = false;  // Every server has answered, and at most one has a digest yet.
 };
 // By number of the server; whoever did not answer has none.
-[[nodiscard]] Comparison compare(const std::map<std::uint64_t, Digests>& servers);
+[[nodiscard]] Comparison compare(const std::map<std::uint64_t, std::optional<Digests>>& servers);
 
 }  // namespace quorate::cli

@@ -17,12 +17,13 @@ namespace {
 constexpr std::int64_t patience_ms = 1000;
 constexpr std::size_t answer_bytes_max = 65536;
 
-std::uint64_t number_in(const std::string& conf) {
+std::optional<std::uint64_t> number_in(const std::string& conf) {
   constexpr std::string_view key = "\nserverId=";
   const std::size_t at = conf.find(key);
   std::uint64_t number = 0;
-  if (at != std::string::npos) {
-    std::from_chars(conf.data() + at + key.size(), conf.data() + conf.size(), number);
+  if (at == std::string::npos ||
+      std::from_chars(conf.data() + at + key.size(), conf.data() + conf.size(), number).ec != std::errc{}) {
+    return std::nullopt;
   }
   return number;
 }
@@ -58,7 +59,7 @@ std::string ask_word(const net::Address& server, const std::string& word) {
   return answer;
 }
 
-std::uint64_t ask_number(const net::Address& server) {
+std::optional<std::uint64_t> ask_number(const net::Address& server) {
   return number_in(ask_word(server, "conf"));
 }
 

@@ -13,14 +13,14 @@ namespace quorate::cli {
 
 struct Leader {
   net::Address address;
-  std::uint64_t number = 0;  // 0: its whitelist does not let `conf` tell.
+  std::optional<std::uint64_t> number;  // None: its whitelist does not let `conf` tell.
 };
 
 // The answer to a four-letter word; empty: none within a second.
 [[nodiscard]] std::string ask_word(const net::Address& server, const std::string& word);
 
-// 0: it does not answer, or its whitelist does not let `conf` tell.
-[[nodiscard]] std::uint64_t ask_number(const net::Address& server);
+// None: it does not answer, or its whitelist does not let `conf` tell.
+[[nodiscard]] std::optional<std::uint64_t> ask_number(const net::Address& server);
 
 // Each is given a second to answer. nullopt: none says so.
 [[nodiscard]] std::optional<Leader> find_leader(const std::vector<net::Address>& servers);

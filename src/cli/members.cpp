@@ -80,6 +80,7 @@ std::string explain(std::int32_t error) {
         ": a cluster needs 2 to {} participants (1 is allowed with standaloneEnabled=false), each with a unique id and "
         "unique ports",
         raft::voters_max);
+    text += "; an id of 0 or above 254 needs feature level 2 (zk_feature_level in mntr), so upgrade every member first";
   } else if (error == no_quorum) {
     text += ": a majority of the new members must be running, and a joining server must catch up; see the leader's log";
   } else if (error == unimplemented) {
@@ -119,13 +120,19 @@ std::optional<wire::ServerLine> find_member(const std::string& members, std::uin
 }
 
 int show_members(const std::string& members) {
-  std::string table = fmt::format("{:<8}{:<13}{:<30}{}\n", "server", "role", "for servers", "for clients");
+  std::size_t width = 8;
+  for (const std::string& line : lines_of(members)) {
+    if (const auto member = parse_member(line)) {
+      width = std::max(width, std::to_string(member->id).size() + 2);
+    }
+  }
+  std::string table = fmt::format("{:<{}}{:<13}{:<30}{}\n", "server", width, "role", "for servers", "for clients");
   for (const std::string& line : lines_of(members)) {
     if (const auto member = parse_member(line)) {
       const wire::ServerAddress& address = member->addresses.front();
       const std::string clients =
           member->has_client ? fmt::format("{}:{}", member->client_host, member->client_port) : "as in its own file";
-      table += fmt::format("{:<8}{:<13}{:<30}{}\n", member->id, member->observer ? "observer" : "participant",
+      table += fmt::format("{:<{}}{:<13}{:<30}{}\n", member->id, width, member->observer ? "observer" : "participant",
                            fmt::format("{}:{}", address.host, address.quorum_port), clients);
     } else if (line.starts_with("version=")) {
       table += fmt::format("version {}\n", line.substr(line.find('=') + 1));
@@ -295,20 +302,33 @@ std::vector<net::Address> addresses_in(const std::string& members, std::optional
   return found;
 }
 
+// None: the server is down, does not serve, or does not allow `hash`. Before its first digest a server answers `hash`
+// with nothing, as one that is down does, so `srvr` tells the two apart.
+std::optional<Digests> ask_digests(const net::Address& server) {
+  if (!ask_word(server, "srvr").contains("Mode: ")) {
+    return std::nullopt;
+  }
+  const std::string answer = ask_word(server, "hash");
+  Digests digests = parse_digests(answer);
+  return answer.empty() || !digests.empty() ? std::optional(std::move(digests)) : std::nullopt;
+}
+
 // Whether they hold the same state. The line of a member may not tell where clients find it, and --servers
 // does.
 int check(const Target& target, const std::string& members) {
-  std::map<std::uint64_t, Digests> servers;
+  std::map<std::uint64_t, std::optional<Digests>> servers;
   for (const std::string& line : lines_of(members)) {
     if (const auto member = parse_member(line)) {
-      const std::vector<net::Address> addresses = addresses_in(members, member->id);
-      servers[member->id] = addresses.empty() ? Digests{} : parse_digests(ask_word(addresses.front(), "hash"));
+      std::optional<Digests>& digests = servers[member->id];
+      for (const net::Address& address : addresses_in(members, member->id)) {
+        digests = digests ? digests : ask_digests(address);
+      }
     }
   }
   for (const net::Address& address : client::resolve_servers(target.servers).value_or(std::vector<net::Address>{})) {
-    const auto unheard = servers.find(ask_number(address));
-    if (unheard != servers.end() && unheard->second.empty()) {
-      unheard->second = parse_digests(ask_word(address, "hash"));
+    const std::optional<std::uint64_t> id = ask_number(address);
+    if (id && servers.contains(*id) && !servers[*id]) {
+      servers[*id] = ask_digests(address);
     }
   }
   const Comparison found = compare(servers);
@@ -318,9 +338,11 @@ int check(const Target& target, const std::string& members) {
         "the servers' states differ: keep all data directories, and stop the servers that differ from the majority");
     return static_cast<int>(server::ExitCode::diverged);
   }
-  return found.is_shown
+  return found.is_shown || found.is_too_early
              ? 0
-             : complain("nothing to compare yet: a server records a digest every 128 changes after it starts");
+             : complain(
+                   "nothing was compared: two members must be running, be caught up and have hash in "
+                   "4lw.commands.whitelist");
 }
 
 int transfer(const Target& target, std::uint64_t id, const std::string& members) {
@@ -343,7 +365,7 @@ int transfer(const Target& target, std::uint64_t id, const std::string& members)
   // Who leads may not tell its number, and the line not where clients find it: then a change is all there is to see.
   const auto is_it = [&](const Leader& leader) {
     return !wanted.empty() ||
-           (leader.number != 0 ? leader.number == id : net::describe(leader.address) != net::describe(former->address));
+           (leader.number ? leader.number == id : net::describe(leader.address) != net::describe(former->address));
   };
   net::Poller pause;
   std::vector<net::Ready> ready;
@@ -358,7 +380,7 @@ int transfer(const Target& target, std::uint64_t id, const std::string& members)
     }
   }
   return complain(
-      wanted.empty() && former->number == 0
+      wanted.empty() && !former->number
           ? fmt::format("cannot confirm that server {} is the leader: its server line has no client port, and conf is "
                         "not in 4lw.commands.whitelist",
                         id)

@@ -8,7 +8,8 @@
 namespace quorate::paxos {
 namespace {
 
-constexpr std::uint64_t version = 1;
+constexpr std::uint64_t short_version = 1;     // Ids have 4 bytes.
+constexpr std::uint64_t extended_version = 2;  // Ids have 8 bytes; written only if one of them is extended.
 
 void write(std::string& out, std::uint64_t number, std::size_t bytes) {
   for (std::size_t i = bytes; i > 0; --i) {
@@ -55,11 +56,6 @@ std::string hexadecimal(std::uint64_t number) {
   return text;
 }
 
-// Of a server: it is the high byte of its sessions.
-bool is_possible(NodeId id) {
-  return raw(id) >= 1 && raw(id) <= limits::node_id_max;
-}
-
 bool is_ascending(const std::vector<Founder>& founders) {
   return std::ranges::adjacent_find(
              founders, [](const Founder& a, const Founder& b) { return a.seat.id >= b.seat.id; }) == founders.end();
@@ -89,13 +85,14 @@ Blob encode_cluster(const Cluster& cluster) {
   ensure(!cluster.founders.empty() && cluster.founders.size() <= founders_max, "somebody founds a cluster");
   ensure(is_ascending(cluster.founders), "founders stand in the order of their ids");
   std::string out;
-  write(out, version, 1);
+  const bool is_wide = std::ranges::any_of(seats_of(cluster), is_extended, &Seat::id);
+  write(out, is_wide ? extended_version : short_version, 1);
   write(out, cluster.id.high, 8);
   write(out, cluster.id.low, 8);
   write(out, cluster.founders.size(), 1);
   for (const Founder& founder : cluster.founders) {
     ensure(founder.address.size() <= founder_address_bytes_max, "an address fits its length");
-    write(out, raw(founder.seat.id), 4);
+    write(out, encoded(founder.seat.id), is_wide ? 8 : 4);
     write(out, founder.seat.incarnation.high, 8);
     write(out, founder.seat.incarnation.low, 8);
     write(out, founder.address.size(), 2);
@@ -106,7 +103,8 @@ Blob encode_cluster(const Cluster& cluster) {
 
 Result<Cluster> decode_cluster(ByteView bytes) {
   Reader reader(bytes);
-  if (reader.number(1) != version) {
+  const std::uint64_t version = reader.number(1);
+  if (version != short_version && version != extended_version) {
     return failure(ErrorCode::unsupported, "the founders' value has a version that this binary does not know");
   }
   Cluster cluster;
@@ -115,7 +113,7 @@ Result<Cluster> decode_cluster(ByteView bytes) {
   const std::uint64_t count = reader.number(1);
   for (std::uint64_t i = 0; i < count && reader.is_good(); ++i) {
     Founder& founder = cluster.founders.emplace_back();
-    founder.seat.id = NodeId{static_cast<std::uint32_t>(reader.number(4))};
+    founder.seat.id = NodeId{reader.number(version == extended_version ? 8 : 4)};
     founder.seat.incarnation.high = reader.number(8);
     founder.seat.incarnation.low = reader.number(8);
     const std::size_t length = reader.number(2);
@@ -129,9 +127,8 @@ Result<Cluster> decode_cluster(ByteView bytes) {
     return failure(ErrorCode::corrupt, "the founders' value does not decode");
   }
   // No id stands for no cluster: whoever took it for one would not start again.
-  const bool is_one = cluster.id != ClusterId{} && std::ranges::all_of(cluster.founders, [](const Founder& founder) {
-                        return is_possible(founder.seat.id);
-                      });
+  const bool is_one = cluster.id != ClusterId{} && std::ranges::all_of(seats_of(cluster), is_server, &Seat::id) &&
+                      std::ranges::any_of(seats_of(cluster), is_extended, &Seat::id) == (version == extended_version);
   if (!is_one) {
     return failure(ErrorCode::corrupt, "the founders' value names no cluster, or a server that cannot be");
   }

@@ -61,7 +61,7 @@ struct Cluster {
   friend bool operator==(const Cluster&, const Cluster&) = default;
 };
 
-inline constexpr std::size_t founders_max = 254;  // As many as there are server ids.
+inline constexpr std::size_t founders_max = 254;  // Their count is stored in one byte.
 inline constexpr std::size_t founder_address_bytes_max = 1024;
 
 [[nodiscard]] Seats seats_of(const Cluster& cluster);
@@ -72,7 +72,7 @@ inline constexpr std::size_t founder_address_bytes_max = 1024;
 // integers big-endian. The cluster keeps the limits above.
 [[nodiscard]] Blob encode_cluster(const Cluster& cluster);
 // Errors: unsupported for a newer version, corrupt for what does not decode, is not ascending, or has the id 0,0 or
-// a founder that is not 1 to 254.
+// a founder that has no valid server id.
 [[nodiscard]] Result<Cluster> decode_cluster(ByteView bytes);
 
 [[nodiscard]] std::string describe(Incarnation incarnation);  // 32 hexadecimal digits.

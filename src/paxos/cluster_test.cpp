@@ -30,7 +30,7 @@ TEST(Cluster, every_shorter_and_longer_value_is_refused) {
 
 TEST(Cluster, a_newer_version_is_refused_as_such) {
   std::string bytes(encode_cluster(sample()).view());
-  bytes[0] = 2;
+  bytes[0] = 3;
   EXPECT_EQ(decode_cluster(bytes).error().code, ErrorCode::unsupported);
 }
 
@@ -49,7 +49,7 @@ TEST(Cluster, has_an_id_and_possible_founders) {
   Cluster nameless = sample();
   nameless.id = {};
   EXPECT_EQ(decode_cluster(encode_cluster(nameless).view()).error().code, ErrorCode::corrupt);
-  for (const auto& [position, id] : {std::pair(0U, NodeId{0}), std::pair(1U, NodeId{255})}) {
+  for (const auto& [position, id] : {std::pair(0U, NodeId{0}), std::pair(1U, NodeId{UINT64_MAX})}) {
     Cluster cluster = sample();
     cluster.founders[position].seat.id = id;
     EXPECT_EQ(decode_cluster(encode_cluster(cluster).view()).error().code, ErrorCode::corrupt) << raw(id);

@@ -228,7 +228,7 @@ bool FoundingWorld::heal(std::int64_t bound_us) {
   std::vector<unsigned> everyone;
   everyone.reserve(ids_.size());
   for (const NodeId id : ids_) {
-    everyone.push_back(raw(id));
+    everyone.push_back(static_cast<unsigned>(raw(id)));
   }
   for (const NodeId id : ids_) {
     Server& server = servers_.at(id);

@@ -208,7 +208,7 @@ void Core::cut_conflict(Index first) {
 
 // what this leader's messages have verified, as far as it is on disk here.
 void Core::acknowledge(Follower& follower) {
-  ensure(raw(follower.leader) != 0, "acknowledgements go to a leader");
+  ensure(follower.leader != NodeId{}, "acknowledgements go to a leader");
   follower.acknowledged = std::min(follower.verified, log_.durable());
   ensure(follower.acknowledged <= log_.last().index, "only what is here is acknowledged (R-105)");
   send(follower.leader,

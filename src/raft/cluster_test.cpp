@@ -133,7 +133,7 @@ class RandomWorld {
     cluster_.heal();
     for (auto& [id, server] : cluster_.servers()) {
       if (!server.is_up) {
-        cluster_.restart(raw(id), prng_.below(4));
+        cluster_.restart(static_cast<unsigned>(raw(id)), prng_.below(4));
       }
     }
     // A transfer or a change that was under way may refuse it at first.
@@ -152,7 +152,8 @@ class RandomWorld {
     EXPECT_EQ(core.uncommitted_bytes(), 0U);  // I-405
     EXPECT_EQ(core.commit_index(), core.log().last().index);
     for (const Member& member : core.configuration().members) {
-      EXPECT_EQ(cluster_.server(raw(member.id)).state, cluster_.server(last_leader).state) << raw(member.id);
+      EXPECT_EQ(cluster_.server(static_cast<unsigned>(raw(member.id))).state, cluster_.server(last_leader).state)
+          << raw(member.id);
     }
     EXPECT_FALSE(is_joint(core.configuration()));
   }
@@ -183,7 +184,7 @@ class RandomWorld {
   unsigned any() {
     auto server = cluster_.servers().begin();
     std::advance(server, static_cast<std::ptrdiff_t>(prng_.below(cluster_.servers().size())));
-    return raw(server->first);
+    return static_cast<unsigned>(raw(server->first));
   }
 
   void act() {
@@ -284,7 +285,7 @@ class RandomWorld {
     std::vector<unsigned> ids;
     for (const auto& [other, server] : cluster_.servers()) {
       if (prng_.chance(2, 3)) {
-        ids.push_back(raw(other));
+        ids.push_back(static_cast<unsigned>(raw(other)));
       }
     }
     std::vector<Member> target = voters(ids);
@@ -302,11 +303,11 @@ class RandomWorld {
     const Core& core = cluster_.core(id);
     const bool is_certain = core.role() == Role::leader && core.configuration_id().index <= core.commit_index();
     for (Member& member : target) {
-      const Server& server = cluster_.server(raw(member.id));
+      const Server& server = cluster_.server(static_cast<unsigned>(raw(member.id)));
       const RemovedMember tombstone{.id = member.id, .incarnation_high = 0, .incarnation_low = server.incarnation};
       const auto& removed = core.configuration().removed;
       if (is_certain && std::ranges::find(removed, tombstone) != removed.end() && prng_.chance(1, 2)) {
-        cluster_.replace_server(raw(member.id));
+        cluster_.replace_server(static_cast<unsigned>(raw(member.id)));
         ++replaced_;
       }
       member.incarnation_low = server.incarnation;

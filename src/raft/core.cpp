@@ -28,7 +28,7 @@ Core::Core(Config config, Recovered recovered, Blob noop_payload, Prng prng)
       handed_out_(recovered.snapshot.index),
       applied_(recovered.snapshot.index),
       newest_time_(recovered.time) {
-  ensure(raw(config_.self) != 0, "a server has an id");
+  ensure(config_.self != NodeId{}, "a server has an id");
   ensure(config_.timing.heartbeat_us > 0 && config_.timing.election_us >= 2 * config_.timing.heartbeat_us,
          "several heartbeats fit into an election timeout");
   restore(recovered);
@@ -94,7 +94,7 @@ void Core::tick(MonoTime now) {
 }
 
 Result<void> Core::step(NodeId from, Message message) {
-  ensure(from != config_.self && raw(from) != 0, "messages come from other servers");
+  ensure(from != config_.self && from != NodeId{}, "messages come from other servers");
   if (Result<void> admitted = admit(from, message); !admitted) {
     return admitted;
   }
@@ -257,7 +257,7 @@ void Core::persisted(PersistToken token) {
       send(follower->leader, HeartbeatReply{.term = hard_state_.term, .round = *follower->unanswered_round});
       follower->unanswered_round.reset();
     }
-    if (raw(follower->leader) != 0 && std::min(follower->verified, log_.durable()) > follower->acknowledged) {
+    if (follower->leader != NodeId{} && std::min(follower->verified, log_.durable()) > follower->acknowledged) {
       acknowledge(*follower);
     }
   } else if (role() == Role::candidate) {

@@ -39,7 +39,7 @@ std::int64_t Core::handicap_us(std::int64_t wait_us) const {
 MonoTime Core::election_deadline() {
   const Timing& timing = config_.timing;
   const std::int64_t haste_us = timing.heartbeat_us << std::min(wait_doublings_, haste_doublings_max);
-  if (raw(gone_leader_) != 0 && haste_us < timing.election_us) {
+  if (gone_leader_ != NodeId{} && haste_us < timing.election_us) {
     const std::int64_t spread_us = wait_doublings_ == 0 ? timing.heartbeat_us / 5 : haste_us;
     return after_us(now_, haste_us + handicap_us(haste_us) +
                               static_cast<std::int64_t>(prng_.below(static_cast<std::uint64_t>(spread_us + 1))));
@@ -55,7 +55,7 @@ void Core::tick_follower(Follower& follower, std::int64_t jump_us, bool has_hear
   // time in which this server did not run is no silence of the leader's; half a timeout is left to hear it. When
   // it has spoken since the last tick, its silence begins now.
   const std::int64_t pause_us =
-      has_heard && raw(gone_leader_) == 0 ? jump_us : jump_us - config_.timing.election_us / 2;
+      has_heard && gone_leader_ == NodeId{} ? jump_us : jump_us - config_.timing.election_us / 2;
   if (pause_us > 0) {
     follower.deadline = after_us(follower.deadline, pause_us);
   }
@@ -63,9 +63,9 @@ void Core::tick_follower(Follower& follower, std::int64_t jump_us, bool has_hear
   if (now_ < follower.deadline) {
     return;
   }
-  ensure(!has_promised_patience() || raw(gone_leader_) != 0, "nobody times out earlier than a lease may end (R-707)");
+  ensure(!has_promised_patience() || gone_leader_ != NodeId{}, "nobody times out earlier than a lease may end (R-707)");
   // F-308: a vote that is still on its way to a slow disk may be the one that elects somebody.
-  const bool is_voting = durable_term_ < hard_state_.term && raw(hard_state_.vote) != 0;
+  const bool is_voting = durable_term_ < hard_state_.term && hard_state_.vote != NodeId{};
   if (may_campaign() && !is_voting) {
     campaign(config_.has_pre_vote, false);
   } else {
@@ -138,7 +138,7 @@ bool Core::may_vote_for(LogId last) const {
 // whoever has all that a leader of now knows to be committed lacks nothing. That is asked for, as for a read: an
 // append may have been under way since before the start, and tell of an older state.
 void Core::look_into_doubt(const Follower& follower) {
-  if (!doubt_ || doubt_->needed || raw(follower.leader) == 0 || now_ < doubt_->ask_again) {
+  if (!doubt_ || doubt_->needed || follower.leader == NodeId{} || now_ < doubt_->ask_again) {
     return;
   }
   ensure(follower.leader != config_.self, "nobody follows himself");
@@ -296,7 +296,7 @@ void Core::become_leader() {
 // A leader of the current term has spoken. Nobody but a member can be a second one (S-301).
 Result<void> Core::follow(NodeId leader, Term term) {
   ensure(term == hard_state_.term, "admit() has adopted the term");
-  const bool is_second = raw(this->leader()) != 0 && this->leader() != leader;
+  const bool is_second = this->leader() != NodeId{} && this->leader() != leader;
   if (is_second && find_member(configurations_.effective(), leader) == nullptr) {
     return failure(ErrorCode::invalid, "somebody who is no member speaks as the leader of a term that has one");
   }
@@ -305,7 +305,7 @@ Result<void> Core::follow(NodeId leader, Term term) {
     become_follower(term, leader);
   }
   auto& follower = std::get<Follower>(role_);
-  ensure(raw(follower.leader) == 0 || follower.leader == leader, "two servers lead in one term (R-215)");
+  ensure(follower.leader == NodeId{} || follower.leader == leader, "two servers lead in one term (R-215)");
   gone_leader_ = NodeId{};
   lost_campaigns_ = 0;
   wait_doublings_ = 0;
@@ -334,7 +334,7 @@ bool Core::has_live_quorum(const Leader& leader) const {
 // not known there yet.
 bool Core::has_promised_patience() const {
   ensure(heard_.at <= now_, "nobody was heard in the future");
-  return config_.has_leases && raw(heard_.leader) != 0 && elapsed_us(heard_.at, now_) < config_.timing.election_us;
+  return config_.has_leases && heard_.leader != NodeId{} && elapsed_us(heard_.at, now_) < config_.timing.election_us;
 }
 
 // whoever has a leader helps nobody to depose it.
@@ -352,7 +352,7 @@ bool Core::is_sticky(NodeId candidate) const {
     return has_live_quorum(*leader);
   }
   const auto* follower = std::get_if<Follower>(&role_);
-  return follower != nullptr && raw(follower->leader) != 0 && follower->leader != candidate &&
+  return follower != nullptr && follower->leader != NodeId{} && follower->leader != candidate &&
          follower->leader != gone_leader_ && elapsed_us(heard_.at, now_) < config_.timing.election_us;
 }
 
@@ -362,7 +362,7 @@ void Core::process_is_gone(NodeId peer) {
     progress->ask_anew();
   }
   auto* follower = std::get_if<Follower>(&role_);
-  if (follower == nullptr || follower->leader != peer || raw(peer) == 0 || config_.has_leases) {
+  if (follower == nullptr || follower->leader != peer || peer == NodeId{} || config_.has_leases) {
     return;
   }
   gone_leader_ = peer;
@@ -391,7 +391,7 @@ Result<void> Core::on(NodeId from, const VoteRequest& request) {
       become_follower(hard_state_.term, NodeId{});
     }
   }
-  if (raw(leader()) == 0) {
+  if (leader() == NodeId{}) {
     leave_forgotten_terms(request.term);
   }
   if (request.is_pre) {
@@ -403,7 +403,7 @@ Result<void> Core::on(NodeId from, const VoteRequest& request) {
   }
   ensure(request.term == hard_state_.term, "admit() has adopted the term");
   // once a term; R-206: term first, then index; R-208: membership does not matter.
-  const bool is_free = raw(hard_state_.vote) == 0 || hard_state_.vote == from;
+  const bool is_free = hard_state_.vote == NodeId{} || hard_state_.vote == from;
   const bool may_have_voted = doubt_ && !doubt_->has_left_terms;  // Perhaps for the leader that it knows.
   const bool is_granted = is_free && !may_have_voted && may_vote_for(request.last);
   const VoteReply reply{

@@ -234,7 +234,7 @@ void Core::pass_snapshot(LogId point) {
   ensure(point.index <= commit_ || log_.holds(point), "a snapshot is passed over for the log's sake (R-607)");
   advance_commit_to(point.index);
   auto* follower = std::get_if<Follower>(&role_);
-  if (follower != nullptr && raw(follower->leader) != 0) {
+  if (follower != nullptr && follower->leader != NodeId{}) {
     follower->verified = std::max(follower->verified, commit_);
     acknowledge(*follower);
   }
@@ -243,7 +243,7 @@ void Core::pass_snapshot(LogId point) {
 void Core::reply_snapshot(bool is_refused) {
   ensure(incoming_.has_value() && incoming_->stored <= incoming_->total, "an answer is about what comes in");
   const auto* follower = std::get_if<Follower>(&role_);
-  if (follower != nullptr && raw(follower->leader) != 0) {
+  if (follower != nullptr && follower->leader != NodeId{}) {
     send(follower->leader,
          SnapshotReply{
              .term = hard_state_.term, .id = incoming_->id, .offset = incoming_->stored, .is_refused = is_refused});
@@ -289,7 +289,7 @@ void Core::snapshot_installed(const SnapshotId& id, Configuration configuration,
   incoming_.reset();
   release_reads();
   auto* follower = std::get_if<Follower>(&role_);
-  if (follower != nullptr && raw(follower->leader) != 0) {
+  if (follower != nullptr && follower->leader != NodeId{}) {
     follower->verified = std::max(follower->verified, commit_);
     end_doubt(*follower);
     acknowledge(*follower);

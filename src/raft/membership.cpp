@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "base/limits.hpp"
 #include "raft/quorum.hpp"
 
 namespace quorate::raft {
@@ -190,9 +191,15 @@ Result<void> check_target(const Configuration& current, const std::vector<Member
   if (voters.size() > voters_max) {
     return refuse("a cluster has at most 7 voters; make the others observers");
   }
+  // While the change is under way, the configuration holds the members of before and after.
+  const auto joining =
+      std::ranges::count_if(target, [&](const Member& each) { return find_member(current, each.id) == nullptr; });
+  if (current.members.size() + static_cast<std::size_t>(joining) > limits::servers_max) {
+    return refuse("a cluster has at most 254 servers; remove some first");
+  }
   for (auto member = target.begin(); member != target.end(); ++member) {
     const std::string name = "server " + std::to_string(raw(member->id));
-    if (raw(member->id) == 0 || (member->role != MemberRole::voter && member->role != MemberRole::learner)) {
+    if (member->id == NodeId{} || (member->role != MemberRole::voter && member->role != MemberRole::learner)) {
       return refuse(name + " cannot be a member in this form");
     }
     if (std::any_of(std::next(member), target.end(), [&](const Member& other) { return other.id == member->id; })) {

@@ -31,7 +31,7 @@ void Core::read_index(std::uint64_t id, MonoTime now, bool by_lease) {
     return;
   }
   auto* follower = std::get_if<Follower>(&role_);
-  if (follower == nullptr || raw(follower->leader) == 0 ||
+  if (follower == nullptr || follower->leader == NodeId{} ||
       follower->reads.size() + waiting_reads_.size() >= config_.limits.waiting_reads_max) {
     refused_reads_.push_back(id);  // at once; there is nobody to ask.
     return;
@@ -70,7 +70,7 @@ void Core::confirm_rounds(Leader& leader) {
 // No index: to be asked again.
 void Core::answer_read(const ReadWaiter& waiter, std::optional<Index> index) {
   ensure(waiter.from != config_.self, "the own reads are answered here");
-  if (raw(waiter.from) != 0) {
+  if (waiter.from != NodeId{}) {
     send(waiter.from, ReadReply{.term = hard_state_.term,
                                 .attempt = waiter.id,
                                 .index = index.value_or(Index{}),
@@ -86,7 +86,7 @@ void Core::answer_read(const ReadWaiter& waiter, std::optional<Index> index) {
 
 // a lost question or answer is asked again by whoever waits, under a fresh number.
 void Core::expire_forwarded_reads(Follower& follower) {
-  ensure(follower.reads.empty() || raw(follower.leader) != 0, "somebody was asked (R-705)");
+  ensure(follower.reads.empty() || follower.leader != NodeId{}, "somebody was asked (R-705)");
   std::erase_if(follower.reads, [this](const ForwardedRead& read) {
     const bool is_late = now_ >= read.deadline;
     if (is_late) {

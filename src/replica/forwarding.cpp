@@ -48,7 +48,7 @@ void Replica::State::notice_leadership() {
 
 // For operators: how often a leader was missing, and for how long. One that follows another within a turn was, too.
 void Replica::State::note_election(NodeId before) {
-  if (raw(known_leader) == 0) {
+  if (known_leader == NodeId{}) {
     leaderless_since = leaderless_since.value_or(now);
     return;
   }

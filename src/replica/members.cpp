@@ -11,10 +11,11 @@
 #include <vector>
 
 #include "base/ensure.hpp"
-#include "base/limits.hpp"
 #include "raft/membership.hpp"
 #include "replica/members/server_list.hpp"
 #include "replica/replica_state.hpp"
+#include "wire/configuration.hpp"
+#include "wire/feature_level.hpp"
 #include "wire/replies.hpp"
 
 namespace quorate::replica {
@@ -81,7 +82,9 @@ tree::Status Replica::State::judge_reconfig(const wire::Command& command, Reconf
     return tree::Status::no_auth;
   }
   // ZooKeeper takes any number, so nobody is refused for it who is refused anyway.
-  if (!has_possible_ids(change.servers)) {
+  // Servers of feature level 1 refuse extended ids, and every replica and every replay must decide alike.
+  const bool allows_extended = feature_level >= wire::extended_ids_level || wire::has_extended_ids(configuration);
+  if (!has_possible_ids(change.servers, allows_extended)) {
     return tree::Status::bad_arguments;
   }
   return tree::Status::ok;
@@ -95,15 +98,19 @@ void Replica::State::execute_reconfig(const wire::Command& command, const Origin
     return;
   }
   pending_change = wire::PendingChange{.asked = applied.index, .servers = describe(change.servers)};
+  for (const raft::Member& member : configuration.members) {
+    if (change.is_whole && is_extended(member.id) && !has_line(change.servers, raw(member.id))) {
+      change.leaving.push_back(raw(member.id));
+    }
+  }
   std::erase_if(refused_joiners, [&change](NodeId id) {
-    return has_line(change.servers, raw(id)) ||
+    return change.is_whole || has_line(change.servers, raw(id)) ||
            std::ranges::find(change.leaving, std::uint64_t{raw(id)}) != change.leaving.end();
   });
   change_leaving = std::move(change.leaving);
   if (change.is_whole) {
     // Who has lost its disk is in no list that clients read: one without it does not say that it has to go.
-    std::erase_if(change_leaving,
-                  [this](std::uint64_t id) { return departed.contains(NodeId{static_cast<std::uint32_t>(id)}); });
+    std::erase_if(change_leaving, [this](std::uint64_t id) { return departed.contains(node_id(id)); });
   }
   change_caller.reset();
   if (origin != nullptr) {
@@ -167,7 +174,7 @@ void Replica::State::execute_refuse_change(const wire::Command& command, const r
   }
   const ServerList shown = servers_of(configuration);
   for (const wire::ServerLine& line : parse_servers(pending_change->servers)) {
-    const NodeId id{static_cast<std::uint32_t>(line.id)};
+    const NodeId id = node_id(line.id);
     if (!has_line(shown, line.id) && !departed.contains(id)) {
       refused_joiners.insert(id);
     }
@@ -213,7 +220,7 @@ std::optional<std::vector<raft::Member>> Replica::State::target_members() const 
   const raft::Configuration& current = core.configuration();
   std::vector<raft::Member> target;
   for (const wire::ServerLine& line : parse_servers(pending_change->servers)) {
-    raft::Member member{.id = NodeId{static_cast<std::uint32_t>(line.id)}, .address = wire::canonical_value(line)};
+    raft::Member member{.id = node_id(line.id), .address = wire::canonical_value(line)};
     member.role = line.observer ? raft::MemberRole::learner : raft::MemberRole::voter;
     const raft::Member* known = raft::find_member(current, member.id);
     const auto candidate = find_candidate(member.id);
@@ -304,7 +311,7 @@ std::optional<std::string> Replica::take_change_refusal() {
 std::vector<wire::ServerLine> Replica::wanted_members() const {
   const raft::Configuration& current = state_->core.configuration();
   const auto is_missing = [&](const wire::ServerLine& line) {
-    const NodeId id{static_cast<std::uint32_t>(line.id)};
+    const NodeId id = node_id(line.id);
     const raft::Member* known = raft::find_member(current, id);
     return (known == nullptr || raft::is_awaited(*known)) && state_->find_candidate(id) == state_->candidates.end();
   };
@@ -321,7 +328,7 @@ void Replica::allow_single_voter(bool is_allowed) {
 }
 
 void Replica::set_candidate(NodeId server, raft::Incarnation incarnation) {
-  ensure(raw(server) >= 1 && raw(server) <= limits::node_id_max, "a link knows its peer's id (R-801)");
+  ensure(is_server(server), "a link knows its peer's id (R-801)");
   state_->candidates[server] = incarnation;
 }
 

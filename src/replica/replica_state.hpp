@@ -58,7 +58,7 @@ struct Replica::State {
   State(ReplicaConfig config, Restored restored, Prng prng);
 
   // Somebody else leads, as far as this server knows.
-  [[nodiscard]] bool follows() const { return raw(known_leader) != 0 && known_leader != core.self(); }
+  [[nodiscard]] bool follows() const { return known_leader != NodeId{} && known_leader != core.self(); }
   // this state, or everybody's, is not to be built upon.
   [[nodiscard]] bool is_stopped() const { return divergence || stats.disputed_at; }
 

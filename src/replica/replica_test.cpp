@@ -45,7 +45,7 @@ struct HandWritten {
                       .number = number,
                       .credentials = {},
                       .request = request});
-    return SessionId{(std::int64_t{raw(stream.server)} << 56) | static_cast<std::int64_t>(entries.size())};
+    return SessionId{(static_cast<std::int64_t>(raw(stream.server)) << 56) | static_cast<std::int64_t>(entries.size())};
   }
   void add_create(const wire::StreamId& stream, std::uint64_t number, SessionId session, std::uint32_t generation,
                   std::string_view path) {

@@ -92,7 +92,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                                                                  .worker = *threads_->catch_up,
                                                                  .inbox = inbox_});
   } else {
-    replica_.set_common_level(wire::known_feature_level());
+    replica_.set_common_level(wire::level_to_use(wire::known_feature_level(), false));
   }
 }
 

@@ -176,7 +176,7 @@ bool Loop::hands_over() {
     return false;
   }
   const NodeId successor = peers_->successor(successor_);
-  if (raw(successor) == 0) {
+  if (successor == NodeId{}) {
     return false;
   }
   if (!hand_over_ends_) {

@@ -275,11 +275,12 @@ TEST(server, a_zookeepers_data_directory_is_not_taken_for_an_empty_one) {
   config.data_directory += "/theirs";
   config.log_directory = config.data_directory;
   std::filesystem::create_directories(config.data_directory + "/version-2");
+  std::ofstream(config.data_directory + "/version-2/snapshot.0") << "ZKSN";
   const auto refused = Server::start(config, running.disk());
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().code, ExitCode::data_directory);
   EXPECT_NE(refused.error().message.find("version-2"), std::string::npos);
-  std::filesystem::remove(config.data_directory + "/version-2");
+  std::filesystem::remove(config.data_directory + "/version-2/snapshot.0");
   EXPECT_TRUE(Server::start(config, running.disk()).has_value());
 }
 

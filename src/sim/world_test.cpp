@@ -146,7 +146,7 @@ TEST(World, disks_that_all_turn_slow_suddenly_keep_their_leader) {
     plan.knobs.timing.stall_us = 10'000'000;
     for (const NodeId server : {NodeId{1}, NodeId{2}, NodeId{3}}) {
       plan.faults.push_back(Fault{.kind = Fault::Kind::slow_disk,
-                                  .at_us = 10'000'000 + std::int64_t{20'000} * raw(server),
+                                  .at_us = 10'000'000 + 20'000 * static_cast<std::int64_t>(raw(server)),
                                   .for_us = 30'000'000,
                                   .server = server,
                                   .amount = flush_us});

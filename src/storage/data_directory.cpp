@@ -7,6 +7,7 @@
 
 #include "base/checksum.hpp"
 #include "base/ensure.hpp"
+#include "storage/flush_job.hpp"
 #include "storage/whole_file.hpp"
 #include "wire/packing.hpp"
 
@@ -18,6 +19,7 @@ constexpr std::size_t slot_bytes = 4096;
 const std::string identity_name = "identity";
 constexpr std::string_view slot_magic = "QUORATID";
 constexpr std::uint32_t slot_version = 1;
+constexpr std::uint32_t extended_slot_version = 2;  // Of a server with an extended id, which follows the other fields.
 constexpr std::size_t slot_content_bytes = 8 + 4 + 8 + 8 + 8 + 4 + 8 + 8 + 8 + 8;
 
 // Behind a slot that has this checksum: the server is in doubt. Zeros are what an older program has written
@@ -26,17 +28,36 @@ std::uint64_t doubt_mark(std::uint64_t slot_checksum) {
   return ~slot_checksum;
 }
 
+// The names that any version gives to files in log/ and snapshots/ (docs/internals/formats/data-directory.md).
+bool is_own_file_name(std::string_view name) {
+  if (name == "incoming.tmp") {
+    return true;
+  }
+  if (name.ends_with(".tmp")) {
+    name.remove_suffix(4);
+  }
+  if (name.starts_with(spare_prefix)) {
+    return name.find_first_not_of("0123456789-", spare_prefix.size()) == std::string_view::npos;
+  }
+  constexpr std::size_t number_digits = 20;
+  if (name.find_first_not_of("0123456789") != number_digits) {
+    return name == reserve_name;
+  }
+  name.remove_prefix(number_digits);
+  return name == ".log" || name == ".snapshot" || name == ".install";
+}
+
 }  // namespace
 
 std::string DataDirectory::encode(const Slot& slot) {
   std::string out;
   wire::Packer packer{out};
   packer.write_raw(slot_magic);
-  packer.write_fixed32(slot_version);
+  packer.write_fixed32(is_extended(slot.identity.node) ? extended_slot_version : slot_version);
   packer.write_fixed64(slot.number);
   packer.write_fixed64(slot.identity.cluster_high);
   packer.write_fixed64(slot.identity.cluster_low);
-  packer.write_fixed32(raw(slot.identity.node));
+  packer.write_fixed32(static_cast<std::uint32_t>(encoded(slot.identity.node)));
   packer.write_fixed64(slot.identity.incarnation_high);
   packer.write_fixed64(slot.identity.incarnation_low);
   packer.write_fixed64(slot.identity.starts);
@@ -46,6 +67,10 @@ std::string DataDirectory::encode(const Slot& slot) {
   packer.write_fixed64(check);
   packer.write_fixed64(slot.is_in_doubt ? doubt_mark(check) : 0);
   packer.write_fixed64(slot.birth);
+  if (is_extended(slot.identity.node)) {
+    packer.write_fixed64(encoded(slot.identity.node));
+    packer.write_fixed64(checksum(ByteView(out).substr(out.size() - 8), check));
+  }
   out.resize(slot_bytes);
   return out;
 }
@@ -76,10 +101,17 @@ Result<std::optional<DataDirectory::Slot>> DataDirectory::decode(ByteView bytes,
   if (magic != slot_magic || !is_whole) {
     return std::optional<Slot>{};
   }
-  if (version > slot_version) {
+  if (version == extended_slot_version) {
+    const ByteView id = unpacker.read_raw(8);
+    if (unpacker.read_fixed64() != checksum(id, stored) || !unpacker.ok()) {
+      return std::optional<Slot>{};
+    }
+    slot.identity.node = NodeId{wire::Unpacker(id).read_fixed64()};
+  }
+  if (version > extended_slot_version) {
     return failure(ErrorCode::unsupported,
                    fmt::format("{} has format version {}, but this release supports up to {}: use a newer quorate",
-                               path, version, slot_version));
+                               path, version, extended_slot_version));
   }
   return std::optional<Slot>{slot};
 }
@@ -128,12 +160,43 @@ Result<DataDirectory> DataDirectory::open(Disk& disk, Paths paths, const Identit
     return std::unexpected(ready.error());
   }
   if (!of_any_node && directory->identity().node != fresh.node) {
-    return failure(ErrorCode::refused,
-                   fmt::format("{} belongs to server {}, but this server is configured as server {}: check dataDir and "
-                               "myid; servers cannot share a directory",
-                               directory->paths_.data, raw(directory->identity().node), raw(fresh.node)));
+    return directory->belongs_to_other(fresh.node);
   }
   return directory;
+}
+
+std::unexpected<Error> DataDirectory::belongs_to_other(NodeId configured) const {
+  return failure(ErrorCode::refused,
+                 fmt::format("{} belongs to server {}, but this server is configured as server {}: check dataDir and "
+                             "myid; servers cannot share a directory",
+                             paths_.data, raw(identity().node), raw(configured)));
+}
+
+Result<std::optional<DataDirectory>> DataDirectory::peek(Disk& disk, Paths paths, NodeId node) {
+  DataDirectory directory;
+  directory.disk_ = &disk;
+  directory.paths_ = std::move(paths);
+  if (directory.paths_.log.empty()) {
+    directory.paths_.log = directory.paths_.data;
+  }
+  const auto known = disk.exists(directory.identity_path());
+  if (!known) {
+    return std::unexpected(known.error());
+  }
+  if (!*known) {
+    const auto occupied = directory.holds_data();
+    if (!occupied || *occupied) {
+      return occupied ? directory.lacks_identity() : std::unexpected(occupied.error());
+    }
+    return std::optional<DataDirectory>{};
+  }
+  if (auto loaded = directory.load(); !loaded) {
+    return std::unexpected(loaded.error());
+  }
+  if (node != NodeId{} && directory.identity().node != node) {
+    return directory.belongs_to_other(node);
+  }
+  return std::optional<DataDirectory>(std::move(directory));
 }
 
 Result<DataDirectory> DataDirectory::inspect(Disk& disk, Paths paths) {
@@ -166,7 +229,11 @@ Result<std::vector<std::string>> DataDirectory::names_in(const std::string& dire
   if (!present) {
     return std::unexpected(present.error());
   }
-  return *present ? disk_->list(directory) : std::vector<std::string>{};
+  Result<std::vector<std::string>> names = *present ? disk_->list(directory) : std::vector<std::string>{};
+  if (names) {
+    std::erase_if(*names, [](const std::string& name) { return !is_own_file_name(name); });
+  }
+  return names;
 }
 
 Result<void> DataDirectory::still_holds(const std::string& path, File* open) const {
@@ -212,7 +279,7 @@ Result<void> DataDirectory::found(const Identity& fresh) {
   if (*occupied) {
     return lacks_identity();
   }
-  ensure(raw(fresh.node) != 0, "a new directory is given a server id");
+  ensure(fresh.node != NodeId{}, "a new directory is given a server id");
   // What a former server had decided here is not this one's: as its own it would ask nobody to be taken in.
   const auto has_founding = disk_->exists(founding_path());
   if (!has_founding) {
@@ -366,7 +433,7 @@ Result<void> DataDirectory::remove_leftovers() {
     if (auto made = disk_->make_directory(directory); !made) {
       return made;
     }
-    const auto names = disk_->list(directory);
+    const auto names = names_in(directory);
     if (!names) {
       return std::unexpected(names.error());
     }

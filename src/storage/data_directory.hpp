@@ -53,6 +53,10 @@ class DataDirectory {
   // The same for an existing directory of whatever node id, for the tools.
   static Result<DataDirectory> inspect(Disk& disk, Paths paths);
 
+  // For reading only, without the lock: fails as open() would for the server `node` (none: any). nullopt: open() would
+  // create a new directory.
+  static Result<std::optional<DataDirectory>> peek(Disk& disk, Paths paths, NodeId node);
+
   // Before anything else is written: removes what an interrupted write left behind under a temporary name, and raises
   // the start counter, durably. `starts_seen` is the highest one that log and snapshots show
   // (Recovery::starts): above that of an identity that was restored from an older copy. `clock`, in milliseconds,
@@ -81,6 +85,7 @@ class DataDirectory {
   // end, one that is absent although it was begun is not "new" (R-119, K-104).
   [[nodiscard]] std::uint64_t newest_segment() const { return slot_.newest_segment; }
   // The names in one of its directories, sorted; none if it is not there (a crash while founding may lose its name).
+  // Files of other programs are left out, so that nothing reads, moves or removes them.
   [[nodiscard]] Result<std::vector<std::string>> names_in(const std::string& directory) const;
   // An error that is final (F-309): this file of it, which this server has open, is not there any more.
   // `open`: what this server knows it by, which another file may have taken the place of.
@@ -114,6 +119,7 @@ class DataDirectory {
   Result<void> found(const Identity& fresh);
   Result<bool> holds_data();
   [[nodiscard]] std::unexpected<Error> lacks_identity() const;
+  [[nodiscard]] std::unexpected<Error> belongs_to_other(NodeId configured) const;
   Result<void> load();
   [[nodiscard]] std::uint64_t birth() const;
   Result<void> write_slot();

@@ -255,7 +255,8 @@ Result<std::string> LogReader::take_record(const SegmentFile& segment, const wir
   }
   if (header.hard_state) {
     const raft::HardState& now = *header.hard_state;
-    const bool second_vote = now.term == hard_state_.term && raw(hard_state_.vote) != 0 && now.vote != hard_state_.vote;
+    const bool second_vote =
+        now.term == hard_state_.term && hard_state_.vote != NodeId{} && now.vote != hard_state_.vote;
     if (now.term < hard_state_.term || second_vote) {
       return "its term or vote goes backwards";  // I-102
     }

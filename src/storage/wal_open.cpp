@@ -23,7 +23,7 @@ constexpr std::uint64_t start_room_bytes = 4 * wire::log_block_bytes;
 // size may be all that a start on a full disk has.
 Result<void> Wal::State::adopt_spares() {
   Disk& disk = directory->disk();
-  const auto names = disk.list(directory->log_directory());
+  const auto names = directory->names_in(directory->log_directory());
   if (!names) {
     return std::unexpected(names.error());
   }

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "base/ensure.hpp"
-#include "base/limits.hpp"
 #include "tree/path.hpp"
 #include "tree/state.hpp"
 #include "tree/tree.hpp"
@@ -17,9 +16,11 @@ namespace quorate::tree {
 std::optional<SessionId> Tree::create_session(const ApplyContext& context, NodeId server, std::int32_t timeout_ms,
                                               const Password& password) {
   TreeState& state = *state_;
-  ensure(raw(server) <= limits::node_id_max, "a higher one would look like a TTL marker (protocol 1.6)");
+  // The zxid makes the id unique. The top byte only hints at the server: 0 there marks read-only sessions, and 255 TTL
+  // owners (protocol 1.6), so extended ids are folded into 1 to 254.
+  const std::uint64_t top = is_extended(server) ? raw(server) % short_id_max + 1 : raw(server);
   const std::uint64_t low = static_cast<std::uint64_t>(raw(context.zxid)) & ((std::uint64_t{1} << 56) - 1);
-  const auto number = static_cast<std::int64_t>((std::uint64_t{raw(server)} << 56) | low);
+  const auto number = static_cast<std::int64_t>((top << 56) | low);
   if (number == 0 || number == container_owner) {
     return std::nullopt;
   }

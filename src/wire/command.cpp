@@ -28,7 +28,7 @@ constexpr std::uint8_t all = 31;
 }  // namespace has
 
 // kind, flags, server, incarnation, start, number, session, generation, xid, opcode at their longest.
-constexpr std::size_t fixed_part_max = 1 + 1 + 5 + 8 + 10 + 10 + 1 + 8 + 5 + 5 + 5;
+constexpr std::size_t fixed_part_max = 1 + 1 + 10 + 8 + 10 + 10 + 1 + 8 + 5 + 5 + 5;
 
 // A session id is a server and the low bits of a zxid (design chapter 5), each short by itself.
 constexpr unsigned session_counter_bits = 56;
@@ -128,7 +128,7 @@ void encode_command(std::string& out, const Command& command) {
   char* at = bytes.data();
   *at++ = static_cast<char>((command_version << 4) | std::to_underlying(command.kind));
   *at++ = static_cast<char>(flags);
-  at = put_varint(at, raw(command.stream.server));
+  at = put_varint(at, encoded(command.stream.server));
   at = put_little(at, command.stream.incarnation);
   at = put_varint(at, command.stream.start);
   at = put_varint(at, command.number);
@@ -176,8 +176,7 @@ Result<Command> decode_command(ByteView bytes, std::vector<tree::Identity>& scra
   if ((flags & ~has::all) != 0) {
     return unsupported("command flags", flags);
   }
-  command.stream.server =
-      NodeId{static_cast<std::uint32_t>(unpacker.read_varint_up_to(std::numeric_limits<std::uint32_t>::max()))};
+  command.stream.server = NodeId{unpacker.read_varint()};
   command.stream.incarnation = unpacker.read_fixed64();
   command.stream.start = unpacker.read_varint();
   command.number = unpacker.read_varint();
@@ -262,7 +261,7 @@ Result<std::uint32_t> decode_feature_level(ByteView bytes) {
 void encode_term_start(std::string& out, const TermStart& start) {
   Packer packer(out);
   packer.write_byte(term_start_version);
-  packer.write_varint(raw(start.leader));
+  packer.write_varint(encoded(start.leader));
   packer.write_varint(start.feature_level);
   pack_switches(packer, start.switches);
   packer.write_fixed64(start.hash_secret);
@@ -276,7 +275,7 @@ Result<TermStart> decode_term_start(ByteView bytes) {
   }
   constexpr std::uint64_t highest = std::numeric_limits<std::uint32_t>::max();
   TermStart start;
-  start.leader = NodeId{static_cast<std::uint32_t>(unpacker.read_varint_up_to(highest))};
+  start.leader = NodeId{unpacker.read_varint()};
   start.feature_level = static_cast<std::uint32_t>(unpacker.read_varint_up_to(highest));
   start.switches = unpack_switches(unpacker);
   start.hash_secret = unpacker.read_fixed64();

@@ -15,11 +15,11 @@ namespace {
 constexpr std::uint8_t configuration_version = 1;
 constexpr std::uint8_t leaves_automatically_flag = 1;
 
-constexpr std::size_t member_bytes_max = 5 + 8 + 8 + 1 + 2 + member_address_bytes_max;
+constexpr std::size_t member_bytes_max = 10 + 8 + 8 + 1 + 2 + member_address_bytes_max;
 constexpr std::size_t member_bytes_min = 1 + 1 + 8 + 8 + 1 + 1;  // With its own length.
 constexpr std::size_t removed_bytes_min = 1 + 8 + 8;
-constexpr std::size_t removed_bytes_max = 5 + 8 + 8;
-static_assert(2 + 3 * 2 + configuration_members_max * (2 + member_bytes_max + 5) +
+constexpr std::size_t removed_bytes_max = 10 + 8 + 8;
+static_assert(2 + 3 * 2 + configuration_members_max * (2 + member_bytes_max + 10) +
                       removed_members_max * removed_bytes_max <=
                   configuration_bytes_max,
               "the largest configuration fits");
@@ -29,22 +29,17 @@ bool is_leaving_vote(raft::MemberRole role) {
 }
 
 void pack_member(Packer& packer, const raft::Member& member) {
-  packer.write_varint(raw(member.id));
+  packer.write_varint(encoded(member.id));
   packer.write_fixed64(member.incarnation_high);
   packer.write_fixed64(member.incarnation_low);
   packer.write_byte(std::to_underlying(member.role));
   packer.write_sized(member.address);
 }
 
-NodeId read_node(Unpacker& unpacker) {
-  constexpr std::uint64_t highest = std::numeric_limits<std::uint32_t>::max();
-  return NodeId{static_cast<std::uint32_t>(unpacker.read_varint_up_to(highest))};
-}
-
 raft::Member read_member(Unpacker& outer) {
   Unpacker unpacker(outer.read_sized());
   raft::Member member;
-  member.id = read_node(unpacker);
+  member.id = NodeId{unpacker.read_varint()};
   member.incarnation_high = unpacker.read_fixed64();
   member.incarnation_low = unpacker.read_fixed64();
   const std::uint8_t role = unpacker.read_byte();
@@ -83,12 +78,12 @@ raft::Configuration read_configuration(Unpacker& unpacker) {
   }
   left = read_bounded_count(unpacker, 1, configuration_members_max);
   for (; left > 0 && unpacker.ok(); --left) {
-    configuration.outgoing.push_back(read_node(unpacker));
+    configuration.outgoing.push_back(NodeId{unpacker.read_varint()});
   }
   left = read_bounded_count(unpacker, removed_bytes_min, removed_members_max);
   for (; left > 0 && unpacker.ok(); --left) {
     raft::RemovedMember removed;
-    removed.id = read_node(unpacker);
+    removed.id = NodeId{unpacker.read_varint()};
     removed.incarnation_high = unpacker.read_fixed64();
     removed.incarnation_low = unpacker.read_fixed64();
     configuration.removed.push_back(removed);
@@ -103,7 +98,7 @@ std::string_view broken_rule(const raft::Configuration& configuration) {
   const auto& members = configuration.members;
   const auto& outgoing = configuration.outgoing;
   const auto is_outgoing = [&](NodeId id) { return std::ranges::binary_search(outgoing, id); };
-  if (members.empty() || raw(members.front().id) == 0) {
+  if (members.empty() || members.front().id == NodeId{}) {
     return "no members, or one without an id";
   }
   if (std::ranges::adjacent_find(members, std::ranges::greater_equal{}, &raft::Member::id) != members.end() ||
@@ -119,6 +114,11 @@ std::string_view broken_rule(const raft::Configuration& configuration) {
   const bool all_outgoing = std::ranges::all_of(
       members, [&](const raft::Member& member) { return !is_leaving_vote(member.role) || is_outgoing(member.id); });
   return all_outgoing ? std::string_view{} : "a departing voter that is not a voter";
+}
+
+bool has_extended_ids(const raft::Configuration& configuration) {
+  return std::ranges::any_of(configuration.members, is_extended, &raft::Member::id) ||
+         std::ranges::any_of(configuration.removed, is_extended, &raft::RemovedMember::id);
 }
 
 void encode_configuration(std::string& out, const raft::Configuration& configuration) {
@@ -139,11 +139,11 @@ void encode_configuration(std::string& out, const raft::Configuration& configura
   }
   packer.write_varint(configuration.outgoing.size());
   for (const NodeId id : configuration.outgoing) {
-    packer.write_varint(raw(id));
+    packer.write_varint(encoded(id));
   }
   packer.write_varint(configuration.removed.size());
   for (const raft::RemovedMember& removed : configuration.removed) {
-    packer.write_varint(raw(removed.id));
+    packer.write_varint(encoded(removed.id));
     packer.write_fixed64(removed.incarnation_high);
     packer.write_fixed64(removed.incarnation_low);
   }

@@ -14,7 +14,6 @@
 
 namespace quorate::wire {
 
-// A session id's top byte names a server (design chapter 5).
 inline constexpr std::size_t configuration_members_max = 255;
 inline constexpr std::size_t member_address_bytes_max = 1024;
 inline constexpr std::size_t removed_members_max = 4096;
@@ -23,6 +22,9 @@ inline constexpr std::size_t configuration_bytes_max = 512U << 10;
 // What raft::Configuration's rules forbid and this one has; empty: it keeps them. Whatever decodes keeps them, in each
 // of the forms that a configuration had.
 [[nodiscard]] std::string_view broken_rule(const raft::Configuration& configuration);
+
+// Whether it names a server with id 0 or above 254. No server of feature level 1 can be a member of such a cluster.
+[[nodiscard]] bool has_extended_ids(const raft::Configuration& configuration);
 
 // Appends the blob. The configuration keeps the rules of raft::Configuration and the limits above.
 void encode_configuration(std::string& out, const raft::Configuration& configuration);

@@ -12,6 +12,15 @@ namespace quorate::wire {
 // What every cluster begins with.
 inline constexpr std::uint32_t first_feature_level = 1;
 
+// Servers with id 0 or above 254 may be added to the cluster.
+inline constexpr std::uint32_t extended_ids_level = 2;
+
+// The level that a cluster is raised to when all its members read `common`. A raise ends the way back to the previous
+// version, so level 2 is left out by clusters that have no use for it.
+constexpr std::uint32_t level_to_use(std::uint32_t common, bool may_get_extended_ids) {
+  return common == extended_ids_level && !may_get_extended_ids ? first_feature_level : common;
+}
+
 // The highest that this binary reads and writes.
 [[nodiscard]] std::uint32_t known_feature_level();
 

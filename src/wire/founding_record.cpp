@@ -17,13 +17,13 @@ constexpr std::size_t seat_bytes_min = 1 + 8 + 8;
 
 void pack_ballot(Packer& packer, const paxos::Ballot& ballot) {
   packer.write_varint(ballot.counter);
-  packer.write_varint(raw(ballot.proposer));
+  packer.write_varint(encoded(ballot.proposer));
 }
 
 paxos::Ballot unpack_ballot(Unpacker& unpacker) {
   paxos::Ballot ballot;
   ballot.counter = unpacker.read_varint();
-  ballot.proposer = NodeId{static_cast<std::uint32_t>(unpacker.read_varint_up_to(UINT32_MAX))};
+  ballot.proposer = NodeId{unpacker.read_varint()};
   return ballot;
 }
 
@@ -64,7 +64,7 @@ Result<paxos::FoundingState> decode_content(ByteView content) {
   const std::size_t seats = unpacker.read_count(seat_bytes_min);
   for (std::size_t position = 0; position < seats && unpacker.ok(); ++position) {
     paxos::Seat seat;
-    seat.id = NodeId{static_cast<std::uint32_t>(unpacker.read_varint_up_to(UINT32_MAX))};
+    seat.id = NodeId{unpacker.read_varint()};
     seat.incarnation.high = unpacker.read_fixed64();
     seat.incarnation.low = unpacker.read_fixed64();
     state.enrolled.push_back(seat);
@@ -91,7 +91,7 @@ void encode_founding_record(std::string& out, const paxos::FoundingState& state)
   Packer packer(content);
   packer.write_varint(state.enrolled.size());
   for (const paxos::Seat& seat : state.enrolled) {
-    packer.write_varint(raw(seat.id));
+    packer.write_varint(encoded(seat.id));
     packer.write_fixed64(seat.incarnation.high);
     packer.write_fixed64(seat.incarnation.low);
   }

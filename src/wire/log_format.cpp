@@ -18,6 +18,8 @@ constexpr std::size_t record_checked_from = 8;     // Behind the checksum itself
 constexpr std::size_t record_chain_at = 24;
 constexpr std::size_t record_generation_at = 48;
 constexpr std::uint32_t record_has_hard_state = 1;
+// The vote's field has 32 bits. Its upper half then takes the upper half of the position, which no segment needs.
+constexpr std::uint32_t record_has_wide_vote = 2;
 
 std::uint64_t record_sum(ByteView header_and_payload, std::uint64_t generation) {
   return checksum(header_and_payload.substr(record_checked_from), generation);
@@ -25,17 +27,19 @@ std::uint64_t record_sum(ByteView header_and_payload, std::uint64_t generation) 
 
 void put_record_header(char* at, const RecordHeader& header, std::size_t payload_bytes, std::uint64_t generation) {
   const raft::HardState hard_state = header.hard_state.value_or(raft::HardState{});
+  const std::uint64_t vote_high = encoded(hard_state.vote) & ~std::uint64_t{UINT32_MAX};
+  ensure(vote_high == 0 || header.position <= UINT32_MAX, "a segment is smaller than 4 GiB");
   at += record_checked_from;
   at = put_little(at, record_mark);
   at = put_little(at, static_cast<std::uint32_t>(payload_bytes));
-  at = put_little(at, header.position);
+  at = put_little(at, header.position | vote_high);
   at = put_little(at, header.chain);
   at = put_little(at, header.synced_through);
   at = put_little(at, raw(header.commit_hint));
   at = put_little(at, generation);
   at = put_little(at, raw(hard_state.term));
-  at = put_little(at, raw(hard_state.vote));
-  put_little(at, header.hard_state ? record_has_hard_state : std::uint32_t{0});
+  at = put_little(at, static_cast<std::uint32_t>(encoded(hard_state.vote)));
+  put_little(at, (header.hard_state ? record_has_hard_state : 0U) | (vote_high != 0 ? record_has_wide_vote : 0U));
 }
 
 }  // namespace
@@ -54,8 +58,7 @@ void encode_segment_header(std::string& out, const SegmentHeader& header) {
   packer.write_fixed64(header.chain);
   packer.write_fixed64(raw(header.first_index));
   packer.write_fixed64(raw(header.hard_state.term));
-  packer.write_fixed32(raw(header.hard_state.vote));
-  packer.write_fixed32(0);
+  packer.write_fixed64(encoded(header.hard_state.vote));
   packer.write_fixed64(header.file_bytes);
   packer.write_fixed64(header.starts);
   out.resize(start + segment_checksum_at, '\0');
@@ -80,7 +83,7 @@ Result<SegmentHeader> decode_segment_header(ByteView block) {
   if (header.version != segment_version) {
     return newer_than_known("log segment", "format version " + std::to_string(header.version));
   }
-  std::uint32_t unknown = unpacker.read_fixed32();
+  const std::uint32_t unknown = unpacker.read_fixed32();
   header.cluster = unpacker.read_fixed64();
   header.incarnation = unpacker.read_fixed64();
   header.sequence = unpacker.read_fixed64();
@@ -88,8 +91,7 @@ Result<SegmentHeader> decode_segment_header(ByteView block) {
   header.chain = unpacker.read_fixed64();
   header.first_index = Index{unpacker.read_fixed64()};
   header.hard_state.term = Term{unpacker.read_fixed64()};
-  header.hard_state.vote = NodeId{unpacker.read_fixed32()};
-  unknown |= unpacker.read_fixed32();
+  header.hard_state.vote = NodeId{unpacker.read_fixed64()};
   header.file_bytes = unpacker.read_fixed64();
   header.starts = unpacker.read_fixed64();
   const ByteView rest = block.substr(unpacker.position(), segment_checksum_at - unpacker.position());
@@ -146,10 +148,14 @@ std::optional<RecordHeader> read_record_header(ByteView bytes, std::uint64_t gen
   header.synced_through = unpacker.read_fixed64();
   header.commit_hint = Index{unpacker.read_fixed64()};
   const std::uint64_t life = unpacker.read_fixed64();
-  const raft::HardState hard_state{.term = Term{unpacker.read_fixed64()}, .vote = NodeId{unpacker.read_fixed32()}};
+  raft::HardState hard_state{.term = Term{unpacker.read_fixed64()}, .vote = NodeId{unpacker.read_fixed32()}};
   claims.flags = unpacker.read_fixed32();
   if (mark != record_mark || life != generation) {
     return std::nullopt;
+  }
+  if ((claims.flags & record_has_wide_vote) != 0) {
+    hard_state.vote = NodeId{encoded(hard_state.vote) | (header.position & ~std::uint64_t{UINT32_MAX})};
+    header.position &= UINT32_MAX;
   }
   if ((claims.flags & record_has_hard_state) != 0) {
     header.hard_state = hard_state;
@@ -183,7 +189,7 @@ std::optional<DecodedRecord> decode_record(ByteView bytes, std::uint64_t generat
   }
   record.header = *header;
   record.checksum = claims.sum;
-  record.has_unknown_flags = (claims.flags & ~record_has_hard_state) != 0;
+  record.has_unknown_flags = (claims.flags & ~(record_has_hard_state | record_has_wide_vote)) != 0;
   record.bytes = record_bytes(header->payload_bytes);
   if (record.bytes > bytes.size()) {
     return std::nullopt;

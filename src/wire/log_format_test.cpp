@@ -102,7 +102,7 @@ TEST(segment_header, every_flipped_bit_and_every_cut_is_seen) {
 }
 
 TEST(segment_header, a_newer_version_or_field_is_unsupported) {
-  for (const std::size_t at : {std::size_t{8}, std::size_t{12}, std::size_t{76}, std::size_t{96}, std::size_t{4087}}) {
+  for (const std::size_t at : {std::size_t{8}, std::size_t{12}, std::size_t{96}, std::size_t{4087}}) {
     std::string block = encoded(segment());
     block[at] = 2;
     put_little(block.data() + 4088, checksum(ByteView(block).substr(0, 4088)));
@@ -113,7 +113,7 @@ TEST(segment_header, a_newer_version_or_field_is_unsupported) {  // R-121
 TEST(record, an_unknown_flag_is_told_by_a_record_that_checks) {
   std::string record = encoded(record_header(), "payload");
   EXPECT_FALSE(decode_record(record, generation)->has_unknown_flags);
-  put_little(record.data() + 68, std::uint32_t{3});
+  put_little(record.data() + 68, std::uint32_t{5});
   EXPECT_FALSE(decode_record(record, generation));
   put_little(record.data(), checksum(ByteView(record).substr(8, record_header_bytes - 8 + 7), generation));
   const auto decoded = decode_record(record, generation);

@@ -29,6 +29,9 @@ concept Is = std::same_as<std::remove_const_t<T>, Of>;
 template <class T>
 concept IdOrNumber = std::is_enum_v<T> || std::unsigned_integral<T>;
 
+// In place of a one-byte server id: the id follows as a varint.
+inline constexpr std::uint8_t extended_id_follows = 255;
+
 class FieldWriter {
  public:
   explicit FieldWriter(std::string& out) : packer_(out) {}
@@ -39,8 +42,11 @@ class FieldWriter {
   void fixed(IdOrNumber auto value) { packer_.write_fixed64(static_cast<std::uint64_t>(value)); }
   void flag(bool value) { packer_.write_byte(value ? 1 : 0); }
   void server(NodeId id) {
-    ensure(raw(id) >= 1 && raw(id) <= limits::node_id_max, "a server has an id");
-    packer_.write_byte(static_cast<std::uint8_t>(id));
+    ensure(is_server(id), "a server has an id");
+    packer_.write_byte(is_extended(id) ? extended_id_follows : static_cast<std::uint8_t>(id));
+    if (is_extended(id)) {
+      packer_.write_varint(encoded(id));
+    }
   }
   void position(const raft::LogId& id) {
     number(id.term);
@@ -92,8 +98,9 @@ class FieldReader {
     value = byte == 1;
   }
   void server(NodeId& id) {
-    id = NodeId{unpacker_.read_byte()};
-    require(raw(id) >= 1 && raw(id) <= limits::node_id_max);
+    const std::uint8_t first = unpacker_.read_byte();
+    id = NodeId{first == extended_id_follows ? unpacker_.read_varint() : std::uint64_t{first}};
+    require(is_server(id) && is_extended(id) == (first == extended_id_follows));
   }
   // Nothing stands before the first entry, and every entry has a term.
   void position(raft::LogId& id) {

@@ -25,12 +25,34 @@ constexpr unsigned origin_is_bound = 1;
 constexpr unsigned origin_is_copy = 2;
 constexpr unsigned origin_has_had_leader = 4;
 
-void write_identity(Packer& packer, VersionRange versions, std::uint32_t feature_level, const PeerIdentity& identity) {
+// A greeting that names an extended id has these versions, which nobody speaks, and stand-ins for its ids. A server of
+// feature level 1 therefore refuses it and asks for an upgrade. The real versions and ids follow the fixed fields.
+constexpr VersionRange extended_mark{.lowest = UINT16_MAX, .highest = UINT16_MAX};
+constexpr std::size_t extension_bytes = 4 + 8 + 8;
+
+void write_versions(Packer& packer, VersionRange versions) {
   packer.write_fixed32(versions.lowest | (std::uint32_t{versions.highest} << 16));
+}
+
+// The id itself if it is short, else a short one that differs from `other`.
+std::uint32_t short_form(NodeId id, NodeId other) {
+  const std::uint64_t stand_in = other == NodeId{short_id_max} ? short_id_max - 1 : short_id_max;
+  return static_cast<std::uint32_t>(is_extended(id) ? stand_in : encoded(id));
+}
+
+void write_extension(Packer& packer, VersionRange versions, NodeId sender, NodeId receiver) {
+  write_versions(packer, versions);
+  packer.write_fixed64(encoded(sender));
+  packer.write_fixed64(encoded(receiver));
+}
+
+void write_identity(Packer& packer, VersionRange versions, std::uint32_t feature_level, const PeerIdentity& identity,
+                    NodeId receiver) {
+  write_versions(packer, is_extended(identity.server) || is_extended(receiver) ? extended_mark : versions);
   packer.write_fixed32(feature_level);
   packer.write_fixed64(identity.cluster.high);
   packer.write_fixed64(identity.cluster.low);
-  packer.write_fixed32(raw(identity.server));
+  packer.write_fixed32(short_form(identity.server, receiver));
   packer.write_fixed64(identity.incarnation.high);
   packer.write_fixed64(identity.incarnation.low);
   packer.write_fixed64(identity.start);
@@ -79,8 +101,15 @@ PeerIdentity read_identity(Unpacker& unpacker) {
   return identity;
 }
 
-bool is_server(NodeId id) {
-  return raw(id) >= 1 && raw(id) <= limits::node_id_max;
+// False: the extension is cut short, or an extended id stands in a short field.
+bool read_extension(Unpacker& unpacker, VersionRange& versions, NodeId& sender, NodeId& receiver) {
+  if (versions != extended_mark) {
+    return !is_extended(sender) && !is_extended(receiver);
+  }
+  versions = read_versions(unpacker);
+  sender = NodeId{unpacker.read_fixed64()};
+  receiver = NodeId{unpacker.read_fixed64()};
+  return unpacker.ok();
 }
 
 bool is_possible(VersionRange versions, const PeerIdentity& identity) {
@@ -197,13 +226,18 @@ void encode_hello(std::string& out, const Hello& hello) {
   Packer packer(out);
   packer.write_fixed64(0);
   packer.write_fixed32(0);
-  write_identity(packer, hello.versions, hello.feature_level, hello.sender);
-  packer.write_fixed32(raw(hello.receiver));
+  write_identity(packer, hello.versions, hello.feature_level, hello.sender, hello.receiver);
+  packer.write_fixed32(short_form(hello.receiver, NodeId{short_form(hello.sender.server, hello.receiver)}));
   packer.write_byte(static_cast<std::uint8_t>(hello.lane));
   packer.write_fixed64(hello.connection);
+  const bool has_extension = is_extended(hello.sender.server) || is_extended(hello.receiver);
+  if (has_extension) {
+    write_extension(packer, hello.versions, hello.sender.server, hello.receiver);
+  }
   const std::size_t optional_bytes = write_origin(packer, hello.origin);
   finish(out, start);
-  ensure(out.size() - start == hello_bytes + optional_bytes, "a hello has one length");
+  ensure(out.size() - start == hello_bytes + (has_extension ? extension_bytes : 0) + optional_bytes,
+         "a hello has one length");
 }
 
 void encode_hello_answer(std::string& out, const HelloAnswer& answer) {
@@ -213,11 +247,16 @@ void encode_hello_answer(std::string& out, const HelloAnswer& answer) {
   Packer packer(out);
   packer.write_fixed64(0);
   packer.write_fixed32(0);
-  write_identity(packer, answer.versions, answer.feature_level, answer.sender);
+  write_identity(packer, answer.versions, answer.feature_level, answer.sender, NodeId{});
   packer.write_byte(static_cast<std::uint8_t>(answer.verdict));
+  const bool has_extension = is_extended(answer.sender.server);
+  if (has_extension) {
+    write_extension(packer, answer.versions, answer.sender.server, NodeId{});
+  }
   const std::size_t optional_bytes = write_origin(packer, answer.origin);
   finish(out, start);
-  ensure(out.size() - start == answer_bytes + optional_bytes, "an answer has one length");
+  ensure(out.size() - start == answer_bytes + (has_extension ? extension_bytes : 0) + optional_bytes,
+         "an answer has one length");
 }
 
 Result<std::optional<Greeting<Hello>>> decode_hello(ByteView bytes) {
@@ -233,8 +272,9 @@ Result<std::optional<Greeting<Hello>>> decode_hello(ByteView bytes) {
   hello.receiver = NodeId{unpacker.read_fixed32()};
   hello.lane = static_cast<Lane>(unpacker.read_byte());
   hello.connection = unpacker.read_fixed64();
-  hello.origin = read_origin(unpacker, **length - hello_bytes);
-  if (!is_possible(hello)) {
+  const bool has_ids = read_extension(unpacker, hello.versions, hello.sender.server, hello.receiver);
+  hello.origin = read_origin(unpacker, unpacker.remaining());
+  if (!has_ids || !is_possible(hello)) {
     return corrupt("inconsistent handshake request");
   }
   return Greeting<Hello>{.value = hello, .bytes = **length};
@@ -251,8 +291,10 @@ Result<std::optional<Greeting<HelloAnswer>>> decode_hello_answer(ByteView bytes)
   answer.feature_level = unpacker.read_fixed32();
   answer.sender = read_identity(unpacker);
   answer.verdict = static_cast<Verdict>(unpacker.read_byte());
-  answer.origin = read_origin(unpacker, **length - answer_bytes);
-  if (!is_possible(answer.versions, answer.sender)) {
+  NodeId no_receiver{};
+  const bool has_ids = read_extension(unpacker, answer.versions, answer.sender.server, no_receiver);
+  answer.origin = read_origin(unpacker, unpacker.remaining());
+  if (!has_ids || !is_possible(answer.versions, answer.sender)) {
     return corrupt("inconsistent handshake response");
   }
   return Greeting<HelloAnswer>{.value = answer, .bytes = **length};

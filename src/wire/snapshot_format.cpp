@@ -34,11 +34,6 @@ std::unexpected<Error> corrupt(const char* what) {
   return failure(ErrorCode::corrupt, std::string("snapshot: ") + what);
 }
 
-NodeId read_node(Unpacker& unpacker) {
-  constexpr std::uint64_t highest = std::numeric_limits<std::uint32_t>::max();
-  return NodeId{static_cast<std::uint32_t>(unpacker.read_varint_up_to(highest))};
-}
-
 void pack_header_body(Packer& packer, const SnapshotHeader& header) {
   packer.write_fixed64(header.cluster_high);
   packer.write_fixed64(header.cluster_low);
@@ -53,7 +48,7 @@ void pack_header_body(Packer& packer, const SnapshotHeader& header) {
   packer.write_sized(configuration);
   packer.write_varint(header.streams.size());
   for (const StreamPosition& position : header.streams) {
-    packer.write_varint(raw(position.stream.server));
+    packer.write_varint(encoded(position.stream.server));
     packer.write_fixed64(position.stream.incarnation);
     packer.write_varint(position.stream.start);
     packer.write_varint(position.number);
@@ -92,14 +87,14 @@ void read_extensions(Unpacker& unpacker, SnapshotHeader& header) {
 void read_first_members(Unpacker& unpacker, raft::Configuration& configuration) {
   for (std::size_t left = unpacker.read_count(member_bytes_min); left > 0 && unpacker.ok(); --left) {
     raft::Member member;
-    member.id = read_node(unpacker);
+    member.id = NodeId{unpacker.read_varint()};
     member.incarnation_high = unpacker.read_fixed64();
     member.incarnation_low = unpacker.read_fixed64();
     member.role = unpacker.read_byte() != 0 ? raft::MemberRole::voter : raft::MemberRole::learner;
     configuration.members.push_back(member);
   }
   for (std::size_t left = unpacker.read_count(1); left > 0 && unpacker.ok(); --left) {
-    configuration.outgoing.push_back(read_node(unpacker));
+    configuration.outgoing.push_back(NodeId{unpacker.read_varint()});
   }
 }
 
@@ -140,7 +135,7 @@ Result<void> read_header_body(Unpacker& unpacker, SnapshotHeader& header) {
   }
   for (std::size_t left = unpacker.read_count(stream_bytes_min); left > 0 && unpacker.ok(); --left) {
     StreamPosition position;
-    position.stream.server = read_node(unpacker);
+    position.stream.server = NodeId{unpacker.read_varint()};
     position.stream.incarnation = unpacker.read_fixed64();
     position.stream.start = unpacker.read_varint();
     position.number = unpacker.read_varint();

@@ -65,7 +65,7 @@ void pack(Packer& packer, const tree::SessionImage& session) {
   packer.write_fixed64(static_cast<std::uint64_t>(raw(session.id)));
   packer.write_raw({session.password.data(), session.password.size()});
   packer.write_zigzag(session.timeout_ms);
-  packer.write_varint(raw(session.owner));
+  packer.write_varint(encoded(session.owner));
   packer.write_varint(session.generation);
 }
 
@@ -150,7 +150,7 @@ tree::SessionImage read_session(Unpacker& unpacker) {
   session.id = SessionId{static_cast<std::int64_t>(unpacker.read_fixed64())};
   std::ranges::copy(unpacker.read_raw(session.password.size()), session.password.begin());
   session.timeout_ms = unpacker.read_zigzag32();
-  session.owner = NodeId{read_u32(unpacker)};
+  session.owner = NodeId{unpacker.read_varint()};
   session.generation = read_u32(unpacker);
   return session;
 }

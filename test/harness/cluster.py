@@ -11,14 +11,14 @@ LIMITS = {"initLimit": "10", "syncLimit": "5"}
 
 
 class Cluster:
-    """Servers 1 to `count`, not started. With `proxied` every link between two of them goes through `links`.
+    """Servers 1 to `count`, or those of `ids`, not started. With `proxied` every link between two of them goes through `links`.
 
     `observers` are numbers; `wrappers` are commands that start a server, by number.
     """
 
-    def __init__(self, options, count=3, settings=None, proxied=False, directories=None, observers=(), wrappers=None):
+    def __init__(self, options, count=3, settings=None, proxied=False, directories=None, observers=(), wrappers=None, ids=None):
         self.members = {}
-        self.peer_ports = {number: servers.free_port() for number in range(1, count + 1)}
+        self.peer_ports = {number: servers.free_port() for number in ids or range(1, count + 1)}
         self.election_ports = {number: servers.free_port() for number in self.peer_ports}
         pairs = [(a, b) for a in self.peer_ports for b in self.peer_ports if a != b]
         self.links = Links({(a, b): self.peer_ports[b] for a, b in pairs}) if proxied else None

@@ -5,7 +5,7 @@
 namespace quorate::wire {
 
 std::uint32_t known_feature_level() {
-  return 2;
+  return extended_ids_level + 1;
 }
 
 }  // namespace quorate::wire

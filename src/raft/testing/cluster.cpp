@@ -168,7 +168,7 @@ unsigned Cluster::leader() const {
       best = &server;
     }
   }
-  return best == nullptr ? 0 : raw(best->id);
+  return best == nullptr ? 0 : static_cast<unsigned>(raw(best->id));
 }
 
 void Cluster::advance(std::int64_t microseconds) {

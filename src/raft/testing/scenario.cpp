@@ -142,8 +142,8 @@ class Player {
       }
     }
     server.writes.clear();
-    cluster_->crash(raw(server.id));
-    cluster_->restart(raw(server.id));
+    cluster_->crash(static_cast<unsigned>(raw(server.id)));
+    cluster_->restart(static_cast<unsigned>(raw(server.id)));
   }
 
   void add(const Words& words) { cluster_->add_server(figure(words.at(1))); }

@@ -62,15 +62,14 @@ void Front::State::handle_auth(Connection& connection, std::int32_t xid, ByteVie
 // As an auth packet, because that is what every client can send with bytes of its choice.
 void Front::State::wish_for_leader(Connection& connection, std::int32_t xid, ByteView number) {
   const auto members = tree->find(tree::members_path);
-  std::uint32_t id = 0;
+  std::uint64_t id = 0;
   const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), id);
-  const bool is_number =
-      error == std::errc{} && end == number.data() + number.size() && id >= 1 && id <= limits::node_id_max;
+  const bool is_number = error == std::errc{} && end == number.data() + number.size() && id <= server_id_max;
   tree::Status status = is_number ? tree::Status::ok : tree::Status::bad_arguments;
   if (!members || !tree->allows(members->acl, tree::permission::write, connection.credentials.view())) {
     status = tree::Status::no_auth;
   } else if (is_number) {
-    wanted_leader = NodeId{id};
+    wanted_leader = node_id(id);
   }
   const std::size_t before = connection.output.bytes().size();
   wire::encode_header_only(connection.output.bytes(), {.xid = xid, .status = status});

@@ -11,7 +11,7 @@
 namespace quorate::replica {
 namespace {
 
-// A server's number is never 0, so no session of the cluster has a number like these (protocol 1.6).
+// The top byte of a replicated session's id is never 0, so none has a number like these (protocol 1.6).
 constexpr std::uint64_t local_session_bits = (std::uint64_t{1} << 56U) - 1;
 
 SessionId session_from(const tree::Password& chance) {

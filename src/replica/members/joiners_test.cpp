@@ -34,7 +34,7 @@ paxos::Seat seat(std::uint32_t id, std::uint64_t incarnation) {
 std::vector<std::uint32_t> ids_of(const Joiners::Step& step) {
   std::vector<std::uint32_t> ids;
   for (const raft::Member& each : step.target) {
-    ids.push_back(raw(each.id));
+    ids.push_back(static_cast<unsigned>(raw(each.id)));
   }
   return ids;
 }

@@ -9,7 +9,7 @@ std::vector<NodeId> listed_ids(std::span<const wire::ServerLine> lines) {
   std::vector<NodeId> ids;
   ids.reserve(lines.size());
   for (const wire::ServerLine& line : lines) {
-    ids.push_back(NodeId{static_cast<std::uint32_t>(line.id)});
+    ids.push_back(node_id(line.id));
   }
   return ids;
 }

@@ -31,13 +31,13 @@ class ListingsOfFive : public ::testing::Test {
   // Observes every 100 ms for at most `ms`. Returns the id of the member that is retired, or 0.
   unsigned retired_within(std::int64_t ms) {
     for (const MonoTime end = after_ms(now, ms); now <= end; now = after_ms(now, 100)) {
-      listings.observe(current, [this](NodeId id) { return reports[raw(id)]; }, now);
+      listings.observe(current, [this](NodeId id) { return reports[static_cast<std::uint32_t>(raw(id))]; }, now);
       if (const auto step = listings.retire(current)) {
         EXPECT_TRUE(raft::check_target(current, step->target));
         EXPECT_EQ(step->target.size() + 1, current.members.size()) << "one at a time";
         const NodeId gone = std::ranges::mismatch(current.members, step->target).in1->id;
         current = raft::first_step(current, step->target);
-        return raw(gone);
+        return static_cast<unsigned>(raw(gone));
       }
     }
     return 0;

@@ -10,6 +10,9 @@ using wire::Verdict;
 Verdict judge_identity(const Acquaintance& known, const wire::PeerIdentity& other, std::uint32_t feature_level,
                        wire::Lane lane) {
   if (lane == wire::Lane::founding) {
+    if (feature_level < wire::extended_ids_level && known.feature_level >= wire::extended_ids_level) {
+      return Verdict::feature_level;  // It might not even decode the ids in the answer.
+    }
     return Verdict::welcome;  // Founding judges by itself who belongs to what, and has to hear everybody for that.
   }
   constexpr paxos::ClusterId none;

@@ -182,9 +182,11 @@ VersionedServers split_version(ByteView data) {
   return {.servers = data.substr(0, newline), .version = Zxid{static_cast<std::int64_t>(version)}};
 }
 
-bool has_possible_ids(const ServerList& servers) {
-  return std::ranges::all_of(
-      servers, [](const wire::ServerLine& line) { return line.id >= 1 && line.id <= limits::node_id_max; });
+bool has_possible_ids(const ServerList& servers, bool allows_extended) {
+  return servers.size() <= limits::servers_max &&
+         std::ranges::all_of(servers, [allows_extended](const wire::ServerLine& line) {
+           return line.id <= server_id_max && (allows_extended || !is_extended(node_id(line.id)));
+         });
 }
 
 bool permits_single_voter(tree::CredentialsView credentials) {
@@ -203,7 +205,7 @@ Reconfiguration reconfigure(const ServerList& current, const wire::ReconfigReque
   const bool is_sound = is_whole
                             ? read_members(request.new_members, result.servers)
                             : remove_leaving(request.leaving, result) && add_joining(request.joining, result.servers);
-  for (std::uint64_t id = 1; is_whole && id <= limits::node_id_max; ++id) {
+  for (std::uint64_t id = 1; is_whole && id <= short_id_max; ++id) {
     if (std::ranges::find(result.servers, id, &wire::ServerLine::id) == result.servers.end()) {
       result.leaving.push_back(id);
     }

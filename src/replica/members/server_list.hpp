@@ -40,15 +40,15 @@ struct VersionedServers {
 };
 [[nodiscard]] VersionedServers split_version(ByteView data);
 
-// Whether each can be a member here: 1 to 254, for the id is the high byte of the sessions that it creates.
-[[nodiscard]] bool has_possible_ids(const ServerList& servers);
+// Whether a cluster can have these members. Ids 0 and above 254 are possible only with `allows_extended`.
+[[nodiscard]] bool has_possible_ids(const ServerList& servers, bool allows_extended);
 
 // Protocol 12.2, checks 7 and 8: what `request` makes of the members `current`. It must leave `voters_min` voters:
 // two with ZooKeeper's default of standaloneEnabled, otherwise one.
 struct Reconfiguration {
   tree::Status status = tree::Status::ok;
   ServerList servers;
-  std::vector<std::uint64_t> leaving;  // Whom the request names so, members or not; with a whole list, all others.
+  std::vector<std::uint64_t> leaving;  // Whom the request names so, members or not; with a whole list, other short ids.
   bool is_whole = false;
 };
 [[nodiscard]] Reconfiguration reconfigure(const ServerList& current, const wire::ReconfigRequest& request,

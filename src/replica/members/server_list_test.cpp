@@ -110,9 +110,11 @@ TEST(server_list, what_is_refused) {
 }
 
 TEST(server_list, a_member_has_a_number_that_fits_into_a_byte) {
-  EXPECT_TRUE(has_possible_ids(parse_servers("server.1=a:1:2;1\nserver.254=b:1:2;1")));
-  EXPECT_FALSE(has_possible_ids(parse_servers("server.0=a:1:2;1")));
-  EXPECT_FALSE(has_possible_ids(parse_servers("server.255=a:1:2;1")));
+  EXPECT_TRUE(has_possible_ids(parse_servers("server.1=a:1:2;1\nserver.254=b:1:2;1"), false));
+  EXPECT_FALSE(has_possible_ids(parse_servers("server.0=a:1:2;1"), false));
+  EXPECT_FALSE(has_possible_ids(parse_servers("server.255=a:1:2;1"), false));
+  EXPECT_TRUE(has_possible_ids(parse_servers("server.0=a:1:2;1\nserver.9223372036854775807=b:1:2;1"), true));
+  EXPECT_FALSE(has_possible_ids(parse_servers("server.9223372036854775808=a:1:2;1"), true));
 }
 
 }  // namespace

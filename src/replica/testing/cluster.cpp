@@ -157,8 +157,9 @@ void Cluster::deliver() {
   std::deque<Packet> packets;
   packets.swap(network_);
   for (Packet& packet : packets) {
-    const auto to = machines_.find(raw(packet.to));
-    const bool is_cut = cut_.contains(raw(packet.from)) || cut_.contains(raw(packet.to));
+    const auto to = machines_.find(static_cast<unsigned>(raw(packet.to)));
+    const bool is_cut =
+        cut_.contains(static_cast<unsigned>(raw(packet.from))) || cut_.contains(static_cast<unsigned>(raw(packet.to)));
     if (to == machines_.end() || !to->second->is_up || is_cut) {
       continue;
     }

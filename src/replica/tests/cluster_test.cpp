@@ -290,7 +290,7 @@ TEST(Cluster, a_stale_hint_costs_one_way_more) {  // R-219, RAFT-15
   std::vector<unsigned> asked;
   cluster.copies = [&](const Packet& packet) {
     if (find<wire::StreamWrites>(packet) != nullptr) {
-      asked.push_back(raw(packet.to));
+      asked.push_back(static_cast<unsigned>(raw(packet.to)));
     }
     return is_deaf && raw(packet.to) == here ? 0U : 1U;
   };

@@ -17,10 +17,14 @@ const wire::ServerLine* ClusterConfig::find(NodeId id) const {
 std::vector<ListFault> faults_of(const std::vector<wire::ServerLine>& lines) {
   std::vector<ListFault> faults;
   std::map<std::pair<std::string_view, std::uint16_t>, std::uint64_t> places;
+  std::size_t count = 0;
   std::size_t voters = 0;
   for (const wire::ServerLine& line : lines) {
-    if (line.id == 0 || line.id > limits::node_id_max) {
-      faults.push_back({line.id, "the server id must be 1 to " + std::to_string(limits::node_id_max)});
+    if (line.id > server_id_max) {
+      faults.push_back({line.id, "the server id must be 0 to " + std::to_string(server_id_max)});
+    }
+    if (++count == limits::servers_max + 1) {
+      faults.push_back({line.id, "a cluster has at most " + std::to_string(limits::servers_max) + " servers"});
     }
     for (const wire::ServerAddress& address : line.addresses) {
       const auto [place, is_new] = places.try_emplace({address.host, address.quorum_port}, line.id);

@@ -22,6 +22,8 @@ namespace {
 using Severity = Finding::Severity;
 
 constexpr std::string_view property_prefix = "zookeeper.";
+// Of each severity, about the lines of a file: one that is no configuration at all has one for every line.
+constexpr std::size_t findings_max = 100;
 
 class Reader {
  public:
@@ -33,7 +35,10 @@ class Reader {
       take(flag.key, flag.value, flag.flag, true);
     }
     read_dynamic_file();
+    cap_findings(0);
+    const std::size_t of_lines = reading_.findings.size();
     read_servers(servers_, values_, input_, reading_);
+    cap_findings(of_lines);
     fill_config();
     list_effective();
     return std::move(reading_);
@@ -42,6 +47,23 @@ class Reader {
  private:
   void report(Severity severity, std::string origin, std::string text) {
     reading_.findings.push_back(Finding{.severity = severity, .origin = std::move(origin), .text = std::move(text)});
+  }
+
+  // Of the findings from position `first` on, keeps findings_max of each severity and counts the rest.
+  void cap_findings(std::size_t first) {
+    std::vector<Finding> all = std::exchange(reading_.findings, {});
+    std::map<Severity, std::size_t> counts;
+    for (std::size_t at = 0; at < all.size(); ++at) {
+      if (at < first || ++counts[all[at].severity] <= findings_max) {
+        reading_.findings.push_back(std::move(all[at]));
+      }
+    }
+    for (const auto& [severity, count] : counts) {
+      if (count > findings_max) {
+        report(severity, input_.file_name.empty() ? "arguments" : input_.file_name,
+               std::to_string(count - findings_max) + " more like these are not shown");
+      }
+    }
   }
 
   void read_file() {
@@ -79,7 +101,8 @@ class Reader {
     } else if (is_java_setting(key)) {
       report(Severity::warning, origin, key + " does not apply: it configures ZooKeeper's threads, JVM or libraries");
     } else {
-      const std::string nearest = nearest_setting(key);
+      // The search is slow, and beyond the cap nobody sees its result.
+      const std::string nearest = ++unknown_keys_ <= findings_max ? nearest_setting(key) : std::string();
       report(Severity::warning, origin,
              "unknown setting \"" + key + "\" is ignored" +
                  (nearest.empty() ? std::string() : "; did you mean " + nearest + "?"));
@@ -452,13 +475,36 @@ class Reader {
     }
   }
 
-  // -1 stands for a value that depends on others.
-  [[nodiscard]] std::string effective_value(const Setting& setting, const std::string& text) const {
+  // The value of a setting that others decide or adjust; nullopt for all other settings.
+  [[nodiscard]] std::optional<std::string> derived_value(std::string_view name) const {
     const Config& config = reading_.config;
-    if (text == "-1" && setting.name == "minSessionTimeout") {
-      return std::to_string(config.min_session_timeout_ms);
+    const wire::ServerLine* own = config.cluster.find(config.node);
+    const std::map<std::string_view, std::string> derived = {
+        {"minSessionTimeout", std::to_string(config.min_session_timeout_ms)},
+        {"maxSessionTimeout", std::to_string(config.max_session_timeout_ms)},
+        {"snapCount", std::to_string(config.snapshot_entries)},
+        {"dataLogDir", config.log_directory},
+        {"clientPortAddress", config.listen_host.empty() ? "0.0.0.0" : config.listen_host},
+        {"myid", reading_.is_usable() ? std::to_string(raw(config.node)) : values_.text("myid")},
+        {"peerType", own != nullptr && own->observer ? "observer" : "participant"}};
+    const auto found = derived.find(name);
+    return found == derived.end() ? std::nullopt : std::optional(found->second);
+  }
+
+  // As the server understands what was written.
+  [[nodiscard]] std::string effective_value(const Setting& setting, const std::string& text) const {
+    if (std::optional<std::string> derived = derived_value(setting.name)) {
+      return *std::move(derived);
     }
-    return text == "-1" && setting.name == "maxSessionTimeout" ? std::to_string(config.max_session_timeout_ms) : text;
+    if (setting.kind == Kind::boolean || setting.kind == Kind::lenient) {
+      return lower(text) == "true" ? "true" : "false";
+    }
+    if (setting.kind == Kind::yes_no) {
+      return text == "yes" || text == "no" ? text : std::string(setting.standard);
+    }
+    const bool is_integer = setting.kind == Kind::integer || setting.kind == Kind::size;
+    const std::optional<std::int64_t> number = is_integer ? parse_integer(text, true) : std::nullopt;
+    return number ? std::to_string(*number) : text;
   }
 
   void list_effective() {
@@ -472,7 +518,7 @@ class Reader {
       reading_.effective.push_back(
           Effective{.setting = &setting,
                     .value = setting.kind == Kind::secret && !value.empty() ? "(hidden)" : value,
-                    .origin = found != nullptr ? found->origin : "default"});
+                    .origin = values_.origin_of(setting.name)});
     }
   }
 
@@ -480,6 +526,7 @@ class Reader {
   ConfigReading reading_;
   GivenValues values_;
   std::set<std::string_view> malformed_;  // Given, but unusable.
+  std::size_t unknown_keys_ = 0;
   bool has_group_ = false;
   GivenServers servers_;
 };

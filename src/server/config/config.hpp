@@ -88,7 +88,7 @@ std::string describe(const Finding& finding);
 // A setting's value in force and where it comes from: "default", "zoo.cfg:3", "--data-dir".
 struct Effective {
   const Setting* setting = nullptr;
-  std::string value;  // As written; secrets are masked.
+  std::string value;  // As the server understands it; secrets are masked.
   std::string origin;
 };
 

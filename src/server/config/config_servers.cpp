@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/limits.hpp"
+#include "server/config/text_encoding.hpp"
 
 namespace quorate::server {
 
@@ -13,8 +13,12 @@ namespace {
 
 using Severity = Finding::Severity;
 
-std::string first_line(const std::string& text) {
-  return std::string(trimmed(std::string_view(text).substr(0, text.find('\n'))));
+Result<std::string> first_line(const Result<std::string>& file) {
+  const Result<std::string> text = file ? decode_text(*file) : file;
+  if (!text) {
+    return std::unexpected(text.error());
+  }
+  return std::string(trimmed(std::string_view(*text).substr(0, text->find('\n'))));
 }
 
 class ServersReader {
@@ -81,13 +85,15 @@ class ServersReader {
     const std::string path = values_.text("dataDir") + "/myid";
     const Result<std::string> file =
         input_.read_file ? input_.read_file(path) : Result<std::string>(failure(ErrorCode::not_found, "no files"));
-    const std::string text = values_.find("myid") != nullptr ? values_.text("myid") : first_line(file.value_or(""));
-    const std::int64_t number = parse_integer(text, false).value_or(0);
-    if (number >= 1 && number <= limits::node_id_max) {
-      reading_.config.node = NodeId{static_cast<std::uint32_t>(number)};
+    const std::string text =
+        values_.find("myid") != nullptr ? values_.text("myid") : first_line(file).value_or(file.value_or(""));
+    const std::int64_t number = parse_integer(text, false).value_or(-1);
+    if (number >= 0) {
+      reading_.config.node = node_id(static_cast<std::uint64_t>(number));
+      note_id_origin(text, path);
     } else if (!text.empty()) {
       report(Severity::warning, path,
-             "\"" + text.substr(0, 40) + "\" is not a server id from 1 to " + std::to_string(limits::node_id_max) +
+             "\"" + text.substr(0, 40) + "\" is not a server id from 0 to " + std::to_string(server_id_max) +
                  ": running standalone with id 1");
     }
   }
@@ -100,7 +106,7 @@ class ServersReader {
       return;
     }
     report(Severity::warning, origin, "only one server line: running standalone");
-    reading_.config.node = NodeId{static_cast<std::uint32_t>(line.id)};
+    reading_.config.node = node_id(line.id);
     take_client_part(line, origin);
   }
 
@@ -120,7 +126,7 @@ class ServersReader {
              std::to_string(voters) + " voters tolerate no more failures than one fewer would; use an odd number");
     }
     judge_peer_type(own->second.line);
-    reading_.config.node = NodeId{static_cast<std::uint32_t>(*id)};
+    reading_.config.node = node_id(*id);
     take_client_part(own->second.line, own->second.origin);
     ClusterConfig& cluster = reading_.config.cluster;
     cluster.servers = lines_;
@@ -137,22 +143,30 @@ class ServersReader {
     if (values_.find("myid") != nullptr) {
       id_origin_ = values_.origin_of("myid");
     } else {
-      const Result<std::string> file = input_.read_file
-                                           ? input_.read_file(id_origin_)
-                                           : Result<std::string>(failure(ErrorCode::not_found, "cannot be read"));
+      const Result<std::string> file =
+          first_line(input_.read_file ? input_.read_file(id_origin_)
+                                      : Result<std::string>(failure(ErrorCode::not_found, "cannot be read")));
       if (!file) {
         report(Severity::error, id_origin_,
                file.error().message + "; write this server's id into it, the N of its server.N line");
         return std::nullopt;
       }
-      text = first_line(*file);
+      text = *file;
     }
     const std::optional<std::int64_t> number = parse_integer(text, false);
     if (!number || *number < 0) {
       report(Severity::error, id_origin_, "\"" + text.substr(0, 40) + "\" is not a server id");
       return std::nullopt;
     }
+    note_id_origin(text, id_origin_);
     return static_cast<std::uint64_t>(*number);
+  }
+
+  // So that the table of values in effect names the file.
+  void note_id_origin(const std::string& text, const std::string& path) {
+    if (values_.find("myid") == nullptr) {
+      values_.set("myid", GivenValue{.text = text, .origin = path});
+    }
   }
 
   void judge_peer_type(const wire::ServerLine& own) {

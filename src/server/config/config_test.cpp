@@ -251,12 +251,12 @@ TEST(config, bad_values_are_errors_with_line_and_remedy) {
       {"server.1=a:1:2:observer", "only observers are listed"},
       {"server.1=a:1:2\nserver.2=b:1:2:observer", "observers cannot follow a standalone server"},
       {"server.1=a:1:2\nserver.2=a:1:3", "server.2 and server.1 have the same address a:1"},
-      {"server.2=a:1:2\nserver.255=b:1:2", "must be 1 to 254"},
+      {"server.2=a:1:2\nserver.9223372036854775808=b:1:2", "must be 0 to 9223372036854775807"},
       {"server.2=a:1:2;2182\nserver.3=b:1:2", "the client port 2182 here differs from clientPort at zoo.cfg:2"},
       {"peerType=boss\nserver.2=a:1:2\nserver.3=b:1:2", "neither participant nor observer"},
       {"electionTimeout=300\nserver.2=a:1:2\nserver.3=b:1:2", "write at least four times heartbeatInterval"},
       {"myid=4\nserver.2=a:1:2\nserver.3=b:1:2", "this server's id is 4, but there is no line server.4"},
-      {"server.0=a:1:2", "must be 1 to 254"},
+      {"server.-1=a:1:2", "does not end in a number"},
       {"server.1=a:1:1", "must differ"},
       {"dynamicConfigFile=nowhere", "dynamicConfigFile nowhere: cannot be read"},
   }};
@@ -642,6 +642,50 @@ TEST(config, a_cluster_that_is_not_quite_what_was_meant_gets_a_warning) {
   for (const char* const times : {"heartbeatInterval=4000\nelectionTimeout=16000", "minSessionTimeout=500"}) {
     EXPECT_NE(join(complaints(read_more(times + three))).find("clients are disconnected"), std::string::npos);
   }
+}
+
+std::string in_effect(const ConfigReading& reading, std::string_view name) {
+  const auto found =
+      std::ranges::find(reading.effective, name, [](const Effective& each) { return each.setting->name; });
+  return found == reading.effective.end() ? "" : found->value;
+}
+
+TEST(config, values_are_shown_as_they_take_effect) {
+  const ConfigReading reading = read_more(
+      "skipACL=true\nforceSync=false\nenforce.auth.enabled=true # on\njute.maxbuffer=0x100000\nsnapCount=+0700");
+  EXPECT_EQ(in_effect(reading, "skipACL"), "no");
+  EXPECT_EQ(in_effect(reading, "forceSync"), "yes");
+  EXPECT_EQ(in_effect(reading, "enforce.auth.enabled"), "false");
+  EXPECT_EQ(in_effect(reading, "jute.maxbuffer"), "1048576");
+  EXPECT_EQ(in_effect(reading, "snapCount"), "700");
+  EXPECT_EQ(in_effect(reading, "dataLogDir"), "/d");
+  EXPECT_EQ(in_effect(reading, "myid"), "2");
+}
+
+TEST(config, a_flood_of_warnings_is_capped_and_hides_no_error) {
+  std::string lines;
+  for (int number = 0; number < 1000; ++number) {
+    lines += "unknown" + std::to_string(number) + "=1\n";
+  }
+  const ConfigReading reading = read_more(lines + "tickTime=soon\nskipACL=yes");
+  const std::vector<std::string> said = complaints(reading);
+  ASSERT_EQ(said.size(), 103U);
+  EXPECT_TRUE(said[100].contains("tickTime"));
+  EXPECT_TRUE(said[101].contains("900 more"));
+  EXPECT_TRUE(said[102].contains("skipACL"));
+  EXPECT_FALSE(reading.is_usable());
+}
+
+TEST(config, utf16_is_read_and_utf32_is_named) {
+  using namespace std::string_view_literals;
+  const std::vector<Property> wanted{{.key = "k", .value = "\xC3\xA9\xF0\x9F\x98\x80", .line = 1}};
+  for (const std::string_view bytes : {"\xFF\xFEk\0=\0\xE9\0\x3D\xD8\0\xDE"sv, "k\0=\0\xE9\0\x3D\xD8\0\xDE"sv,
+                                       "\xFE\xFF\0k\0=\0\xE9\xD8\x3D\xDE\0"sv, "\0k\0=\0\xE9\xD8\x3D\xDE\0"sv}) {
+    EXPECT_EQ(parse_properties(bytes).value(), wanted);
+  }
+  EXPECT_TRUE(parse_properties("\xFF\xFEk\0\x3D\xD8"sv).error().message.contains("UTF-16")) << "half a surrogate pair";
+  EXPECT_TRUE(parse_properties("\xFF\xFEk\0\n\0x=1\n"sv).error().message.contains("UTF-16")) << "ASCII was appended";
+  EXPECT_TRUE(parse_properties("\xFF\xFE\0\0k\0\0\0"sv).error().message.contains("UTF-32"));
 }
 
 }  // namespace

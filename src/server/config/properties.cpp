@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "server/config/text_encoding.hpp"
+
 namespace quorate::server {
 
 namespace {
@@ -63,19 +65,6 @@ class Lines {
   int number_ = 0;
 };
 
-void append_utf8(std::string& out, std::uint32_t code) {
-  if (code < 0x80) {
-    out.push_back(static_cast<char>(code));
-  } else if (code < 0x800) {
-    out.push_back(static_cast<char>(0xC0U | (code >> 6U)));
-    out.push_back(static_cast<char>(0x80U | (code & 0x3FU)));
-  } else {
-    out.push_back(static_cast<char>(0xE0U | (code >> 12U)));
-    out.push_back(static_cast<char>(0x80U | ((code >> 6U) & 0x3FU)));
-    out.push_back(static_cast<char>(0x80U | (code & 0x3FU)));
-  }
-}
-
 Result<std::string> unescaped(std::string_view text, int line) {
   std::string out;
   for (std::size_t at = 0; at < text.size(); ++at) {
@@ -127,15 +116,18 @@ Result<Property> parse_logical_line(std::string_view text, int line) {
 
 }  // namespace
 
-Result<std::vector<Property>> parse_properties(std::string_view text) {
-  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";  // Some editors begin files with it, and nobody sees it.
-  if (text.starts_with(byte_order_mark)) {
-    text.remove_prefix(byte_order_mark.size());
+Result<std::vector<Property>> parse_properties(std::string_view bytes) {
+  const Result<std::string> text = decode_text(bytes);
+  if (!text) {
+    return std::unexpected(text.error());
   }
   std::vector<Property> properties;
-  Lines lines(text);
+  Lines lines(*text);
   std::string_view line;
   while (lines.take(line)) {
+    if (line.starts_with(byte_order_mark)) {  // Of a file that was appended to another one.
+      line.remove_prefix(byte_order_mark.size());
+    }
     line = without_leading_blanks(line);
     if (line.empty() || line.front() == '#' || line.front() == '!') {
       continue;

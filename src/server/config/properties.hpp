@@ -18,7 +18,8 @@ struct Property {
   friend bool operator==(const Property&, const Property&) = default;
 };
 
-// All of them in the file's order; a key may appear twice. Only a malformed \u escape is an error, as in Java.
-Result<std::vector<Property>> parse_properties(std::string_view text);
+// All of them in the file's order; a key may appear twice. Errors: a malformed \u escape, as in Java, and an
+// encoding that decode_text() refuses.
+Result<std::vector<Property>> parse_properties(std::string_view bytes);
 
 }  // namespace quorate::server

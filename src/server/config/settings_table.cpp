@@ -201,7 +201,7 @@ constexpr std::array table = std::to_array<Setting>({
     {"clientLoops", "", Kind::integer, "-1", -1, 64, "", Effect::active,
      "Additional threads for client connections and reads. 0: the main thread does everything; -1: one per CPU beyond the first two, at most 6. Quorate only."},
     // Among several servers.
-    {"myid", "", Kind::integer, "", 1, limits::node_id_max, "", Effect::active,
+    {"myid", "", Kind::integer, "", 0, INT64_MAX, "", Effect::active,
      "This server's id, the N of its server.N line. Default: the contents of the file myid in dataDir."},
     {"heartbeatInterval", "", Kind::integer, "100", 1, 60'000, "ms", Effect::active,
      "Interval between the leader's heartbeats. Quorate only."},

@@ -34,7 +34,7 @@ paxos::FoundingConfig founding_config(const Config& config, const storage::DataD
   made.fresh_cluster_id.low = true_random();
   made.is_told_to_found = may_found && config.cluster.is_told_to_found;
   for (const wire::ServerLine& line : config.cluster.servers) {
-    const NodeId id{static_cast<std::uint32_t>(line.id)};
+    const NodeId id = node_id(line.id);
     if (!line.observer && (may_found || id != config.node)) {
       made.listed.push_back(paxos::Listed{.id = id, .address = wire::canonical_value(line)});
     }

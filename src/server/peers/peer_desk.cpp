@@ -8,6 +8,7 @@
 #include "server/peers/peer_list.hpp"
 #include "server/peers/relocation.hpp"
 #include "server/process/logging.hpp"
+#include "wire/configuration.hpp"
 #include "wire/listed_payload.hpp"
 
 namespace quorate::server {
@@ -42,6 +43,24 @@ std::vector<wire::ServerLine> lines_of(const std::map<NodeId, std::string>& memb
   return lines;
 }
 
+// The feature level that a peer must be able to read. A cluster that was bootstrapped with extended ids needs level 2
+// before it has been raised to it.
+std::uint32_t required_level(const replica::Replica& replica) {
+  const bool has_extended = wire::has_extended_ids(replica.core().configuration());
+  return std::max(replica.feature_level(), has_extended ? wire::extended_ids_level : 0);
+}
+
+// Changes the members, unless one of the present ones might be unable to read the new ids.
+Result<void> change_if_readable(replica::Replica& replica, std::vector<raft::Member> target) {
+  if (required_level(replica) < wire::extended_ids_level &&
+      std::ranges::any_of(target, is_extended, &raft::Member::id)) {
+    return failure(
+        ErrorCode::refused,
+        "a server id of 0 or above 254 needs feature level 2; upgrade every member and start those that are down");
+  }
+  return replica.change_members(std::move(target));
+}
+
 }  // namespace
 
 PeerDesk::PeerDesk(const Config& config, storage::DataDirectory& directory, const paxos::Cluster& cluster,
@@ -54,7 +73,7 @@ PeerDesk::PeerDesk(const Config& config, storage::DataDirectory& directory, cons
       is_copy_(directory.is_copy()),
       initial_(founders_configuration(cluster)),
       port_(PeerPortConfig{.self = self_,
-                           .feature_level = replica.feature_level(),
+                           .feature_level = required_level(replica),
                            .election_ms = config.cluster.election_ms,
                            .origin = {.address = listed_address(config.cluster, config.node),
                                       .last_index = replica.core().log().last().index,
@@ -206,11 +225,11 @@ paxos::Seats PeerDesk::wanted_anew() const {
   }
   paxos::Seats wanted;
   for (const wire::ServerLine& line : replica_.wanted_members()) {
-    const auto former = former_.find(NodeId{static_cast<std::uint32_t>(line.id)});
+    const auto former = former_.find(node_id(line.id));
     const auto place = former == former_.end()
                            ? failure(ErrorCode::not_found, "")
                            : wire::parse_server_line(fmt::format("server.{}", line.id), former->second.address);
-    const auto returning = returning_.find(NodeId{static_cast<std::uint32_t>(line.id)});
+    const auto returning = returning_.find(node_id(line.id));
     if (place && is_same_place(*place, line)) {
       const raft::Member& member = former->second;
       wanted.push_back({.id = member.id, .incarnation = {member.incarnation_high, member.incarnation_low}});
@@ -230,7 +249,10 @@ std::uint32_t PeerDesk::common_level() const {
       level = std::min(level, port_.feature_level_of(member.id));
     }
   }
-  return level;
+  const bool lists_extended = std::ranges::any_of(
+      config_.cluster.servers, [](const wire::ServerLine& line) { return is_extended(node_id(line.id)); });
+  return wire::level_to_use(
+      level, lists_extended || config_.reconfig_enabled || wire::has_extended_ids(replica_.core().configuration()));
 }
 
 MonoTime PeerDesk::deadline(MonoTime now) const {
@@ -271,10 +293,10 @@ void PeerDesk::take_founding(MonoTime now) {
 void PeerDesk::tick(MonoTime now) {
   look_elsewhere(now);
   follow_configuration(now);  // Who was removed is served for a while only.
-  port_.set_feature_level(replica_.feature_level());
+  port_.set_feature_level(required_level(replica_));
   replica_.set_common_level(common_level());
   const raft::Core& core = replica_.core();
-  is_copy_ = is_copy_ && raw(core.leader()) == 0;
+  is_copy_ = is_copy_ && core.leader() == NodeId{};
   answer_founding(now);
   const bool is_led = elapsed_us(replica_.leader_contact(), now) < config_.cluster.election_ms * 1000;
   port_.set_probing(!config_.reconfig_enabled && !is_led);
@@ -318,7 +340,7 @@ void PeerDesk::ask_absent() {
   });
   for (const wire::ServerLine& line : wanted) {
     if (line.id != raw(config_.node)) {
-      port_.send_home(NodeId{static_cast<std::uint32_t>(line.id)}, question);
+      port_.send_home(node_id(line.id), question);
     }
   }
   for (const auto& [id, address] : may_return()) {  // It may know none of those who can lead by now.
@@ -400,7 +422,7 @@ void PeerDesk::admit(MonoTime now) {
       keep_former_address(member, former->second, port_.announced_address(member.id));
     }
   }
-  const Result<void> taken = replica_.change_members(std::move(step->target));
+  const Result<void> taken = change_if_readable(replica_, std::move(step->target));
   if (!taken) {
     // The next round tries the next one.
     joiners_.put_off();
@@ -504,7 +526,7 @@ NodeId PeerDesk::successor(NodeId last) const {
   for (const raft::Progress& peer : core.peers()) {
     const raft::Member* member = raft::find_member(core.configuration(), peer.id());
     const bool can_lead = member != nullptr && member->role == raft::MemberRole::voter && port_.is_connected(peer.id());
-    if (can_lead && (raw(best) == 0 || best == last || (peer.match() > most && peer.id() != last))) {
+    if (can_lead && (best == NodeId{} || best == last || (peer.match() > most && peer.id() != last))) {
       best = peer.id();
       most = peer.match();
     }

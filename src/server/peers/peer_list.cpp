@@ -53,7 +53,7 @@ std::vector<Peer> listed_peers(const ClusterConfig& listed, NodeId self) {
   std::vector<Peer> peers;
   for (const wire::ServerLine& line : listed.servers) {
     if (line.id != raw(self)) {
-      peers.push_back(Peer{.id = NodeId{static_cast<std::uint32_t>(line.id)}, .incarnation = {}, .host = {}});
+      peers.push_back(Peer{.id = node_id(line.id), .incarnation = {}, .host = {}});
       place(peers.back(), line);
     }
   }
@@ -93,7 +93,7 @@ void add_wanted(std::vector<Peer>& peers, const std::vector<wire::ServerLine>& w
     if (line.id == raw(self)) {
       continue;
     }
-    Peer peer{.id = NodeId{static_cast<std::uint32_t>(line.id)}, .incarnation = {}, .host = {}};
+    Peer peer{.id = node_id(line.id), .incarnation = {}, .host = {}};
     place(peer, line);
     add(peers, std::move(peer));
   }
@@ -106,7 +106,7 @@ std::string difference_between(const ClusterConfig& listed, const raft::Configur
     text += fmt::format("{}server {} {}", text.empty() ? "" : ", ", raw(id), what);
   };
   for (const wire::ServerLine& line : listed.servers) {
-    const NodeId id{static_cast<std::uint32_t>(line.id)};
+    const NodeId id = node_id(line.id);
     const raft::Member* const member = raft::find_member(configuration, id);
     if (member == nullptr) {
       add(id, "is listed but is not a member");

@@ -79,7 +79,8 @@ TEST(peer_port, refuses_every_mismatch) {
   const std::vector<Case> cases = {
       {wire::Verdict::foreign_cluster, [](PeerPortConfig& second, NodeId&) { second.self.cluster.low = 9; }},
       {wire::Verdict::no_cluster, [](PeerPortConfig& second, NodeId&) { second.self.cluster = {}; }},
-      {wire::Verdict::feature_level, [](PeerPortConfig& second, NodeId&) { second.feature_level = 2; }},
+      {wire::Verdict::feature_level,
+       [](PeerPortConfig& second, NodeId&) { second.feature_level = wire::known_feature_level() + 1; }},
       {wire::Verdict::wrong_receiver, [](PeerPortConfig&, NodeId& listed_as) { listed_as = NodeId{3}; }},
   };
   for (const Case& each : cases) {

@@ -100,11 +100,11 @@ std::optional<EventLine> ChangeLines::log_length(const replica::ReplicaStats& re
 
 std::optional<EventLine> ChangeLines::leader(NodeId leader, NodeId self, Term term) {
   const bool is_lasting = std::exchange(leader_, leader) == leader;
-  if (leader == told_leader_ || (raw(leader) == 0 && !is_lasting)) {
+  if (leader == told_leader_ || (leader == NodeId{} && !is_lasting)) {
     return std::nullopt;
   }
   told_leader_ = leader;
-  if (raw(leader) == 0) {
+  if (leader == NodeId{}) {
     return EventLine{.level = LogLevel::warning, .text = "no leader: writes wait until one is elected"};
   }
   return EventLine{.text = leader == self ? fmt::format("this server is the leader in term {}", raw(term))

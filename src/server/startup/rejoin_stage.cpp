@@ -30,7 +30,7 @@ class Survey {
       ask_again_ = after_ms(now, config_.cluster.election_ms / asks_an_election_timeout);
       ++nonce_;
       for (const wire::ServerLine& line : config_.cluster.servers) {
-        if (const NodeId id{static_cast<std::uint32_t>(line.id)}; id != config_.node) {
+        if (const NodeId id = node_id(line.id); id != config_.node) {
           questions.push_back(
               {.to = id,
                .message = {.sender = incarnation_, .content = paxos::Ask{.nonce = nonce_, .cluster = cluster_}}});

@@ -129,7 +129,7 @@ Result<void> refuse_to_rescue(const storage::DataDirectory& directory, const sto
 NodeId number_of(const storage::Identity& identity, const storage::Recovery& recovery) {
   const std::vector<raft::Member>& members = recovery.log.recovered.configuration.members;
   const auto self = std::ranges::find(members, identity.incarnation_high, &raft::Member::incarnation_high);
-  return raw(identity.node) != 0 ? identity.node : self != members.end() ? self->id : NodeId{1};
+  return identity.node != NodeId{} ? identity.node : self != members.end() ? self->id : NodeId{1};
 }
 
 }  // namespace

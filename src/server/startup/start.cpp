@@ -40,13 +40,23 @@ std::unexpected<StartFailure> failed(const Error& error) {
   return std::unexpected(StartFailure{.code = code, .message = error.message});
 }
 
+// Provisioning tools create an empty version-2. One that cannot be listed may hold anything.
+bool holds_zookeepers_data(storage::Disk& disk, const std::string& directory) {
+  if (!disk.exists(directory).value_or(false)) {
+    return false;
+  }
+  const Result<std::vector<std::string>> names = disk.list(directory);
+  return !names || std::ranges::any_of(*names, [](const std::string& name) {
+    return name.starts_with("snapshot.") || name.starts_with("log.");
+  });
+}
+
 // A zoo.cfg that served ZooKeeper until now names ZooKeeper's directories. Starting empty there would look like the
 // loss of everything, so it has to be said in so many words that nothing of it is read.
 std::optional<Error> refuse_zookeepers_directory(const Config& config, storage::Disk& disk) {
   for (const std::string* path : {&config.data_directory, &config.log_directory}) {
-    const Result<bool> theirs = disk.exists(*path + "/version-2");
     const Result<bool> ours = disk.exists(config.data_directory + "/identity");
-    if (theirs && *theirs && ours && !*ours) {
+    if (ours && !*ours && holds_zookeepers_data(disk, *path + "/version-2")) {
       return Error{
           ErrorCode::invalid,
           fmt::format(
@@ -78,18 +88,29 @@ bool lists_others(const Config& config) {
                              [&config](const wire::ServerLine& line) { return line.id != raw(config.node); });
 }
 
-Started<std::unique_ptr<storage::DataDirectory>> open_directory(const Config& config, storage::Disk& disk) {
+// Directories in which no server starts, whatever its own data there is like.
+std::optional<Error> refuse_place(const Config& config, storage::Disk& disk) {
   if (!config.create_directories) {
     for (const std::string* path : {&config.data_directory, &config.log_directory}) {
       const Result<bool> exists = disk.exists(*path);
       if (!exists || !*exists) {
-        return failed(
-            Error{ErrorCode::not_found, "the directory " + *path + " does not exist, and datadir.autocreate is false"});
+        return Error{ErrorCode::not_found,
+                     "the directory " + *path + " does not exist, and datadir.autocreate is false"};
       }
     }
   }
-  if (const std::optional<Error> theirs = refuse_zookeepers_directory(config, disk)) {
-    return failed(*theirs);
+  if (disk.exists(config.data_directory + "/server1/identity").value_or(false) &&
+      !disk.exists(config.data_directory + "/identity").value_or(true)) {
+    return Error{ErrorCode::refused,
+                 fmt::format("{} holds the servers of quorate up; run quorate up, or choose another data directory",
+                             config.data_directory)};
+  }
+  return refuse_zookeepers_directory(config, disk);
+}
+
+Started<std::unique_ptr<storage::DataDirectory>> open_directory(const Config& config, storage::Disk& disk) {
+  if (const std::optional<Error> refusal = refuse_place(config, disk)) {
+    return failed(*refusal);
   }
   Result<storage::DataDirectory> directory =
       storage::DataDirectory::open(disk, paths_of(config), fresh_identity(config), config.is_node_free);
@@ -187,6 +208,12 @@ std::uint64_t clock_for_starts(const Config& config) {
   return config.cluster.is_alone() ? 0 : static_cast<std::uint64_t>(std::max<std::int64_t>(raw(net::wall_now()), 1));
 }
 
+Error begun_by_member(const Config& config) {
+  return Error{ErrorCode::refused, fmt::format("the data directory {} was created for a cluster, but the configuration "
+                                               "is standalone: add the server lines, or choose another directory",
+                                               config.data_directory)};
+}
+
 // Which cluster this directory belongs to, durably; found first if it belongs to none yet.
 Started<paxos::Cluster> settle_cluster(const Config& config, storage::DataDirectory& directory,
                                        std::vector<net::Listener>& peers, Signals* signals, Doorkeeper* door) {
@@ -199,10 +226,7 @@ Started<paxos::Cluster> settle_cluster(const Config& config, storage::DataDirect
     return std::move(*state->cluster);
   }
   if (config.cluster.is_alone()) {
-    return failed(
-        Error{ErrorCode::refused, fmt::format("the data directory {} was created for a cluster, but the configuration "
-                                              "is standalone: add the server lines, or choose another directory",
-                                              config.data_directory)});
+    return failed(begun_by_member(config));
   }
   // Nothing else is there yet that a newer version could have written.
   if (const Result<void> begun = directory.begin_start(0, clock_for_starts(config)); !begun) {
@@ -385,6 +409,45 @@ Started<OpenedData> begin_anew(const Config& config, const StartFailure& damage,
 }
 
 }  // namespace
+
+std::optional<StartFailure> predict_refusal(const Config& config, storage::Disk& disk, bool reads_log) {
+  if (std::optional<std::string> words = find_divergence(disk, config.data_directory)) {
+    return StartFailure{.code = ExitCode::diverged, .message = std::move(*words)};
+  }
+  if (const std::optional<Error> refusal = refuse_place(config, disk)) {
+    return failed(*refusal).error();
+  }
+  auto peeked = storage::DataDirectory::peek(disk, paths_of(config), config.is_node_free ? NodeId{} : config.node);
+  if (!peeked || !*peeked) {
+    return peeked ? std::nullopt : std::optional(failed(peeked.error()).error());
+  }
+  storage::DataDirectory& directory = **peeked;
+  const Result<paxos::FoundingState> state = founding_state(config, directory);
+  if (!state) {
+    return failed(state.error()).error();
+  }
+  if (!state->cluster || (directory.identity().cluster_high == 0 && directory.identity().cluster_low == 0)) {
+    return config.cluster.is_alone() ? std::optional(failed(begun_by_member(config)).error()) : std::nullopt;
+  }
+  if (!reads_log) {
+    return std::nullopt;
+  }
+  // Snapshots are checked without building a tree, which would take as much memory as the server.
+  const storage::SnapshotSink sink{.reset = [] {},
+                                   .item = [](const tree::SnapshotItem&) { return Result<void>{}; },
+                                   .finish = [] { return Result<void>{}; }};
+  const Result<storage::Recovery> recovery = storage::recover(directory, sink, run_in_parallel);
+  if (!recovery) {
+    return failed(recovery.error()).error();
+  }
+  if (!recovery->may_start()) {
+    return StartFailure{.code = ExitCode::damaged_data,
+                        .message = fmt::format("the data in {} is damaged; for details run {}", config.data_directory,
+                                               verify_command(config))};
+  }
+  const std::optional<Error> role = refuse_role(config, directory, find_voters(directory, *state->cluster, *recovery));
+  return role ? std::optional(failed(*role).error()) : std::nullopt;
+}
 
 Started<OpenedData> open_data(const Config& config, storage::Disk& disk, std::vector<net::Listener>& peers,
                               Signals* signals, Doorkeeper* door) {

@@ -24,7 +24,7 @@ constexpr std::size_t items_a_step = 64;
 
 // Who leads here was no member of that cluster, nor can it have been: its members' writes, of whichever of their
 // incarnations, count exactly as they did there.
-constexpr storage::Identity executor{.node = NodeId{limits::node_id_max + 1}, .incarnation_high = 1, .starts = 1};
+constexpr storage::Identity executor{.node = NodeId{UINT64_MAX}, .incarnation_high = 1, .starts = 1};
 
 raft::Member voter_of(const storage::Identity& identity) {
   return {.id = identity.node,

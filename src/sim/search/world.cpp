@@ -15,7 +15,7 @@ constexpr std::uint32_t server_shift = 26;
 constexpr std::uint32_t detail_mask = (std::uint32_t{1} << server_shift) - 1;
 
 std::uint32_t place_of(NodeId id) {
-  return raw(id) - 1;
+  return static_cast<std::uint32_t>(raw(id) - 1);
 }
 
 std::string name_of(std::uint32_t server) {

@@ -57,7 +57,9 @@ struct Sample {
 
 TEST(StorageRecovery, an_entry_of_a_newer_version_is_unsupported_wherever_it_stands) {
   std::string term_start;
-  wire::encode_term_start(term_start, wire::TermStart{.leader = NodeId{1}, .feature_level = 2, .switches = {}});
+  wire::encode_term_start(
+      term_start,
+      wire::TermStart{.leader = NodeId{1}, .feature_level = wire::known_feature_level() + 1, .switches = {}});
   const std::vector<std::pair<raft::EntryKind, std::string>> newer = {
       {raft::EntryKind::noop, term_start},
       {raft::EntryKind::configuration, "\x02"},
@@ -116,7 +118,7 @@ TEST(StorageRecovery, the_feature_level_is_the_highest_of_snapshot_and_log) {  /
   Sample in_snapshot([](Life& life) { EXPECT_TRUE(life.snapshot()); });
   EXPECT_EQ(look(in_snapshot.disk)->feature_level, 1U);
   Sample newer([](Life& life) {
-    life.change_header = [](wire::SnapshotHeader& header) { header.feature_level = 2; };
+    life.change_header = [](wire::SnapshotHeader& header) { header.feature_level = wire::known_feature_level() + 1; };
     EXPECT_TRUE(life.snapshot());
   });
   EXPECT_EQ(look(newer.disk).error().code, ErrorCode::unsupported);

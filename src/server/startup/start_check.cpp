@@ -1,0 +1,135 @@
+#include "server/startup/start_check.hpp"
+
+#include <filesystem>
+#include <fmt/format.h>
+#include <optional>
+#include <string>
+#include <unistd.h>
+#include <utility>
+
+#include "net/address.hpp"
+#include "net/listener.hpp"
+#include "server/clients/client_loops.hpp"
+#include "server/config/loop_config.hpp"
+#include "server/startup/start.hpp"
+#include "storage/posix_disk.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+class StartChecker {
+ public:
+  explicit StartChecker(const Config& config) : config_(config) {}
+
+  StartCheck run() {
+    check_directory("dataDir", config_.data_directory);
+    if (config_.log_directory != config_.data_directory) {
+      check_directory("dataLogDir", config_.log_directory);
+    }
+    const bool is_running = is_locked();
+    if (is_running) {
+      report(Finding::Severity::note, "dataDir",
+             "a server is running in this directory, so its log and ports were not checked");
+    }
+    if (check_.code == ExitCode::stopped && is_accessible_) {
+      check_data(is_running);
+    }
+    if (!is_running) {
+      check_ports();
+    }
+    return std::move(check_);
+  }
+
+ private:
+  void report(Finding::Severity severity, std::string origin, std::string text) {
+    check_.findings.push_back(Finding{.severity = severity, .origin = std::move(origin), .text = std::move(text)});
+  }
+
+  // A start creates what is missing, so the nearest existing ancestor decides.
+  void check_directory(const char* setting, const std::string& directory) {
+    std::error_code error;
+    std::filesystem::path path = std::filesystem::absolute(directory, error);
+    while (path.has_relative_path() && !std::filesystem::exists(path, error)) {
+      path = path.parent_path();
+    }
+    if (!std::filesystem::is_directory(path, error)) {
+      check_.code = ExitCode::data_directory;
+      report(Finding::Severity::error, setting, fmt::format("{} is not a directory", path.string()));
+    } else if (::access(path.c_str(), W_OK | X_OK) != 0) {
+      is_accessible_ = is_accessible_ && ::access(path.c_str(), R_OK | X_OK) == 0 &&
+                       !std::filesystem::exists(config_.data_directory + "/identity", error);
+      report(Finding::Severity::warning, setting,
+             fmt::format("this user cannot write to {}; run by this user, serve exits with 3", path.string()));
+    }
+  }
+
+  // The lock is released at once: held during the check, it would keep a server from starting.
+  bool is_locked() {
+    const std::string path = config_.data_directory + "/quorate.lock";
+    if (!disk_.exists(path).value_or(false)) {
+      return false;
+    }
+    const auto lock = disk_.lock(path);
+    return !lock && lock.error().code == ErrorCode::busy;
+  }
+
+  void check_data(bool is_running) {
+    const std::optional<StartFailure> failure = predict_refusal(config_, disk_, !is_running);
+    if (!failure) {
+      return;
+    }
+    if (failure->code == ExitCode::damaged_data && !config_.cluster.is_alone()) {
+      report(
+          Finding::Severity::warning, "dataDir",
+          failure->message + "; serve resyncs from the other servers if they have a leader, and exits with 21 if not");
+    } else {
+      check_.code = failure->code;
+      report(Finding::Severity::error, "dataDir", failure->message);
+    }
+  }
+
+  void check_ports() {
+    check_port("clientPort", config_.listen_host, config_.port);
+    if (const wire::ServerLine* own = config_.cluster.find(config_.node)) {
+      const wire::ServerAddress& address = own->addresses.front();
+      check_port(fmt::format("server.{}", own->id), config_.cluster.listens_everywhere ? "" : address.host,
+                 address.quorum_port);
+    }
+  }
+
+  void check_port(std::string origin, const std::string& host, std::uint16_t port) {
+    const std::optional<net::Address> address = net::parse_address(host.empty() ? "0.0.0.0" : host, port);
+    if (!address) {
+      return;
+    }
+    if (const Result<net::Listener> bound = net::Listener::bind(*address); !bound) {
+      report(Finding::Severity::warning, std::move(origin),
+             bound.error().message + "; while that lasts, serve exits with 20");
+    }
+  }
+
+  const Config& config_;
+  storage::PosixDisk disk_;
+  StartCheck check_;
+  bool is_accessible_ = true;
+};
+
+}  // namespace
+
+StartCheck check_start(const Config& config) {
+  return StartChecker(config).run();
+}
+
+void resolve_machine_defaults(ConfigReading& reading) {
+  const Config config = for_this_machine(reading.config);
+  for (Effective& each : reading.effective) {
+    if (each.value == "-1" && each.setting->name == "treeMemoryLimitInMb") {
+      each.value = std::to_string(config.tree_bytes_max.value_or(0) >> 20U);
+    } else if (each.value == "-1" && each.setting->name == "clientLoops") {
+      each.value = std::to_string(client_loops(config));
+    }
+  }
+}
+
+}  // namespace quorate::server
