@@ -55,7 +55,7 @@ endif()
 # runs once.
 add_library(quorate_test_flags INTERFACE)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  target_compile_options(quorate_test_flags INTERFACE -O1 -g0 -Wno-shadow)  # Several files share a name's scope.
+  target_compile_options(quorate_test_flags INTERFACE -O0 -U_FORTIFY_SOURCE -g0 -Wno-shadow)  # Several files share a name's scope.
 endif()
 if(QUORATE_FUZZ)
   target_compile_options(quorate_test_flags INTERFACE -fno-sanitize=undefined,fuzzer-no-link)
