@@ -52,7 +52,7 @@ def any_ids(options, _home):
         waiting.until(lambda: listed(options, cluster) == ids, 30, "the members are listed in order")
         check("no digest yet" in members(options, cluster, "check"), "a new cluster has nothing to compare")
         clients = [write(member, f"/owned-{member.number}", EPHEMERAL) for member in cluster]
-        owners = {synced(cluster.members[0]).exists(f"/owned-{number}").body[0].ephemeralOwner for number in ids}
+        owners = {synced(cluster.members[0]).exists(f"/owned-{number}").body[0].ephemeral_owner for number in ids}
         check(len(owners) == 3 and all(owner >> 56 not in (0, -1) for owner in owners), f"session ids: {owners}")
         for member in cluster:
             check(f"\nserverId={member.number}\n" in member.four_letter_word("conf").decode(), "conf shows the id")
