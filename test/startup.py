@@ -72,7 +72,7 @@ def any_ids(options, _home):
         cluster.members[0].start()
         have_the_same(cluster, "/")
         logs = cluster.log_tails(10000)
-        check("linked with server 0" in logs and str(2**63) not in logs, "the logs show ids as they are written")
+        check("connected to server 0" in logs and str(2**63) not in logs, "the logs show ids as they are written")
 
 
 def ids_by_reconfig(options, _home):

@@ -16,8 +16,9 @@ const PeerIdentity one{.cluster = {.high = 0xC1, .low = 0xC2},
                        .server = NodeId{1},
                        .incarnation = {.high = 0xA1, .low = 0xA2},
                        .start = 3};
-const Hello hello{.versions = {}, .sender = one, .receiver = NodeId{2}, .lane = Lane::bulk, .connection = 9};
-const HelloAnswer answer{.versions = {}, .sender = one, .verdict = Verdict::foreign_cluster};
+const Hello hello{
+    .versions = {}, .feature_level = 1, .sender = one, .receiver = NodeId{2}, .lane = Lane::bulk, .connection = 9};
+const HelloAnswer answer{.versions = {}, .feature_level = 1, .sender = one, .verdict = Verdict::foreign_cluster};
 
 std::string encoded(const Hello& value) {
   std::string out;

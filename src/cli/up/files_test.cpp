@@ -13,7 +13,11 @@ TEST(Files, tell_how_many_servers_there_were) {
   const std::string directory = ::mkdtemp(name.data());
   EXPECT_EQ(count_servers(directory), 0);  // Of whatever quorate serve may have left there.
   for (const int servers : {1, 3}) {
-    const Wishes wishes{.directory = directory, .servers = servers, .peer_port = {}, .settings = {}};
+    const Wishes wishes{.directory = directory,
+                        .servers = servers,
+                        .peer_port = {},
+                        .settings = {},
+                        .first = find_first_server(directory)};
     const Result<Layout> layout = plan_layout(wishes, 0);
     ASSERT_TRUE(layout && write_files(*layout));
     EXPECT_EQ(count_servers(directory), servers);
