@@ -1,10 +1,11 @@
 #include "client/connection.hpp"
 
-#include <array>
 #include <limits>
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "wire/client/replies.hpp"
+#include "wire/client/requests.hpp"
 #include "wire/jute.hpp"
 #include "wire/packing.hpp"
 
@@ -15,38 +16,14 @@ namespace {
 constexpr std::int32_t event_xid = -1;
 constexpr std::int32_t ping_xid = -2;
 constexpr std::size_t length_bytes = 4;
-constexpr std::size_t reply_header_bytes = 16;
 constexpr std::size_t xid_offset = length_bytes;
 constexpr std::int32_t error_session_expired = -112;
-
-void write_connect_request(std::string& out, const Settings& settings) {
-  constexpr std::array<char, limits::password_bytes> no_password{};
-  wire::Writer writer(out);
-  const std::size_t frame = writer.begin_frame();
-  writer.write_int(0);
-  writer.write_long(raw(settings.last_zxid_seen));
-  writer.write_int(settings.timeout_ms);
-  writer.write_long(raw(settings.session));
-  writer.write_buffer(settings.password.empty() ? ByteView(no_password.data(), no_password.size())
-                                                : ByteView(settings.password));
-  writer.write_bool(false);
-  writer.end_frame(frame);
-}
-
-void write_frame(std::string& out, std::int32_t xid, wire::Opcode opcode, ByteView body) {
-  wire::Writer writer(out);
-  const std::size_t frame = writer.begin_frame();
-  writer.write_int(xid);
-  writer.write_int(std::to_underlying(opcode));
-  out.append(body);
-  writer.end_frame(frame);
-}
 
 }  // namespace
 
 std::string make_frame(wire::Opcode opcode, ByteView body) {
   std::string frame;
-  write_frame(frame, 0, opcode, body);
+  wire::append_request_frame(frame, 0, opcode, body);
   return frame;
 }
 
@@ -55,7 +32,10 @@ Connection::Connection(const Settings& settings)
       timeout_ms_(settings.timeout_ms),
       last_zxid_(settings.last_zxid_seen) {
   ensure(settings.frame_bytes_max <= limits::frame_bytes_ceiling, "a frame's bound lies within what memory allows");
-  write_connect_request(output_, settings);
+  wire::append_connect_frame(output_, {.last_zxid_seen = settings.last_zxid_seen,
+                                       .timeout_ms = settings.timeout_ms,
+                                       .session = settings.session,
+                                       .password = settings.password});
 }
 
 std::int32_t Connection::take_xid() {
@@ -69,7 +49,7 @@ std::int32_t Connection::submit(wire::Opcode opcode, ByteView body, std::uint64_
   ensure(stage_ == Stage::open, "requests follow the handshake and end with closeSession");
   const std::int32_t xid = take_xid();
   pending_.push(Pending{.xid = xid, .tag = tag});
-  write_frame(output_, xid, opcode, body);
+  wire::append_request_frame(output_, xid, opcode, body);
   sent_since_tick_ = true;
   return xid;
 }
@@ -145,16 +125,12 @@ bool Connection::take_frame(ByteView frame, Incoming& into) {
   if (stage_ == Stage::handshake) {
     return take_handshake(frame, into);
   }
-  if (frame.size() < reply_header_bytes) {
+  const std::optional<wire::ServerMessage> message = wire::decode_server_message(frame);
+  if (!message) {
     return fail_with(ErrorCode::invalid,
                      "the server sent a reply of " + std::to_string(frame.size()) + " bytes, shorter than its header");
   }
-  wire::Reader reader(frame);
-  Reply header;
-  header.xid = reader.read_int();
-  header.zxid = Zxid{reader.read_long()};
-  header.error = reader.read_int();
-  header.body = frame.substr(reply_header_bytes);
+  const Reply header{.xid = message->xid, .zxid = message->zxid, .error = message->error, .body = message->body};
   // Headers given to one session never go back (protocol 2.2); 0 and -1 stand for "none".
   if (raw(header.zxid) > 0 && header.xid != event_xid) {
     if (header.zxid < last_zxid_) {
@@ -175,21 +151,17 @@ bool Connection::take_frame(ByteView frame, Incoming& into) {
 }
 
 bool Connection::take_handshake(ByteView frame, Incoming& into) {
-  wire::Reader reader(frame);
-  (void)reader.read_int();  // The protocol's version, always 0 (protocol 1.4).
-  const std::int32_t timeout_ms = reader.read_int();
-  const SessionId session{reader.read_long()};
-  const ByteView password = reader.read_buffer();
-  if (!reader.ok() || password.size() != limits::password_bytes) {
+  const std::optional<wire::SessionGrant> grant = wire::decode_session_grant(frame);
+  if (!grant) {
     return fail_with(ErrorCode::invalid, "cannot decode the server's handshake response");
   }
-  if (raw(session) == 0 || timeout_ms <= 0) {
+  if (grant->is_refusal()) {
     return fail_with(ErrorCode::refused, "the server refused the session: expired, or the password is wrong");
   }
   stage_ = Stage::open;
-  session_ = session;
-  timeout_ms_ = timeout_ms;
-  into = SessionOpened{.session = session, .timeout_ms = timeout_ms, .password = password};
+  session_ = grant->session;
+  timeout_ms_ = grant->timeout_ms;
+  into = SessionOpened{.session = session_, .timeout_ms = timeout_ms_, .password = grant->password};
   return true;
 }
 
@@ -214,14 +186,11 @@ bool Connection::take_reply(const Reply& header, Incoming& into) {
 }
 
 bool Connection::take_event(const Reply& header, Incoming& into) {
-  wire::Reader reader(header.body);
-  const std::int32_t type = reader.read_int();
-  const std::int32_t state = reader.read_int();
-  const std::string_view path = reader.read_string();
-  if (!reader.ok()) {
+  const std::optional<wire::Notification> event = wire::decode_notification(header.body);
+  if (!event) {
     return fail_with(ErrorCode::invalid, "cannot decode a watch event from the server");
   }
-  into = WatchEvent{.zxid = header.zxid, .type = type, .state = state, .path = path};
+  into = WatchEvent{.zxid = header.zxid, .type = event->type, .state = event->state, .path = event->path};
   return true;
 }
 
@@ -257,7 +226,7 @@ void Connection::tick(MonoTime now) {
     return;
   }
   if (stage_ == Stage::open && pings_pending_ == 0 && elapsed_us(last_sent_, now) >= third_us) {
-    write_frame(output_, ping_xid, wire::Opcode::ping, {});
+    wire::append_request_frame(output_, ping_xid, wire::Opcode::ping, {});
     ++pings_pending_;
     last_sent_ = now;
   }

@@ -8,6 +8,8 @@
 #include "base/ensure.hpp"
 #include "client/load/preparation.hpp"
 #include "net/clock.hpp"
+#include "wire/client/replies.hpp"
+#include "wire/client/requests.hpp"
 #include "wire/jute.hpp"
 
 namespace quorate::client::load {
@@ -32,14 +34,8 @@ std::string numbered(std::string_view prefix, std::uint64_t number, std::size_t 
 }
 
 bool lists(ByteView body, std::string_view name) {
-  wire::Reader reader(body);
-  const std::int32_t count = reader.read_count(4);
-  for (std::int32_t child = 0; child < count; ++child) {
-    if (reader.read_string() == name) {
-      return true;
-    }
-  }
-  return false;
+  const auto listing = wire::decode_reply(wire::Opcode::get_children, body);
+  return listing && std::ranges::find(listing->names, name) != listing->names.end();
 }
 
 }  // namespace
@@ -219,19 +215,13 @@ void MixLoad::submit_lock_step(std::size_t position, std::uint32_t slot) {
   const Slot& cycle = worker.slots[slot];
   Connection& connection = fleet_.connection(position);
   const std::string directory = worker.place + "/lock";
-  std::string body;
-  wire::Writer writer(body);
   if (cycle.step == lock_created) {
-    body = create_body(directory + std::string(lock_name), empty_bytes, flags_ephemeral_sequential);
+    const std::string body = create_body(directory + std::string(lock_name), empty_bytes, flags_ephemeral_sequential);
     connection.submit(wire::Opcode::create, body, slot);
   } else if (cycle.step == lock_listed) {
-    writer.write_string(directory);
-    writer.write_bool(false);
-    connection.submit(wire::Opcode::get_children, body, slot);
+    connection.submit(wire::Opcode::get_children, wire::encode_read(directory, false), slot);
   } else {
-    writer.write_string(cycle.path);
-    writer.write_int(-1);
-    connection.submit(wire::Opcode::remove, body, slot);
+    connection.submit(wire::Opcode::remove, wire::encode_delete(cycle.path, -1), slot);
   }
 }
 

@@ -7,7 +7,8 @@
 #include "base/ensure.hpp"
 #include "client/errors.hpp"
 #include "net/clock.hpp"
-#include "wire/jute.hpp"
+#include "wire/client/replies.hpp"
+#include "wire/client/requests.hpp"
 
 namespace quorate::client::load {
 
@@ -149,15 +150,10 @@ Removal::Removal(Fleet& fleet, std::string_view root) : fleet_(fleet) {
 }
 
 void Removal::submit(Step step) {
-  std::string body;
-  wire::Writer writer(body);
-  writer.write_string(step.path);
   if (step.is_listing) {
-    writer.write_bool(false);
-    fleet_.connection(0).submit(wire::Opcode::get_children, body, 0);
+    fleet_.connection(0).submit(wire::Opcode::get_children, wire::encode_read(step.path, false), 0);
   } else {
-    writer.write_int(-1);
-    fleet_.connection(0).submit(wire::Opcode::remove, body, 0);
+    fleet_.connection(0).submit(wire::Opcode::remove, wire::encode_delete(step.path, -1), 0);
   }
   in_flight_.push_back(std::move(step));
 }
@@ -176,11 +172,10 @@ void Removal::on_gone(std::size_t parent) {
 }
 
 void Removal::on_listed(std::size_t branch, ByteView body) {
-  wire::Reader reader(body);
-  const std::int32_t count = std::max(reader.read_count(4), 0);
-  branches_[branch].children_left = static_cast<std::size_t>(count) + 1;
-  for (std::int32_t child = 0; child < count; ++child) {
-    const std::string path = branches_[branch].path + "/" + std::string(reader.read_string());
+  const wire::ReplyFields listing = wire::decode_reply(wire::Opcode::get_children, body).value_or(wire::ReplyFields{});
+  branches_[branch].children_left = listing.names.size() + 1;
+  for (const std::string_view name : listing.names) {
+    const std::string path = branches_[branch].path + "/" + std::string(name);
     // Depth first: what waits stays few.
     waiting_.push_front(Step{.is_listing = false, .parent = branch, .path = path});
   }

@@ -6,7 +6,7 @@
 #include "client/connection.hpp"
 #include "client/errors.hpp"
 #include "net/clock.hpp"
-#include "wire/jute.hpp"
+#include "wire/client/requests.hpp"
 
 namespace quorate::client::load {
 
@@ -20,17 +20,8 @@ constexpr std::int32_t data_changed = 3;
 }  // namespace
 
 WatchLoad::WatchLoad(Fleet& fleet, std::string path) : fleet_(fleet), path_(std::move(path)) {
-  std::string watch;
-  wire::Writer watch_writer(watch);
-  watch_writer.write_string(path_);
-  watch_writer.write_bool(true);
-  watch_frame_ = make_frame(wire::Opcode::get_data, watch);
-  std::string change;
-  wire::Writer change_writer(change);
-  change_writer.write_string(path_);
-  change_writer.write_buffer("changed");
-  change_writer.write_int(-1);
-  change_frame_ = make_frame(wire::Opcode::set_data, change);
+  watch_frame_ = make_frame(wire::Opcode::get_data, wire::encode_read(path_, true));
+  change_frame_ = make_frame(wire::Opcode::set_data, wire::encode_set_data(path_, "changed", -1));
 }
 
 void WatchLoad::note_event(std::uint64_t latency_us) {

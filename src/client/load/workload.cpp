@@ -5,6 +5,7 @@
 #include <span>
 
 #include "base/ensure.hpp"
+#include "wire/client/requests.hpp"
 #include "wire/jute.hpp"
 
 namespace quorate::client::load {
@@ -18,7 +19,6 @@ constexpr std::size_t stat_bytes = 68;
 constexpr std::size_t stat_data_length_offset = 52;
 constexpr std::size_t length_bytes = 4;
 constexpr std::int32_t any_version = -1;
-constexpr std::int32_t permission_all = 31;
 constexpr std::size_t multi_header_bytes = 9;
 
 using Digits = std::array<char, key_digits>;
@@ -40,25 +40,11 @@ std::uint64_t scrambled(std::uint64_t state) {
   return state ^ (state >> 31);
 }
 
-void write_multi_header(wire::Writer& writer, std::int32_t type, bool is_done) {
-  writer.write_int(type);
-  writer.write_bool(is_done);
-  writer.write_int(-1);
-}
-
 }  // namespace
 
 std::string create_body(std::string_view path, ByteView data, std::int32_t flags) {
-  std::string body;
-  wire::Writer writer(body);
-  writer.write_string(path);
-  writer.write_buffer(data);
-  writer.write_int(1);
-  writer.write_int(permission_all);
-  writer.write_string("world");
-  writer.write_string("anyone");
-  writer.write_int(flags);
-  return body;
+  const std::array acl{tree::AclEntry{.permissions = tree::permission::all, .identity = {"world", "anyone"}}};
+  return wire::encode_create({.path = path, .data = data, .acl = acl, .mode = tree::CreateMode{flags}});
 }
 
 Workload::Workload(const Layout& layout)
@@ -74,32 +60,17 @@ Workload::Workload(const Layout& layout)
   ensure(layout.keys > 0 && layout.keys <= keys_max, "a load has keys, at most what nine digits name");
   const std::string directory = path_.substr(0, layout.root.size() + directory_tail_bytes);
   directory_frame_ = make_frame(wire::Opcode::create, create_body(directory, {}, 0));
-  std::string body;
-  wire::Writer writer(body);
-  writer.write_string(directory);
-  writer.write_bool(false);
-  children_frame_ = make_frame(wire::Opcode::get_children, body);
+  children_frame_ = make_frame(wire::Opcode::get_children, wire::encode_read(directory, false));
 }
 
 Workload::Template Workload::plan_path_request(wire::Opcode opcode, bool is_watch) const {
-  std::string body;
-  wire::Writer writer(body);
-  writer.write_string(path_);
-  if (is_watch) {
-    writer.write_bool(false);
-  } else {
-    writer.write_int(any_version);
-  }
+  const std::string body = is_watch ? wire::encode_read(path_, false) : wire::encode_delete(path_, any_version);
   return Template{.frame = make_frame(opcode, body), .path = frame_prefix_bytes + length_bytes};
 }
 
 Workload::Template Workload::plan_set() const {
-  std::string body;
-  wire::Writer writer(body);
-  writer.write_string(path_);
-  const std::size_t value = body.size() + length_bytes;
-  writer.write_buffer(expected_value_);
-  writer.write_int(any_version);
+  const std::string body = wire::encode_set_data(path_, expected_value_, any_version);
+  const std::size_t value = length_bytes + path_.size() + length_bytes;
   return Template{.frame = make_frame(wire::Opcode::set_data, body),
                   .path = frame_prefix_bytes + length_bytes,
                   .value = frame_prefix_bytes + value};
@@ -114,20 +85,14 @@ Workload::Template Workload::plan_create() const {
 
 Workload::Template Workload::plan_multi() const {
   Template plan;
-  std::string body;
-  wire::Writer writer(body);
-  write_multi_header(writer, std::to_underlying(wire::Opcode::check), false);
-  plan.path = frame_prefix_bytes + body.size() + length_bytes;
-  writer.write_string(path_);
-  writer.write_int(any_version);
-  write_multi_header(writer, std::to_underlying(wire::Opcode::set_data), false);
-  plan.neighbour_path = frame_prefix_bytes + body.size() + length_bytes;
-  writer.write_string(path_);
-  plan.neighbour_value = frame_prefix_bytes + body.size() + length_bytes;
-  writer.write_buffer(expected_value_);
-  writer.write_int(any_version);
-  write_multi_header(writer, -1, true);
-  plan.frame = make_frame(wire::Opcode::multi, body);
+  const std::string check = wire::encode_delete(path_, any_version);
+  wire::MultiEncoder multi;
+  multi.add(wire::Opcode::check, check);
+  multi.add(wire::Opcode::set_data, wire::encode_set_data(path_, expected_value_, any_version));
+  plan.path = frame_prefix_bytes + multi_header_bytes + length_bytes;
+  plan.neighbour_path = plan.path + check.size() + multi_header_bytes;
+  plan.neighbour_value = plan.neighbour_path + path_.size() + length_bytes;
+  plan.frame = make_frame(wire::Opcode::multi, multi.finish());
   return plan;
 }
 
