@@ -26,7 +26,11 @@ quorate_room(wire PURE DEPENDS base raft paxos tree LINK zstd xxhash)
 quorate_room(replica PURE DEPENDS base raft tree wire LINK crypto)
 quorate_room(storage DEPENDS base raft paxos tree wire LINK fmt)
 quorate_room(net TOGETHER DEPENDS base)
-quorate_room(client TOGETHER DEPENDS base net wire)
+quorate_room(client TOGETHER DEPENDS base net wire LINK json threads)
+target_include_directories(quorate_client PUBLIC ${CMAKE_SOURCE_DIR}/include)
+if(BUILD_TESTING)
+  target_link_libraries(client_testing PUBLIC quorate_replica)  # Its tests run against the server's core.
+endif()
 quorate_room(admin TOGETHER DEPENDS base LINK fmt)
 quorate_room(sim TOGETHER DEPENDS base raft paxos tree wire replica storage LINK boost)
 # The exhaustive search of the Raft core, scope by scope (docs/internals/raft.md).
@@ -36,6 +40,9 @@ quorate_room(server TOGETHER TEST_PARTS 4 DEPENDS base wire replica storage net 
 target_include_directories(quorate_server PRIVATE ${CMAKE_BINARY_DIR}/generated)
 quorate_room(cli TOGETHER DEPENDS base wire storage net client admin sim server LINK spdlog cli11 json threads BINARY quorate)
 set_target_properties(quorate_cli quorate_main PROPERTIES QUORATE_COLD ON)
+if(NOT QUORATE_SANITIZE)
+  include(cmake/client_package.cmake)
+endif()
 
 # Whole processes and real clients: registered in the release tree only, where the binary is the one that users get.
 if(BUILD_TESTING AND NOT QUORATE_SANITIZE AND EXISTS ${CMAKE_SOURCE_DIR}/test/CMakeLists.txt)

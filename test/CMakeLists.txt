@@ -51,6 +51,12 @@ quorate_process_test(rescue rescue 240)
 quorate_process_test(bench_smoke bench 240)
 quorate_process_test(landings landings 120)
 
+# The client library as it is installed, against Quorate and against ZooKeeper.
+add_executable(client_live_test client/live_test.cpp)
+target_link_libraries(client_live_test PRIVATE Quorate::client quorate_flags quorate_test_flags GTest::gtest_main)
+quorate_process_test(client client 400 --tests $<TARGET_FILE:client_live_test>)
+quorate_process_test(client client_zookeeper 600 --tests $<TARGET_FILE:client_live_test> --zookeeper)
+
 # The next version, as far as a rolling upgrade goes: this one, which knows one more feature level (R-121).
 if(TARGET quorate)
   add_executable(quorate_next $<TARGET_OBJECTS:quorate_main> next/feature_level.cpp)

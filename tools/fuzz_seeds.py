@@ -15,6 +15,7 @@ import re
 import struct
 import sys
 import tarfile
+from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 BLOCK = 4096  # Of the log (docs/internals/formats/log.md).
@@ -40,6 +41,16 @@ def requests():
                 frame = bytes.fromhex(step["hex"])[4:]
                 yield frame
                 yield frame[8:]
+
+
+def replies() -> Iterator[bytes]:
+    """Whole frames, and bodies alone: the target tries its bytes as both."""
+    for vector in golden_vectors():
+        for step in steps(vector):
+            if step["action"] == "recv":
+                frame = bytes.fromhex(step["hex"])
+                yield frame
+                yield frame[20:]
 
 
 # What the first byte of a step asks of src/replica/front/front_fuzz.cpp, in its upper half.
@@ -229,6 +240,7 @@ SEEDS = {
     "wire_log_fuzz": logs,
     "wire_peer_fuzz": peers,
     "wire_snapshot_fuzz": snapshots,
+    "client_reply_fuzz": replies,
     "replica_front_fuzz": scripts,
     "sim_recovery_fuzz": directories,
     "server_config_fuzz": configurations,

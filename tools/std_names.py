@@ -12,8 +12,9 @@ NAMES = {
     "atomic": "atomic memory_order_relaxed memory_order_acquire memory_order_release memory_order_acq_rel",
     "bit": "endian byteswap bit_cast countl_zero rotl",
     "charconv": "from_chars to_chars",
+    "chrono": "chrono",
     "compare": "strong_ordering weak_ordering",
-    "concepts": "integral signed_integral unsigned_integral same_as",
+    "concepts": "integral signed_integral unsigned_integral same_as invocable",
     "condition_variable": "condition_variable",
     "cstdint": "int8_t int16_t int32_t int64_t uint8_t uint16_t uint32_t uint64_t",
     "cstdio": "snprintf FILE",
@@ -26,7 +27,7 @@ NAMES = {
     "iterator": "back_inserter",
     "limits": "numeric_limits",
     "map": "map multimap",
-    "memory": "unique_ptr shared_ptr weak_ptr make_unique make_shared construct_at destroy_at",
+    "memory": "unique_ptr shared_ptr weak_ptr make_unique make_shared enable_shared_from_this construct_at destroy_at",
     "mutex": "mutex lock_guard unique_lock",
     "new": "launder",
     "optional": "optional nullopt",
@@ -37,8 +38,8 @@ NAMES = {
     "span": "span",
     "string": "string to_string",
     "string_view": "string_view",
-    "thread": "thread jthread",
-    "tuple": "tuple ignore",
+    "thread": "thread jthread this_thread",
+    "tuple": "tuple ignore get",
     "type_traits": "make_unsigned_t remove_cvref_t remove_const_t is_trivially_copyable_v is_enum_v",
     "unordered_map": "unordered_map",
     "variant": "variant variant_size_v visit get_if holds_alternative monostate",
@@ -51,6 +52,7 @@ ANYWHERE = set("size_t ptrdiff_t max_align_t byte move forward swap exchange pai
 BRINGS = {"string": {"string_view"}, "algorithm": {"iterator"}, "map": {"tuple"}, "deque": {"initializer_list"}, "vector": {"initializer_list"}}
 USED = re.compile(r"\bstd::((?:ranges|views|filesystem)::\w+|\w+)")
 OWN = re.compile(r'^#include "([^"]+)"', re.M)
+PUBLIC = re.compile(r"^#include <(quorate/\w+\.hpp)>", re.M)
 STANDARD = re.compile(r"^#include <([a-z_]+)>", re.M)
 
 
@@ -63,7 +65,7 @@ def missing_headers(path, code_of):
         if current in seen or code is None:
             continue
         seen.add(current)
-        waiting += OWN.findall(code)
+        waiting += OWN.findall(code) + [f"../include/{name}" for name in PUBLIC.findall(code)]
         for header in STANDARD.findall(code):
             included |= {header} | BRINGS.get(header, set())
     for name in sorted(set(USED.findall(code_of(path)))):

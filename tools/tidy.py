@@ -33,8 +33,12 @@ SERVER_ID_MISUSE = re.compile(
 ASSERTION = re.compile(r"\b(?:ensure|fail)\(")
 ASSERTING = {"raft"}  # Rooms with at least one assertion a function on average, in their .cpp files (R-007).
 THREADS = re.compile(r"\bstd::j?thread\b")
-THREAD_HOMES = {"server", "cli"}
+THREAD_HOMES = ("src/server/", "src/cli/", "src/client/io/", "src/client/api/")
+# What would bring the client's threads and sockets into its pure folders, and the files there that are shells.
+IMPURE_OF_CLIENT = re.compile(r'#include (<quorate/client\.hpp>|"client/runtime\.hpp"|"net/(?!address)\w+\.hpp"|<unordered_)')
+SHELLS = ("src/client/runtime.hpp", "src/client/channel.", "src/client/caller.")
 INCLUDE = re.compile(r'^#include "([^"]+)"')
+PUBLIC_INCLUDE = re.compile(r"#include <([a-z_]+|quorate/\w+\.hpp)>")
 MACRO = re.compile(r"^\s*#define\s+(\w+)")
 MACROS_ALLOWED = {"XXH_INLINE_ALL"}
 DRAW = re.compile(r"[\w\])]\s*(?:\.|->)\s*(?:below|between|chance|next_u64)\s*\(|\bdraw_\w+\s*\(")
@@ -61,7 +65,9 @@ def read_layers():
             continue
         room, _, rooms = line.partition(":")
         if room == "pure":
-            pure = set(rooms.split())
+            pure |= set(rooms.split())
+        elif room == "pure folders":
+            pure |= {f"src/{folder}" for folder in rooms.split()}
         elif room.endswith("/"):
             subfolders[room[:-1]] = rooms.split()
         else:
@@ -217,14 +223,19 @@ def check_source(path, relative, allowed, pure, report):
             target = include.group(1).split("/")[0]
             if not (ROOT / "src" / include.group(1)).is_file():
                 report(relative, number, f'includes "{include.group(1)}", which is not rooted at src/')
-            elif target not in allowed.get(room, set()):
+            elif target not in allowed.get(room, set()) | allowed.get(f"{room} tests" if test else room, set()):
                 report(relative, number, f"{room} may not include {target} (tools/layers.txt)")
         if room in pure and not test and IMPURE.search(line if line.startswith("#") else code):
             report(relative, number, f"clock, chance, thread, file or socket in the pure room {room}")
+        if str(relative.parent) in pure and not test and not str(relative).startswith(SHELLS):
+            if IMPURE.search(line if line.startswith("#") else code) or IMPURE_OF_CLIENT.match(line):
+                report(relative, number, f"clock, chance, thread, file, socket or hash order in {relative.parent}")
+        if relative.parts[0] == "include" and line.startswith("#include") and not PUBLIC_INCLUDE.match(line):
+            report(relative, number, "a public header includes only the standard library and <quorate/...>")
         if room == "sim" and IMPURE.search(line if line.startswith("#") else code) and "chrono" not in line:
             report(relative, number, "the simulator runs in its own world: no clock, thread, file or socket")
-        if room and room not in THREAD_HOMES and not test and THREADS.search(code):
-            report(relative, number, "threads start in server and cli only")
+        if room and not str(relative).startswith(THREAD_HOMES) and not test and THREADS.search(code):
+            report(relative, number, "threads start in server, cli and the client's driver only")
         if room and room != "sim" and not test and SERVER_ID_MISUSE.search(code):
             report(relative, number, "server ids have 64 bits and may be 0: use node_id(n), and compare with NodeId{}")
         if "hardware_concurrency" in code:
@@ -314,6 +325,8 @@ def main():
                 graph[str(relative)[4:]] = INCLUDE_ALL.findall(text)
                 if relative.suffix == ".hpp":
                     headers[str(relative)[4:]] = text
+            elif relative.parts[0] == "include":
+                headers[f"../{relative}"] = text
     for room, (functions, ensured) in assertions.items():
         if ensured < functions:
             report(f"src/{room}", 1, f"{ensured} assertions in {functions} functions, at least one each on average (R-007)")

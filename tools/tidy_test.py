@@ -11,6 +11,10 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 
 # path of the planted file, its text, a piece of the finding
 CASES = [
+    ("src/client/recipes/a.cpp", "#include <thread>\n", "hash order in src/client/recipes"),
+    ("src/client/a.cpp", "#include <quorate/client.hpp>\n", "hash order in src/client"),
+    ("include/quorate/a.hpp", '#pragma once\n#include "base/ids.hpp"\n', "a public header includes only"),
+    ("include/quorate/a.hpp", "#pragma once\nstd::vector<int> a();\n", "std::vector without <vector>"),
     ("src/tree/planted.cpp", "#include <chrono>\n", "in the pure room tree"),
     ("src/raft/planted.cpp", "long f() { return std::chrono::steady_clock::now(); }\n", "in the pure room raft"),
     ("src/tree/planted.cpp", '#include "raft/types.hpp"\n', "tree may not include raft"),
@@ -27,7 +31,7 @@ CASES = [
     ("src/base/planted.cpp", "A::A(int b) : b_(b) {\n" + "  ;\n" * 70 + "}\n", "a function of 72 lines"),
     ("src/base/planted.cpp", "// TO" + "DO later\n", "unfinished work"),
     ("src/base/planted_test.cpp", "void f() { usleep(1); }\n", "a sleep in a test"),
-    ("src/net/planted.cpp", "std::thread t;\n", "threads start in server and cli only"),
+    ("src/net/planted.cpp", "std::thread t;\n", "threads start in server, cli"),
     ("src/base/planted.cpp", "#define LOUD 1\n", "a macro of our own"),
     ("src/sim/planted.cpp", "int f(Prng& prng) { return g(prng.below(6), prng.chance(1, 2)); }\n", "two draws of a Prng"),
     ("src/sim/planted.cpp", "int f() {\n  return g(\n      1 + h(prng_.below(6)),\n      A{prng_.next_u64()});\n}\n", "cpp:2: two draws"),

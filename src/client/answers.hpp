@@ -1,0 +1,30 @@
+#pragma once
+
+// Converts the Answer to each kind of request into the library's public types. A body that does not decode gives
+// marshalling_error, with an unknown outcome for a write.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/request.hpp"
+
+namespace quorate::client::answers {
+
+zk::Result<void> nothing(const Answer& answer);
+zk::Result<Synced> synced(const Answer& answer);
+zk::Result<bool> has_watch(const Answer& answer);
+zk::Result<zk::Created> created(const Answer& answer);
+zk::Result<zk::Stat> stat(const Answer& answer);
+zk::Result<std::optional<zk::Stat>> stat_if_any(const Answer& answer);
+zk::Result<zk::Data> data(const Answer& answer);
+zk::Result<zk::Children> children(const Answer& answer);
+zk::Result<zk::NodeAcl> acl(const Answer& answer);
+zk::Result<std::int32_t> number(const Answer& answer);
+zk::Result<std::vector<std::string>> paths(const Answer& answer);
+zk::Result<std::vector<zk::Identity>> identities(const Answer& answer);
+zk::Result<std::vector<zk::OpResult>> multi(const Answer& answer);
+zk::Result<std::vector<zk::Result<zk::ReadResult>>> multi_read(const Answer& answer);
+
+}  // namespace quorate::client::answers

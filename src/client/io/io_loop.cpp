@@ -1,0 +1,236 @@
+#include "client/io/io_loop.hpp"
+
+#include <random>
+#include <sys/timerfd.h>
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "client/session_core.hpp"
+#include "net/clock.hpp"
+
+namespace quorate::client {
+namespace {
+
+constexpr net::Tag waker_tag{0};
+constexpr net::Tag alarm_tag{1};
+constexpr net::Tag transport_tag{2};
+constexpr std::size_t read_buffer_bytes = 128U << 10;
+
+// Recipes draw the unique parts of their znodes' names from it, so it has to differ between processes and machines.
+Prng unpredictable_prng() {
+  std::random_device device;
+  const std::uint64_t high = device();
+  return Prng((high << 32U) | device());
+}
+
+}  // namespace
+
+IoLoop::IoLoop(const zk::Options& options, std::shared_ptr<CallbackQueue> callbacks)
+    : operations_(options),
+      callbacks_(std::move(callbacks)),
+      session_(std::make_unique<Session>(options, unpredictable_prng(), net::monotonic_now())),
+      // The timeout of epoll stands still while the machine sleeps, and this clock does not (T-13).
+      alarm_(::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK)),
+      resolver_(waker_, [](const Endpoint& endpoint) { return net::resolve(endpoint.host, endpoint.port); }),
+      buffer_(read_buffer_bytes) {
+  ensure(poller_.add(waker_->number(), net::Interest::input_level, waker_tag) &&
+             poller_.add(alarm_.number(), net::Interest::input_edge, alarm_tag),
+         "a client gets the few descriptors that it needs");
+}
+
+void IoLoop::enqueue(Job&& job) {
+  std::unique_lock lock(mutex_);
+  inbox_.push_back(std::move(job));
+  if (std::exchange(is_sleeping_, false)) {
+    lock.unlock();
+    waker_->wake();
+  }
+}
+
+void IoLoop::post(std::move_only_function<void(Session&)> task) {
+  enqueue(Job(std::in_place_index<1>, std::move(task)));
+}
+
+void IoLoop::submit(Request&& request) {
+  enqueue(Job(std::in_place_index<0>, std::move(request)));
+}
+
+void IoLoop::stop() {
+  const std::lock_guard lock(mutex_);
+  is_stopping_ = true;
+  waker_->wake();
+}
+
+void IoLoop::run() {
+  thread_ = std::this_thread::get_id();
+  for (bool goes_on = true; goes_on;) {
+    wait();
+    callbacks_->hold();
+    receive();
+    session_->tick(net::monotonic_now());
+    goes_on = take_jobs();
+    session_->tick(net::monotonic_now());
+    carry_out_actions();
+    transmit();
+    callbacks_->release();
+  }
+  close_transport();
+  session_->core().abandon();  // Separately, because destructors of callbacks may still ask for session().
+  session_.reset();
+}
+
+void IoLoop::wait() {
+  const MonoTime now = net::monotonic_now();
+  const MonoTime wakeup = session_->next_wakeup();
+  bool sleeps = wakeup > now && !(is_established_ && (is_readable_ || (is_writable_ && !session_->output().empty())));
+  if (sleeps) {
+    const std::lock_guard lock(mutex_);
+    sleeps = inbox_.empty() && !is_stopping_;
+    is_sleeping_ = sleeps;
+  }
+  // An alarm that comes too early costs one turn, which is cheaper than setting it for every request.
+  if (sleeps && wakeup != end_of_time && (wakeup < alarm_at_ || alarm_at_ <= now)) {
+    alarm_at_ = wakeup;
+    const itimerspec when{.it_interval = {},
+                          .it_value = {.tv_sec = raw(wakeup) / 1'000'000, .tv_nsec = raw(wakeup) % 1'000'000 * 1000}};
+    (void)::timerfd_settime(alarm_.number(), TFD_TIMER_ABSTIME, &when, nullptr);
+  }
+  poller_.wait(now, sleeps ? std::nullopt : std::optional(now), ready_);
+  if (sleeps) {
+    const std::lock_guard lock(mutex_);
+    is_sleeping_ = false;
+  }
+  for (const net::Ready& ready : ready_) {
+    if (ready.tag == waker_tag) {
+      waker_->drain();
+    } else if (ready.tag == transport_tag) {
+      is_readable_ = is_readable_ || ready.input;
+      is_writable_ = is_writable_ || ready.output;
+      has_hung_up_ = has_hung_up_ || ready.hangup;
+    }
+  }
+}
+
+// false: the loop has to stop.
+bool IoLoop::take_jobs() {
+  {
+    const std::lock_guard lock(mutex_);
+    if (inbox_.empty()) {
+      return !is_stopping_;
+    }
+    jobs_.swap(inbox_);
+  }
+  for (Job& job : jobs_) {
+    if (Request* request = std::get_if<Request>(&job)) {
+      session_->core().submit(std::move(*request));
+    } else {
+      std::exchange(std::get<1>(job), nullptr)(*session_);
+    }
+  }
+  jobs_.clear();
+  return true;
+}
+
+void IoLoop::carry_out_actions() {
+  while (const std::optional<SessionAction> action = session_->take_action()) {
+    close_transport();
+    unresolved_.reset();
+    if (action->kind == SessionAction::Kind::connect) {
+      connection_ = action->connection;
+      unresolved_ = action->endpoint;
+      use_addresses(resolver_.start(action->endpoint));
+    }
+  }
+  if (unresolved_) {
+    use_addresses(resolver_.poll(*unresolved_));
+  } else if (transport_ && !is_established_ && (is_readable_ || is_writable_)) {
+    establish();
+  }
+}
+
+void IoLoop::use_addresses(std::optional<Resolver::Addresses> addresses) {
+  if (!addresses) {
+    return;
+  }
+  unresolved_.reset();
+  untried_ = addresses->value_or(std::vector<net::Address>());
+  try_next_address(addresses->has_value() ? "the name has no address" : addresses->error().message);
+}
+
+void IoLoop::try_next_address(std::string last_failure) {
+  close_transport();
+  while (!untried_.empty()) {
+    Result<std::unique_ptr<Transport>> opened = connect_tcp(untried_.front());
+    untried_.erase(untried_.begin());
+    const Result<void> polled =
+        opened ? poller_.add((*opened)->descriptor(), net::Interest::input_or_output, transport_tag)
+               : Result<void>(std::unexpected(opened.error()));
+    if (polled) {
+      transport_ = std::move(*opened);
+      return;
+    }
+    last_failure = polled.error().message;
+  }
+  report_closed(last_failure);
+}
+
+void IoLoop::establish() {
+  const Result<bool> outcome = transport_->establish();
+  if (!outcome) {
+    try_next_address(outcome.error().message);
+  } else if (*outcome) {
+    is_established_ = true;
+    is_writable_ = true;
+    session_->on_connected(connection_, net::monotonic_now());
+  } else {
+    is_readable_ = false;
+    is_writable_ = false;
+  }
+}
+
+// One read a turn, so that a flood of replies holds up neither pings nor new requests.
+void IoLoop::receive() {
+  if (!is_established_ || !is_readable_) {
+    return;
+  }
+  const net::Transfer got = transport_->read(buffer_);
+  is_readable_ = !got.blocked || (has_hung_up_ && got.bytes > 0);
+  if (got.bytes > 0) {
+    session_->on_bytes(connection_, ByteView(buffer_.data(), got.bytes), net::monotonic_now());
+  }
+  if (got.ended) {
+    report_closed(got.broken ? "the connection broke" : "the server closed the connection");
+  }
+}
+
+void IoLoop::transmit() {
+  if (!is_established_ || !is_writable_ || session_->output().empty()) {
+    return;
+  }
+  const net::Transfer put = transport_->send(session_->output());
+  session_->sent(put.bytes);
+  is_writable_ = !put.blocked && !put.ended;
+  if (put.ended) {
+    // Replies that arrived before the break are still read, and the last read reports it.
+    is_readable_ = true;
+    has_hung_up_ = true;
+  }
+}
+
+void IoLoop::close_transport() {
+  if (transport_) {
+    poller_.remove(transport_->descriptor());  // A child that is about to exec may hold the socket for a moment.
+    transport_.reset();
+  }
+  is_established_ = false;
+  is_readable_ = false;
+  is_writable_ = false;
+  has_hung_up_ = false;
+}
+
+void IoLoop::report_closed(std::string_view reason) {
+  close_transport();
+  session_->on_closed(connection_, reason, net::monotonic_now());
+}
+
+}  // namespace quorate::client

@@ -1,0 +1,77 @@
+#include "client/io/transport.hpp"
+
+#include <atomic>
+#include <mutex>
+#include <pthread.h>
+#include <unistd.h>
+#include <utility>
+#include <vector>
+
+namespace quorate::client {
+namespace {
+
+// The sockets of all clients in the process. It is locked across a fork, so the child sees each one open or gone.
+struct OpenSockets {
+  std::mutex mutex;
+  std::vector<int> descriptors;
+  std::atomic<unsigned> forks{0};
+};
+
+OpenSockets& open_sockets() {
+  // Never destroyed, because a client may outlive the other static objects.
+  static OpenSockets* const sockets = [] {
+    auto* made = new OpenSockets;
+    const auto in_child = [] {
+      for (const int descriptor : open_sockets().descriptors) {
+        ::close(descriptor);
+      }
+      open_sockets().descriptors.clear();
+      ++open_sockets().forks;
+      open_sockets().mutex.unlock();
+    };
+    (void)::pthread_atfork([] { open_sockets().mutex.lock(); }, [] { open_sockets().mutex.unlock(); }, in_child);
+    return made;
+  }();
+  return *sockets;
+}
+
+class TcpTransport final : public Transport {
+ public:
+  explicit TcpTransport(net::Stream stream) : stream_(std::move(stream)) {}
+  ~TcpTransport() override {
+    const std::lock_guard lock(open_sockets().mutex);
+    std::erase(open_sockets().descriptors, stream_.number());
+    stream_.close();
+  }
+
+  [[nodiscard]] int descriptor() const override { return stream_.number(); }
+  Result<bool> establish() override {
+    if (const Result<void> outcome = stream_.connect_outcome(); !outcome) {
+      return std::unexpected(outcome.error());
+    }
+    return true;
+  }
+  net::Transfer read(std::span<char> into) override { return stream_.read(into); }
+  net::Transfer send(ByteView bytes) override { return stream_.send(bytes); }
+
+ private:
+  net::Stream stream_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Transport>> connect_tcp(const net::Address& address) {
+  const std::lock_guard lock(open_sockets().mutex);
+  Result<net::Stream> stream = net::Stream::connect(address);
+  if (!stream) {
+    return std::unexpected(stream.error());
+  }
+  open_sockets().descriptors.push_back(stream->number());
+  return std::unique_ptr<Transport>(std::make_unique<TcpTransport>(std::move(*stream)));
+}
+
+unsigned fork_depth() {
+  return open_sockets().forks.load(std::memory_order_relaxed);
+}
+
+}  // namespace quorate::client

@@ -1,0 +1,37 @@
+#pragma once
+
+// The byte stream to one server: the seam at which encryption can be added. Nothing here blocks.
+
+#include <memory>
+#include <span>
+
+#include "base/bytes.hpp"
+#include "base/result.hpp"
+#include "net/address.hpp"
+#include "net/stream.hpp"
+
+namespace quorate::client {
+
+class Transport {
+ public:
+  Transport() = default;
+  Transport(const Transport&) = delete;
+  Transport& operator=(const Transport&) = delete;
+  virtual ~Transport() = default;
+
+  // What to poll, edge-triggered, for input and output.
+  [[nodiscard]] virtual int descriptor() const = 0;
+  // Called whenever the descriptor is ready, until it returns true: the stream can then be read and written.
+  virtual Result<bool> establish() = 0;
+  // `blocked` means that nothing more can be done before the descriptor is ready again.
+  virtual net::Transfer read(std::span<char> into) = 0;
+  virtual net::Transfer send(ByteView bytes) = 0;
+};
+
+// Starts a TCP connection. A forked child closes its copy of the socket at once (T-15).
+Result<std::unique_ptr<Transport>> connect_tcp(const net::Address& address);
+
+// How many forks lie between this process and the one that first called this function.
+[[nodiscard]] unsigned fork_depth();
+
+}  // namespace quorate::client

@@ -1,0 +1,109 @@
+#pragma once
+
+// The calls, watches, timers and listeners of one object on a Session. When the scope is reset or destroyed, none of
+// its callbacks runs any more, so they may capture `this`, and events of an earlier attempt cannot reach a later one
+// (T-06). Requests that were already made are still sent.
+//
+// - A callback never runs inside the call that registered it, not even for an invalid path. It may make calls, and
+//   may reset or destroy its own scope. An empty callback is allowed.
+// - Requests are executed in order, and their callbacks and watch events run in the order of the server's messages.
+//   Only a call that fails in the client (deadline, invalid argument, open circuit) can complete ahead of its turn.
+// - When a connection breaks, listeners hear `disconnected`; then all pending calls fail with connection_loss. Nothing
+//   is repeated. A call made without a connection waits for the next one until its deadline.
+// - When the session expires, listeners hear `expired`; then all pending calls fail with session_expired; then watchers
+//   get EventType::session_expired. With Options::renew_session, a call made from then on goes to the next session.
+// - A write that passed its deadline with Outcome::unknown is executed before any later call, or never.
+//
+// The operations and their errors are those of zk::Client.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "client/session.hpp"
+
+namespace quorate::client {
+
+// Names a watch, a timer or a listener for Scope::cancel(). Handle{} names nothing.
+enum class Handle : std::uint64_t {};
+
+using Task = std::move_only_function<void()>;
+using EventHandler = std::move_only_function<void(const zk::Event&)>;
+using StateHandler = std::move_only_function<void(const zk::StateChange&)>;
+
+struct Synced {
+  MonoTime sent_at{};  // No later than the moment at which the request left: the leader heard of the session after it.
+};
+
+class Scope {
+ public:
+  explicit Scope(Session& session);
+  Scope(const Scope&) = delete;
+  Scope& operator=(const Scope&) = delete;
+  ~Scope();
+
+  [[nodiscard]] Session& session() const { return *session_; }
+  // Drops all callbacks, watches, timers and listeners. The scope can be used again.
+  void reset();
+  // Drops one watch, timer or listener; does nothing if it is gone. The server is told when a path's last watch goes.
+  void cancel(Handle handle);
+
+  void create(std::string_view path, ByteView data, const zk::CreateOptions& how, zk::Callback<zk::Created> done,
+              zk::CallOptions call = {});
+  void remove(std::string_view path, std::int32_t version, zk::Callback<void> done, zk::CallOptions call = {});
+  void set(std::string_view path, ByteView data, std::int32_t version, zk::Callback<zk::Stat> done,
+           zk::CallOptions call = {});
+  void get(std::string_view path, zk::Callback<zk::Data> done, zk::CallOptions call = {});
+  void exists(std::string_view path, zk::Callback<std::optional<zk::Stat>> done, zk::CallOptions call = {});
+  void children(std::string_view path, zk::Callback<zk::Children> done, zk::CallOptions call = {});
+  void get_acl(std::string_view path, zk::Callback<zk::NodeAcl> done, zk::CallOptions call = {});
+  void set_acl(std::string_view path, const zk::Acl& acl, std::int32_t version, zk::Callback<zk::Stat> done,
+               zk::CallOptions call = {});
+  void multi(const std::vector<zk::Op>& operations, zk::Callback<std::vector<zk::OpResult>> done,
+             zk::CallOptions call = {});
+  void multi_read(const std::vector<zk::ReadOp>& operations, zk::Callback<std::vector<zk::Result<zk::ReadResult>>> done,
+                  zk::CallOptions call = {});
+  void sync(std::string_view path, zk::Callback<Synced> done, zk::CallOptions call = {});
+  void count_descendants(std::string_view path, zk::Callback<std::int32_t> done, zk::CallOptions call = {});
+  void ephemerals(std::string_view prefix, zk::Callback<std::vector<std::string>> done, zk::CallOptions call = {});
+  // Creates `path` and its missing ancestors without data, as `persistent` or `container`. Those that exist are fine.
+  // It can be repeated after any error.
+  void ensure_path(std::string_view path, zk::CreateMode mode, zk::Callback<void> done, zk::CallOptions call = {});
+
+  // Reads that also set a one-shot watch. If `done` gets an error, no watch is set. Otherwise `on_event` runs once,
+  // after `done`: with the change, or with `session_expired` or `removed`. The watch survives reconnects, and a change
+  // made meanwhile is reported then, except for a znode that came and went (T-10).
+  Handle watch_data(std::string_view path, EventHandler on_event, zk::Callback<zk::Data> done,
+                    zk::CallOptions call = {});
+  Handle watch_exists(std::string_view path, EventHandler on_event, zk::Callback<std::optional<zk::Stat>> done,
+                      zk::CallOptions call = {});
+  Handle watch_children(std::string_view path, EventHandler on_event, zk::Callback<zk::Children> done,
+                        zk::CallOptions call = {});
+  // A watch that stays, unless `done` gets an error. After each reconnect, and in each renewed session, it is set again
+  // and gets EventType::resync.
+  Handle add_watch(std::string_view path, zk::WatchMode mode, EventHandler on_event, zk::Callback<void> done,
+                   zk::CallOptions call = {});
+
+  // Every later change of the session's state.
+  Handle on_state(StateHandler on_change);
+
+  // Timers. Those that are due run in the order of their times, then of their creation, and before any bytes that the
+  // driver reports at the same or a later time (T-20). They keep running after the session has ended.
+  Handle at(MonoTime when, Task task);
+  Handle after(zk::Duration delay, Task task);
+  // For repeating a call after a transient error (T-19): runs `task` after a jittered pause that doubles with `attempt`
+  // (0, 1, ...) from 10 ms to 1 s, and not before the session has a connection and a closed circuit, or has ended.
+  Handle retry(std::uint32_t attempt, Task task);
+
+ private:
+  Session* session_;
+  std::weak_ptr<SessionCore> core_;
+  std::shared_ptr<bool> is_live_;  // Shared with pending calls. reset() clears it and takes a new one.
+  std::uint64_t owner_;            // Marks this scope's watches, timers and listeners.
+};
+
+}  // namespace quorate::client

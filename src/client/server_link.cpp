@@ -1,0 +1,132 @@
+#include "client/server_link.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "wire/client/replies.hpp"
+#include "wire/client/requests.hpp"
+
+namespace quorate::client {
+namespace {
+
+constexpr zk::Duration attempt_timeout_min{1000};
+constexpr zk::Duration attempt_timeout_max{10'000};
+constexpr zk::Duration useful_connection_min{100};
+constexpr std::size_t output_compaction_bytes = 256U << 10;
+
+}  // namespace
+
+ServerLink::ServerLink(const zk::Options& options, Prng& prng)
+    : prng_(prng),
+      hosts_(parse_connect_string(options.servers).value_or(ConnectString{}).endpoints, prng),
+      delay_min_(options.reconnect_delay_min),
+      delay_max_(options.reconnect_delay_max),
+      timeout_(options.session_timeout) {}
+
+bool ServerLink::is_current(ConnectionId connection) const {
+  return connection == connection_ && phase_ != Phase::idle && phase_ != Phase::stopped;
+}
+
+// A client that only sends pings too, since it has to hear the server as much as the server has to hear it.
+MonoTime ServerLink::ping_due() const {
+  return after(is_pinging_ ? last_sent_ : std::min(last_sent_, last_heard_), std::max(timeout_ / 3, zk::Duration(1)));
+}
+
+// The last third of the timeout is left for reaching another server (protocol 8.2).
+MonoTime ServerLink::silence_limit() const {
+  return after(last_heard_, timeout_ * 2 / 3);
+}
+
+std::optional<std::string> ServerLink::tick(MonoTime now) {
+  if (now < next_wakeup()) {
+    return std::nullopt;
+  }
+  if (phase_ == Phase::idle) {
+    connection_ = ConnectionId{attempts() + 1};
+    actions_.push_back({.kind = SessionAction::Kind::connect, .connection = connection_, .endpoint = hosts_.advance()});
+    phase_ = Phase::connecting;
+    const auto shares = static_cast<zk::Duration::rep>(std::max<std::size_t>(hosts_.all().size(), 2));
+    phase_ends_ = after(now, std::clamp(timeout_ / shares, attempt_timeout_min, attempt_timeout_max));
+    return std::nullopt;
+  }
+  if (phase_ != Phase::serving) {
+    return phase_ == Phase::connecting ? "the attempt to connect timed out" : "the handshake timed out";
+  }
+  if (now >= silence_limit()) {
+    return "nothing was heard from the server for " + std::to_string(elapsed_us(last_heard_, now) / 1000) + " ms";
+  }
+  wire::append_request_frame(send(now), wire::ServerMessage::xid_of_ping, wire::Opcode::ping, {});
+  is_pinging_ = true;
+  return std::nullopt;
+}
+
+MonoTime ServerLink::next_wakeup() const {
+  if (phase_ == Phase::serving) {
+    return std::min(ping_due(), silence_limit());
+  }
+  return phase_ == Phase::stopped ? end_of_time : phase_ends_;
+}
+
+// The servers of one round are tried without a pause. Before a round, a random pause keeps clients apart (T-19).
+zk::Duration ServerLink::pause_before_next_attempt() {
+  const std::size_t servers = hosts_.all().size();
+  if (failed_attempts_ % servers != 0) {
+    return zk::Duration::zero();
+  }
+  const std::size_t rounds = std::min<std::size_t>(failed_attempts_ / servers, 16);
+  const zk::Duration limit = std::min({delay_min_ * (std::int64_t{1} << rounds), delay_max_, timeout_ / 10});
+  return zk::Duration(1 + prng_.between(rounds == 0 ? 0 : limit.count() / 2, limit.count()));
+}
+
+void ServerLink::drop(MonoTime now, bool by_driver) {
+  if (!is_current(connection_)) {
+    return;
+  }
+  if (!by_driver) {
+    actions_.push_back({.kind = SessionAction::Kind::close, .connection = connection_});
+  }
+  // A server that grants the session and drops it at once must not be called on in a tight loop.
+  const bool has_served = phase_ == Phase::serving && now >= after(entered_at_, useful_connection_min);
+  failed_attempts_ = has_served ? 0 : failed_attempts_ + 1;
+  phase_ = Phase::idle;
+  phase_ends_ = after(now, pause_before_next_attempt());
+  is_pinging_ = false;
+  output_.clear();
+  output_sent_ = 0;
+}
+
+void ServerLink::stop() {
+  drop(MonoTime{}, false);
+  phase_ = Phase::stopped;
+}
+
+void ServerLink::enter(Phase phase, MonoTime now) {
+  phase_ = phase;
+  entered_at_ = now;
+  last_heard_ = now;
+}
+
+std::string& ServerLink::send(MonoTime now) {
+  last_sent_ = now;
+  return output_;
+}
+
+void ServerLink::sent(std::size_t bytes) {
+  ensure(bytes <= output().size(), "no more is sent than there was");
+  output_sent_ += bytes;
+  if (output_sent_ == output_.size() || output_sent_ >= std::max(output_compaction_bytes, output_.size() / 2)) {
+    output_.erase(0, std::exchange(output_sent_, 0));
+  }
+}
+
+std::optional<SessionAction> ServerLink::take_action() {
+  if (actions_.empty()) {
+    return std::nullopt;
+  }
+  SessionAction action = std::move(actions_.front());
+  actions_.pop_front();
+  return action;
+}
+
+}  // namespace quorate::client

@@ -1,0 +1,486 @@
+// zk::Client against real servers, through the public headers and the installable library alone. test/client.py starts
+// the servers, runs each test in a process of its own, and carries out the orders that a test prints.
+
+#include <algorithm>
+#include <atomic>
+#include <condition_variable>
+#include <cstdlib>
+#include <filesystem>
+#include <future>
+#include <gtest/gtest.h>
+#include <iostream>
+#include <map>
+#include <mutex>
+#include <quorate/client.hpp>
+#include <set>
+#include <sys/wait.h>
+#include <thread>
+#include <unistd.h>
+
+namespace quorate::zk {
+
+void PrintTo(const Event& event, std::ostream* out) {
+  *out << name_of(event.type) << " " << event.path;
+}
+
+namespace {
+
+using namespace std::chrono_literals;
+using Events = std::vector<Event>;
+using Strings = std::vector<std::string>;
+
+constexpr Duration generous = 60s;
+
+// Has the driver do something, and returns its answer.
+std::string order(const std::string& what) {
+  std::cout << "\nORDER " << what << '\n' << std::flush;
+  std::string answer;
+  std::getline(std::cin, answer);
+  return answer;
+}
+
+template <class T>
+T must(Result<T> result) {
+  if (!result) {
+    throw std::runtime_error(to_string(result.error()));
+  }
+  if constexpr (!std::is_void_v<T>) {
+    return std::move(*result);
+  }
+}
+
+template <class T>
+Code code_of(const Result<T>& result) {
+  return result ? Code::ok : result.error().code;
+}
+
+template <class Condition>
+bool eventually(Condition condition) {
+  const auto end = std::chrono::steady_clock::now() + generous;
+  std::promise<void> never;
+  for (const auto pause = never.get_future(); !condition(); pause.wait_for(5ms)) {
+    if (std::chrono::steady_clock::now() > end) {
+      return false;
+    }
+  }
+  return true;
+}
+
+Strings sorted(Strings strings) {
+  std::ranges::sort(strings);
+  return strings;
+}
+
+// Collects what callbacks report.
+template <class T>
+class Log {
+ public:
+  auto recorder() {
+    return [this](const T& item) {
+      const std::lock_guard lock(mutex_);
+      items_.push_back(item);
+    };
+  }
+  // Waits for `count` items, and takes all.
+  std::vector<T> take(std::size_t count) {
+    (void)eventually([&] {
+      const std::lock_guard lock(mutex_);
+      return items_.size() >= count;
+    });
+    const std::lock_guard lock(mutex_);
+    return std::exchange(items_, {});
+  }
+
+ private:
+  std::mutex mutex_;
+  std::vector<T> items_;
+};
+
+// Every test works below a chroot of its own.
+class Live : public ::testing::Test {
+ protected:
+  Live() { must(must(Client::connect(options(order("servers"), ""))).create(root)); }
+
+  static Options options(const std::string& servers, const std::string& chroot) {
+    return {.servers = servers + chroot, .session_timeout = 20s, .call_timeout = generous, .connect_timeout = generous};
+  }
+  Options options() const { return options(order("servers"), root); }
+  Client connect() const { return must(Client::connect(options())); }
+  // Returns when the events of all earlier writes have been delivered.
+  static void catch_up(Client& client) {
+    must(client.sync());
+    must(client.flush());
+  }
+
+  const std::string root = std::string("/") + ::testing::UnitTest::GetInstance()->current_test_info()->name();
+  Log<Event> events;
+};
+
+TEST_F(Live, Znodes) {
+  Client client = connect();
+  const std::string binary("a\0\xff", 3);
+  const Created made = must(client.create("/a", binary));
+  EXPECT_EQ(made.path, "/a");
+  EXPECT_EQ(must(client.get("/a")).bytes, binary);
+  EXPECT_EQ(must(client.exists("/a")), made.stat);
+  EXPECT_EQ(must(client.exists("/none")), std::nullopt);
+  EXPECT_EQ(must(client.set("/a", "", 0)).version, 1);
+  EXPECT_FALSE(must(client.get("/a")).is_null);
+  must(client.create("/null", "", {.null_data = true}));
+  EXPECT_TRUE(must(client.get("/null")).is_null);
+  const std::string large(1'000'000, 'x');
+  must(client.set("/null", large));
+  EXPECT_EQ(must(client.get("/null")).bytes, large);
+
+  const Created mine = must(client.create("/a/", "", {.mode = CreateMode::ephemeral_sequential}));
+  EXPECT_EQ(mine.path, "/a/0000000000");
+  EXPECT_EQ(mine.stat.ephemeral_owner, client.session_id());
+  must(client.create("/a/box", "", {.mode = CreateMode::container}));
+  must(client.create("/a/ttl", "", {.mode = CreateMode::persistent_sequential_ttl, .ttl = 1h}));
+  EXPECT_EQ(sorted(must(client.children("/a")).names), (Strings{"0000000000", "box", "ttl0000000002"}));
+  EXPECT_EQ(must(client.count_descendants("/")), 5);
+  EXPECT_EQ(must(client.ephemerals()), Strings{mine.path});
+
+  EXPECT_EQ(to_string(client.get("/none").error()), "/none: there is no such znode (NoNode)");
+  EXPECT_EQ(code_of(client.create("/a")), Code::node_exists);
+  EXPECT_EQ(code_of(client.set("/a", "", 7)), Code::bad_version);
+  EXPECT_EQ(code_of(client.remove("/a")), Code::not_empty);
+  EXPECT_EQ(code_of(client.create(mine.path + "/x")), Code::no_children_for_ephemerals);
+  must(client.remove("/a/box", 0));
+
+  client.close();
+  EXPECT_EQ(code_of(client.get("/a")), Code::closed);
+  EXPECT_EQ(code_of(client.get_async("/a", {})), Code::closed);
+  Client other = connect();
+  must(other.sync());
+  EXPECT_EQ(must(other.children("/a")).names, Strings{"ttl0000000002"});
+}
+
+TEST_F(Live, Multi) {
+  Client client = connect();
+  const auto results = must(client.multi(
+      {Op::create("/p"), Op::create("/p/", "x", {.mode = CreateMode::persistent_sequential}), Op::set("/p", "y", 0),
+       Op::check("/p", 1), Op::create("/q"), Op::remove("/q"), Op::create("/c", "", {.mode = CreateMode::container}),
+       Op::create("/t", "", {.mode = CreateMode::persistent_ttl, .ttl = 1h})}));
+  EXPECT_EQ(results.at(1).path, "/p/0000000000");
+  EXPECT_EQ(results.at(2).stat.value_or(Stat{}).version, 1);
+  EXPECT_EQ(results.at(7).path, "/t");
+  EXPECT_TRUE(must(client.multi({})).empty());
+
+  const auto failed = client.multi({Op::create("/r"), Op::check("/p", 9), Op::remove("/c")});
+  ASSERT_EQ(code_of(failed), Code::bad_version);
+  EXPECT_EQ(failed.error().failed_operation, 1U);
+  const auto reads = must(client.multi_read({ReadOp::get("/p"), ReadOp::get("/r"), ReadOp::children("/p")}));
+  EXPECT_EQ(must(reads.at(0)).data.bytes, "y");
+  EXPECT_EQ(code_of(reads.at(1)), Code::no_node);
+  EXPECT_EQ(must(reads.at(2)).children, Strings{"0000000000"});
+}
+
+TEST_F(Live, AuthAndAcl) {
+  Client client = connect();
+  must(client.add_auth({"digest", "alice:secret"}));
+  EXPECT_EQ(std::ranges::count(must(client.who_am_i()), Identity{"digest", "alice"}), 1);
+  must(client.create("/a", "", {.acl = {{permission::all, "auth", ""}}}));
+  EXPECT_EQ(must(client.get_acl("/a")).acl.at(0).scheme, "digest");
+  Client other = connect();
+  must(other.sync());
+  EXPECT_EQ(code_of(other.get("/a")), Code::no_auth);
+
+  // The credential is sent again to the next server.
+  const std::string first = client.statistics().server;
+  ASSERT_TRUE(eventually([&] {
+    client.rebalance();
+    must(client.get("/a"));
+    return client.statistics().server != first;
+  }));
+  EXPECT_EQ(must(client.set_acl("/a", {{permission::read}}, 0)).aversion, 1);
+  must(other.sync());
+  must(other.get("/a"));
+
+  Options wrong = options();
+  wrong.credentials = {{"no such scheme", "x"}};
+  EXPECT_EQ(code_of(Client::connect(wrong)), Code::auth_failed);
+  Options fresh = options();
+  fresh.read_level = ReadLevel::linearizable;
+  EXPECT_EQ(code_of(Client::connect(fresh)), order("kind") == "quorate" ? Code::ok : Code::auth_failed);
+}
+
+TEST_F(Live, Watches) {
+  Client client = connect();
+  const Watcher watcher = events.recorder();
+  must(client.exists("/a", watcher));
+  must(client.children("/", watcher));
+  EXPECT_TRUE(must(client.check_watches("/a", WatchType::data)));
+  EXPECT_FALSE(must(client.check_watches("/a", WatchType::children)));
+  must(client.create("/a"));
+  must(client.set("/a", "unwatched"));
+  must(client.get("/a", watcher));
+  must(client.remove_watches("/a", WatchType::data));
+  EXPECT_EQ(code_of(client.remove_watches("/a")), Code::no_watcher);
+  catch_up(client);
+  EXPECT_EQ(events.take(0),
+            (Events{{EventType::created, "/a"}, {EventType::children_changed, "/"}, {EventType::removed, "/a"}}));
+
+  must(client.add_watch("/a", WatchMode::persistent, watcher));
+  must(client.create("/a/b"));
+  must(client.set("/a", "1"));
+  must(client.set("/a/b", "unwatched"));
+  catch_up(client);
+  client.unwatch(watcher);
+  must(client.set("/a", "2"));
+  EXPECT_TRUE(eventually([&] { return !must(client.check_watches("/a")); }));
+  EXPECT_EQ(events.take(0), (Events{{EventType::children_changed, "/a"}, {EventType::data_changed, "/a"}}));
+}
+
+// ZooKeeper 3.8 keeps one mode for each path and connection.
+TEST_F(Live, OneShotAndRecursiveWatchesShareAPath) {
+  Client client = connect();
+  Log<Event> once;
+  must(client.create("/a"));
+  must(client.children("/a", once.recorder()));
+  must(client.add_watch("/a", WatchMode::recursive, events.recorder()));
+  must(client.get("/a", once.recorder()));
+  must(client.set("/a", ""));
+  must(client.create("/a/b"));
+  must(client.create("/a/b/c"));
+  catch_up(client);
+  EXPECT_EQ(once.take(0), (Events{{EventType::data_changed, "/a"}, {EventType::children_changed, "/a"}}));
+  EXPECT_EQ(events.take(0),
+            (Events{{EventType::data_changed, "/a"}, {EventType::created, "/a/b"}, {EventType::created, "/a/b/c"}}));
+}
+
+TEST_F(Live, AsynchronousCallsOfManyThreadsCompleteInOrder) {
+  Client client = connect();
+  std::vector<std::vector<std::int32_t>> versions(3);
+  {
+    std::vector<std::jthread> threads;
+    for (std::size_t number = 0; number < versions.size(); ++number) {
+      threads.emplace_back([&, number] {
+        const std::string path = "/" + std::to_string(number);
+        must(client.create_async(path, "", {}, {}));
+        for (std::int32_t version = 0; version < 500; ++version) {
+          must(client.set_async(path, "x", version,
+                                [&, number](Result<Stat> stat) { versions[number].push_back(must(stat).version); }));
+        }
+      });
+    }
+  }
+  must(client.flush());
+  for (const auto& seen : versions) {
+    EXPECT_EQ(seen.size(), 500U);
+    EXPECT_TRUE(std::ranges::is_sorted(seen));
+  }
+}
+
+TEST_F(Live, ABlockedCallbackStopsNeitherPingsNorCallsAndQueuesStayBounded) {  // T-14
+  Options limited = options();
+  limited.session_timeout = 4s;
+  limited.max_pending_calls = 10;
+  limited.max_queued_events = 5;
+  Client client = must(Client::connect(limited));
+  must(client.add_watch("/", WatchMode::recursive, events.recorder()));
+  std::promise<void> entered;
+  std::promise<void> release;
+  must(client.sync_async("/", [&](const Result<void>&) {
+    EXPECT_TRUE(client.exists("/"));
+    EXPECT_EQ(code_of(client.flush()), Code::would_deadlock);
+    entered.set_value();
+    release.get_future().wait();
+  }));
+  entered.get_future().wait();
+  const std::uint64_t sent = client.statistics().bytes_sent;
+  EXPECT_TRUE(eventually([&] { return client.statistics().bytes_sent > sent; }));
+  for (int count = 0; count < 20; ++count) {
+    EXPECT_TRUE(client.set("/", ""));
+  }
+  for (int count = 0; count < 12; ++count) {
+    EXPECT_EQ(code_of(client.get_async("/", {})), count < 10 ? Code::ok : Code::queue_full);
+  }
+  release.set_value();
+  must(client.flush());
+  Events wanted(5, {EventType::data_changed, "/"});
+  wanted.push_back({EventType::resync, "/"});
+  EXPECT_EQ(events.take(0), wanted);
+  EXPECT_EQ(client.statistics().events_dropped, 15U);
+}
+
+TEST_F(Live, ACallbackMayDestroyTheClient) {
+  auto client = std::make_unique<Client>(connect());
+  must(client->create("/mine", "", {.mode = CreateMode::ephemeral}));
+  Client other = connect();
+  must(other.sync());
+  must(other.get("/mine", events.recorder()));
+  const auto destroyed = std::make_shared<std::promise<void>>();
+  must(client->exists("/go", [&client, destroyed](const Event&) { client.reset(), destroyed->set_value(); }));
+  must(other.create("/go"));
+  destroyed->get_future().wait();
+  EXPECT_EQ(events.take(1), (Events{{EventType::deleted, "/mine"}}));
+}
+
+TEST_F(Live, AnOversizedListFailsOnlyItsCall) {  // T-17
+  Options limited = options();
+  limited.max_reply_bytes = 10'000;
+  Client client = must(Client::connect(limited));
+  for (int count = 0; count < 300; ++count) {
+    must(client.create_async("/" + std::string(1000, 'n'), "", {.mode = CreateMode::ephemeral_sequential}, {}));
+  }
+  EXPECT_EQ(code_of(client.children("/")), Code::reply_too_large);
+  EXPECT_EQ(must(client.count_descendants("/")), 300);
+  EXPECT_EQ(client.statistics().connections, 1U);
+}
+
+TEST_F(Live, AForkedChildHasNeitherTheSessionNorItsSocket) {  // T-15
+  const auto sockets = [] {
+    return std::ranges::count_if(std::filesystem::directory_iterator("/proc/self/fd"),
+                                 [](const auto& entry) { return entry.is_socket(); });
+  };
+  const auto before = sockets();
+  const Options own = options();
+  auto client = std::make_unique<Client>(connect());
+  must(client->create("/mine", "", {.mode = CreateMode::ephemeral}));
+  ASSERT_EQ(sockets(), before + 1);
+  const pid_t child = ::fork();
+  if (child == 0) {
+    const bool is_cut_off = sockets() == before && code_of(client->get("/")) == Code::forked &&
+                            code_of(client->get_async("/", {})) == Code::forked;
+    client.reset();
+    ::_exit(is_cut_off && Client::connect(own) ? 0 : 1);
+  }
+  int status = -1;
+  ::waitpid(child, &status, 0);
+  EXPECT_EQ(status, 0);
+  EXPECT_TRUE(must(client->exists("/mine")));
+  EXPECT_EQ(client->statistics().connections, 1U);
+}
+
+TEST_F(Live, NamesAreResolvedAndDeadAddressesPassedOver) {
+  const std::string dead = order("unused address");
+  const std::string server = order("follower");
+  Client client = must(Client::connect(options(dead + ",localhost" + server.substr(server.find(':')), "")));
+  EXPECT_TRUE(client.statistics().server.starts_with("localhost:"));
+  const auto nobody = Client::connect({.servers = dead, .connect_timeout = 500ms});
+  ASSERT_EQ(code_of(nobody), Code::deadline_exceeded);
+  EXPECT_TRUE(nobody.error().message.contains(dead)) << nobody.error().message;
+}
+
+TEST_F(Live, AnExpiredSessionIsRenewedOnlyOnRequest) {
+  for (const bool renews : {false, true}) {
+    Options chosen = options();
+    chosen.renew_session = renews;
+    Log<StateChange> changes;
+    Client client = must(Client::connect(chosen));
+    client.add_listener(changes.recorder());
+    must(client.add_watch("/", WatchMode::persistent, events.recorder()));
+    const std::int64_t id = client.session_id();
+    // Closing the session from a second client has the effect of an expiry, at once.
+    chosen.session_id = id;
+    chosen.session_password = client.session_password();
+    chosen.renew_session = false;
+    ASSERT_TRUE(eventually([&] { return code_of(Client::connect(chosen)) == Code::session_expired; }));
+    ASSERT_TRUE(eventually([&] { return client.session_id() != id; }));
+    EXPECT_EQ(code_of(client.set("/", "")), renews ? Code::ok : Code::session_expired);
+    must(client.flush());
+    EXPECT_EQ(events.take(1).back().type, renews ? EventType::data_changed : EventType::session_expired);
+    EXPECT_EQ(std::ranges::count(changes.take(2), State::expired, &StateChange::state), 1);
+    client.close();
+    (void)events.take(0);
+  }
+}
+
+TEST_F(Live, TheCircuitBreakerAnswersForAServerThatHangs) {  // HA-05
+  const std::string server = order("follower");
+  Options single = options(server, root);
+  single.follow_config = false;
+  single.circuit_breaker = {.failures = 3, .probe_interval = 300ms};
+  Client client = must(Client::connect(single));
+  const std::int64_t id = client.session_id();
+  order("pause " + server);
+  for (int count = 0; count < 3; ++count) {
+    const auto set = client.set("/", "", any_version, {.timeout = 50ms});
+    ASSERT_EQ(code_of(set), Code::deadline_exceeded);
+    EXPECT_EQ(set.error().outcome, Outcome::unknown);
+  }
+  EXPECT_EQ(code_of(client.get("/")), Code::circuit_open);
+  EXPECT_TRUE(eventually([&] { return client.statistics().circuit == CircuitState::half_open; }));
+  order("resume " + server);
+  EXPECT_TRUE(eventually([&] { return client.get("/").has_value(); }));
+  EXPECT_EQ(client.statistics().circuit, CircuitState::closed);
+  EXPECT_EQ(client.session_id(), id);
+}
+
+TEST_F(Live, SessionsAndWatchesOutliveAKilledServerAndClientsReturnToIt) {  // HA-02
+  const std::string victim = order("follower");
+  std::vector<Client> clients;
+  const auto per_server = [&] {
+    std::map<std::string, std::size_t> counts;
+    for (Client& client : clients) {
+      const Statistics statistics = client.statistics();
+      ++counts[statistics.state == State::connected ? statistics.server : "none"];
+    }
+    return counts;
+  };
+  while (clients.size() < 12 || per_server().size() < 3) {
+    ASSERT_LT(clients.size(), 50U);
+    clients.push_back(connect());
+    must(clients.back().exists("/a", events.recorder()));
+  }
+  order("kill " + victim);
+  must(connect().create("/a"));
+  EXPECT_EQ(events.take(clients.size()), Events(clients.size(), {EventType::created, "/a"}));
+  EXPECT_EQ(per_server()[victim], 0U);
+
+  order("start " + victim);
+  EXPECT_EQ(per_server()[victim], 0U);
+  EXPECT_TRUE(eventually([&] {
+    for (Client& client : clients) {
+      client.rebalance();
+      must(client.get("/a"));
+    }
+    return per_server()[victim] >= clients.size() / 4;
+  }));
+  for (Client& client : clients) {
+    EXPECT_EQ(client.statistics().sessions, 1U);
+  }
+}
+
+TEST_F(Live, TheClientFollowsAReconfig) {
+  const std::string leaving = order("follower");
+  Options fixed = options(order("leader"), root);
+  fixed.follow_config = false;
+  fixed.credentials = {{"digest", "super:secret"}};
+  Client admin = must(Client::connect(fixed));
+  Client client = must(Client::connect(options(leaving, root)));
+  must(client.create("/mine", "", {.mode = CreateMode::ephemeral}));
+  const auto knows = [&](const std::string& host) { return std::ranges::count(client.statistics().hosts, host) == 1; };
+
+  const std::string line = order("launch fourth");
+  must(admin.get_config(events.recorder()));
+  EXPECT_EQ(code_of(admin.reconfig({.joining = line, .from_version = 12345})), Code::bad_version);
+  ASSERT_TRUE(eventually([&] { return admin.reconfig({.joining = line}).has_value(); }));
+  EXPECT_EQ(events.take(1), (Events{{EventType::data_changed, "/zookeeper/config"}}));
+  EXPECT_TRUE(eventually([&] { return knows(line.substr(line.find(';') + 1)); }));
+
+  const std::string id = order("id " + leaving);
+  ASSERT_TRUE(eventually([&] { return admin.reconfig({.leaving = id}).has_value(); }));
+  EXPECT_FALSE(must(admin.get_config()).bytes.contains("server." + id));
+  EXPECT_TRUE(eventually([&] { return !knows(leaving) && client.statistics().server != leaving; }));
+  EXPECT_TRUE(eventually([&] { return client.get("/mine").has_value(); }));
+  EXPECT_EQ(admin.statistics().hosts.size(), 1U);
+  order("kill " + leaving);
+}
+
+TEST_F(Live, ReadOnlyMode) {
+  Options tolerant = options();
+  tolerant.allow_read_only = true;
+  tolerant.session_timeout = 4s;
+  const std::string survivor = order("leader");
+  order("kill all but " + survivor);
+  Client client = must(Client::start(tolerant));
+  ASSERT_TRUE(eventually([&] { return client.state() == State::read_only && client.get("/"); }));
+  EXPECT_TRUE(eventually([&] { return code_of(client.set("/", "")) == Code::not_read_only; }));
+  order("start all");
+  EXPECT_TRUE(eventually([&] { return client.set("/", "").has_value(); }));
+}
+
+}  // namespace
+}  // namespace quorate::zk
