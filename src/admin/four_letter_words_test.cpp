@@ -518,7 +518,7 @@ TEST(four_letter_words, long_answers_end_at_the_bound_and_say_so) {  // S-112
     const std::string text = ask(word, snapshot);
     EXPECT_LT(text.size(), answer_bytes_max + 4096) << describe(word);
     EXPECT_GT(text.size(), answer_bytes_max / 4) << describe(word);
-    EXPECT_TRUE(text.contains("\n(truncated: the response exceeds the size limit)\n")) << describe(word);
+    EXPECT_TRUE(text.contains("\n(cut: more than one answer may carry)\n")) << describe(word);
   }
   EXPECT_TRUE(ask(Word::dump, snapshot).contains("Connections Sets ("));
   EXPECT_TRUE(ask(Word::stat, snapshot).ends_with(captured_figures));

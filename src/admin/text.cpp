@@ -68,7 +68,7 @@ bool CappedText::add(std::string_view lines) {
 
 std::string CappedText::take() {
   if (full_ || cut_) {
-    text_.append("(truncated: the response exceeds the size limit)\n");
+    text_.append("(cut: more than one answer may carry)\n");
   }
   return std::move(text_);
 }

@@ -70,7 +70,7 @@ TEST(text, a_full_text_takes_nothing_more_and_says_so) {  // S-112
   EXPECT_FALSE(text.add("12345\n"));
   EXPECT_FALSE(text.add("1\n"));  // Nothing after a gap.
   EXPECT_TRUE(text.is_full());
-  EXPECT_EQ(text.take(), "12345\n(truncated: the response exceeds the size limit)\n");
+  EXPECT_EQ(text.take(), "12345\n(cut: more than one answer may carry)\n");
 
   CappedText exact{6};
   EXPECT_TRUE(exact.add("12345\n"));
