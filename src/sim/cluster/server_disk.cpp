@@ -85,6 +85,7 @@ void Server::end_flush() {
     return;
   }
   if (result) {
+    process.written = around_.scheduler.now();  // R-113 limits each flush, also one that carries no entries.
     around_.judges.persisted(id_, durable);
     process.program->persisted(durable);
     around_.trace.durable(id_, process.program->core().durable_index());
