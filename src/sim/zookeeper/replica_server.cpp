@@ -172,12 +172,17 @@ bool ReplicaServer::manage_by_files() {
                                  .listed = other.reports_files_ ? &other.listed_ids_ : nullptr};
   };
   listings_->observe(core().configuration(), report_of, now());
+  paxos::Seats answering;  // Every machine is at the address of its id.
+  for (const ReplicaServer* other : all_) {
+    const bool is_cut = around().network.is_cut(other->id(), id()) || around().network.is_cut(id(), other->id());
+    if (other->is_serving() && other->reports_files_ && !is_cut) {
+      answering.push_back({.id = other->id(), .incarnation = {.high = other->incarnation(), .low = raw(other->id())}});
+    }
+  }
   for (const paxos::Seat& seat :
-       listings_->recalled(core().configuration_at(core().commit_index()).configuration, {})) {
-    ReplicaServer& other = *all_[raw(seat.id) - 1];
-    const bool is_cut = around().network.is_cut(seat.id, id()) || around().network.is_cut(id(), seat.id);
-    if (other.incarnation() == seat.incarnation.high && other.is_serving() && other.reports_files_ && !is_cut) {
-      other.recall();
+       listings_->recalled(core().configuration_at(core().commit_index()).configuration, answering)) {
+    if (paxos::holds(answering, seat)) {
+      all_[raw(seat.id) - 1]->recall();
     }
   }
   const std::optional<replica::Joiners::Step> step = listings_->retire(core().configuration());
