@@ -13,6 +13,7 @@
 #include "server/config/config.hpp"
 #include "server/process/exit_codes.hpp"
 #include "server/process/logging.hpp"
+#include "server/process/service_manager.hpp"
 #include "server/process/signals.hpp"
 #include "server/process/version.hpp"
 #include "server/server.hpp"
@@ -81,6 +82,7 @@ server::ExitCode serve_with(server::Config config, storage::Disk& disk, server::
     }
     if (is_first) {
       say_how_to_use(config, (*server)->port());
+      server::notify_service_manager("READY=1");
     }
     const server::ExitCode code = (*server)->run();
     const server::Sequel sequel = (*server)->sequel();

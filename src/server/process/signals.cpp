@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/ensure.hpp"
+#include "server/process/service_manager.hpp"
 
 namespace quorate::server {
 
@@ -25,7 +26,11 @@ Signals::Signals() {
 
 bool Signals::take_stop() {
   signalfd_siginfo information{};
-  return ::read(events_.number(), &information, sizeof(information)) == static_cast<ssize_t>(sizeof(information));
+  if (::read(events_.number(), &information, sizeof(information)) != static_cast<ssize_t>(sizeof(information))) {
+    return false;
+  }
+  notify_service_manager("STOPPING=1");
+  return true;
 }
 
 }  // namespace quorate::server

@@ -10,7 +10,7 @@ class Signals {
  public:
   // Blocks the signals for this thread and all that it starts from now on, so it stands before any thread.
   Signals();
-  // True if a stop was asked for since the last call.
+  // True if a stop was asked for since the last call; the service manager is then told of it.
   bool take_stop();
   [[nodiscard]] int number() const { return events_.number(); }
 

@@ -8,6 +8,7 @@
 #include "server/peers/peer_list.hpp"
 #include "server/peers/relocation.hpp"
 #include "server/process/loop_tags.hpp"
+#include "server/process/service_manager.hpp"
 
 namespace quorate::server {
 
@@ -29,6 +30,8 @@ FoundingLane::FoundingLane(const Config& config, const storage::Identity& identi
     ensure(poller_.add(signals_->number(), net::Interest::input_level, make_tag(TagKind::signals)).has_value(),
            "signals are watched before anything else");
   }
+  // From here on the start depends on the other servers, which may be started only after `systemctl start` returns.
+  notify_service_manager("READY=1");
 }
 
 bool FoundingLane::wait(std::vector<PeerPort::FoundingReceived>& received) {
