@@ -18,5 +18,6 @@ void add_rescue(CLI::App& app, int& exit_code);
 void add_sim(CLI::App& app, int& exit_code);
 void add_up(CLI::App& app, int& exit_code);
 void add_members(CLI::App& app, int& exit_code);
+void add_generate(CLI::App& app, int& exit_code);
 
 }  // namespace quorate::cli

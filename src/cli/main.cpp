@@ -55,6 +55,7 @@ int run(int count, char** arguments) {
   quorate::cli::add_repair(app, exit_code);
   quorate::cli::add_rescue(app, exit_code);
   quorate::cli::add_sim(app, exit_code);
+  quorate::cli::add_generate(app, exit_code);
   constexpr int invalid = static_cast<int>(quorate::server::ExitCode::invalid_config);
   if (count < 2) {
     std::fputs(app.help().c_str(), stdout);

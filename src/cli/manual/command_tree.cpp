@@ -1,0 +1,120 @@
+#include "cli/manual/command_tree.hpp"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+namespace quorate::cli::manual {
+namespace {
+
+// CLI11 exposes a set of accepted values only in the type name: "TEXT:{a,b}" or "ENUM:value in {a->0,b->1} OR {0,1}".
+std::vector<std::string> choices_in_type_name(const std::string& type_name) {
+  const std::size_t open = type_name.find('{');
+  const std::size_t close = type_name.find('}', open);
+  std::vector<std::string> choices;
+  if (close == std::string::npos) {
+    return choices;
+  }
+  for (std::size_t start = open + 1; start < close;) {
+    const std::size_t end = std::min(type_name.find(',', start), close);
+    const std::string item = type_name.substr(start, end - start);
+    choices.push_back(item.substr(0, item.find("->")));
+    start = end + 1;
+  }
+  return choices;
+}
+
+Parameter describe_parameter(const CLI::Option& option) {
+  Parameter parameter;
+  for (const std::string& name : option.get_snames()) {
+    parameter.names.push_back("-" + name);
+  }
+  for (const std::string& name : option.get_lnames()) {
+    parameter.names.push_back("--" + name);
+  }
+  if (parameter.names.empty()) {
+    parameter.names.push_back(option.get_name(true));
+  }
+  parameter.description = option.get_description();
+  parameter.group = option.get_group();
+  parameter.is_required = option.get_required();
+  if (option.get_items_expected_max() > 0) {
+    const std::string type_name = option.get_type_name();
+    const std::string value_name = type_name.substr(0, type_name.find(':'));
+    parameter.value_name = value_name.empty() ? "VALUE" : value_name;
+    parameter.choices = choices_in_type_name(type_name);
+    parameter.default_value = option.get_default_str();
+    parameter.is_repeatable =
+        option.get_expected_max() > 1 || option.get_multi_option_policy() == CLI::MultiOptionPolicy::TakeAll;
+  }
+  return parameter;
+}
+
+// The subcommands and the option groups, which CLI11 keeps as subcommands without a name.
+std::vector<const CLI::App*> visible_children(const CLI::App& app) {
+  return app.get_subcommands([](const CLI::App* child) { return !child->get_group().empty(); });
+}
+
+void collect_parameters(const CLI::App& app, Command& command) {
+  for (const CLI::Option* option : app.get_options()) {
+    const bool is_help_of_group = app.get_name().empty() && option == app.get_help_ptr();
+    if (!option->get_group().empty() && !is_help_of_group) {
+      (option->nonpositional() ? command.options : command.arguments).push_back(describe_parameter(*option));
+    }
+  }
+  for (const CLI::App* child : visible_children(app)) {
+    if (child->get_name().empty()) {
+      collect_parameters(*child, command);
+    }
+  }
+}
+
+void inherit_options(const Command& parent, Command& command) {
+  for (Parameter option : parent.options) {
+    std::erase_if(option.names, [&command](const std::string& name) {
+      return std::ranges::any_of(command.options,
+                                 [&name](const Parameter& own) { return std::ranges::count(own.names, name) > 0; });
+    });
+    if (!option.names.empty()) {
+      command.options.push_back(std::move(option));
+    }
+  }
+}
+
+Command describe_below(const Command& parent, const CLI::App& app) {
+  Command command;
+  command.path = parent.path;
+  command.path.push_back(app.get_name());
+  command.aliases = app.get_aliases();
+  command.description = app.get_description();
+  command.footer = app.get_footer();
+  command.needs_subcommand = app.get_require_subcommand_min() > 0;
+  collect_parameters(app, command);
+  if (app.get_fallthrough()) {
+    inherit_options(parent, command);
+  }
+  for (const CLI::App* child : visible_children(app)) {
+    if (!child->get_name().empty()) {
+      command.subcommands.push_back(describe_below(command, *child));
+    }
+  }
+  return command;
+}
+
+}  // namespace
+
+Command describe_commands(const CLI::App& app) {
+  return describe_below(Command{}, app);
+}
+
+std::vector<const Command*> all_commands(const Command& root) {
+  std::vector<const Command*> commands{&root};
+  for (const Command& subcommand : root.subcommands) {
+    const std::vector<const Command*> below = all_commands(subcommand);
+    commands.insert(commands.end(), below.begin(), below.end());
+  }
+  return commands;
+}
+
+}  // namespace quorate::cli::manual

@@ -1,0 +1,43 @@
+#pragma once
+
+// The command definitions as plain data, from which man pages and shell completions are generated.
+
+#include <string>
+#include <vector>
+
+namespace CLI {
+class App;
+}
+
+namespace quorate::cli::manual {
+
+// An option, or a positional argument.
+struct Parameter {
+  std::vector<std::string> names;  // "-c", "--config"; a positional argument has one name, without dashes.
+  std::string description;
+  std::string group;       // The heading under which --help lists it.
+  std::string value_name;  // "TEXT", "UINT"; empty for a flag.
+  std::string default_value;
+  std::vector<std::string> choices;  // Empty unless only these values are accepted.
+  bool is_required = false;
+  bool is_repeatable = false;
+};
+
+struct Command {
+  std::vector<std::string> path;  // {"quorate", "members", "add"}
+  std::vector<std::string> aliases;
+  std::string description;
+  std::string footer;
+  std::vector<Parameter> options;  // Including those of its parent, if it accepts them.
+  std::vector<Parameter> arguments;
+  std::vector<Command> subcommands;
+  bool needs_subcommand = false;
+};
+
+// Leaves out what --help hides.
+[[nodiscard]] Command describe_commands(const CLI::App& app);
+
+// `root` and every command below it, each parent before its subcommands. The pointers lead into `root`.
+[[nodiscard]] std::vector<const Command*> all_commands(const Command& root);
+
+}  // namespace quorate::cli::manual

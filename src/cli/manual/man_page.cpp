@@ -1,0 +1,165 @@
+#include "cli/manual/man_page.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <span>
+#include <vector>
+
+namespace quorate::cli::manual {
+namespace {
+
+std::string page_name(std::span<const std::string> path) {
+  return fmt::format("{}", fmt::join(path, "-"));
+}
+
+std::string roff_capitals(std::string text) {
+  std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+  return escape_roff(text);
+}
+
+std::string roff_bold(std::string_view text) {
+  return "\\fB" + escape_roff(text) + "\\fR";
+}
+
+std::string roff_italic(std::string_view text) {
+  return "\\fI" + escape_roff(text) + "\\fR";
+}
+
+// Help texts have no final full stop; in a man page more sentences may follow them.
+std::string roff_sentence(const std::string& text) {
+  return text.empty() ? "" : escape_roff(text) + (text.ends_with('.') ? "\n" : ".\n");
+}
+
+std::string synopsis_section(const Command& command) {
+  std::string out = ".SH SYNOPSIS\n" + roff_bold(fmt::format("{}", fmt::join(command.path, " ")));
+  if (!command.options.empty()) {
+    out += " [\\fIoptions\\fR]";
+  }
+  for (const Parameter& argument : command.arguments) {
+    const std::string word = roff_italic(argument.names.front()) + (argument.is_repeatable ? "..." : "");
+    out += argument.is_required ? " " + word : " [" + word + "]";
+  }
+  if (!command.subcommands.empty()) {
+    out += command.needs_subcommand ? " \\fIcommand\\fR" : " [\\fIcommand\\fR]";
+  }
+  return out + "\n";
+}
+
+std::string parameter_paragraph(const std::string& tag, const Parameter& parameter) {
+  std::string out = ".TP\n" + tag + "\n" + roff_sentence(parameter.description);
+  if (!parameter.choices.empty()) {
+    out += roff_sentence(fmt::format("One of: {}", fmt::join(parameter.choices, ", ")));
+  }
+  if (!parameter.default_value.empty()) {
+    out += "Default: " + roff_bold(parameter.default_value) + ".\n";
+  }
+  return parameter.is_required ? out + "Required.\n" : out;
+}
+
+std::string option_tag(const Parameter& option) {
+  std::string tag;
+  for (const std::string& name : option.names) {
+    tag += (tag.empty() ? "" : ", ") + roff_bold(name);
+  }
+  return option.value_name.empty() ? tag : tag + " " + roff_italic(option.value_name);
+}
+
+std::string options_section(const Command& command) {
+  std::vector<std::string> groups;
+  for (const Parameter& option : command.options) {
+    if (std::ranges::count(groups, option.group) == 0) {
+      groups.push_back(option.group);
+    }
+  }
+  std::string out = groups.empty() ? "" : ".SH OPTIONS\n";
+  for (const std::string& group : groups) {
+    if (group != "Options" || group != groups.front()) {
+      out += ".SS \"" + escape_roff(group) + "\"\n";
+    }
+    for (const Parameter& option : command.options) {
+      if (option.group == group) {
+        out += parameter_paragraph(option_tag(option), option);
+      }
+    }
+  }
+  return out;
+}
+
+std::string see_also_section(const Command& command) {
+  std::vector<std::string> pages;
+  for (std::size_t length = 1; length < command.path.size(); ++length) {
+    pages.push_back(roff_bold(page_name(std::span(command.path).first(length))) + "(1)");
+  }
+  for (const Command& subcommand : command.subcommands) {
+    pages.push_back(roff_bold(page_name(subcommand.path)) + "(1)");
+  }
+  return pages.empty() ? "" : fmt::format(".SH \"SEE ALSO\"\n{}\n", fmt::join(pages, ",\n"));
+}
+
+}  // namespace
+
+std::string escape_roff(std::string_view text) {
+  // A line that begins with a full stop is a request, and one that begins with a space breaks the paragraph.
+  std::string out =
+      !text.empty() && (text.front() == '.' || static_cast<unsigned char>(text.front()) <= ' ') ? "\\&" : "";
+  for (const char c : text) {
+    switch (c) {
+      case '\\':
+        out += "\\e";
+        break;
+      case '-':
+        out += "\\-";
+        break;
+      case '\'':
+        out += "\\(aq";
+        break;
+      case '"':
+        out += "\\(dq";
+        break;
+      case '`':
+        out += "\\(ga";
+        break;
+      case '^':
+        out += "\\(ha";
+        break;
+      case '~':
+        out += "\\(ti";
+        break;
+      default:
+        out += static_cast<unsigned char>(c) < ' ' ? ' ' : c;
+    }
+  }
+  return out;
+}
+
+std::string man_page_file(const Command& command) {
+  return page_name(command.path) + ".1";
+}
+
+std::string man_page(const Command& command, std::string_view source, std::string_view date) {
+  const std::string name = page_name(command.path);
+  // No hyphenation and no justification: option names must stay searchable.
+  std::string out = fmt::format(".TH \"{}\" 1 \"{}\" \"{}\" \"User Commands\"\n.nh\n.ad l\n", roff_capitals(name), date,
+                                escape_roff(source));
+  out += fmt::format(".SH NAME\n{} \\- {}\n", escape_roff(name), escape_roff(command.description));
+  out += synopsis_section(command);
+  out += ".SH DESCRIPTION\n" + roff_sentence(command.description);
+  if (!command.aliases.empty()) {
+    out += roff_sentence(fmt::format("Aliases: {}", fmt::join(command.aliases, ", ")));
+  }
+  out += command.arguments.empty() ? "" : ".SH ARGUMENTS\n";
+  for (const Parameter& argument : command.arguments) {
+    out += parameter_paragraph(roff_italic(argument.names.front()), argument);
+  }
+  out += command.subcommands.empty() ? "" : ".SH COMMANDS\n";
+  for (const Command& subcommand : command.subcommands) {
+    out += ".TP\n" + roff_bold(subcommand.path.back()) + "\n" + roff_sentence(subcommand.description);
+  }
+  out += options_section(command);
+  out += command.footer.empty() ? "" : ".SH NOTES\n" + escape_roff(command.footer) + "\n";
+  return out + see_also_section(command);
+}
+
+}  // namespace quorate::cli::manual
