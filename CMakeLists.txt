@@ -48,3 +48,5 @@ endif()
 if(BUILD_TESTING AND NOT QUORATE_SANITIZE AND EXISTS ${CMAKE_SOURCE_DIR}/test/CMakeLists.txt)
   add_subdirectory(test)
 endif()
+
+include(cmake/install.cmake)

@@ -11,7 +11,8 @@ run_packages=(g++ cmake make ninja-build pkg-config ccache
 quick_packages=(python3 python3-kazoo gcc git procps util-linux e2fsprogs)
 strict_packages=(clang-19 clang-tidy-19 clang-format-19 libclang-rt-19-dev lld-19 llvm-19
   flake8 mypy shellcheck zookeeper zookeeper-bin libzookeeper-mt-dev
-  default-jdk-headless libcurator-client-java libcurator-framework-java libcurator-recipes-java)
+  default-jdk-headless libcurator-client-java libcurator-framework-java libcurator-recipes-java
+  dpkg-dev lintian mount systemd zsh)
 
 case "${1:-run}" in
   run) wanted=("${run_packages[@]}") ;;

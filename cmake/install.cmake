@@ -1,0 +1,12 @@
+# What `cmake --install` installs (docs/install.md). It needs only the target quorate to be built.
+
+include(GNUInstallDirs)
+
+install(TARGETS quorate RUNTIME)
+install(FILES README.md packaging/zoo.cfg TYPE DOC)
+install(DIRECTORY docs TYPE DOC)
+# systemd looks in lib/, whatever the platform calls its library directory.
+install(FILES packaging/quorate.sysusers DESTINATION lib/sysusers.d RENAME quorate.conf)
+
+configure_file(packaging/install_generated.cmake.in install_generated.cmake @ONLY)
+install(SCRIPT ${CMAKE_BINARY_DIR}/install_generated.cmake)

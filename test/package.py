@@ -1,0 +1,278 @@
+#!/usr/bin/python3
+"""Installation: the Debian package, `cmake --install` from a fresh clone, and what the systemd unit relies on."""
+
+import argparse
+import contextlib
+import os
+import pathlib
+import pwd
+import shlex
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+
+from kazoo.client import KazooClient
+
+from harness import cases, servers, waiting
+from harness.cases import check, same
+
+TOP = pathlib.Path(__file__).resolve().parent.parent
+IS_ROOT = os.geteuid() == 0
+UNPRIVILEGED = "nobody" if IS_ROOT else None
+UNIT = "lib/systemd/system/quorate.service"
+
+
+def run(*command, code=0, seconds=300, **options):
+    """What the command printed on both streams; it must end with `code`."""
+    words = [str(word) for word in command]
+    done = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=seconds,
+                          **options)
+    check(done.returncode == code, f"{shlex.join(words)} ended with {done.returncode}:\n{done.stdout[-4000:]}")
+    return done.stdout
+
+
+@contextlib.contextmanager
+def running(command, directory, user=None, variables=None):
+    """Runs a command in the background as `user`; at the end SIGTERM must stop it with exit code 0."""
+    identity = {"user": user, "group": pwd.getpwnam(user).pw_gid, "extra_groups": []} if user else {}
+    with tempfile.TemporaryFile("w+") as log:
+        process = subprocess.Popen([str(word) for word in command], cwd=directory, stdin=subprocess.DEVNULL,
+                                   stdout=log, stderr=log, env={"PATH": os.defpath, **(variables or {})}, **identity)
+        try:
+            yield process
+            process.terminate()
+            same(process.wait(60), 0, "exit code after SIGTERM")
+        except Exception:
+            log.seek(0)
+            print(log.read()[-4000:])
+            raise
+        finally:
+            process.kill()
+            process.wait()
+
+
+@contextlib.contextmanager
+def client_of(port):
+    client = KazooClient(f"127.0.0.1:{port}", timeout=30,
+                         connection_retry={"max_tries": -1, "delay": 0.05, "max_delay": 0.2})
+    client.start(timeout=120)
+    try:
+        yield client
+    finally:
+        client.stop()
+        client.close()
+
+
+@contextlib.contextmanager
+def service_manager(address):
+    """The socket on which systemd would listen for notifications."""
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+        manager.bind(address.replace("@", "\0", 1) if address.startswith("@") else address)
+        manager.settimeout(120)
+        yield manager
+
+
+def three_free_ports():
+    """The first of three consecutive free ports."""
+    def attempt():
+        first = servers.free_port()
+        try:
+            for port in (first + 1, first + 2):
+                with socket.socket() as probe:
+                    probe.bind(("127.0.0.1", port))
+        except OSError:
+            return None
+        return first
+
+    return waiting.until(attempt, 30, "three free ports")
+
+
+def up_serves_kazoo(binary, home):
+    directory = pathlib.Path(tempfile.mkdtemp(dir=home))
+    if UNPRIVILEGED:
+        shutil.chown(directory, UNPRIVILEGED)
+    port = three_free_ports()
+    command = [binary, "up", "--client-port", port, "--peer-port", three_free_ports(), "--set", "preAllocSize=1024"]
+    with running(command, directory, UNPRIVILEGED):
+        with client_of(port) as writer, client_of(port + 2) as reader:
+            writer.create("/installed", b"yes")
+            reader.sync("/installed")
+            same(reader.get("/installed")[0], b"yes", "the value on another server")
+    check((directory / "data").stat().st_uid != 0, "the cluster ran as root")
+
+
+def check_installation(prefix, config, zsh_directory, man_suffix):
+    for page in ("quorate", "quorate-serve", "quorate-members-add"):
+        path = prefix / f"share/man/man1/{page}.1{man_suffix}"
+        check(path.is_file(), f"{path} is missing")
+    check((prefix / "lib/sysusers.d/quorate.conf").is_file(), "the definition of the user is missing")
+    offer = 'source "$0"; COMP_WORDS=(quorate members prom); COMP_CWORD=2; _quorate; echo "${COMPREPLY[*]}"'
+    same(run("bash", "-c", offer, prefix / "share/bash-completion/completions/quorate"), "promote\n", "bash offers")
+    run("zsh", "-n", prefix / "share/zsh" / zsh_directory / "_quorate")
+    checked = subprocess.run([prefix / "bin/quorate", "check-config", config], capture_output=True, text=True)
+    same((checked.returncode, checked.stderr), (0, ""), "check-config on the installed zoo.cfg")
+
+
+def start_command(unit):
+    return shlex.split(next(line for line in unit.read_text().splitlines() if line.startswith("ExecStart="))[10:])
+
+
+def build_package(binary, home):
+    run(TOP / "packaging/build-deb", "--build-dir", binary.parent, "--output", home / "packages")
+    package = package_in(home)
+    depends = run("dpkg-deb", "--field", package, "Depends")
+    for library in ("libc6 (>=", "libstdc++6 (>=", "libssl3", "libzstd1"):
+        check(library in depends, f"{library} is not among the dependencies: {depends}")
+    root = home / "unpacked"
+    run("dpkg-deb", "--extract", package, root)
+    check(".symtab" not in run("readelf", "--sections", root / "usr/bin/quorate"), "the binary is not stripped")
+    check_installation(root / "usr", root / "etc/quorate/zoo.cfg", "vendor-completions", ".gz")
+    return package.name
+
+
+def package_in(home):
+    packages = list(home.glob("packages/*.deb"))
+    same(len(packages), 1, "packages built")
+    return packages[0]
+
+
+def lintian(home):
+    run("lintian", "--fail-on", "error", package_in(home))
+
+
+def overlay_system(home):
+    """From here on, whatever dpkg changes ends with this process' private mount namespace."""
+    layers = home / "layers"
+    layers.mkdir()
+    run("mount", "-t", "tmpfs", "tmpfs", layers)
+    for name in ("etc", "usr", "var"):
+        upper, work = layers / name, layers / f"{name}-work"
+        upper.mkdir()
+        work.mkdir()
+        run("mount", "-t", "overlay", "overlay", "-o", f"lowerdir=/{name},upperdir={upper},workdir={work}", f"/{name}")
+    run("mount", "-t", "tmpfs", "tmpfs", "/run")  # The maintainer scripts must not find the machine's systemd.
+
+
+def install_serve_purge(home):
+    config, data = pathlib.Path("/etc/quorate/zoo.cfg"), pathlib.Path("/var/lib/quorate")
+    # A machine that has Quorate installed looks, in the overlay only, like one that has not.
+    run("dpkg", "--no-triggers", "--purge", "quorate")
+    for directory in (config.parent, data):
+        run("rm", "-rf", directory)  # Of a symbolic link, which may lead out of the overlay, only the link.
+    install = ("dpkg", "--no-triggers", "--force-unsafe-io", "--install", package_in(home))
+    run(*install)
+    same(data.owner(), "quorate", "owner of the data directory")
+    check("quorate.service" not in run("systemd-analyze", "verify", "--man=no", f"/usr/{UNIT}"), "the unit has faults")
+    up_serves_kazoo("/usr/bin/quorate", home)
+
+    port = servers.free_port()
+    config.write_text(config.read_text().replace("clientPort=2181", f"clientPort={port}\npreAllocSize=1024"))
+    run(*install)
+    check(f"clientPort={port}" in config.read_text(), "an upgrade replaced the edited configuration")
+    command = start_command(pathlib.Path("/usr", UNIT))
+    with running(command, data, "quorate"), client_of(port) as client:
+        client.create("/kept", b"through a purge")
+    run("dpkg", "--no-triggers", "--remove", "quorate")
+    check(config.exists() and not os.path.exists("/usr/bin/quorate"), "removal keeps the configuration only")
+    run("dpkg", "--no-triggers", "--purge", "quorate")
+    check(not config.exists(), "a purge removes the configuration")
+    run(*install)
+    with running([*command, "--client-port", port], data, "quorate"), client_of(port) as client:
+        same(client.get("/kept")[0], b"through a purge", "the data after purging and reinstalling")
+
+
+def in_namespace(home, step):
+    return ["unshare", "--mount", "--propagation", "private", sys.executable, __file__, "--inside", step, str(home)]
+
+
+def can_overlay(home):
+    probe = tempfile.mkdtemp(dir=home)
+    return IS_ROOT and subprocess.run(in_namespace(probe, "probe"), capture_output=True).returncode == 0
+
+
+def install_from_clone(home):
+    clone, prefix = home / "clone", home / "a prefix"
+    run("git", "clone", "--quiet", "--depth", "1", TOP.as_uri(), clone)
+    # No optimisation, and unity batches, only to keep the test short. The batch size is that of the sanitizer trees, so
+    # file-local names that collide here collide there too.
+    run("cmake", "-S", ".", "-B", "build", "-DBUILD_TESTING=OFF", "-DCMAKE_DISABLE_FIND_PACKAGE_GTest=ON",
+        "-DCMAKE_DISABLE_FIND_PACKAGE_benchmark=ON", "-DCMAKE_BUILD_TYPE=None", "-DQUORATE_TOGETHER=12", cwd=clone)
+    run("cmake", "--build", "build", "--target", "quorate", "--parallel", len(os.sched_getaffinity(0)), cwd=clone,
+        seconds=3600, env={**os.environ, "CCACHE_DISABLE": "1"})
+    run("cmake", "--install", "build", "--prefix", prefix, cwd=clone)
+    shutil.rmtree(clone)
+    config = prefix / "etc/quorate/zoo.cfg"
+    check_installation(prefix, config, "site-functions", "")
+    same(start_command(prefix / UNIT), [f"{prefix}/bin/quorate", "serve", "--config", str(config)], "the unit runs")
+    up_serves_kazoo(prefix / "bin/quorate", home)
+
+
+def reinstall_keeps_configuration(binary, home):
+    install = ("cmake", "--install", binary.parent, "--prefix", home / "twice")
+    run(*install)
+    config = home / "twice/etc/quorate/zoo.cfg"
+    config.write_text("edited")
+    run(*install)
+    same(config.read_text(), "edited", "zoo.cfg after a second installation")
+
+
+def standalone_notifies(binary, home):
+    port, address = servers.free_port(), str(home / "notify")
+    command = [binary, "serve", "--client-port", port, "--data-dir", "standalone", "--pre-alloc-size", 1024]
+    with service_manager(address) as manager:
+        with running(command, home, variables={"NOTIFY_SOCKET": address}):
+            same(manager.recv(4096), b"READY=1", "the first notification")
+            socket.create_connection(("127.0.0.1", port), 30).close()
+        same(manager.recv(4096), b"STOPPING=1", "the notification after SIGTERM")
+
+
+def member_notifies_without_quorum(binary, home):
+    data, address = home / "member", f"@{home}/notify"
+    data.mkdir()
+    (data / "myid").write_text("1\n")
+    lines = [f"server.{n}=127.0.0.1:{servers.free_port()}:{servers.free_port()};127.0.0.1:{servers.free_port()}"
+             for n in (1, 2, 3)]
+    (home / "member.cfg").write_text("\n".join([f"dataDir={data}", "initLimit=10", "syncLimit=5", *lines, ""]))
+    with service_manager(address) as manager:
+        with running([binary, "serve", "member.cfg"], home, variables={"NOTIFY_SOCKET": address}):
+            same(manager.recv(4096), b"READY=1", "the first notification")
+        same(manager.recv(4096), b"STOPPING=1", "the notification after SIGTERM")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--quorate", default=TOP / "build/release/quorate", help="the binary, in its build tree")
+    parser.add_argument("--only", help="run the cases whose names contain this")
+    parser.add_argument("--inside", nargs=2, help=argparse.SUPPRESS)
+    options = parser.parse_args()
+    os.umask(0o022)
+    if options.inside:
+        step, home = options.inside[0], pathlib.Path(options.inside[1])
+        check(os.readlink("/proc/self/ns/mnt") != os.readlink(f"/proc/{os.getppid()}/ns/mnt"), "no private namespace")
+        overlay_system(home)
+        if step == "install":
+            install_serve_purge(home)
+        return
+    binary, report = pathlib.Path(options.quorate).resolve(), cases.Report(options.only)
+    with tempfile.TemporaryDirectory(prefix="quorate-package-", dir="/tmp") as name:  # Other users must reach it.
+        home = pathlib.Path(name)
+        home.chmod(0o755)
+        report.run("notify: a standalone server is ready when it listens", standalone_notifies, binary, home)
+        report.run("notify: a cluster member is ready without a quorum", member_notifies_without_quorum, binary, home)
+        report.run("install: an edited zoo.cfg is kept", reinstall_keeps_configuration, binary, home)
+        if report.run("deb: contents and dependencies", build_package, binary, home):
+            report.run("deb: lintian reports no error", lintian, home)
+            case = "deb: installs, serves kazoo, and a purge keeps the data"
+            if can_overlay(home):
+                report.run(case, lambda: run(*in_namespace(home, "install"), seconds=900) and None)
+            else:
+                report.not_tested(case, "needs root, a mount namespace and overlayfs")
+                report.run("deb: unpacked, it serves kazoo", up_serves_kazoo, home / "unpacked/usr/bin/quorate", home)
+        report.run("clone: builds without test libraries, installs and serves kazoo", install_from_clone, home)
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()
