@@ -118,7 +118,7 @@ def beside_the_original(options, make_copy):
             client = protocol.opened(member.port)
             clone.launch()
             waiting.until(lambda: has_begun_anew(clone), 30, "the copy sets its data aside")
-            waiting.until(lambda: "two servers use the number" in cluster.log_tails(99), 30, "it asks to join")
+            waiting.until(lambda: "two servers use the id" in cluster.log_tails(99), 30, "it asks to join")
             check(REFUSED in cluster.log_tails(9999), "no member says why the copy was refused")
             check(not clone.answers_handshakes(), "the copy serves")
             same(client.create("/by-the-original").error, 0, "create on the original's old connection")
@@ -195,7 +195,7 @@ def restart_behind_half_open_links(options):
         create(member, "/restarted")
         check(not has_begun_anew(member), "the restarted member has set its data aside")
         for other in others:
-            waiting.until(lambda other=other: f"server {member.number} was started anew" in other.log_tail(99), 30,
+            waiting.until(lambda other=other: f"server {member.number} has restarted" in other.log_tail(99), 30,
                           f"server {other.number} takes the restart as the end of the old process")
 
 

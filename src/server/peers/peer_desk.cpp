@@ -94,6 +94,9 @@ void PeerDesk::receive(MonoTime now) {
   if (replica_.core().leader() != NodeId{}) {
     port_.note_leader();
   }
+  if (!first_served_ && replica_.is_serving()) {
+    first_served_ = replica_.core().configuration();
+  }
   port_.read(now);
   port_.tick(now);
   if (now >= next_management_) {
@@ -194,11 +197,15 @@ void PeerDesk::look_elsewhere(MonoTime now) {
   if (std::exchange(next_look_, after_ms(now, look_ms)) == MonoTime{}) {
     return;  // The files' addresses have had no time yet.
   }
+  const raft::Configuration& current = replica_.core().configuration();
   std::vector<NodeId> elsewhere;
-  for (const raft::Member& member : replica_.core().configuration().members) {
+  for (const raft::Member& member : current.members) {
     const bool was_elsewhere = std::ranges::find(elsewhere_, member.id) != elsewhere_.end();
-    const bool has_place = may_be_at_logged_address(config_.cluster, replica_.core().configuration(), initial_,
-                                                    member.id, port_.announced_address(member.id));
+    // After a reconfig that this server has witnessed, the address that the member announced before means nothing.
+    const bool was_moved =
+        first_served_ && logged_address(*first_served_, member.id) != logged_address(current, member.id);
+    const bool has_place = may_be_at_logged_address(config_.cluster, current, initial_, member.id,
+                                                    was_moved ? 0 : port_.announced_address(member.id));
     if (has_place && port_.is_reached(member.id) == was_elsewhere) {
       elsewhere.push_back(member.id);
     }
@@ -416,10 +423,10 @@ void PeerDesk::admit(MonoTime now) {
     return;
   }
   for (raft::Member& member : step->target) {
-    if (const auto former = departed_.find(member.id);
-        former != departed_.end() && may_reconfig_move() &&
+    if (const auto former = former_.find(member.id);
+        former != former_.end() && may_reconfig_move() &&
         raft::find_member(replica_.core().configuration(), member.id) == nullptr) {
-      keep_former_address(member, former->second, port_.announced_address(member.id));
+      keep_former_address(member, former->second.address, port_.announced_address(member.id));
     }
   }
   const Result<void> taken = change_if_readable(replica_, std::move(step->target));

@@ -92,9 +92,10 @@ class PeerDesk {
   replica::Replica& replica_;
   LastWords& last_words_;
   const wire::PeerIdentity self_;
-  bool is_copy_;                       // Its data directory is, and nobody has led it since.
-  const raft::Configuration initial_;  // The cluster's first configuration.
-  bool is_relocated_ = false;          // Only the addresses in zoo.cfg are dialed (relocation.hpp).
+  bool is_copy_;                                     // Its data directory is, and nobody has led it since.
+  const raft::Configuration initial_;                // The cluster's first configuration.
+  bool is_relocated_ = false;                        // Only the addresses in zoo.cfg are dialed (relocation.hpp).
+  std::optional<raft::Configuration> first_served_;  // The configuration when this server began to serve.
   replica::HeldEntries held_;
   PeerPort port_;
   FoundingDesk founding_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
+#include <utility>
 
 #include "server/peers/peer_port.hpp"
 #include "server/process/logging.hpp"
@@ -251,7 +252,10 @@ bool PeerPort::take_answer(Link& link) {
     }
     is_wanted_anew_ = is_wanted_anew_ || verdict == wire::Verdict::wanted_anew;
     is_removed_ = is_removed_ || answer.verdict == wire::Verdict::removed;  // Not what is thought of it here.
-    is_refused_as_copy_ = is_refused_as_copy_ || answer.verdict == wire::Verdict::copy;
+    if (answer.verdict == wire::Verdict::copy && !std::exchange(is_refused_as_copy_, true)) {
+      log_warning(
+          fmt::format("server {} refuses this server, whose data directory is a copy of a member's", raw(link.peer)));
+    }
     if (answer.sender.server == link.peer && answer.sender.incarnation != neighbour.peer.incarnation) {
       neighbour.stranger = answer.sender.incarnation;
     }

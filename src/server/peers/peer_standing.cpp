@@ -80,8 +80,8 @@ std::uint64_t PeerPort::announced_address(NodeId peer) const {
     return 0;
   }
   const Link* const joiner = route(*neighbour, wire::Lane::founding);
-  const bool is_joiner = neighbour->peer.incarnation == paxos::Incarnation{} || neighbour->start == 0;
-  return is_joiner && joiner != nullptr ? joiner->announced_address : neighbour->announced_address;
+  const bool is_joiner = joiner != nullptr && !is_member(*neighbour, joiner) && !is_connected(peer);
+  return is_joiner ? joiner->announced_address : neighbour->announced_address;
 }
 
 // Whether the member itself is at the other end, not a guest; nobody is at the end of none.

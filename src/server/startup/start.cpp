@@ -471,7 +471,7 @@ Started<OpenedData> open_data(const Config& config, storage::Disk& disk, std::ve
       return failed(begun.error());
     }
     log_warning(
-        fmt::format("the cluster has removed this data directory but still expects this server id: rejoining with "
+        fmt::format("the cluster has removed this data directory, or refused it as a copy: rejoining with "
                     "empty data. The old data is kept in {}",
                     storage::set_aside_paths((*directory)->paths()).data));
   }
