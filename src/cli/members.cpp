@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <quorate/client.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,7 +21,7 @@
 #include "cli/up/access.hpp"
 #include "cli/up/control.hpp"
 #include "cli/up/order.hpp"
-#include "client/caller.hpp"
+#include "client/channel.hpp"
 #include "client/errors.hpp"
 #include "net/address.hpp"
 #include "net/clock.hpp"
@@ -29,8 +30,6 @@
 #include "replica/front/front.hpp"
 #include "replica/members/server_list.hpp"
 #include "server/process/exit_codes.hpp"
-#include "wire/jute.hpp"
-#include "wire/requests.hpp"
 #include "wire/server_line.hpp"
 
 namespace quorate::cli {
@@ -40,6 +39,8 @@ namespace {
 constexpr const char* standard_directory = "data";
 constexpr std::int64_t answer_ms = 5000;
 constexpr std::int64_t change_ms = 120'000;  // Who joins gets everything first.
+constexpr zk::Duration short_session{10'000};
+constexpr zk::Duration long_session{30'000};  // A server answers no ping while it works on a change.
 constexpr std::int64_t transfer_ms = 5000;
 constexpr std::int64_t look_ms = 20;
 constexpr std::int32_t bad_arguments = -8;
@@ -142,15 +143,6 @@ int show_members(const std::string& members) {
   return 0;
 }
 
-std::string auth_body(std::string_view scheme, std::string_view data) {
-  std::string body;
-  wire::Writer writer(body);
-  writer.write_int(0);
-  writer.write_buffer(scheme);
-  writer.write_buffer(data);
-  return body;
-}
-
 // Where quorate up has servers, they are meant, also when they do not run: a command for them must not change others.
 Result<Target> find_target(const MembersArguments& arguments) {
   const char* const exported = std::getenv("QUORATE_AUTH");
@@ -174,58 +166,67 @@ Result<Target> find_target(const MembersArguments& arguments) {
       .servers = access->servers, .auth = arguments.auth.empty() ? access->auth : arguments.auth, .is_up = true};
 }
 
-Result<client::Caller> connect(const std::vector<net::Address>& servers, const std::string& auth) {
-  Result<client::Caller> caller = client::Caller::open(servers, answer_ms);
-  if (!caller || auth.empty()) {
-    return caller;
+// Tries each address once, so that the command fails at once if none is running.
+zk::Result<zk::Client> connect(const std::string& servers, const std::string& auth, zk::Duration session_timeout) {
+  const auto addresses = client::resolve_servers(servers);
+  if (!addresses) {
+    return zk::error(zk::Code::bad_arguments, addresses.error().message);
   }
-  const auto answer = caller->call(wire::Opcode::auth, auth_body("digest", auth), answer_ms);
-  if (!answer || answer->error != 0) {
-    return failure(ErrorCode::refused, "the server rejected the credentials given with --auth");
+  std::string resolved;
+  for (const net::Address& address : *addresses) {
+    resolved += (resolved.empty() ? "" : ",") + net::describe(address);
   }
-  return caller;
+  zk::Options options{.servers = resolved,
+                      .session_timeout = session_timeout,
+                      .call_timeout = zk::Duration(answer_ms),
+                      .follow_config = false};
+  if (!auth.empty()) {
+    options.credentials = {{.scheme = "digest", .secret = auth}};
+  }
+  zk::Result<zk::Client> session = zk::Client::start(options);
+  while (session) {
+    const zk::Result<void> connected = session->wait_connected({.timeout = zk::Duration(look_ms)});
+    if (connected) {
+      break;
+    }
+    if (connected.error().code == zk::Code::auth_failed) {
+      return zk::error(zk::Code::auth_failed, "the server rejected the credentials given with --auth");
+    }
+    if (connected.error().code != zk::Code::deadline_exceeded) {
+      return std::unexpected(connected.error());
+    }
+    if (const zk::Statistics tried = session->statistics(); tried.connect_attempts > tried.hosts.size()) {
+      return zk::error(zk::Code::connection_loss, tried.last_failure);
+    }
+  }
+  return session;
 }
 
-// Carries out one request whose answer is /zookeeper/config's, and hands its text to `show`, whose exit code counts.
-int ask(const Target& target, wire::Opcode opcode, const std::string& body,
-        const std::function<int(const std::string&)>& show) {
-  const auto servers = client::resolve_servers(target.servers);
-  if (!servers) {
-    return complain(servers.error().message);
-  }
-  const bool changes = opcode == wire::Opcode::reconfig;
-  // The password that quorate up keeps is shown only where it is needed.
-  Result<client::Caller> caller = connect(*servers, target.is_up && !changes ? std::string() : target.auth);
-  if (!caller) {
-    return complain(caller.error().message);
-  }
-  const auto answer = caller->call(opcode, body, changes ? change_ms : answer_ms);
-  if (!answer) {
-    return complain(answer.error().message + "; check the current membership with quorate members list");
-  }
-  caller->close();
-  if (answer->error != 0) {
-    return complain(explain(answer->error));
-  }
-  return show(std::string(wire::Reader(answer->body).read_buffer()));
+std::string explain(const zk::Error& error) {
+  const bool is_unanswered = error.code == zk::Code::connection_loss || error.code == zk::Code::deadline_exceeded;
+  return is_unanswered ? error.message + "; check the current membership with quorate members list"
+                       : explain(std::to_underlying(error.code));
 }
 
+// Hands the text of /zookeeper/config to `show`, whose exit code counts.
 int read_members(const Target& target, const std::function<int(const std::string&)>& show) {
-  std::string body;
-  wire::Writer writer(body);
-  writer.write_buffer("/zookeeper/config");
-  writer.write_bool(false);
-  return ask(target, wire::Opcode::get_data, body, show);
+  // The password that quorate up keeps is shown only where it is needed.
+  zk::Result<zk::Client> session = connect(target.servers, target.is_up ? std::string() : target.auth, short_session);
+  if (!session) {
+    return complain(session.error().message);
+  }
+  const zk::Result<zk::Data> members = session->get_config();
+  session->close();
+  return members ? show(members->bytes) : complain(explain(members.error()));
 }
 
-int change(const Target& target, const wire::ReconfigRequest& wanted) {
-  std::string body;
-  wire::Writer writer(body);
-  writer.write_buffer(wanted.joining);
-  writer.write_buffer(wanted.leaving);
-  writer.write_buffer(wanted.new_members);
-  writer.write_long(wanted.current_config);
-  return ask(target, wire::Opcode::reconfig, body, show_members);
+int change(const Target& target, const zk::Reconfig& wanted) {
+  zk::Result<zk::Client> session = connect(target.servers, target.auth, long_session);
+  if (!session) {
+    return complain(session.error().message);
+  }
+  const zk::Result<zk::Data> members = session->reconfig(wanted, {.timeout = zk::Duration(change_ms)});
+  return members ? show_members(members->bytes) : complain(explain(members.error()));
 }
 
 // Clients that follow /zookeeper/config, as Curator's do, look for those alone whose lines have a port for them.
@@ -249,7 +250,7 @@ int add(const Target& target, const std::string& text) {
             "clients that follow /zookeeper/config only find members whose lines have a client port: add the other "
             "members again with their client ports");
       }
-      return change(target, {.joining = text, .leaving = {}, .new_members = {}});
+      return change(target, {.joining = text});
     });
   }
   // Its servers stand where its command line puts them: another address would be taken back at once.
@@ -259,7 +260,7 @@ int add(const Target& target, const std::string& text) {
       member->observer = line->observer;
     }
     return !member || *member == *line
-               ? change(target, {.joining = text, .leaving = {}, .new_members = {}})
+               ? change(target, {.joining = text})
                : complain(fmt::format(
                      "quorate up assigns the addresses of its servers, so only the role can change: server.{}={}",
                      member->id, wire::canonical_value(*member)));
@@ -279,8 +280,7 @@ int promote(const Target& target, std::uint64_t id) {
     for (const std::string& line : lines_of(current.servers)) {
       wanted += line.starts_with(fmt::format("server.{}=", id)) ? "" : "\n" + line;
     }
-    return change(target,
-                  {.joining = {}, .leaving = {}, .new_members = wanted, .current_config = raw(current.version)});
+    return change(target, {.members = wanted, .from_version = raw(current.version)});
   });
 }
 
@@ -353,15 +353,15 @@ int transfer(const Target& target, std::uint64_t id, const std::string& members)
   if (!former) {
     return complain("no server reports being the leader; list all members with --servers");
   }
-  Result<client::Caller> caller = connect({former->address}, target.auth);
-  if (!caller) {
-    return complain(caller.error().message);
+  zk::Result<zk::Client> session = connect(net::describe(former->address), target.auth, short_session);
+  if (!session) {
+    return complain(session.error().message);
   }
-  const auto answer = caller->call(wire::Opcode::auth, auth_body(replica::lead_scheme, std::to_string(id)), answer_ms);
-  if (!answer || answer->error != 0) {
-    return complain(answer ? explain(answer->error) : answer.error().message);
+  const zk::Result<void> ordered = session->add_auth({std::string(replica::lead_scheme), std::to_string(id)});
+  session->close();
+  if (!ordered) {
+    return complain(explain(ordered.error()));
   }
-  caller->close();
   // Who leads may not tell its number, and the line not where clients find it: then a change is all there is to see.
   const auto is_it = [&](const Leader& leader) {
     return !wanted.empty() ||
@@ -429,9 +429,8 @@ void add_members(CLI::App& app, int& exit_code) {
   CLI::App* removing =
       command->add_subcommand("remove", "Remove a server; it cannot rejoin with its old data directory");
   removing->add_option("id", arguments->id, "Server id")->required();
-  removing->callback(run([arguments](const Target& target) {
-    return change(target, {.joining = {}, .leaving = std::to_string(arguments->id), .new_members = {}});
-  }));
+  removing->callback(
+      run([arguments](const Target& target) { return change(target, {.leaving = std::to_string(arguments->id)}); }));
 }
 
 }  // namespace quorate::cli
