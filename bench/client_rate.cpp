@@ -52,6 +52,7 @@ void use_libzookeeper(const char* server, bool writes, const std::string& value)
   zoo_set_debug_level(ZOO_LOG_LEVEL_ERROR);
   zhandle_t* handle = zookeeper_init(server, nullptr, 30'000, nullptr, nullptr, 0);
   require(handle != nullptr && zoo_exists(handle, path, 0, nullptr) == ZOK, "libzookeeper cannot connect");
+  zoo_set_servers_resolution_delay(handle, -1);  // By default it resolves its hosts on every turn of its loop.
   start_request = [handle, writes, &value] {
     const auto on_set = [](int code, const Stat*, const void*) { on_completion(code == ZOK); };
     const auto on_get = [](int code, const char*, int bytes, const Stat*, const void*) {

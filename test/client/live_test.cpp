@@ -322,7 +322,7 @@ TEST_F(Live, AnOversizedListFailsOnlyItsCall) {  // T-17
   limited.max_reply_bytes = 10'000;
   Client client = must(Client::connect(limited));
   for (int count = 0; count < 300; ++count) {
-    must(client.create_async("/" + std::string(1000, 'n'), "", {.mode = CreateMode::ephemeral_sequential}, {}));
+    must(client.create_async("/" + std::string(900, 'n'), "", {.mode = CreateMode::ephemeral_sequential}, {}));
   }
   EXPECT_EQ(code_of(client.children("/")), Code::reply_too_large);
   EXPECT_EQ(must(client.count_descendants("/")), 300);
