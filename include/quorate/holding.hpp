@@ -65,6 +65,8 @@ struct HolderCallbacks {
   // At most once for a grant, and final: no deadline follows. The znode is not deleted until the holder releases it, so
   // a holder whose session survives keeps others out while it stops.
   std::function<void(const Loss&)> on_lost{};
+  // A message for the log when a pause or a silent server has used up T/3, so that a loss is near.
+  std::function<void(const std::string&)> on_warning{};
 };
 
 }  // namespace quorate::zk
