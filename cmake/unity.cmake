@@ -13,6 +13,7 @@ set(QUORATE_ALONE
   replica/tests/cluster_sessions_test replica/tests/cluster_test replica/expiry_test replica/stream/stream_intake_test
   storage/snapshot_files storage/snapshot_writer storage/data_directory
   client/load/preparation admin/metrics
+  client/recipes/ticket client/recipes/holder_deadline  # Mutants replace them.
   sim/founding/decree_judge_test sim/zookeeper/witness sim/search/server sim/plan/faults sim/founding/founding_storm sim/history/history_core sim/cluster/nemesis sim/cluster/nemesis_relapse sim/plan/scenes
   sim/history/linearizability sim/history/sequential sim/history/named_histories_test sim/history/causal_events sim/history/register_steps sim/history/sequential_test sim/storage_tests/storage_recovery_test
   sim/storage_tests/storage_repair_test sim/storage_tests/storage_snapshots_test sim/storage_tests/storage_space_test sim/storage_tests/storage_transfer_test

@@ -36,11 +36,13 @@ TESTS = {
     "tree": ("tree_test", {"tables": "*"}),
     "storage": ("sim_test", {"tables": "Storage*"}),
     "paxos": ("paxos_test", {"tables": "*"}),
+    "client": ("client_test", {"tables": "LockTest.*:SemaphoreTest.*:QueueTest.*"}),
 }
 # Which program of the simulator meets a mutant: the first of these whose files are all that it breaks, else the whole replica.
 PROGRAMS = [
     (re.compile(r"src/(raft/|replica/pump\.)"), []),  # The registers need no more.
     (re.compile(r"src/paxos/"), ["--program", "founding"]),
+    (re.compile(r"src/client/"), ["--program", "recipes"]),
     (re.compile(r""), ["--program", "replica", "--seconds", "20"]),
 ]
 # A mutant whose tests take so many times the processor time that they take without it, and so many seconds at least, does
@@ -135,9 +137,10 @@ def write_broken(mutant, directory):
 class Build:
     """The release tree, and mutants beside it."""
 
-    def __init__(self, directory, ninja_jobs):
+    def __init__(self, directory, ninja_jobs, mutants):
         self.directory = directory
-        targets = [*(target for target, _ in TESTS.values()), "quorate", "test/quorate_next"]
+        targets = {TESTS[room][0] for mutant in mutants for room in mutant.rooms()}
+        targets = sorted(targets | {mutant.simulator() for mutant in mutants})
         if not (directory / "build.ninja").is_file():
             subprocess.run(["cmake", "--preset", "release"], cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
         subprocess.run(["ninja", "-C", directory, "-j", str(ninja_jobs), *targets], check=True, stdout=subprocess.DEVNULL)
@@ -398,7 +401,7 @@ def sample_of(mutants, count):
 
 
 def run_all(mutants, options):
-    build = Build(options.build, options.jobs)
+    build = Build(options.build, options.jobs, mutants)
     limits = {} if options.no_tests else check_sound(build, mutants)
     verdicts = []
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:

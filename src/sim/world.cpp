@@ -15,6 +15,7 @@
 #include "sim/cluster/place.hpp"
 #include "sim/founding/founding_program.hpp"
 #include "sim/judges/majority.hpp"
+#include "sim/recipes/recipe_workload.hpp"
 #include "sim/registers/register_workload.hpp"
 #include "sim/zookeeper/replica_workload.hpp"
 
@@ -56,6 +57,9 @@ void judge_loss(const Server* leading, const std::vector<std::unique_ptr<Server>
 std::unique_ptr<Workload> make_workload(const Plan& plan, const Surroundings& around) {
   if (plan.program == ProgramKind::replica) {
     return std::make_unique<ReplicaWorkload>(around, plan.seed);
+  }
+  if (plan.program == ProgramKind::recipes) {
+    return std::make_unique<RecipeWorkload>(around, plan.seed);
   }
   return std::make_unique<RegisterWorkload>(around, plan.seed);
 }

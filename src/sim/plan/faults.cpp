@@ -516,6 +516,8 @@ std::string_view name_of(ProgramKind program) {
       return "replica";
     case ProgramKind::founding:
       return "founding";
+    case ProgramKind::recipes:
+      return "recipes";
   }
   return "?";
 }
@@ -570,8 +572,11 @@ Plan make_plan(std::uint64_t seed, const PlanOptions& options) {
   if (options.program == ProgramKind::founding) {
     draw_founding(prng, plan);
   } else {
+    // The recipes meet the same servers and faults as the replica's own users.
+    plan.program = options.program == ProgramKind::recipes ? ProgramKind::replica : options.program;
     draw_cluster(prng, plan);
     draw_file_changes(plan);
+    plan.program = options.program;
   }
   std::ranges::sort(plan.faults, {},
                     [](const Fault& fault) { return std::tuple(fault.at_us, fault.kind, fault.server, fault.amount); });

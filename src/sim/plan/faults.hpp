@@ -113,6 +113,7 @@ enum class ProgramKind : std::uint8_t {
   registers,  // The core over a few registers.
   replica,    // The whole replica: data tree, sessions, watches, client loops.
   founding,   // What comes before a log: who the members of a new cluster are.
+  recipes,    // The whole replica, used by the real client library and its recipes.
 };
 [[nodiscard]] std::string_view name_of(ProgramKind program);
 

@@ -5,49 +5,8 @@
 #include <utility>
 
 #include "sim/history/linearizability.hpp"
-#include "wire/jute.hpp"
 
 namespace quorate::sim {
-
-class ReplicaWorkload::Visitor final : public ClientEnd {
- public:
-  Visitor(Scheduler& scheduler, ReplicaServer& server) : scheduler_(scheduler), server_(server) { come(); }
-
-  void receive(ConnectionId /*connection*/, ByteView bytes) override { received_.append(bytes); }
-  // A server that has stood still sends clients away until it has caught up, and they come again.
-  void hung_up(ConnectionId /*connection*/) override {
-    if (!is_answered()) {
-      received_.clear();
-      scheduler_.after(pause_us, [this] { come(); });
-    }
-  }
-
-  // A session, data, and the session's end.
-  [[nodiscard]] bool is_answered() const {
-    std::size_t frames = 0;
-    wire::Reader reader(received_);
-    while (reader.remaining() > 0 && reader.ok()) {
-      reader.read_buffer();
-      frames += reader.ok() ? 1U : 0U;
-    }
-    return frames == 3;
-  }
-  [[nodiscard]] std::string name() const { return fmt::format("a session at server {}", raw(server_.id())); }
-
- private:
-  static constexpr std::int32_t timeout_ms = 5'000;
-  static constexpr std::int64_t pause_us = 10'000;
-
-  void come() {
-    server_.send(server_.connect(*this), connect_frame(timeout_ms, Credentials{}, Zxid{}) +
-                                             request_frame(1, wire::Opcode::get_data, read_body("/", false)) +
-                                             request_frame(2, wire::Opcode::close_session));
-  }
-
-  Scheduler& scheduler_;
-  ReplicaServer& server_;
-  std::string received_;
-};
 
 ReplicaWorkload::ReplicaWorkload(const Surroundings& around, std::uint64_t seed)
     : around_(around),
@@ -133,13 +92,7 @@ void ReplicaWorkload::ask_all(NodeId /*leader*/, const std::vector<NodeId>& memb
 }
 
 std::vector<std::string> ReplicaWorkload::unanswered() const {
-  std::vector<std::string> names;
-  for (const auto& visitor : visitors_) {
-    if (!visitor->is_answered()) {
-      names.push_back(visitor->name());
-    }
-  }
-  return names;
+  return unanswered_of(visitors_);
 }
 
 void ReplicaWorkload::judge() {

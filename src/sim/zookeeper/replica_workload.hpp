@@ -10,6 +10,7 @@
 #include "sim/cluster/workload.hpp"
 #include "sim/zookeeper/chronicle.hpp"
 #include "sim/zookeeper/user.hpp"
+#include "sim/zookeeper/visitor.hpp"
 
 namespace quorate::sim {
 
@@ -37,9 +38,6 @@ class ReplicaWorkload final : public Workload {
  private:
   void judge_expiry(Term term, const Written& written);
   void judge_level(std::uint32_t level);
-
-  // Comes for one session, one read, and the end of the session.
-  class Visitor;
 
   Surroundings around_;
   std::uint64_t seed_;

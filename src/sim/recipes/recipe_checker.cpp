@@ -1,0 +1,204 @@
+#include "sim/recipes/recipe_checker.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <iterator>
+#include <utility>
+
+#include "tree/path.hpp"
+
+namespace quorate::sim {
+namespace {
+
+bool is_below(std::string_view path, std::string_view recipe, std::string_view folder) {
+  const std::string_view parent = tree::parent_of(path);
+  return parent.starts_with(recipe) && parent.substr(recipe.size()) == folder;
+}
+
+}  // namespace
+
+void RecipeChecker::violate(std::string_view rule, const std::string& words) const {
+  around_.judges.violate(std::string(rule), words);
+}
+
+bool RecipeChecker::exists(const std::string& path) const {
+  const ZnodeVersion* znode = chronicle_.find(path, chronicle_.last());
+  return znode != nullptr && znode->exists;
+}
+
+void RecipeChecker::committed(const Written& written) {
+  for (const ZnodeChange& change : written.changes) {
+    if (change.type == tree::EventType::created && exists(change.path)) {
+      created(change.path);
+    } else if (change.type == tree::EventType::deleted) {
+      deleted(change.path, written);
+    }
+  }
+}
+
+void RecipeChecker::created(const std::string& path) {
+  const ZnodeVersion& znode = *chronicle_.find(path, chronicle_.last());
+  if (chronicle_.sessions().contains(znode.stat.ephemeral_owner)) {
+    ephemerals_.insert(path);
+    barrier_entries_ += is_below(path, recipe_paths::double_barrier, "") ? 1U : 0U;
+  } else if (is_below(path, recipe_paths::queue, "/entries")) {
+    if (!items_.emplace(znode.data, Item{}).second || refused_items_.contains(znode.data)) {
+      violate("T-12", fmt::format("item {} is added twice, or after its put had failed for certain", znode.data));
+    }
+    queued_[std::string(tree::name_of(path))] = znode.data;
+  } else if (is_below(path, recipe_paths::double_barrier, "")) {
+    began_round();
+  }
+}
+
+// Nobody deletes another's znodes in these runs, so a right ends before its znode does.
+void RecipeChecker::deleted(const std::string& path, const Written& written) {
+  ephemerals_.erase(path);
+  for (const auto& [id, right] : rights_) {
+    if (right.znode == path && is_live(right)) {
+      violate("G-2", fmt::format("{} is deleted while client {} may still be working; its deadline ends at {} ms", path,
+                                 right.client, raw(right.end_at) / 1000));
+    }
+  }
+  if (is_below(path, recipe_paths::queue, "/entries")) {
+    deleted_item(std::string(tree::name_of(path)), written);
+  } else if (path == recipe_paths::barrier) {
+    ++barrier_openings_;
+  }
+}
+
+bool RecipeChecker::is_live(const Right& right) const {
+  return around_.scheduler.now() < right.end_at || (right.is_unaware && right.is_unaware());
+}
+
+RecipeChecker::RightId RecipeChecker::granted(Right right) {
+  std::uint32_t others = 0;
+  for (const auto& [id, other] : rights_) {
+    if (other.resource != right.resource || !is_live(other)) {
+      continue;
+    }
+    ++others;
+    if (right.slots != 0 ? others >= right.slots : !(right.is_shared && other.is_shared)) {
+      violate("G-1", fmt::format("client {} is granted {} while client {} holds it", right.client, right.resource,
+                                 other.client));
+    }
+  }
+  if (!exists(right.znode) || raw(chronicle_.find(right.znode, chronicle_.last())->stat.czxid) != right.fence) {
+    violate("G-2", fmt::format("client {} is granted {}, but its znode is gone", right.client, right.resource));
+  }
+  Fences& fences = fences_[right.resource];
+  const std::int64_t floor = right.is_shared ? fences.newest_exclusive : fences.newest;
+  if (right.fence <= floor) {
+    violate("G-6", fmt::format("client {} is granted {} with fence {}, after fence {}", right.client, right.resource,
+                               right.fence, floor));
+  }
+  fences.newest = std::max(fences.newest, right.fence);
+  fences.newest_exclusive = right.is_shared ? fences.newest_exclusive : right.fence;
+  rights_.emplace(++last_right_, std::move(right));
+  return last_right_;
+}
+
+void RecipeChecker::saw_leader(const std::string& znode, std::int64_t fence, std::int64_t earlier_fence) {
+  const ZnodeVersion* version = chronicle_.find(znode, Zxid{fence});
+  if (fence <= earlier_fence || version == nullptr || raw(version->since) != fence) {
+    violate("G-6",
+            fmt::format("an observer sees leader {} with fence {}, after fence {}", znode, fence, earlier_fence));
+  }
+  if (const std::int64_t first = leader_fence(); first != 0 && first < fence) {
+    violate("G-1", fmt::format("an observer takes {} for the leader, and an earlier candidate is still there", znode));
+  }
+}
+
+std::int64_t RecipeChecker::leader_fence() const {
+  std::int64_t first = 0;
+  for (const std::string& path : ephemerals_) {
+    if (is_below(path, recipe_paths::election, "")) {
+      const std::int64_t fence = raw(chronicle_.find(path, chronicle_.last())->stat.czxid);
+      first = first == 0 ? fence : std::min(first, fence);
+    }
+  }
+  return first;
+}
+
+void RecipeChecker::put_item(const std::string& data, bool is_added) {
+  if (items_.contains(data) != is_added) {
+    violate("T-12", fmt::format("the put of item {} reports the opposite of what the log says", data));
+  }
+  if (!is_added) {
+    refused_items_.insert(data);
+  }
+}
+
+void RecipeChecker::took_item(const std::string& name, const std::string& data) {
+  if (const auto item = queued_.find(name); item == queued_.end() || item->second != data) {
+    violate("T-16", fmt::format("{} is delivered with the data {}, which is not in the queue", name, data));
+  }
+}
+
+void RecipeChecker::completes_item(const std::string& data, std::int64_t session) {
+  items_[data].completing.insert(session);
+}
+
+void RecipeChecker::completed_item(const std::string& data, std::int64_t session, bool is_completed) {
+  Item& item = items_[data];
+  if ((item.completed_by == session) != is_completed) {
+    violate("T-12", fmt::format("the completion of item {} reports the opposite of what the log says", data));
+  }
+  item.completing.erase(session);
+}
+
+// An item leaves the queue only by its consumer's wish, or by being set aside after its last attempt.
+void RecipeChecker::deleted_item(const std::string& name, const Written& written) {
+  const std::string data = queued_[name];
+  queued_.erase(name);
+  const bool is_set_aside = std::ranges::any_of(written.changes, [&](const ZnodeChange& change) {
+    return is_below(change.path, recipe_paths::queue, "/failed/entries") &&
+           chronicle_.find(change.path, chronicle_.last())->data == data;
+  });
+  const std::string path = fmt::format("{}/entries/{}", recipe_paths::queue, name);
+  const auto attempts = chronicle_.find(path, Zxid{raw(chronicle_.last()) - 1})->stat.version;
+  Item& item = items_[data];
+  if (is_set_aside ? std::cmp_less(attempts, queue_attempts_max) : !item.completing.contains(raw(written.session))) {
+    violate("T-16", fmt::format("item {} is lost: it leaves the queue before anybody has completed it", data));
+  }
+  item.completed_by = is_set_aside ? 0 : raw(written.session);
+  items_set_aside_ += is_set_aside ? 1U : 0U;
+}
+
+void RecipeChecker::passed_barrier(std::uint64_t mark) {
+  if (barrier_openings_ == mark) {
+    violate("T-11", "a client passes a barrier that was closed for all of its wait");
+  }
+}
+
+void RecipeChecker::began_round() {
+  std::vector<std::string> members;
+  std::ranges::copy_if(ephemerals_, std::back_inserter(members),
+                       [](const std::string& path) { return is_below(path, recipe_paths::double_barrier, ""); });
+  // A member may die between the count and the start, so it is the members that have been there that count.
+  if (std::exchange(barrier_entries_, 0) < double_barrier_members) {
+    violate("T-18", "a round of the double barrier begins with too few members");
+  }
+  for (const std::string& member : members) {
+    rounds_[chronicle_.find(member, chronicle_.last())->stat.ephemeral_owner] = members;
+  }
+}
+
+std::vector<std::string> RecipeChecker::entered_round(std::int64_t session) {
+  const auto round = rounds_.extract(session);
+  if (round.empty()) {
+    violate("T-18", "a client enters the double barrier, and no round has begun with it");
+    return {};
+  }
+  return round.mapped();
+}
+
+void RecipeChecker::left_round(const std::vector<std::string>& members) {
+  for (const std::string& member : members) {
+    if (exists(member)) {
+      violate("T-18", fmt::format("a client leaves the double barrier while {} is still in it", member));
+    }
+  }
+}
+
+}  // namespace quorate::sim

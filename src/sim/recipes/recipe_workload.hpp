@@ -1,0 +1,63 @@
+#pragma once
+
+// The whole replica, used by the real client library and its recipes. Beside the plan's faults, the clients themselves
+// pause, crash, lose their network and lose replies.
+//
+// A run ends in two steps. First, with all sessions still open, every wait has to end and every ephemeral znode has to
+// go, so that neither a lost wake-up nor a forgotten znode can hide behind the end of a session. Then the clients
+// close.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "sim/cluster/workload.hpp"
+#include "sim/recipes/roles.hpp"
+#include "sim/zookeeper/visitor.hpp"
+
+namespace quorate::sim {
+
+class RecipeWorkload final : public Workload {
+ public:
+  RecipeWorkload(const Surroundings& around, std::uint64_t seed);
+  ~RecipeWorkload() override;
+
+  std::unique_ptr<Server> make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
+                                      std::uint64_t seed) override;
+  void begin() override;
+  void stop() override;
+  [[nodiscard]] std::string what_waits() const override;
+  [[nodiscard]] bool changes_members() const override { return chronicle_.members().is_changing(); }
+  [[nodiscard]] bool admits_members() const override { return true; }
+  void ask_all(NodeId leader, const std::vector<NodeId>& members) override;
+  [[nodiscard]] std::vector<std::string> unanswered() const override;
+  [[nodiscard]] std::int64_t answer_lag_us() const override { return 10 * around_.knobs.loop_lag_us; }
+  void judge() override {}  // The checker has seen everything as it happened.
+  void add_to(Report& report) const override;
+
+ private:
+  struct Machine;
+
+  void add_machines(std::initializer_list<RoleKind> kinds);
+  void start(Machine& machine);
+  void crash(Machine& machine, std::int64_t down_us);
+  void strike(Machine& machine);
+  void supervise();
+  [[nodiscard]] zk::Options draw_options(Machine& machine);
+  [[nodiscard]] std::string unfinished_work() const;
+  void tell(const Machine& machine, std::string_view what) const;
+
+  Surroundings around_;
+  Prng prng_;
+  Chronicle chronicle_;
+  RecipeChecker checker_;
+  RecipeStage stage_;
+  std::vector<ReplicaServer*> servers_;
+  std::vector<std::unique_ptr<Machine>> machines_;
+  std::vector<std::unique_ptr<Visitor>> visitors_;
+  std::int64_t fault_gap_us_ = 0;  // The longest time between two faults of one client.
+  bool is_closing_ = false;
+};
+
+}  // namespace quorate::sim
