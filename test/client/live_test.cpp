@@ -11,7 +11,11 @@
 #include <iostream>
 #include <map>
 #include <mutex>
+#include <quorate/barrier.hpp>
 #include <quorate/client.hpp>
+#include <quorate/election.hpp>
+#include <quorate/lock.hpp>
+#include <quorate/queue.hpp>
 #include <set>
 #include <sys/wait.h>
 #include <thread>
@@ -203,6 +207,122 @@ TEST_F(Live, AuthAndAcl) {
   Options fresh = options();
   fresh.read_level = ReadLevel::linearizable;
   EXPECT_EQ(code_of(Client::connect(fresh)), order("kind") == "quorate" ? Code::ok : Code::auth_failed);
+}
+
+// LOCK-01, T-07, G-8
+TEST_F(Live, Locks) {
+  Client client = connect();
+  Client other = connect();
+  Log<Loss> losses;
+  Log<Deadline> deadlines;
+  Mutex first(
+      client, "/l",
+      {.identifier = "first", .callbacks = {.on_deadline = deadlines.recorder(), .on_lost = losses.recorder()}});
+  WriteLock second(other, "/l", {.identifier = "second"});
+  const Grant grant = must(first.acquire());
+  EXPECT_EQ(code_of(first.acquire()), Code::invalid_state);
+  EXPECT_FALSE(must(second.try_acquire()));
+  EXPECT_EQ(code_of(second.acquire(50ms)), Code::deadline_exceeded);
+  must(client.multi({grant.check(), Op::create("/guarded")}));
+  EXPECT_GT(deadlines.take(1).at(0).stop_at, grant.deadline.stop_at);
+  EXPECT_GT(first.held().value().deadline.stop_at, BootClock::now());
+
+  std::promise<Result<Grant>> next;
+  must(second.acquire_async([&](Result<Grant> result) { next.set_value(std::move(result)); }));
+  EXPECT_TRUE(eventually([&] { return must(list_contenders(client, "/l")).size() == 2; }));
+  must(other.remove(grant.path));
+  EXPECT_EQ(losses.take(1).at(0).reason, Loss::Reason::znode_deleted);
+  EXPECT_FALSE(first.held());
+  EXPECT_EQ(code_of(client.multi({grant.check()})), Code::no_node);
+  must(first.release());
+  EXPECT_GT(must(next.get_future().get()).fence, grant.fence);
+
+  Semaphore slot(client, "/s", 1);
+  must(slot.acquire());
+  EXPECT_FALSE(must(Semaphore(other, "/s", 1).try_acquire()));
+  EXPECT_TRUE(must(list_semaphore_contenders(other, "/s", 1)).at(0).holds);
+}
+
+// T-14, T-15
+TEST_F(Live, LocksInCallbacksAndChildren) {
+  Client client = connect();
+  Mutex mutex(client, "/l");
+  Mutex inner(client, "/l");
+  std::promise<Code> refused;
+  must(mutex.acquire_async([&](const Result<Grant>&) { refused.set_value(code_of(inner.acquire())); }));
+  EXPECT_EQ(refused.get_future().get(), Code::would_deadlock);
+  const pid_t child = fork();
+  if (child == 0) {
+    _exit(!mutex.held() && code_of(mutex.release()) == Code::forked ? 0 : 1);
+  }
+  int status = -1;
+  waitpid(child, &status, 0);
+  EXPECT_EQ(status, 0);
+  EXPECT_TRUE(mutex.held());
+}
+
+// RECIPE-06
+TEST_F(Live, Elections) {
+  Client client = connect();
+  Client other = connect();
+  Log<std::string> leaders;
+  const ElectionObserver observer(client, "/e", [record = leaders.recorder()](const auto& leader) {
+    record(leader && *leader ? (*leader)->identifier : "none");
+  });
+  EXPECT_EQ(leaders.take(1), Strings{"none"});
+  Election first(other, "/e", "first");
+  Election second(client, "/e", "second");
+  must(first.acquire());
+  EXPECT_EQ(leaders.take(1), Strings{"first"});
+  auto waiting = std::async(std::launch::async, [&] { return second.acquire(); });
+  EXPECT_TRUE(eventually([&] { return must(list_contenders(client, "/e")).size() == 2; }));
+  other.close();
+  EXPECT_EQ(must(current_leader(client, "/e")).value().fence, must(waiting.get()).fence);
+  EXPECT_EQ(leaders.take(1), Strings{"second"});
+}
+
+TEST_F(Live, Barriers) {
+  Client client = connect();
+  Barrier gate(client, "/gates/one");
+  must(gate.close());
+  EXPECT_EQ(code_of(gate.wait(50ms)), Code::deadline_exceeded);
+  EXPECT_EQ(code_of(DoubleBarrier(client, "/d", 2).enter(50ms)), Code::deadline_exceeded);
+  must(gate.open());
+  const auto take_part = [&] {
+    must(gate.wait());
+    DoubleBarrier barrier(client, "/rounds", 2);
+    for (int round = 0; round < 3; ++round) {
+      must(barrier.enter());
+      must(barrier.leave());
+    }
+  };
+  auto second = std::async(std::launch::async, take_part);
+  take_part();
+  second.get();
+  EXPECT_TRUE(must(client.children("/rounds")).names.empty());
+}
+
+// RECIPE-09, T-16
+TEST_F(Live, Queues) {
+  Client client = connect();
+  Client dying = connect();
+  Queue queue(client, "/q", {.max_attempts = 2});
+  EXPECT_FALSE(must(queue.try_take()));
+  EXPECT_EQ(code_of(queue.take(50ms)), Code::deadline_exceeded);
+  must(queue.put("poison"));
+  must(queue.put("good"));
+  Queue other(dying, "/q", {.max_attempts = 2});
+  EXPECT_EQ(must(other.take()).data, "poison");
+  dying.close();
+  must(client.sync());
+  EXPECT_EQ(must(queue.take()).attempt, 2U);
+  must(queue.release());
+  EXPECT_EQ(must(queue.take()).data, "good");
+  EXPECT_TRUE(queue.held());
+  must(queue.complete({Op::create("/result")}));
+  EXPECT_TRUE(must(client.exists("/result")));
+  EXPECT_EQ(must(queue.size()), 0U);
+  EXPECT_EQ(must(Queue(client, "/q/failed").size()), 1U);
 }
 
 TEST_F(Live, Watches) {
