@@ -84,6 +84,10 @@ zk::Duration Session::timeout() const {
   return core_->link().timeout();
 }
 
+MonoTime Session::last_heard() const {
+  return core_->link().last_heard();
+}
+
 MonoTime Session::now() const {
   return core_->now();
 }

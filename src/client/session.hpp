@@ -82,6 +82,7 @@ class Session {
   [[nodiscard]] const std::string& password() const;
   [[nodiscard]] zk::Duration timeout() const;  // As last granted (T-23); before that, as asked for.
   [[nodiscard]] MonoTime now() const;          // As last reported by the driver.
+  [[nodiscard]] MonoTime last_heard() const;   // When a server last sent anything, or accepted a connection.
   [[nodiscard]] Prng& prng();
   [[nodiscard]] zk::Duration jitter(zk::Duration limit);  // Uniform between half of `limit` and all of it.
   [[nodiscard]] const zk::Options& options() const;

@@ -1,0 +1,68 @@
+#include <quorate/group.hpp>
+#include <utility>
+
+#include "client/api/hosting.hpp"
+#include "client/recipes/children_view.hpp"
+#include "client/recipes/presence.hpp"
+
+namespace quorate::zk {
+namespace {
+
+Members members_of(const client::recipes::ChildrenView& view) {
+  Members found{.stale_since = client::by_wall_clock(view.stale_since())};
+  for (const auto& [id, data] : view.children()) {
+    found.members.push_back({.id = id, .data = data});
+  }
+  return found;
+}
+
+}  // namespace
+
+struct GroupMember::Impl : client::Hosted<client::recipes::Presence> {
+  using Hosted::Hosted;
+};
+
+GroupMember::GroupMember(const Client& client, const std::string& group, const std::string& id, std::string data,
+                         MembershipListener listener)
+    : impl_(std::make_unique<Impl>(client, [&](client::Session& session, client::Deliverer deliver) {
+        auto report = [deliver = std::move(deliver), listener = std::move(listener)](const Result<void>& status) {
+          if (listener) {
+            deliver([listener, status] { listener(status); });
+          }
+        };
+        return std::make_unique<client::recipes::Presence>(session, group, id, std::move(data), std::move(report));
+      })) {}
+GroupMember::GroupMember(GroupMember&&) noexcept = default;
+GroupMember& GroupMember::operator=(GroupMember&&) noexcept = default;
+GroupMember::~GroupMember() = default;
+
+Result<void> GroupMember::wait(Duration timeout) const {
+  return client::when_ready<void>(*impl_, timeout, [](auto&, const auto& finish) { finish({}); });
+}
+
+void GroupMember::set_data(std::string data) {
+  impl_->post([data = std::move(data)](auto& presence) mutable { presence.set_data(std::move(data)); });
+}
+
+Result<void> GroupMember::leave(Duration timeout) {
+  return impl_->wait<void>(timeout, [](auto& presence, auto finish) { presence.leave(finish); });
+}
+
+struct GroupView::Impl : client::Hosted<client::recipes::ChildrenView> {
+  using Hosted::Hosted;
+};
+
+GroupView::GroupView(const Client& client, std::string group, std::function<void(const Result<Members>&)> on_change)
+    : impl_(std::make_unique<Impl>(client, [&](client::Session& session, client::Deliverer deliver) {
+        return client::make_reporting_view(session, std::move(group), {std::move(deliver), std::move(on_change)},
+                                           members_of);
+      })) {}
+GroupView::GroupView(GroupView&&) noexcept = default;
+GroupView& GroupView::operator=(GroupView&&) noexcept = default;
+GroupView::~GroupView() = default;
+
+Result<Members> GroupView::get(Duration timeout) const {
+  return client::when_ready<Members>(*impl_, timeout, [](auto& view, const auto& finish) { finish(members_of(view)); });
+}
+
+}  // namespace quorate::zk
