@@ -1,0 +1,30 @@
+#pragma once
+
+// Output of client commands. Names and data come from other clients, so a terminal must never interpret them.
+
+#include <quorate/error.hpp>
+#include <string>
+#include <string_view>
+
+namespace quorate::cli {
+
+enum class Lines : bool { escape, keep };
+
+// Writes control characters (C0, DEL, C1 and the bidirectional overrides) and bytes that are not UTF-8 as \xNN. With
+// Lines::keep, line feeds and tabs stay as they are.
+[[nodiscard]] std::string escape_controls(std::string_view text, Lines lines = Lines::escape);
+
+// `text` for standard output: escaped if that is a terminal, and otherwise unchanged.
+[[nodiscard]] std::string for_stdout(std::string_view text, Lines lines = Lines::escape);
+
+// Writes any bytes to standard output, which is buffered. Errors: system_error.
+zk::Result<void> write_stdout(std::string_view bytes);
+zk::Result<void> flush_stdout();
+
+// Writes "quorate COMMAND: MESSAGE" as one escaped line to standard error.
+void report(std::string_view command, std::string_view message);
+
+// Reports the error and returns its exit code: 2 for bad_arguments, and otherwise 1.
+int report_failure(std::string_view command, const zk::Error& error);
+
+}  // namespace quorate::cli
