@@ -30,6 +30,8 @@ quorate_process_test(clones clones 240)
 quorate_process_test(hostile hostile 240)
 quorate_process_test(conduct conduct 180)
 quorate_process_test(messages messages 120)
+quorate_process_test(commands commands 240)
+quorate_process_test(commands commands_zookeeper 300 --zookeeper)
 quorate_process_test(up up 240 --servers 3)
 quorate_process_test(cluster cluster 400)
 # And as on machines with more processors: clients have loops of their own.
@@ -72,7 +74,7 @@ if(TARGET quorate)
 endif()
 
 # The quick tier (./check) runs these. They need kazoo and a C compiler, but neither a JVM nor ZooKeeper's C library.
-set(quick golden golden_cluster deviations landings backups leader_dies members reconfig startup up simulate upgrade cluster)
+set(quick commands golden golden_cluster deviations landings backups leader_dies members reconfig startup up simulate upgrade cluster)
 foreach(label IN LISTS quick)
   set_property(TEST process_${label} APPEND PROPERTY LABELS quick)
 endforeach()

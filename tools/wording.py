@@ -18,6 +18,7 @@ CHECKED_PAGES = [
     "README.md",
     "CONTRIBUTING.md",
     "docs/README.md",
+    "docs/command-line.md",
     "docs/performance.md",
     "docs/settings.md",
     "docs/internals/architecture.md",

@@ -48,6 +48,7 @@ int run(int count, char** arguments) {
   int exit_code = 0;
   quorate::cli::add_serve(app, exit_code);
   quorate::cli::add_up(app, exit_code);
+  quorate::cli::add_client_commands(app, exit_code);
   quorate::cli::add_members(app, exit_code);
   quorate::cli::add_check_config(app, exit_code);
   quorate::cli::add_bench(app, exit_code);

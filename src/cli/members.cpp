@@ -17,7 +17,9 @@
 
 #include "cli/commands.hpp"
 #include "cli/consistency.hpp"
-#include "cli/leader.hpp"
+#include "cli/status/leader.hpp"
+#include "cli/status/member_status.hpp"
+#include "cli/status/survey.hpp"
 #include "cli/up/access.hpp"
 #include "cli/up/control.hpp"
 #include "cli/up/order.hpp"
@@ -56,6 +58,7 @@ struct MembersArguments {
   std::optional<std::string> directory;  // Of quorate up.
   std::string line;                      // Of add.
   std::uint64_t id = 0;
+  bool json = false;
 };
 
 // Whose members are meant.
@@ -121,25 +124,7 @@ std::optional<wire::ServerLine> find_member(const std::string& members, std::uin
 }
 
 int show_members(const std::string& members) {
-  std::size_t width = 8;
-  for (const std::string& line : lines_of(members)) {
-    if (const auto member = parse_member(line)) {
-      width = std::max(width, std::to_string(member->id).size() + 2);
-    }
-  }
-  std::string table = fmt::format("{:<{}}{:<13}{:<30}{}\n", "server", width, "role", "for servers", "for clients");
-  for (const std::string& line : lines_of(members)) {
-    if (const auto member = parse_member(line)) {
-      const wire::ServerAddress& address = member->addresses.front();
-      const std::string clients =
-          member->has_client ? fmt::format("{}:{}", member->client_host, member->client_port) : "as in its own file";
-      table += fmt::format("{:<{}}{:<13}{:<30}{}\n", member->id, width, member->observer ? "observer" : "participant",
-                           fmt::format("{}:{}", address.host, address.quorum_port), clients);
-    } else if (line.starts_with("version=")) {
-      table += fmt::format("version {}\n", line.substr(line.find('=') + 1));
-    }
-  }
-  std::fputs(table.c_str(), stdout);
+  std::fputs(status::members_table(status::parse_membership(members), false).c_str(), stdout);
   return 0;
 }
 
@@ -407,8 +392,13 @@ void add_members(CLI::App& app, int& exit_code) {
       exit_code = target ? carry_out(*target) : complain(target.error().message);
     };
   };
-  command->add_subcommand("list", "List the members")->callback(run([](const Target& target) {
-    return read_members(target, show_members);
+  CLI::App* listing = command->add_subcommand("list", "List the members with their health, and mark the leader");
+  listing->add_flag("--json", arguments->json, "Print JSON");
+  listing->callback(run([arguments](const Target& target) {
+    return read_members(target, [&](const std::string& members) {
+      status::list_members(target.servers, members, arguments->json);
+      return 0;
+    });
   }));
   command->add_subcommand("check", "Compare the members' state digests")->callback(run([](const Target& target) {
     return read_members(target, [&](const std::string& members) { return check(target, members); });

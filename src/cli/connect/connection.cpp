@@ -45,6 +45,12 @@ std::string ConnectionOptions::server_list() const {
   return local ? local->servers : "127.0.0.1:2181";
 }
 
+std::string ConnectionOptions::chroot() const {
+  const std::string list = server_list();
+  const std::size_t slash = list.find('/');
+  return slash == std::string::npos || slash + 1 == list.size() ? "" : list.substr(slash);
+}
+
 zk::Result<zk::Options> ConnectionOptions::client_options() const {
   const zk::Result<zk::ReadLevel> level = read_level_named(read_level);
   if (!level) {

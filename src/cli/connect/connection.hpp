@@ -19,6 +19,8 @@ struct ConnectionOptions {
 
   // "host:port,host:port/chroot", with the defaults applied.
   [[nodiscard]] std::string server_list() const;
+  // The chroot of server_list(); empty if there is none.
+  [[nodiscard]] std::string chroot() const;
   // The library's options. The client connects only to the servers that were named. Errors: bad_arguments.
   [[nodiscard]] zk::Result<zk::Options> client_options() const;
   // Opens a session. Errors: those of client_options() and of zk::Client::connect().

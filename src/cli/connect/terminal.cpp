@@ -13,7 +13,13 @@ namespace quorate::cli {
 
 namespace {
 
-// The length of the character that `text` starts with, or 0 if a terminal should not be sent its first byte.
+std::unexpected<zk::Error> stdout_error() {
+  return zk::error(zk::Code::system_error,
+                   "cannot write to standard output: " + std::generic_category().message(errno));
+}
+
+}  // namespace
+
 std::size_t printable_length(std::string_view text) {
   const auto lead = static_cast<unsigned char>(text.front());
   if (lead < 0x80) {
@@ -32,13 +38,6 @@ std::size_t printable_length(std::string_view text) {
   return is_c1 || is_bidi ? 0 : length;
 }
 
-std::unexpected<zk::Error> stdout_error() {
-  return zk::error(zk::Code::system_error,
-                   "cannot write to standard output: " + std::generic_category().message(errno));
-}
-
-}  // namespace
-
 std::string escape_controls(std::string_view text, Lines lines) {
   std::string escaped;
   escaped.reserve(text.size());
@@ -55,9 +54,13 @@ std::string escape_controls(std::string_view text, Lines lines) {
   return escaped;
 }
 
-std::string for_stdout(std::string_view text, Lines lines) {
+bool stdout_is_terminal() {
   static const bool is_terminal = ::isatty(STDOUT_FILENO) != 0;
-  return is_terminal ? escape_controls(text, lines) : std::string(text);
+  return is_terminal;
+}
+
+std::string for_stdout(std::string_view text, Lines lines) {
+  return stdout_is_terminal() ? escape_controls(text, lines) : std::string(text);
 }
 
 zk::Result<void> write_stdout(std::string_view bytes) {
@@ -72,6 +75,10 @@ zk::Result<void> flush_stdout() {
     return stdout_error();
   }
   return {};
+}
+
+void print_line(std::string_view text, Lines lines) {
+  (void)write_stdout(for_stdout(text, lines) + "\n");
 }
 
 void report(std::string_view command, std::string_view message) {

@@ -10,9 +10,14 @@ namespace quorate::cli {
 
 enum class Lines : bool { escape, keep };
 
+// The length of the character that `text` starts with, or 0 if it is a control character or is not UTF-8.
+[[nodiscard]] std::size_t printable_length(std::string_view text);
+
 // Writes control characters (C0, DEL, C1 and the bidirectional overrides) and bytes that are not UTF-8 as \xNN. With
 // Lines::keep, line feeds and tabs stay as they are.
 [[nodiscard]] std::string escape_controls(std::string_view text, Lines lines = Lines::escape);
+
+[[nodiscard]] bool stdout_is_terminal();
 
 // `text` for standard output: escaped if that is a terminal, and otherwise unchanged.
 [[nodiscard]] std::string for_stdout(std::string_view text, Lines lines = Lines::escape);
@@ -20,6 +25,9 @@ enum class Lines : bool { escape, keep };
 // Writes any bytes to standard output, which is buffered. Errors: system_error.
 zk::Result<void> write_stdout(std::string_view bytes);
 zk::Result<void> flush_stdout();
+
+// Writes for_stdout(text) and a line feed. A failure is reported by the next flush_stdout().
+void print_line(std::string_view text, Lines lines = Lines::escape);
 
 // Writes "quorate COMMAND: MESSAGE" as one escaped line to standard error.
 void report(std::string_view command, std::string_view message);

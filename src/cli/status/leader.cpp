@@ -1,4 +1,4 @@
-#include "cli/leader.hpp"
+#include "cli/status/leader.hpp"
 
 #include <algorithm>
 #include <array>

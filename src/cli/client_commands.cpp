@@ -1,0 +1,198 @@
+// The command lines of the commands that read and write znodes, and of status and shell.
+
+#include <CLI/CLI.hpp>
+#include <cstdint>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/commands.hpp"
+#include "cli/connect/flags.hpp"
+#include "cli/shell/shell.hpp"
+#include "cli/status/survey.hpp"
+#include "cli/znodes/commands.hpp"
+
+namespace quorate::cli {
+
+namespace {
+
+constexpr const char* client_footer =
+    "Exit codes: 0 success; 1 failure; 2 invalid arguments or input. See docs/command-line.md.";
+
+// Declares one of the commands of znodes/commands.hpp, with the flags that they all have.
+class ZnodeCommand {
+ public:
+  ZnodeCommand(CLI::App& app, int& exit_code, const char* name, znodes::Command run, const char* description)
+      : command_(app.add_subcommand(name, description)) {
+    command_->footer(client_footer);
+    flag("--json", &znodes::Arguments::json, "Print JSON");
+    add_connection_flags(*command_, arguments_->connection);
+    command_->callback(
+        [name, run, arguments = arguments_, &exit_code] { exit_code = znodes::run_command(name, run, *arguments); });
+  }
+
+  template <class Value>
+  CLI::Option* option(const char* names, Value znodes::Arguments::* field, const char* type, const char* description) {
+    return command_->add_option(names, (*arguments_).*field, description)->type_name(type);
+  }
+  // CLI11 would take an empty value for none.
+  CLI::Option* text(const char* names, std::optional<std::string> znodes::Arguments::* field, const char* type,
+                    const char* description) {
+    const auto store = [field, arguments = arguments_](const std::string& value) { (*arguments).*field = value; };
+    return command_->add_option_function<std::string>(names, store, description)->type_name(type);
+  }
+  template <class Number>
+  CLI::Option* number(const char* names, Number znodes::Arguments::* field, std::int64_t least, std::int64_t most,
+                      const char* description) {
+    return option(names, field, "N", description)->check(CLI::Range(least, most).description(""));
+  }
+  CLI::Option* flag(const char* names, bool znodes::Arguments::* field, const char* description) {
+    return command_->add_flag(names, (*arguments_).*field, description);
+  }
+  CLI::Option* path(const char* description = "Path of the znode") {
+    return option("path", &znodes::Arguments::path, "PATH", description);
+  }
+  CLI::Option* version(const char* description) {
+    return number("-v,--version", &znodes::Arguments::version, -1, int_max, description);
+  }
+  void max_depth(const char* description) {
+    number("-d,--max-depth", &znodes::Arguments::max_depth, 0, int_max, description);
+  }
+
+  static constexpr std::int64_t int_max = std::numeric_limits<std::int32_t>::max();
+
+ private:
+  CLI::App* command_;
+  std::shared_ptr<znodes::Arguments> arguments_ = std::make_shared<znodes::Arguments>();
+};
+
+void add_writing_commands(CLI::App& app, int& exit_code) {
+  using znodes::Arguments;
+  ZnodeCommand set(app, exit_code, "set", znodes::run_set, "Replace the data of a znode");
+  set.path()->required();
+  set.option("data", &Arguments::data, "DATA", "The new data, or - to read standard input")->required();
+  set.version("Fail unless the data has this version");
+
+  ZnodeCommand create(app, exit_code, "create", znodes::run_create, "Create a znode and print its path");
+  create.path()->required();
+  create.option("data", &Arguments::data, "DATA", "Its data, or - to read standard input");
+  CLI::Option* ephemeral = create.flag("-e,--ephemeral", &Arguments::ephemeral, "Delete it when this command ends");
+  CLI::Option* sequential = create.flag("-s,--sequential", &Arguments::sequential, "Append a sequence number");
+  create.flag("-p,--parents", &Arguments::parents, "Create missing parents");
+  CLI::Option* ttl = create.number("-t,--ttl", &Arguments::ttl_ms, 1, (std::int64_t{1} << 40) - 1,
+                                   "Delete it when it is childless and unchanged for this many milliseconds");
+  ttl->excludes(ephemeral);
+  create.flag("-c,--container", &Arguments::container, "Delete it after its last child")
+      ->excludes(ephemeral)
+      ->excludes(sequential)
+      ->excludes(ttl);
+  create.text("--acl", &Arguments::acl, "ACL", "Its ACL, as for quorate acl. Default: world:anyone:cdrwa");
+
+  ZnodeCommand rm(app, exit_code, "rm", znodes::run_rm, "Delete a znode or a subtree");
+  rm.path()->required();
+  rm.flag("-r,-R,--recursive", &Arguments::recursive, "Delete everything below it too");
+  rm.version("Fail unless its data has this version");
+
+  ZnodeCommand acl(app, exit_code, "acl", znodes::run_acl, "Print or replace the ACL of a znode");
+  acl.path()->required();
+  CLI::Option* entries = acl.text("acl", &Arguments::acl, "ACL",
+                                  "The new ACL: comma-separated scheme:id:permissions, such as "
+                                  "auth::cdrwa,world:anyone:r");
+  acl.flag("-R,--recursive", &Arguments::recursive, "Replace the ACL of everything below it too")->needs(entries);
+  acl.version("Fail unless the ACL has this version")->needs(entries);
+}
+
+void add_reading_commands(CLI::App& app, int& exit_code) {
+  using znodes::Arguments;
+  constexpr const char* start = "Where to start. Default: /";
+  ZnodeCommand(app, exit_code, "get", znodes::run_get, "Print the data of a znode").path()->required();
+  ZnodeCommand(app, exit_code, "stat", znodes::run_stat, "Print the metadata of a znode").path()->required();
+
+  ZnodeCommand ls(app, exit_code, "ls", znodes::run_ls, "List the children of a znode");
+  ls.path("Path of the znode. Default: /");
+  ls.flag("-R,--recursive", &Arguments::recursive, "List the paths of the whole subtree");
+
+  ZnodeCommand tree(app, exit_code, "tree", znodes::run_tree, "Draw a subtree");
+  tree.path(start);
+  tree.max_depth("Descend at most this many levels");
+
+  ZnodeCommand find(app, exit_code, "find", znodes::run_find, "Print the paths that meet all given conditions");
+  find.path(start);
+  find.text("--name", &Arguments::name, "GLOB", "The name matches this shell pattern");
+  find.text("--data", &Arguments::contains, "TEXT", "The data contains this text");
+  find.flag("--ephemeral", &Arguments::ephemeral, "The znode is ephemeral");
+  find.text("--owner", &Arguments::owner, "SESSION", "This session owns the znode; the id is hexadecimal");
+  find.max_depth("Descend at most this many levels");
+
+  ZnodeCommand du(app, exit_code, "du", znodes::run_du, "Print the data bytes and znode counts of subtrees");
+  du.path(start);
+  du.max_depth("Print subtrees down to this level. Default: 1");
+
+  ZnodeCommand watch(app, exit_code, "watch", znodes::run_watch, "Print the changes of a znode as they happen");
+  watch.path("Path of the znode, which need not exist")->required();
+  watch.flag("-R,--recursive", &Arguments::recursive, "Watch the whole subtree");
+  watch.number("-n,--count", &Arguments::count, 1, ZnodeCommand::int_max, "Exit after this many changes");
+}
+
+void add_subtree_and_recipe_commands(CLI::App& app, int& exit_code) {
+  using znodes::Arguments;
+  ZnodeCommand dump(app, exit_code, "dump", znodes::run_dump, "Write a subtree to standard output as JSON");
+  dump.path("Root of the subtree")->required();
+  dump.flag("--no-acl", &Arguments::no_acl, "Leave out the ACLs");
+
+  ZnodeCommand load(app, exit_code, "load", znodes::run_load, "Create a subtree from the output of dump");
+  load.path("Where the root of the dump goes")->required();
+  load.option("file", &Arguments::file, "FILE", "The dump. Default: standard input");
+  load.flag("--overwrite", &Arguments::overwrite, "Replace the data and ACLs of existing znodes");
+  load.flag("--no-acl", &Arguments::no_acl, "Ignore the ACLs in the dump");
+
+  ZnodeCommand id(app, exit_code, "id", znodes::run_id, "Print a number that is unique in the cluster");
+  id.path("The generator's znode, which is created if it is missing")->required();
+  id.number("-n,--count", &Arguments::count, 1, ZnodeCommand::int_max, "Print this many numbers");
+
+  ZnodeCommand(app, exit_code, "resolve", znodes::run_resolve, "Print the addresses of a registered service")
+      .path("Path of the service")
+      ->required();
+}
+
+void add_status_and_shell(CLI::App& app, int& exit_code) {
+  struct Flags {
+    ConnectionOptions connection;
+    bool json = false;
+    bool read_only = false;
+  };
+  auto flags = std::make_shared<Flags>();
+  CLI::App* asking = app.add_subcommand("status", "Show each member's role, term, zxid, lag and clients");
+  asking->footer("Exit codes: 0 the cluster has a quorum; 1 it has none, or cannot be reached; 2 invalid arguments.");
+  asking->add_flag("--json", flags->json, "Print JSON");
+  add_connection_flags(*asking, flags->connection);
+  asking->callback([flags, &exit_code] { exit_code = status::run_status(flags->connection, flags->json); });
+
+  CLI::App* reading = app.add_subcommand("shell", "Run zkCli commands from a terminal or a pipe");
+  reading->footer(
+      "Words after the options are run as one command; try quorate shell help. Exit codes: 0 success; 1 the last "
+      "command failed, or there was no connection; 2 invalid arguments.");
+  reading->prefix_command();
+  reading->add_flag("-r,--read-only", flags->read_only, "Also accept a server that is in read-only mode");
+  add_connection_flags(*reading, flags->connection);
+  reading->callback([flags, reading, &exit_code] {
+    const std::vector<std::string> words = reading->remaining();
+    if (!words.empty() && words.front().starts_with('-')) {
+      throw CLI::ExtrasError(std::vector<std::string>{words.front()});
+    }
+    exit_code = shell::run_shell(flags->connection, flags->read_only, words);
+  });
+}
+
+}  // namespace
+
+void add_client_commands(CLI::App& app, int& exit_code) {
+  add_reading_commands(app, exit_code);
+  add_writing_commands(app, exit_code);
+  add_subtree_and_recipe_commands(app, exit_code);
+  add_status_and_shell(app, exit_code);
+}
+
+}  // namespace quorate::cli

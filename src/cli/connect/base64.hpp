@@ -1,0 +1,16 @@
+#pragma once
+
+// Base64 with padding (RFC 4648, section 4), for binary data in JSON and in the shell.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorate::cli {
+
+[[nodiscard]] std::string to_base64(std::string_view bytes);
+
+// nullopt unless `text` is exactly what to_base64() writes for some bytes.
+[[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
+
+}  // namespace quorate::cli

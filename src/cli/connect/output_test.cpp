@@ -1,0 +1,46 @@
+#include <gtest/gtest.h>
+#include <string>
+
+#include "cli/connect/base64.hpp"
+#include "cli/connect/connection.hpp"
+#include "cli/connect/json.hpp"
+#include "cli/connect/terminal.hpp"
+
+namespace quorate::cli {
+namespace {
+
+TEST(terminal, escapes_what_a_terminal_would_interpret_and_nothing_else) {
+  EXPECT_EQ(escape_controls("a\x1b[2J\r\n\x7f"), R"(a\x1b[2J\x0d\x0a\x7f)");
+  EXPECT_EQ(escape_controls("a\tb\n\r", Lines::keep), "a\tb\n\\x0d");
+  EXPECT_EQ(escape_controls("\xc2\x9b \xff \xe2\x82"), R"(\xc2\x9b \xff \xe2\x82)");
+  EXPECT_EQ(escape_controls("\xe2\x80\xae\xe2\x80\xac"), R"(\xe2\x80\xae\xe2\x80\xac)");
+  EXPECT_EQ(escape_controls("é € 😀 … \\"), "é € 😀 … \\");
+}
+
+TEST(json_output, gives_utf8_as_a_string_and_other_data_as_base64) {
+  EXPECT_EQ(JsonObject().data("é\"\\\n\x1b\x7f\xc2\x9b", false).str(), R"({"data":"é\"\\\n\u001b\u007f\u009b"})");
+  EXPECT_EQ(json_string("\xe2\x80\xae\xe2\x80\xac"), R"("\u202e\u202c")");
+  EXPECT_EQ(JsonObject().data("\xff", false).number("n", -1).str(), R"({"data_base64":"/w==","n":-1})");
+  EXPECT_EQ(JsonObject().data("", true).str(), R"({"data":null})");
+}
+
+TEST(base64, reads_back_every_length_and_nothing_malformed) {
+  for (std::string bytes; bytes.size() < 7; bytes += bytes.size() % 2 == 0 ? '\0' : '\xfe') {
+    EXPECT_EQ(from_base64(to_base64(bytes)), bytes);
+  }
+  for (const char* text : {"QQ", "Q===", "====", "QQ==QQ==", "QR==", "    ", "QU!D"}) {
+    EXPECT_FALSE(from_base64(text)) << text;
+  }
+}
+
+TEST(connection_options, take_credentials_with_or_without_the_scheme) {
+  const auto options = ConnectionOptions{.servers = "a:1/app", .auth = {"bob:p:w", "digest:eve:pw"}}.client_options();
+  ASSERT_TRUE(options);
+  EXPECT_EQ(options->credentials, (std::vector<zk::Credential>{{"digest", "bob:p:w"}, {"digest", "eve:pw"}}));
+  EXPECT_FALSE((ConnectionOptions{.servers = "a:1", .auth = {"bob"}}.client_options()));
+  EXPECT_EQ(ConnectionOptions{.servers = "a:1/app"}.chroot(), "/app");
+  EXPECT_EQ(ConnectionOptions{.servers = "a:1/"}.chroot(), "");
+}
+
+}  // namespace
+}  // namespace quorate::cli

@@ -1,0 +1,256 @@
+#include "cli/shell/shell.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <deque>
+#include <fmt/format.h>
+#include <map>
+#include <unistd.h>
+#include <utility>
+
+#include "cli/connect/terminal.hpp"
+#include "cli/connect/text.hpp"
+#include "cli/shell/input.hpp"
+#include "cli/shell/requests.hpp"
+#include "cli/znodes/notation.hpp"
+#include "cli/znodes/subtree.hpp"
+#include "server/process/version.hpp"
+
+namespace quorate::cli::shell {
+
+namespace {
+
+using Words = std::vector<std::string>;
+
+constexpr std::size_t redo_lines_max = 1000;
+constexpr std::size_t history_lines_shown = 11;  // As in zkCli.
+constexpr zk::CallOptions completion_call{.timeout = zk::Duration(1000)};
+
+// The arguments of every command, by name.
+std::map<std::string_view, std::string_view> usage_table() {
+  std::map<std::string_view, std::string_view> usages{
+      {"close", ""}, {"connect", "[host:port]"}, {"help", ""},   {"history", ""}, {"printwatches", "[on|off]"},
+      {"quit", ""},  {"redo", "cmdno"},          {"version", ""}};
+  for (const RequestCommand& command : request_commands()) {
+    usages.emplace(command.name, command.usage);
+  }
+  return usages;
+}
+
+// Runs lines, and has the commands that concern the shell itself.
+class Interpreter {
+ public:
+  explicit Interpreter(ShellSession& session) : session_(session) {}
+
+  zk::Result<void> run(Input& input) {
+    while (!has_quit_) {
+      const auto line = input.read_line(fmt::format("[quorate: {} {}] ", session_.describe(), next_number()));
+      if (!line) {
+        return std::unexpected(line.error());
+      }
+      if (!*line) {
+        break;
+      }
+      run_line(**line);
+      if (zk::Result<void> flushed = flush_stdout(); !flushed) {
+        return flushed;
+      }
+    }
+    return {};
+  }
+
+  void run_words(const Words& words) {
+    has_quit_ = words[0] == "quit" || words[0] == "exit";
+    if (!has_quit_) {
+      finish(dispatch(words));
+    }
+  }
+
+  [[nodiscard]] bool has_failed() const { return has_failed_; }
+
+  Words complete(const PartialWord& word) {
+    Words candidates;
+    if (word.is_first) {
+      for (const auto& usage : usage_table()) {
+        if (usage.first.starts_with(word.text)) {
+          candidates.emplace_back(usage.first);
+        }
+      }
+      return candidates;
+    }
+    if (word.text.empty()) {
+      return {"/"};
+    }
+    return word.text.starts_with('/') && session_.is_open() ? complete_path(word.text) : candidates;
+  }
+
+ private:
+  [[nodiscard]] std::size_t next_number() const { return first_number_ + lines_.size(); }
+
+  void run_line(const std::string& line) {
+    const std::size_t start = line.find_first_not_of(" \t\r");
+    if (start == std::string::npos || line[start] == '#') {
+      return;
+    }
+    lines_.push_back(line);
+    if (lines_.size() > redo_lines_max) {
+      lines_.pop_front();
+      ++first_number_;
+    }
+    zk::Result<Words> words = split_words(line);
+    if (words && words->size() == 2 && words->front() == "redo") {
+      const std::size_t number = whole_number<std::size_t>((*words)[1]).value_or(next_number());
+      if (number < first_number_ || number + 1 >= next_number()) {
+        finish(refusal("Command index out of range"));
+        return;
+      }
+      lines_.back() = lines_[number - first_number_];
+      words = split_words(lines_.back());
+    }
+    if (words) {
+      run_words(*words);
+    } else {
+      finish(refusal(words.error().message));
+    }
+  }
+
+  // Shows the command's error and the events that it caused.
+  void finish(const zk::Result<void>& result) {
+    has_failed_ = !result;
+    if (!result) {
+      (void)flush_stdout();
+      (void)std::fputs((escape_controls(result.error().message) + "\n").c_str(), stderr);
+    }
+    if (session_.is_open()) {
+      (void)session_.client().flush();
+    }
+    (void)write_stdout(session_.notices().take());
+  }
+
+  // The message of an error is ready to be shown.
+  zk::Result<void> dispatch(const Words& words) {
+    const std::string& name = words[0];
+    const auto usages = usage_table();
+    const auto usage = usages.find(name);
+    if (usage == usages.end()) {
+      return refusal(fmt::format("Command not found: {}. Type help for the list", name));
+    }
+    const auto commands = request_commands();
+    const auto request = std::ranges::find(commands, usage->first, &RequestCommand::name);
+    zk::Result<void> result = request == commands.end() ? run_own(words) : run_request(*request, words);
+    if (!result && result.error().message.empty()) {
+      return refusal(fmt::format("{} {}", name, usage->second));
+    }
+    return result;
+  }
+
+  zk::Result<void> run_request(const RequestCommand& command, const Words& words) {
+    const std::optional<Call> call = parse_call(std::span(words).subspan(1), command.options);
+    if (!call || call->operands.size() < command.operands_min || call->operands.size() > command.operands_max) {
+      return refusal();
+    }
+    const std::string path = call->operands.empty() || command.name == "addauth" ? "" : call->operands[0];
+    if (!call->operands.empty() && command.name != "addauth") {
+      if (zk::Result<void> valid = znodes::check_path(path, command.name == "create" && call->has("s")); !valid) {
+        return valid;
+      }
+    }
+    if (!session_.is_open()) {
+      return refusal("Not connected");
+    }
+    zk::Result<void> result = command.run(session_, *call);
+    if (!result) {
+      return refusal(error_sentence(result.error(), path));
+    }
+    return result;
+  }
+
+  zk::Result<void> run_own(const Words& words) {
+    const std::string& name = words[0];
+    const std::string argument = words.size() > 1 ? words[1] : "";
+    if (words.size() > (name == "connect" || name == "printwatches" ? 2U : 1U)) {
+      return refusal();
+    }
+    if (name == "connect") {
+      return session_.open(argument);
+    }
+    if (name == "close") {
+      session_.close();
+    } else if (name == "version") {
+      print_line(fmt::format("Quorate CLI version: {}", server::version()));
+    } else if (name == "help") {
+      for (const auto& [command, usage] : usage_table()) {
+        print_line(fmt::format("{} {}", command, usage));
+      }
+    } else if (name == "history") {
+      for (std::size_t at = lines_.size() - std::min(lines_.size(), history_lines_shown); at < lines_.size(); ++at) {
+        print_line(fmt::format("{} - {}", first_number_ + at, lines_[at]));
+      }
+    } else if (name == "printwatches" && argument.empty()) {
+      print_line(session_.prints_events() ? "printwatches is on" : "printwatches is off");
+    } else if (name == "printwatches" && (argument == "on" || argument == "off")) {
+      session_.set_prints_events(argument == "on");
+    } else {
+      return refusal();
+    }
+    return {};
+  }
+
+  Words complete_path(const std::string& text) {
+    const std::size_t slash = text.rfind('/');
+    const std::string parent = slash == 0 ? "/" : text.substr(0, slash);
+    Words candidates;
+    if (const auto children = session_.client().children(parent, {}, completion_call)) {
+      for (const std::string& name : children->names) {
+        if (name.starts_with(std::string_view(text).substr(slash + 1))) {
+          candidates.push_back(znodes::child_path(parent, name));
+        }
+      }
+    }
+    std::ranges::sort(candidates);
+    // A path may not end in a slash, so only a second Tab adds one.
+    if (candidates.size() == 1) {
+      const auto stat = session_.client().exists(candidates[0], {}, completion_call);
+      if (stat && *stat && (*stat)->num_children > 0) {
+        return candidates[0] == text ? Words{text + "/"} : Words{candidates[0], candidates[0] + "/"};
+      }
+    }
+    return candidates;
+  }
+
+  ShellSession& session_;
+  std::deque<std::string> lines_;  // For history and redo.
+  std::size_t first_number_ = 0;   // Of lines_.front().
+  bool has_quit_ = false;
+  bool has_failed_ = false;
+};
+
+}  // namespace
+
+int run_shell(const ConnectionOptions& connection, bool allow_read_only, const std::vector<std::string>& command) {
+  zk::Result<zk::Options> options = connection.client_options();
+  if (!options) {
+    return report_failure("shell", options.error());
+  }
+  options->allow_read_only = allow_read_only;
+  ShellSession session(std::move(*options));
+  zk::Result<void> result = session.open("");
+  Interpreter interpreter(session);
+  if (result && !command.empty()) {
+    interpreter.run_words(command);
+    result = flush_stdout();
+  } else if (result && ::isatty(STDIN_FILENO) != 0 && stdout_is_terminal()) {
+    print_line("Type help for the commands. Tab completes commands and paths.");
+    const auto completer = [&interpreter](const PartialWord& word) { return interpreter.complete(word); };
+    result = interpreter.run(*terminal_input(session.notices(), completer));
+  } else if (result) {
+    result = interpreter.run(*script_input(session.notices()));
+  }
+  if (!result) {
+    return report_failure("shell", result.error());
+  }
+  return interpreter.has_failed() ? 1 : 0;
+}
+
+}  // namespace quorate::cli::shell

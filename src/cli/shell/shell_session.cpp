@@ -1,0 +1,115 @@
+#include "cli/shell/shell_session.hpp"
+
+#include <fmt/format.h>
+
+#include "cli/connect/terminal.hpp"
+
+namespace quorate::cli::shell {
+
+namespace {
+
+// Java's names. Empty: zkCli prints nothing for this.
+std::string_view java_event_name(zk::EventType type, WatchKind kind) {
+  switch (type) {
+    case zk::EventType::created:
+      return "NodeCreated";
+    case zk::EventType::deleted:
+      return "NodeDeleted";
+    case zk::EventType::data_changed:
+      return "NodeDataChanged";
+    case zk::EventType::children_changed:
+      return "NodeChildrenChanged";
+    case zk::EventType::removed:
+      return kind == WatchKind::children ? "ChildWatchRemoved"
+             : kind == WatchKind::data   ? "DataWatchRemoved"
+                                         : "PersistentWatchRemoved";
+    default:
+      return "";
+  }
+}
+
+struct JavaState {
+  std::string_view in_events;
+  std::string_view in_prompt;
+};
+
+JavaState java_state(zk::State state) {
+  switch (state) {
+    case zk::State::connected:
+      return {"SyncConnected", "CONNECTED"};
+    case zk::State::read_only:
+      return {"ConnectedReadOnly", "CONNECTEDREADONLY"};
+    case zk::State::connecting:
+    case zk::State::disconnected:
+      return {"Disconnected", "CONNECTING"};
+    case zk::State::expired:
+      return {"Expired", "CLOSED"};
+    case zk::State::auth_failed:
+      return {"AuthFailed", "AUTH_FAILED"};
+    case zk::State::closed:
+      break;
+  }
+  return {"Closed", "CLOSED"};
+}
+
+}  // namespace
+
+zk::Result<void> ShellSession::open(const std::string& servers) {
+  close();
+  zk::Options options = options_;
+  options.servers = servers.empty() ? options_.servers : servers;
+  zk::Result<zk::Client> client = zk::Client::connect(options);
+  if (!client) {
+    return std::unexpected(client.error());
+  }
+  options_ = std::move(options);
+  client_.emplace(std::move(*client));
+  client_->add_listener([this, is_first = true](const zk::StateChange& change) mutable {
+    if (!std::exchange(is_first, false)) {
+      post_event(java_state(change.state).in_events, "None", "null");
+    }
+  });
+  return {};
+}
+
+void ShellSession::close() {
+  const bool printed = prints_events_.exchange(false);  // Closing removes every watch, which is no news.
+  client_.reset();
+  watchers_.clear();
+  prints_events_ = printed;
+}
+
+std::string ShellSession::describe() const {
+  return fmt::format("{}({})", options_.servers, java_state(client_ ? client_->state() : zk::State::closed).in_prompt);
+}
+
+zk::Watcher ShellSession::watcher(const std::string& path, WatchKind kind) {
+  const auto on_event = [this, kind](const zk::Event& event) {
+    if (const std::string_view type = java_event_name(event.type, kind); !type.empty()) {
+      post_event("SyncConnected", type, event.path);
+    }
+  };
+  return watchers_.try_emplace({path, kind}, on_event).first->second;
+}
+
+bool ShellSession::forget_watches(const std::string& path, zk::WatchType type) {
+  bool has_found = false;
+  for (const WatchKind kind : {WatchKind::children, WatchKind::data, WatchKind::persistent}) {
+    const bool is_meant =
+        type == zk::WatchType::any || kind == (type == zk::WatchType::children ? WatchKind::children : WatchKind::data);
+    if (const auto found = watchers_.find({path, kind}); is_meant && found != watchers_.end()) {
+      client_->unwatch(found->second);
+      watchers_.erase(found);
+      has_found = true;
+    }
+  }
+  return has_found;
+}
+
+void ShellSession::post_event(std::string_view state, std::string_view type, std::string_view path) {
+  if (prints_events_) {
+    notices_.post(fmt::format("\nWATCHER::\n\nWatchedEvent state:{} type:{} path:{}\n", state, type, for_stdout(path)));
+  }
+}
+
+}  // namespace quorate::cli::shell

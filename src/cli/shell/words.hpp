@@ -1,0 +1,45 @@
+#pragma once
+
+// The syntax of a line of the shell, which is that of zkCli.
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <quorate/error.hpp>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::cli::shell {
+
+// Splits at blanks. A word that starts with ' or " runs to the same quote; nothing else is special. Errors:
+// bad_arguments (a quote is not closed).
+[[nodiscard]] zk::Result<std::vector<std::string>> split_words(std::string_view line);
+
+// The words after a command's name.
+struct Call {
+  std::map<std::string, std::string, std::less<>> options{};  // By name, without the dash.
+  std::vector<std::string> operands{};
+
+  [[nodiscard]] bool has(std::string_view option) const { return options.contains(option); }
+  [[nodiscard]] std::string value(std::string_view option, std::string_view otherwise = "") const;
+};
+
+// `known` lists the options, with a colon after those that take a value: "s e t:". Options may stand anywhere before
+// "--", and single letters may be joined. A negative number is an operand. nullopt: an unknown option or no value.
+[[nodiscard]] std::optional<Call> parse_call(std::span<const std::string> words, std::string_view known);
+
+// The word that is being typed at the end of `line`.
+struct PartialWord {
+  std::string text{};
+  std::size_t length = 0;  // In the line, with its opening quote.
+  bool is_first = false;
+};
+[[nodiscard]] PartialWord last_word(std::string_view line);
+
+// What replaces a partial word: the longest common start of the candidates, quoted if it needs to be. The quote is
+// closed only if there is a single candidate that does not end in a slash, and a blank then follows.
+[[nodiscard]] std::string completed_word(const std::vector<std::string>& candidates);
+
+}  // namespace quorate::cli::shell

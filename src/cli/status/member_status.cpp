@@ -1,0 +1,222 @@
+#include "cli/status/member_status.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "cli/connect/json.hpp"
+#include "cli/connect/text.hpp"
+
+namespace quorate::cli::status {
+
+namespace {
+
+// The rest of the line that starts with `key`.
+std::string_view value_after(std::string_view text, std::string_view key) {
+  for (const std::string_view line : pieces_of(text, '\n')) {
+    if (line.starts_with(key)) {
+      return line.substr(key.size());
+    }
+  }
+  return "";
+}
+
+std::string_view health_name(Health health) {
+  switch (health) {
+    case Health::down:
+      return "down";
+    case Health::no_quorum:
+      return "no-quorum";
+    case Health::healthy:
+      return "healthy";
+    case Health::unknown:
+      break;
+  }
+  return "unknown";
+}
+
+std::string_view role_name(const ServerReport& report) {
+  return report.mode.empty() ? health_name(report.health) : std::string_view(report.mode);
+}
+
+std::optional<std::uint64_t> id_of(const MemberStatus& member) {
+  return member.line ? std::optional(member.line->id) : std::nullopt;
+}
+
+const MemberStatus* leader_of(const ClusterStatus& cluster) {
+  // A leader that was cut off may not have stepped down yet. The newer one has the higher zxid.
+  const MemberStatus* leader = nullptr;
+  for (const MemberStatus& member : cluster.members) {
+    if (member.report.leads() && (leader == nullptr || member.report.zxid > leader->report.zxid)) {
+      leader = &member;
+    }
+  }
+  return leader;
+}
+
+template <class Number>
+std::string number_cell(const std::optional<Number>& number) {
+  return number ? std::to_string(*number) : "?";
+}
+
+std::string notes_on_unknowns(const ClusterStatus& cluster) {
+  const auto any = [&](const auto& holds) { return std::ranges::any_of(cluster.members, holds); };
+  std::string notes;
+  if (any([](const MemberStatus& member) { return member.report.zxid && !member.report.term; })) {
+    notes += "The term is unknown because mntr is not in 4lw.commands.whitelist.\n";
+  }
+  if (any([](const MemberStatus& member) { return member.address.empty(); })) {
+    notes += "A member is unknown if its server line has no client port and no server of --server answers for it.\n";
+  }
+  if (!cluster.trouble.empty() && !any([](const MemberStatus& member) { return member.line.has_value(); })) {
+    notes += "The membership cannot be read without a quorum, so only the servers that were named are listed.\n";
+  }
+  return notes;
+}
+
+JsonObject cluster_object(const ClusterStatus& cluster, const std::vector<std::string>& members) {
+  const MemberStatus* const leader = leader_of(cluster);
+  JsonObject object;
+  object.number("leader", leader == nullptr ? std::nullopt : id_of(*leader))
+      .text_or_null("version", cluster.version)
+      .raw("members", json_array(members));
+  return object;
+}
+
+std::string peer_address(const wire::ServerLine& line) {
+  return fmt::format("{}:{}", line.addresses.front().host, line.addresses.front().quorum_port);
+}
+
+}  // namespace
+
+ServerReport parse_report(std::string_view srvr, std::string_view mntr) {
+  ServerReport report{.mode = std::string(value_after(srvr, "Mode: "))};
+  const bool is_serving = !report.mode.empty() && report.mode != "read-only";
+  const bool is_running = !report.mode.empty() || srvr.contains("not currently serving");
+  report.health = is_serving ? Health::healthy : is_running ? Health::no_quorum : Health::down;
+  report.is_quorate = value_after(srvr, "Zookeeper version: ").contains("-quorate-");
+  report.zxid = whole_number<std::int64_t>(value_after(srvr, "Zxid: 0x"), 16);
+  if (const auto connections = whole_number<std::int64_t>(value_after(srvr, "Connections: "))) {
+    report.clients = std::max<std::int64_t>(*connections - 1, 0);  // One of them asked for this answer.
+  }
+  if (report.is_quorate) {
+    report.term = whole_number<std::int64_t>(value_after(mntr, "zk_term\t"));
+  } else if (report.zxid) {
+    report.term = *report.zxid >> 32;
+  }
+  return report;
+}
+
+ClusterStatus parse_membership(std::string_view config) {
+  ClusterStatus cluster{.version = std::string(value_after(config, "version="))};
+  for (const std::string_view text : pieces_of(config, '\n')) {
+    const std::string_view key = text.substr(0, text.find('='));
+    const auto line = wire::parse_server_line(key, text.substr(std::min(key.size() + 1, text.size())));
+    if (!key.starts_with("server.") || !line) {
+      continue;
+    }
+    MemberStatus member{.line = *line};
+    const std::string& host = wire::is_wildcard(line->client_host) ? line->addresses.front().host : line->client_host;
+    if (line->has_client && !wire::is_wildcard(host)) {
+      member.address = fmt::format("{}:{}", host.contains(':') ? "[" + host + "]" : host, line->client_port);
+    }
+    cluster.members.push_back(std::move(member));
+  }
+  return cluster;
+}
+
+std::optional<std::int64_t> lag_of(const ClusterStatus& cluster, const MemberStatus& member) {
+  const MemberStatus* const leader = leader_of(cluster);
+  if (leader == nullptr || !leader->report.zxid || !member.report.zxid) {
+    return std::nullopt;
+  }
+  if (!leader->report.is_quorate && leader->report.term != member.report.term) {
+    return std::nullopt;  // ZooKeeper counts from zero in each epoch.
+  }
+  return std::max<std::int64_t>(*leader->report.zxid - *member.report.zxid, 0);
+}
+
+std::string status_table(const ClusterStatus& cluster) {
+  std::vector<std::vector<std::string>> rows{{"server", "address", "role", "term", "zxid", "lag", "clients"}};
+  for (const MemberStatus& member : cluster.members) {
+    const ServerReport& report = member.report;
+    rows.push_back({number_cell(id_of(member)), member.address.empty() ? "?" : member.address,
+                    std::string(role_name(report)), number_cell(report.term),
+                    report.zxid ? fmt::format("0x{:x}", *report.zxid) : "?", number_cell(lag_of(cluster, member)),
+                    number_cell(report.clients)});
+  }
+  std::vector<std::size_t> widths(rows.front().size());
+  for (const auto& row : rows) {
+    for (std::size_t column = 0; column < row.size(); ++column) {
+      widths[column] = std::max(widths[column], row[column].size() + 2);
+    }
+  }
+  std::string table;
+  for (const auto& row : rows) {
+    for (std::size_t column = 0; column + 1 < row.size(); ++column) {
+      table += fmt::format("{:<{}}", row[column], widths[column]);
+    }
+    table += row.back() + "\n";
+  }
+  return table + notes_on_unknowns(cluster);
+}
+
+std::string status_json(const ClusterStatus& cluster) {
+  std::vector<std::string> members;
+  members.reserve(cluster.members.size());
+  for (const MemberStatus& member : cluster.members) {
+    members.push_back(JsonObject()
+                          .number("id", id_of(member))
+                          .text_or_null("address", member.address)
+                          .text("role", role_name(member.report))
+                          .text("health", health_name(member.report.health))
+                          .number("term", member.report.term)
+                          .number("zxid", member.report.zxid)
+                          .number("lag", lag_of(cluster, member))
+                          .number("clients", member.report.clients)
+                          .str());
+  }
+  return cluster_object(cluster, members).boolean("quorum", cluster.trouble.empty()).str() + "\n";
+}
+
+std::string members_table(const ClusterStatus& cluster, bool with_health) {
+  std::size_t id_width = 8;
+  for (const MemberStatus& member : cluster.members) {
+    id_width = std::max(id_width, number_cell(id_of(member)).size() + 2);
+  }
+  const auto row = [&](std::string_view id, std::string_view role, std::string_view peers, std::string_view clients,
+                       std::string_view health, std::string_view state) {
+    return fmt::format("{:<{}}{:<13}{:<29} {}\n", id, id_width, role, peers,
+                       with_health ? fmt::format("{:<21} {:<11}{}", clients, health, state) : std::string(clients));
+  };
+  std::string table = row("server", "role", "for servers", "for clients", "health", "state");
+  for (const MemberStatus& member : cluster.members) {
+    if (const std::optional<wire::ServerLine>& line = member.line) {
+      const bool is_healthy = member.report.health == Health::healthy;
+      table += row(std::to_string(line->id), line->observer ? "observer" : "participant", peer_address(*line),
+                   line->has_client ? fmt::format("{}:{}", line->client_host, line->client_port) : "as in its own file",
+                   health_name(member.report.health),
+                   &member == leader_of(cluster) ? "leader" : (is_healthy ? "follower" : "-"));
+    }
+  }
+  return cluster.version.empty() ? table : fmt::format("{}version {}\n", table, cluster.version);
+}
+
+std::string members_json(const ClusterStatus& cluster) {
+  std::vector<std::string> members;
+  for (const MemberStatus& member : cluster.members) {
+    if (const std::optional<wire::ServerLine>& line = member.line) {
+      members.push_back(JsonObject()
+                            .number("id", line->id)
+                            .text("role", line->observer ? "observer" : "participant")
+                            .text("peer_address", peer_address(*line))
+                            .text_or_null("address", member.address)
+                            .text("health", health_name(member.report.health))
+                            .boolean("leader", &member == leader_of(cluster))
+                            .str());
+    }
+  }
+  return cluster_object(cluster, members).str() + "\n";
+}
+
+}  // namespace quorate::cli::status

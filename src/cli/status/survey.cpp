@@ -1,0 +1,198 @@
+#include "cli/status/survey.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <future>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "cli/connect/terminal.hpp"
+#include "cli/connect/text.hpp"
+#include "cli/status/leader.hpp"
+#include "cli/status/member_status.hpp"
+#include "net/address.hpp"
+
+namespace quorate::cli::status {
+
+namespace {
+
+constexpr std::uint16_t default_client_port = 2181;
+
+std::vector<net::Address> resolved(std::string_view address) {
+  const auto parsed = net::parse_host_port(address, default_client_port);
+  if (address.empty() || !parsed) {
+    return {};
+  }
+  return net::resolve(parsed->host, parsed->port).value_or(std::vector<net::Address>{});
+}
+
+ServerReport ask_server(const std::string& address) {
+  for (const net::Address& candidate : resolved(address)) {
+    if (const std::string srvr = ask_word(candidate, "srvr"); !srvr.empty()) {
+      const ServerReport brief = parse_report(srvr, "");
+      return brief.is_quorate ? parse_report(srvr, ask_word(candidate, "mntr")) : brief;
+    }
+  }
+  return {.health = address.empty() ? Health::unknown : Health::down};
+}
+
+// All at once, so that the answers are from the same moment and servers that are stalled cost one timeout together.
+void ask_servers(std::vector<MemberStatus>& members) {
+  std::vector<std::future<ServerReport>> reports;
+  reports.reserve(members.size());
+  for (const MemberStatus& member : members) {
+    reports.push_back(std::async(std::launch::async, ask_server, member.address));
+  }
+  for (std::size_t at = 0; at < members.size(); ++at) {
+    members[at].report = reports[at].get();
+  }
+}
+
+// The servers of a connection string with their reports. A name with several addresses stands for those that answer.
+std::vector<MemberStatus> ask_named_servers(std::string_view servers) {
+  std::vector<MemberStatus> candidates;
+  std::vector<std::size_t> ends;  // Of each name's candidates.
+  for (const std::string_view name : pieces_of(servers.substr(0, servers.find('/')), ',')) {
+    const std::vector<net::Address> addresses = resolved(name);
+    for (const net::Address& address : addresses) {
+      candidates.push_back({.address = net::describe(address)});
+    }
+    if (addresses.empty()) {
+      candidates.push_back({.address = std::string(name)});
+    }
+    ends.push_back(candidates.size());
+  }
+  ask_servers(candidates);
+  std::vector<MemberStatus> named;
+  std::size_t start = 0;
+  for (const std::size_t end : ends) {
+    const std::size_t before = named.size();
+    for (std::size_t at = start; at < end; ++at) {
+      if (candidates[at].report.health != Health::down) {
+        named.push_back(candidates[at]);
+      }
+    }
+    if (named.size() == before) {
+      named.push_back(candidates[start]);
+    }
+    start = end;
+  }
+  return named;
+}
+
+// The id of the server at `address`: from conf if that is allowed, or else from the high byte of a new session's id.
+std::optional<std::uint64_t> identify(const std::string& address, const ClusterStatus& cluster) {
+  const std::vector<net::Address> addresses = resolved(address);
+  if (const auto id = addresses.empty() ? std::nullopt : ask_number(addresses.front())) {
+    return id;
+  }
+  if (std::ranges::any_of(cluster.members, [](const MemberStatus& member) { return member.line->id > 254; })) {
+    return std::nullopt;
+  }
+  const auto client =
+      zk::Client::connect({.servers = address, .connect_timeout = zk::Duration(2000), .follow_config = false});
+  return client ? std::optional(static_cast<std::uint64_t>(client->session_id()) >> 56U) : std::nullopt;
+}
+
+MemberStatus* find_member_at(ClusterStatus& cluster, const MemberStatus& server) {
+  const std::vector<net::Address> wanted = resolved(server.address);
+  for (MemberStatus& member : cluster.members) {
+    if (!wanted.empty() && std::ranges::count(resolved(member.address), wanted.front()) > 0) {
+      return &member;
+    }
+  }
+  const bool can_be_asked = server.report.health == Health::healthy && !cluster.members.empty();
+  const std::optional<std::uint64_t> id = can_be_asked ? identify(server.address, cluster) : std::nullopt;
+  const auto member =
+      std::ranges::find_if(cluster.members, [&](const MemberStatus& each) { return each.line->id == id; });
+  return member == cluster.members.end() ? nullptr : &*member;
+}
+
+// The members of `config`, reached at the addresses that were named where possible, and then the other named servers.
+ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberStatus>& named) {
+  ClusterStatus cluster = parse_membership(config);
+  std::vector<MemberStatus> unmatched;
+  for (const MemberStatus& server : named) {
+    if (MemberStatus* const member = find_member_at(cluster, server)) {
+      member->address = server.address;
+    } else if (std::ranges::count(unmatched, server.address, &MemberStatus::address) == 0) {
+      unmatched.push_back(server);
+    }
+  }
+  cluster.members.insert(cluster.members.end(), unmatched.begin(), unmatched.end());
+  ask_servers(cluster.members);
+  // Our own session is a transaction that may still be on its way. A second answer tells that from a real lag.
+  for (MemberStatus& member : cluster.members) {
+    if (lag_of(cluster, member) > 0) {
+      member.report = ask_server(member.address);
+    }
+  }
+  return cluster;
+}
+
+// A session and a sync both need the leader and a majority, whatever the servers say about themselves.
+zk::Result<std::string> read_config(zk::Client& client) {
+  if (const zk::Result<void> synced = client.sync(); !synced) {
+    return std::unexpected(synced.error());
+  }
+  const zk::Result<zk::Data> config = client.get_config();
+  return config ? config->bytes : std::string();
+}
+
+ClusterStatus cluster_status(zk::Options options) {
+  const std::vector<MemberStatus> named = ask_named_servers(options.servers);
+  options.servers.clear();
+  for (const MemberStatus& server : named) {
+    if (server.report.health == Health::healthy) {
+      options.servers += (options.servers.empty() ? "" : ",") + server.address;
+    }
+  }
+  if (options.servers.empty()) {
+    return {.members = named, .trouble = "none of the servers that were named is serving requests"};
+  }
+  zk::Result<zk::Client> client = zk::Client::connect(options);
+  const zk::Result<std::string> config = client ? read_config(*client) : std::unexpected(client.error());
+  if (!config) {
+    return {.members = named, .trouble = zk::to_string(config.error())};
+  }
+  ClusterStatus cluster = survey_cluster(*config, named);
+  const std::string ours = client->statistics().server;
+  for (MemberStatus& member : cluster.members) {
+    if (member.address == ours && member.report.clients > 0) {
+      --*member.report.clients;
+    }
+  }
+  return cluster;
+}
+
+}  // namespace
+
+int run_status(const ConnectionOptions& connection, bool json) {
+  const zk::Result<zk::Options> options = connection.client_options();
+  if (!options) {
+    return report_failure("status", options.error());
+  }
+  const std::string_view servers = options->servers;
+  for (const std::string_view name : pieces_of(servers.substr(0, servers.find('/')), ',')) {
+    if (const auto parsed = net::parse_host_port(name, default_client_port); !parsed) {
+      return report_failure("status", {.code = zk::Code::bad_arguments, .message = parsed.error().message});
+    }
+  }
+  const ClusterStatus cluster = cluster_status(*options);
+  (void)write_stdout(json ? status_json(cluster) : for_stdout(status_table(cluster), Lines::keep));
+  if (const zk::Result<void> flushed = flush_stdout(); !flushed) {
+    return report_failure("status", flushed.error());
+  }
+  if (!cluster.trouble.empty()) {
+    report("status", "no quorum: " + cluster.trouble);
+  }
+  return cluster.trouble.empty() ? 0 : 1;
+}
+
+void list_members(const std::string& servers, const std::string& config, bool json) {
+  const ClusterStatus cluster = survey_cluster(config, ask_named_servers(servers));
+  (void)write_stdout(json ? members_json(cluster) : for_stdout(members_table(cluster, true), Lines::keep));
+}
+
+}  // namespace quorate::cli::status

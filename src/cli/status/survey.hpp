@@ -1,0 +1,19 @@
+#pragma once
+
+// `quorate status` and `quorate members list`: they ask every member about itself. They need only the four-letter word
+// srvr, which every whitelist allows.
+
+#include <string>
+
+#include "cli/connect/connection.hpp"
+
+namespace quorate::cli::status {
+
+// Returns the exit code: 1 if the cluster has no quorum.
+[[nodiscard]] int run_status(const ConnectionOptions& connection, bool json);
+
+// Prints the members in `config`, the text of /zookeeper/config. `servers` may name those that have no client port
+// there.
+void list_members(const std::string& servers, const std::string& config, bool json);
+
+}  // namespace quorate::cli::status

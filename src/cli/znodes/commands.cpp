@@ -1,0 +1,258 @@
+#include "cli/znodes/commands.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <future>
+#include <quorate/counter.hpp>
+#include <quorate/registry.hpp>
+#include <utility>
+#include <vector>
+
+#include "cli/connect/json.hpp"
+#include "cli/connect/terminal.hpp"
+#include "cli/connect/text.hpp"
+#include "cli/znodes/notation.hpp"
+#include "cli/znodes/pipeline.hpp"
+#include "cli/znodes/subtree.hpp"
+
+namespace quorate::cli::znodes {
+
+namespace {
+
+zk::Result<std::string> data_argument(const Arguments& arguments) {
+  if (arguments.data == "-") {
+    return read_input("-", zk::Options{}.max_request_bytes);
+  }
+  return arguments.data;
+}
+
+zk::CreateMode create_mode(const Arguments& arguments) {
+  using enum zk::CreateMode;
+  if (arguments.container) {
+    return container;
+  }
+  if (arguments.ttl_ms) {
+    return arguments.sequential ? persistent_sequential_ttl : persistent_ttl;
+  }
+  if (arguments.ephemeral) {
+    return arguments.sequential ? ephemeral_sequential : ephemeral;
+  }
+  return arguments.sequential ? persistent_sequential : persistent;
+}
+
+void print_path_and_stat(const std::string& path, const zk::Stat& stat) {
+  print_line(JsonObject().text("path", path).raw("stat", stat_json(stat)).str());
+}
+
+zk::Result<void> show_acl(zk::Client& client, const Arguments& arguments) {
+  const zk::Result<zk::NodeAcl> node = client.get_acl(arguments.path);
+  if (!node) {
+    return outcome_of(node);
+  }
+  std::vector<std::string> entries;
+  for (const zk::AclEntry& entry : node->acl) {
+    if (!arguments.json) {
+      print_line(acl_text(entry));
+    }
+    const std::string letters = permission_letters(entry.permissions);
+    entries.push_back(
+        JsonObject().text("scheme", entry.scheme).text("id", entry.id).text("permissions", letters).str());
+  }
+  if (arguments.json) {
+    print_line(JsonObject()
+                   .text("path", arguments.path)
+                   .raw("acl", json_array(entries))
+                   .raw("stat", stat_json(node->stat))
+                   .str());
+  }
+  return {};
+}
+
+}  // namespace
+
+int run_command(std::string_view name, Command command, const Arguments& arguments) {
+  if (const zk::Result<void> valid = check_path(arguments.path, arguments.sequential); !valid) {
+    return report_failure(name, valid.error());
+  }
+  zk::Result<zk::Client> client = arguments.connection.connect(/*renew_session=*/true);
+  if (!client) {
+    return report_failure(name, client.error());
+  }
+  zk::Result<void> result = command(*client, arguments);
+  client->close();  // Whoever reads the output can rely on the ephemeral znodes being gone.
+  if (result) {
+    result = flush_stdout();
+  }
+  return result ? 0 : report_failure(name, result.error());
+}
+
+zk::Result<void> run_get(zk::Client& client, const Arguments& arguments) {
+  const zk::Result<zk::Data> data = client.get(arguments.path);
+  if (!data) {
+    return outcome_of(data);
+  }
+  if (arguments.json) {
+    print_line(JsonObject()
+                   .text("path", arguments.path)
+                   .data(data->bytes, data->is_null)
+                   .raw("stat", stat_json(data->stat))
+                   .str());
+    return {};
+  }
+  const bool needs_line_feed = stdout_is_terminal() && !data->bytes.empty() && !data->bytes.ends_with('\n');
+  return write_stdout(for_stdout(data->bytes, Lines::keep) + (needs_line_feed ? "\n" : ""));
+}
+
+zk::Result<void> run_set(zk::Client& client, const Arguments& arguments) {
+  const zk::Result<std::string> data = data_argument(arguments);
+  if (!data) {
+    return outcome_of(data);
+  }
+  const zk::Result<zk::Stat> stat = client.set(arguments.path, *data, arguments.version);
+  if (stat && arguments.json) {
+    print_path_and_stat(arguments.path, *stat);
+  }
+  return outcome_of(stat);
+}
+
+zk::Result<void> run_create(zk::Client& client, const Arguments& arguments) {
+  const zk::Result<zk::Acl> acl = arguments.acl ? parse_acl(*arguments.acl) : zk::Result<zk::Acl>();
+  if (!acl) {
+    return outcome_of(acl);
+  }
+  const zk::Result<std::string> data = data_argument(arguments);
+  if (!data) {
+    return outcome_of(data);
+  }
+  const zk::CreateOptions how{
+      .mode = create_mode(arguments), .acl = *acl, .ttl = zk::Duration(arguments.ttl_ms.value_or(0))};
+  zk::Result<zk::Created> created = client.create(arguments.path, *data, how);
+  if (!created && created.error().code == zk::Code::no_node && arguments.parents) {
+    if (zk::Result<void> parents = create_parents(client, arguments.path); !parents) {
+      return parents;
+    }
+    created = client.create(arguments.path, *data, how);
+  }
+  if (created && arguments.json) {
+    print_path_and_stat(created->path, created->stat);
+  } else if (created) {
+    print_line(created->path);
+  }
+  return outcome_of(created);
+}
+
+zk::Result<void> run_stat(zk::Client& client, const Arguments& arguments) {
+  const zk::Result<zk::Stat> stat = stat_of(client, arguments.path);
+  if (stat) {
+    print_line(arguments.json ? stat_json(*stat) : stat_text(*stat), Lines::keep);
+  }
+  return outcome_of(stat);
+}
+
+zk::Result<void> run_rm(zk::Client& client, const Arguments& arguments) {
+  zk::Result<std::size_t> removed = 1;
+  if (arguments.recursive) {
+    removed = remove_subtree(client, arguments.path, arguments.version, pipeline_depth);
+  } else if (zk::Result<void> result = client.remove(arguments.path, arguments.version); !result) {
+    return result;
+  }
+  if (removed && arguments.json) {
+    print_line(JsonObject().text("path", arguments.path).number("deleted", *removed).str());
+  }
+  return outcome_of(removed);
+}
+
+zk::Result<void> run_acl(zk::Client& client, const Arguments& arguments) {
+  if (!arguments.acl) {
+    return show_acl(client, arguments);
+  }
+  const zk::Result<zk::Acl> acl = parse_acl(*arguments.acl);
+  if (!acl) {
+    return outcome_of(acl);
+  }
+  const zk::Result<zk::Stat> stat = arguments.recursive
+                                        ? set_subtree_acl(client, arguments.path, *acl, arguments.version)
+                                        : client.set_acl(arguments.path, *acl, arguments.version);
+  if (stat && arguments.json) {
+    print_path_and_stat(arguments.path, *stat);
+  }
+  return outcome_of(stat);
+}
+
+zk::Result<void> run_watch(zk::Client& client, const Arguments& arguments) {
+  std::promise<zk::Result<void>> end;
+  std::future<zk::Result<void>> ended = end.get_future();
+  bool has_ended = false;  // Only the callback thread touches these two.
+  std::int64_t changes = 0;
+  const zk::Watcher watcher = [&](const zk::Event& event) {
+    if (has_ended) {
+      return;
+    }
+    zk::Result<void> result;
+    if (event.type == zk::EventType::removed) {
+      result = zk::error(zk::Code::no_watcher, event.path + ": the watch could not be set again after a reconnect");
+    } else {
+      const std::string_view type = zk::name_of(event.type);
+      print_line(arguments.json ? JsonObject().text("type", type).text("path", event.path).str()
+                                : fmt::format("{} {}", type, event.path));
+      result = flush_stdout();
+      changes += event.type == zk::EventType::resync || event.type == zk::EventType::session_expired ? 0 : 1;
+    }
+    if (!result || changes == arguments.count) {
+      has_ended = true;
+      end.set_value(std::move(result));
+    }
+  };
+  const zk::WatchMode mode = arguments.recursive ? zk::WatchMode::recursive : zk::WatchMode::persistent;
+  zk::Result<void> result = client.add_watch(arguments.path, mode, watcher);
+  if (result) {
+    report("watch", "watching " + arguments.path);
+    result = ended.get();
+  }
+  client.unwatch(watcher);
+  return result;
+}
+
+zk::Result<void> run_id(zk::Client& client, const Arguments& arguments) {
+  const zk::IdGenerator generator(client, arguments.path);
+  for (std::int64_t done = 0; done < arguments.count.value_or(1); ++done) {
+    const zk::Result<std::int64_t> id = generator.next();
+    if (!id) {
+      return outcome_of(id);
+    }
+    print_line(arguments.json ? JsonObject().number("id", *id).str() : std::to_string(*id));
+  }
+  return {};
+}
+
+zk::Result<void> run_resolve(zk::Client& client, const Arguments& arguments) {
+  zk::Result<zk::ServiceInstances> service = zk::Resolver(client, arguments.path).instances();
+  if (!service) {
+    return outcome_of(service);
+  }
+  std::ranges::sort(service->instances, {}, &zk::ServiceInstance::address);
+  std::vector<std::string> documents;
+  std::string previous;
+  for (const zk::ServiceInstance& instance : service->instances) {
+    // An instance that was restarted is listed twice until its old session expires.
+    if (!arguments.json && std::exchange(previous, instance.address()) != instance.address()) {
+      print_line(instance.address());
+    }
+    documents.push_back(JsonObject()
+                            .text("address", instance.address())
+                            .text("host", instance.host)
+                            .number("port", instance.port)
+                            .text("id", instance.id)
+                            .text("payload", instance.payload)
+                            .str());
+  }
+  if (arguments.json) {
+    print_line(json_array(documents));
+  }
+  if (documents.empty()) {
+    return zk::error(zk::Code::no_node, arguments.path + ": no instance is registered");
+  }
+  return {};
+}
+
+}  // namespace quorate::cli::znodes

@@ -1,0 +1,69 @@
+#pragma once
+
+// The commands that read and write znodes, without their command lines. docs/command-line.md describes their output.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <quorate/client.hpp>
+#include <string>
+#include <string_view>
+
+#include "cli/connect/connection.hpp"
+
+namespace quorate::cli::znodes {
+
+// The flags of all these commands. Each command reads those that it declares.
+struct Arguments {
+  ConnectionOptions connection{};
+  std::string path = "/";
+  bool json = false;
+  bool recursive = false;
+  std::int32_t version = zk::any_version;
+  std::string data{};  // "-": standard input.
+  std::optional<std::string> acl{};
+  std::optional<std::int64_t> count{};
+  std::optional<std::size_t> max_depth{};
+  // create
+  bool ephemeral = false;  // Also of find.
+  bool sequential = false;
+  bool parents = false;
+  bool container = false;
+  std::optional<std::int64_t> ttl_ms{};
+  // find
+  std::optional<std::string> name{};
+  std::optional<std::string> contains{};
+  std::optional<std::string> owner{};
+  // dump and load
+  std::string file = "-";
+  bool no_acl = false;
+  bool overwrite = false;
+};
+
+using Command = zk::Result<void> (*)(zk::Client&, const Arguments&);
+
+// Checks the path, connects, runs the command, reports a failure on standard error, and returns the exit code.
+[[nodiscard]] int run_command(std::string_view name, Command command, const Arguments& arguments);
+
+// commands.cpp
+zk::Result<void> run_get(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_set(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_create(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_stat(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_rm(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_acl(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_watch(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_id(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_resolve(zk::Client& client, const Arguments& arguments);
+
+// listings.cpp
+zk::Result<void> run_ls(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_tree(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_find(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_du(zk::Client& client, const Arguments& arguments);
+
+// dump.cpp and load.cpp
+zk::Result<void> run_dump(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_load(zk::Client& client, const Arguments& arguments);
+
+}  // namespace quorate::cli::znodes

@@ -1,0 +1,45 @@
+// quorate dump. If it fails, the trailer is missing, so `quorate load` refuses what was written.
+
+#include <algorithm>
+#include <fmt/format.h>
+
+#include "cli/connect/terminal.hpp"
+#include "cli/znodes/commands.hpp"
+#include "cli/znodes/dump_format.hpp"
+#include "cli/znodes/walk.hpp"
+
+namespace quorate::cli::znodes {
+
+namespace {
+
+// Servers replace the hash with an x for clients that lack the admin permission.
+bool has_hidden_hash(const zk::AclEntry& entry) {
+  return entry.scheme == "digest" && entry.id.ends_with(":x");
+}
+
+}  // namespace
+
+zk::Result<void> run_dump(zk::Client& client, const Arguments& arguments) {
+  const WalkOptions options{.with_data = true,
+                            .with_acl = !arguments.no_acl,
+                            .skip = arguments.connection.chroot().empty() ? "/zookeeper" : ""};
+  const std::size_t prefix = arguments.path == "/" ? 0 : arguments.path.size();
+  zk::Result<void> walked = walk(client, arguments.path, options, [&](const Visited& node) -> zk::Result<void> {
+    if (node.denied) {
+      return std::unexpected(*node.denied);
+    }
+    if (std::ranges::any_of(node.acl, has_hidden_hash)) {
+      return zk::error(zk::Code::no_auth,
+                       node.path + ": reading the whole ACL needs the admin permission; use --auth or --no-acl");
+    }
+    const DumpedZnode znode{.path = node.depth == 0 ? "/" : node.path.substr(prefix),
+                            .data = node.data.bytes,
+                            .is_null = node.data.is_null,
+                            .acl = node.acl,
+                            .is_ephemeral = node.stat.ephemeral_owner != 0};
+    return write_stdout(fmt::format("{}\n{}", node.depth == 0 ? dump_header : ",", dump_record(znode)));
+  });
+  return walked ? write_stdout(fmt::format("\n{}\n", dump_trailer)) : walked;
+}
+
+}  // namespace quorate::cli::znodes

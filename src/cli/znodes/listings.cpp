@@ -1,0 +1,192 @@
+// ls, tree, find and du. Like their namesakes for files, they report a znode that they may not read, go on, and fail at
+// the end.
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <fnmatch.h>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "cli/connect/json.hpp"
+#include "cli/connect/terminal.hpp"
+#include "cli/connect/text.hpp"
+#include "cli/znodes/commands.hpp"
+#include "cli/znodes/notation.hpp"
+#include "cli/znodes/pipeline.hpp"
+#include "cli/znodes/walk.hpp"
+#include "tree/path.hpp"
+
+namespace quorate::cli::znodes {
+
+namespace {
+
+// Calls `finish` after the last znode, unless the walk itself failed.
+zk::Result<void> list_subtree(std::string_view command, zk::Client& client, const std::string& root,
+                              const WalkOptions& options, const std::function<void(const Visited&)>& visit,
+                              const std::function<void()>& finish) {
+  std::size_t denied = 0;
+  zk::Result<void> walked = walk(client, root, options, [&](const Visited& node) {
+    if (node.denied) {
+      report(command, zk::to_string(*node.denied));
+      ++denied;
+    }
+    visit(node);
+    return zk::Result<void>();
+  });
+  if (!walked) {
+    return walked;
+  }
+  finish();
+  if (denied > 0) {
+    return zk::error(zk::Code::no_auth, fmt::format("the result is incomplete; unreadable znodes: {}", denied));
+  }
+  return {};
+}
+
+WalkOptions depth_limit(const Arguments& arguments) {
+  return {.max_depth = arguments.max_depth.value_or(WalkOptions{}.max_depth)};
+}
+
+void print_sorted(std::vector<std::string>& names, bool json) {
+  std::ranges::sort(names);
+  if (json) {
+    print_line(json_strings(names));
+    return;
+  }
+  for (const std::string& name : names) {
+    print_line(name);
+  }
+}
+
+zk::Result<void> print_json_tree(zk::Client& client, const Arguments& arguments) {
+  std::size_t open = 0;  // Objects whose list of children is not closed yet.
+  const auto close_to = [&open](std::size_t depth) {
+    for (; open > depth; --open) {
+      (void)write_stdout("]}");
+    }
+  };
+  const auto visit = [&](const Visited& node) {
+    const bool has_sibling = open > node.depth;
+    close_to(node.depth);
+    (void)write_stdout(fmt::format(R"({}{{"name":{},"path":{},"children":[)", has_sibling ? "," : "",
+                                   json_string(tree::name_of(node.path)), json_string(node.path)));
+    ++open;
+  };
+  return list_subtree("tree", client, arguments.path, depth_limit(arguments), visit, [&] {
+    close_to(0);
+    print_line("");
+  });
+}
+
+}  // namespace
+
+zk::Result<void> run_ls(zk::Client& client, const Arguments& arguments) {
+  if (!arguments.recursive) {
+    zk::Result<zk::Children> children = client.children(arguments.path);
+    if (children) {
+      print_sorted(children->names, arguments.json);
+    }
+    return outcome_of(children);
+  }
+  std::vector<std::string> paths;
+  return list_subtree(
+      "ls", client, arguments.path, {}, [&](const Visited& node) { paths.push_back(node.path); },
+      [&] { print_sorted(paths, arguments.json); });
+}
+
+zk::Result<void> run_tree(zk::Client& client, const Arguments& arguments) {
+  if (arguments.json) {
+    return print_json_tree(client, arguments);
+  }
+  std::vector<bool> ancestor_is_last;
+  const auto visit = [&](const Visited& node) {
+    if (node.depth == 0) {
+      print_line(node.path);
+      return;
+    }
+    ancestor_is_last.resize(node.depth - 1);
+    std::string indent;
+    for (const bool is_last : ancestor_is_last) {
+      indent += is_last ? "    " : "│   ";
+    }
+    print_line(fmt::format("{}{}── {}", indent, node.is_last ? "└" : "├", tree::name_of(node.path)));
+    ancestor_is_last.push_back(node.is_last);
+  };
+  return list_subtree("tree", client, arguments.path, depth_limit(arguments), visit, [] {});
+}
+
+zk::Result<void> run_find(zk::Client& client, const Arguments& arguments) {
+  std::optional<std::uint64_t> owner;
+  if (arguments.owner) {
+    const std::string_view text = *arguments.owner;
+    owner = whole_number<std::uint64_t>(text.substr(text.starts_with("0x") ? 2 : 0), 16);
+    if (!owner) {
+      return zk::error(zk::Code::bad_arguments, "--owner takes a session id in hexadecimal, such as 0x100000000000002");
+    }
+  }
+  const auto matches = [&](const Visited& node) {
+    const std::string name(tree::name_of(node.path));
+    return (!arguments.name || ::fnmatch(arguments.name->c_str(), name.c_str(), 0) == 0) &&
+           (!arguments.contains || node.data.bytes.contains(*arguments.contains)) &&
+           (!arguments.ephemeral || node.stat.ephemeral_owner != 0) &&
+           (!owner || static_cast<std::uint64_t>(node.stat.ephemeral_owner) == *owner);
+  };
+  WalkOptions options = depth_limit(arguments);
+  options.with_data = arguments.contains.has_value();
+  std::vector<std::string> paths;
+  const auto visit = [&](const Visited& node) {
+    if (!matches(node)) {
+      return;
+    }
+    if (arguments.json) {
+      paths.push_back(node.path);
+    } else {
+      print_line(node.path);
+    }
+  };
+  return list_subtree("find", client, arguments.path, options, visit, [&] {
+    if (arguments.json) {
+      print_line(json_strings(paths));
+    }
+  });
+}
+
+zk::Result<void> run_du(zk::Client& client, const Arguments& arguments) {
+  struct Usage {
+    std::string path;
+    std::int64_t bytes = 0;
+    std::int64_t znodes = 0;
+  };
+  std::vector<Usage> open;  // The subtrees to be printed that contain the znode visited last, outermost first.
+  std::vector<std::string> documents;
+  const auto close_to = [&](std::size_t depth) {
+    for (; open.size() > depth; open.pop_back()) {
+      const Usage& usage = open.back();
+      if (arguments.json) {
+        documents.push_back(
+            JsonObject().text("path", usage.path).number("bytes", usage.bytes).number("znodes", usage.znodes).str());
+      } else {
+        print_line(fmt::format("{}\t{}\t{}", usage.bytes, usage.znodes, usage.path), Lines::keep);
+      }
+    }
+  };
+  const auto visit = [&](const Visited& node) {
+    close_to(node.depth);
+    if (node.depth <= arguments.max_depth.value_or(1)) {
+      open.push_back({.path = node.path});
+    }
+    for (Usage& usage : open) {
+      usage.bytes += node.stat.data_length;
+      ++usage.znodes;
+    }
+  };
+  return list_subtree("du", client, arguments.path, {}, visit, [&] {
+    close_to(0);
+    if (arguments.json) {
+      print_line(json_array(documents));
+    }
+  });
+}
+
+}  // namespace quorate::cli::znodes

@@ -1,0 +1,138 @@
+#include "cli/znodes/notation.hpp"
+
+#include <algorithm>
+#include <array>
+#include <ctime>
+#include <fmt/format.h>
+#include <utility>
+
+#include "cli/connect/json.hpp"
+#include "cli/connect/text.hpp"
+#include "tree/path.hpp"
+
+namespace quorate::cli::znodes {
+
+namespace {
+
+using PermissionLetter = std::pair<char, std::int32_t>;
+constexpr std::array<PermissionLetter, 5> permission_table{{{'c', zk::permission::create},
+                                                            {'d', zk::permission::remove},
+                                                            {'r', zk::permission::read},
+                                                            {'w', zk::permission::write},
+                                                            {'a', zk::permission::admin}}};
+
+std::string local_time_text(std::int64_t milliseconds) {
+  const std::time_t seconds = milliseconds / 1000;
+  std::tm parts{};
+  std::array<char, 64> text{};
+  if (::localtime_r(&seconds, &parts) == nullptr) {
+    return std::to_string(milliseconds);
+  }
+  return {text.data(), std::strftime(text.data(), text.size(), "%a %b %d %H:%M:%S %Z %Y", &parts)};
+}
+
+}  // namespace
+
+zk::Result<void> check_path(std::string_view path, bool is_sequential) {
+  if (tree::is_valid_path(std::string(path) + (is_sequential ? "0" : ""))) {
+    return {};
+  }
+  const char* const rule = !path.starts_with('/') ? "it must start with /"
+                           : path.ends_with('/') && !is_sequential
+                               ? "it must not end with /"
+                               : "each name must be UTF-8 without control characters, and not empty, . or ..";
+  return zk::error(zk::Code::bad_arguments, fmt::format("invalid path '{}': {}", path, rule));
+}
+
+std::string child_path(std::string_view parent, std::string_view name) {
+  return fmt::format("{}/{}", parent == "/" ? "" : parent, name);
+}
+
+std::string permission_letters(std::int32_t permissions) {
+  std::string letters;
+  for (const auto& [letter, bit] : permission_table) {
+    if ((permissions & bit) != 0) {
+      letters += letter;
+    }
+  }
+  return letters;
+}
+
+std::string acl_text(const zk::AclEntry& entry) {
+  return fmt::format("{}:{}:{}", entry.scheme, entry.id, permission_letters(entry.permissions));
+}
+
+zk::Result<zk::AclEntry> parse_acl_entry(std::string_view text) {
+  const auto invalid = [text](std::string_view why) {
+    return zk::error(zk::Code::bad_arguments, fmt::format("invalid ACL '{}': {}", text, why));
+  };
+  const std::size_t first = text.find(':');
+  const std::size_t last = text.rfind(':');
+  if (first == last || first == 0) {
+    return invalid("expected scheme:id:permissions, such as world:anyone:r");
+  }
+  zk::AclEntry entry{.permissions = 0,
+                     .scheme = std::string(text.substr(0, first)),
+                     .id = std::string(text.substr(first + 1, last - first - 1))};
+  for (const char letter : text.substr(last + 1)) {
+    const auto* const known = std::ranges::find(permission_table, letter, &PermissionLetter::first);
+    if (known == permission_table.end()) {
+      return invalid("the permissions are c, d, r, w and a");
+    }
+    entry.permissions |= known->second;
+  }
+  if (entry.scheme == "world" && entry.id != "anyone") {
+    return invalid("the only id of the scheme world is anyone");
+  }
+  if (entry.scheme == "digest" && !entry.id.contains(':')) {
+    return invalid("the id of the scheme digest is user:hash");
+  }
+  return entry;
+}
+
+zk::Result<zk::Acl> parse_acl(std::string_view entries_with_commas) {
+  zk::Acl acl;
+  for (const std::string_view text : pieces_of(entries_with_commas, ',')) {
+    zk::Result<zk::AclEntry> entry = parse_acl_entry(text);
+    if (!entry) {
+      return std::unexpected(entry.error());
+    }
+    acl.push_back(std::move(*entry));
+  }
+  if (acl.empty()) {
+    return zk::error(zk::Code::bad_arguments, "an ACL needs at least one entry");
+  }
+  return acl;
+}
+
+std::string hex_text(std::int64_t number) {
+  return fmt::format("0x{:x}", static_cast<std::uint64_t>(number));
+}
+
+std::string stat_text(const zk::Stat& stat) {
+  return fmt::format(
+      "cZxid = {}\nctime = {}\nmZxid = {}\nmtime = {}\npZxid = {}\ncversion = {}\ndataVersion = {}\naclVersion = {}\n"
+      "ephemeralOwner = {}\ndataLength = {}\nnumChildren = {}",
+      hex_text(stat.czxid), local_time_text(stat.ctime), hex_text(stat.mzxid), local_time_text(stat.mtime),
+      hex_text(stat.pzxid), stat.cversion, stat.version, stat.aversion, hex_text(stat.ephemeral_owner),
+      stat.data_length, stat.num_children);
+}
+
+std::string stat_json(const zk::Stat& stat) {
+  // A session id is a string because it uses all 64 bits, and many JSON readers keep only 53.
+  return JsonObject()
+      .number("czxid", stat.czxid)
+      .number("mzxid", stat.mzxid)
+      .number("pzxid", stat.pzxid)
+      .number("ctime", stat.ctime)
+      .number("mtime", stat.mtime)
+      .number("version", stat.version)
+      .number("cversion", stat.cversion)
+      .number("aversion", stat.aversion)
+      .text_or_null("ephemeral_owner", stat.ephemeral_owner == 0 ? "" : hex_text(stat.ephemeral_owner))
+      .number("data_length", stat.data_length)
+      .number("num_children", stat.num_children)
+      .str();
+}
+
+}  // namespace quorate::cli::znodes

@@ -1,0 +1,31 @@
+#pragma once
+
+// Paths, ACLs and stats as text and as JSON.
+
+#include <cstdint>
+#include <quorate/error.hpp>
+#include <quorate/types.hpp>
+#include <string>
+#include <string_view>
+
+namespace quorate::cli::znodes {
+
+// Errors: bad_arguments, with the rule that `path` breaks. The path of a sequential create may end in a slash.
+[[nodiscard]] zk::Result<void> check_path(std::string_view path, bool is_sequential = false);
+[[nodiscard]] std::string child_path(std::string_view parent, std::string_view name);
+
+// Letters of "cdrwa", in that order.
+[[nodiscard]] std::string permission_letters(std::int32_t permissions);
+// "scheme:id:permissions", where the id may contain colons.
+[[nodiscard]] std::string acl_text(const zk::AclEntry& entry);
+// Errors of both: bad_arguments.
+[[nodiscard]] zk::Result<zk::AclEntry> parse_acl_entry(std::string_view text);
+[[nodiscard]] zk::Result<zk::Acl> parse_acl(std::string_view entries_with_commas);
+
+// A session id or a zxid as ZooKeeper shows it: "0x1f".
+[[nodiscard]] std::string hex_text(std::int64_t number);
+// The eleven lines that zkCli prints, without the last line feed. Times are local.
+[[nodiscard]] std::string stat_text(const zk::Stat& stat);
+[[nodiscard]] std::string stat_json(const zk::Stat& stat);
+
+}  // namespace quorate::cli::znodes

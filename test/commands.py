@@ -1,0 +1,414 @@
+#!/usr/bin/python3
+"""The client commands, from get to shell, against `quorate up` or, with --zookeeper, three ZooKeeper servers."""
+
+import base64
+import contextlib
+import json
+import logging
+import os
+import pathlib
+import pty
+import re
+import select
+import signal
+import subprocess
+import tempfile
+import threading
+
+from kazoo.client import KazooClient
+
+import up
+from harness import cases, cluster, servers, waiting
+from harness.cases import check, same
+
+INVALID = 2  # docs/exit-codes.md
+BINARY = bytes(range(256)) + b"\n"
+CONTROLS = "\x1b]0;title\x07\x9b2J".encode() + b"\xff\r"
+
+
+class Running:
+    """A command that goes on, with its standard streams on pipes or on a terminal."""
+
+    def __init__(self, command, environment, terminal=False):
+        self.output, self.position = b"", 0
+        if terminal:
+            self.screen, inner = pty.openpty()
+            self.keys = self.screen
+            self.process = subprocess.Popen(
+                command, stdin=inner, stdout=inner, stderr=inner, env=environment, preexec_fn=up.take_terminal
+            )
+            os.close(inner)
+        else:
+            self.process = subprocess.Popen(
+                command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=environment
+            )
+            self.keys, self.screen = self.process.stdin.fileno(), self.process.stdout.fileno()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.process.kill()
+        self.process.wait()
+
+    def read(self):
+        with contextlib.suppress(OSError):  # A terminal whose program has ended.
+            while select.select([self.screen], [], [], 0)[0] and (more := os.read(self.screen, 65536)):
+                self.output += more
+        return self.output
+
+    def type(self, text):
+        os.write(self.keys, text.encode())
+
+    def expect(self, text):
+        """Waits for `text` behind what was expected before."""
+        try:
+            waiting.until(lambda: text.encode() in self.read()[self.position:], 30, f"it prints {text!r}", every=0.005)
+        except waiting.Deadline as error:
+            raise cases.Failure(f"{error}; it printed {self.output!r}") from None
+        self.position = self.output.index(text.encode(), self.position) + len(text.encode())
+
+    def finish(self, code=0):
+        waiting.until(lambda: (self.read(), self.process.poll())[1] is not None, 30, "the command ends", every=0.005)
+        same(self.process.returncode, code, f"the exit code after {self.read()!r}")
+        return self.output
+
+
+class Commands:
+    def __init__(self, options, home, ports, kill):
+        self.options, self.home, self.ports, self.kill = options, home, ports, kill
+        self.binary = os.path.abspath(options.quorate)
+        self.hosts = ",".join(f"127.0.0.1:{port}" for port in ports)
+        self.environment = {"QUORATE_SERVER": self.hosts, "HOME": str(home), "TERM": "xterm"}
+        self.zk = KazooClient(self.hosts)
+        self.zk.start(60)
+
+    def call(self, *words, stdin=b"", environment=None):
+        return subprocess.run(
+            [self.binary, *words], input=stdin, capture_output=True, env=environment or self.environment, cwd=self.home,
+            timeout=100,
+        )
+
+    def run(self, *words, **how):
+        done = self.call(*words, **how)
+        same(done.returncode, 0, f"the exit code of {words}: {done.stderr!r}")
+        return done.stdout
+
+    def lines(self, *words, **how):
+        return self.run(*words, **how).decode().splitlines()
+
+    def json(self, *words, **how):
+        return json.loads(self.run(*words, "--json", **how))
+
+    def fails(self, cause, *words, code=1, **how):
+        done = self.call(*words, **how)
+        same(done.returncode, code, f"the exit code of {words}: {done.stderr!r}")
+        check(cause.encode() in done.stderr, f"{words} does not name {cause!r}: {done.stderr!r}")
+        return done.stdout
+
+    def start(self, *words, terminal=False):
+        return Running([self.binary, *words], self.environment, terminal)
+
+    def naming_service(self):
+        """RECIPE-07, with the example of docs/command-line.md."""
+        same(self.run("create", "-p", "/names/db", "db1.example.com:5432"), b"/names/db\n", "create")
+        self.run("stat", "/names/db")
+        same(self.run("get", "/names/db"), b"db1.example.com:5432", "get")
+        self.run("set", "-v", "0", "/names/db", "db2.example.com:5432")
+        self.zk.sync("/")
+        same(self.zk.get("/names/db")[0], b"db2.example.com:5432", "a second client's lookup")
+        self.fails("NodeExists", "create", "/names/db", "other")
+        self.fails("NoNode", "stat", "/names/cache")
+
+    def single_znodes(self):
+        self.run("create", "/one", "-", stdin=BINARY)
+        same(self.run("get", "/one"), BINARY, "binary data")
+        same(base64.b64decode(self.json("get", "/one")["data_base64"]), BINARY, "binary data in JSON")
+        for text in ("", "status", "[a,b]", "{}", "-5", 'é "\n\x1b'):
+            self.run("set", "/one", text)
+            same(self.json("get", "/one")["data"], text, "text in JSON")
+        self.run("set", "/one", "--", "--json")
+        stat = self.json("stat", "/one")
+        same((stat["version"], stat["data_length"], stat["ephemeral_owner"]), (7, 6, None), "stat")
+        check("dataVersion = 7" in self.lines("stat", "/one"), "stat lacks the version")
+        self.fails("BadVersion", "set", "-v", "6", "/one", "x")
+        self.fails("BadVersion", "rm", "-v", "6", "/one")
+        same(self.run("create", "-s", "/one/"), b"/one/0000000000\n", "a sequential znode")
+        check(self.json("create", "-e", "/one/e")["stat"]["ephemeral_owner"], "the znode is not ephemeral")
+        same(self.json("ls", "/one"), ["0000000000"], "what is left after create -e")
+        self.fails("NotEmpty", "rm", "/one")
+        self.run("create", "-c", "/one/container")
+        same(self.json("set", "/one", "x")["stat"]["version"], 8, "set --json")
+
+    def connection_options(self):
+        self.run("create", "-p", "/jail/a", "inside")
+        elsewhere = {"QUORATE_SERVER": f"127.0.0.1:{servers.free_port()}"}
+        same(self.run("get", "--servers", f"{self.hosts}/jail", "/a", environment=elsewhere), b"inside", "a chroot")
+        self.fails("127.0.0.1", "get", "/a", "--connect-timeout", "200", environment=elsewhere)
+        if not self.options.zookeeper:
+            same(self.run("get", "/jail/a", environment={"HOME": "/"}), b"inside", "the cluster of ./data")
+            same(self.run("get", "/jail/a", "--read-level", "linearizable"), b"inside", "a linearizable read")
+
+    def bad_input(self):
+        for cause, *words in (
+            ("start with /", "get", "a"), ("end with /", "ls", "/a/"), ("\\x1b", "create", "/a\x1b"),
+            ("required", "set", "/a"), ("--version", "rm", "-v", "x", "/a"), ("excludes", "create", "-e", "-c", "/a"),
+            ("USER:PASSWORD", "ls", "--auth", "bob"), ("--read-level", "ls", "--read-level", "x"),
+            ("invalid ACL", "acl", "/", "all"), ("at least one", "acl", "/", ""), ("--owner", "find", "--owner", "x"),
+            ("root", "rm", "-r", "/"), ("BadArguments", "rm", "-r", "/zookeeper"), ("--nosuch", "shell", "--nosuch"),
+            ("port", "ls", "--server", "127.0.0.1:x"), ("port", "status", "--server", "127.0.0.1:x"),
+        ):
+            same(self.fails(cause, *words, code=INVALID), b"", f"the output of {words}")
+        self.fails("larger than", "create", "/large", "-", stdin=bytes(2 << 20), code=INVALID)
+        for command in ("get", "ls", "rm", "tree", "find", "du", "acl", "dump"):
+            same(self.fails("/none: there is no such znode", command, "/none"), b"", f"the output of {command}")
+        with open("/dev/full", "wb") as full:
+            done = subprocess.run([self.binary, "ls"], stdout=full, stderr=subprocess.PIPE, env=self.environment)
+        check(done.returncode == 1 and b"cannot write" in done.stderr, f"a full disk: {done}")
+
+    def listings(self):
+        for path, data in (("/t/a/x", b"12"), ("/t/a-b", b"needle"), ("/t/é", b""), ("/t/B", b"1")):
+            self.zk.create(path, data, makepath=True, ephemeral=path == "/t/B")
+        same(self.lines("ls", "/t"), ["B", "a", "a-b", "é"], "ls")
+        same(self.lines("ls", "-R", "/t"), ["/t", "/t/B", "/t/a", "/t/a-b", "/t/a/x", "/t/é"], "ls -R")
+        same(self.lines("tree", "/t"), ["/t", "├── B", "├── a", "│   └── x", "├── a-b", "└── é"], "tree")
+        same(self.json("tree", "/t")["children"][1]["children"], [{"name": "x", "path": "/t/a/x", "children": []}], "a")
+        same(self.lines("tree", "-d", "0", "/t"), ["/t"], "tree -d")
+        same(self.lines("find", "/t", "--name", "a*"), ["/t/a", "/t/a-b"], "find --name")
+        same(self.json("find", "/t", "--data", "eed"), ["/t/a-b"], "find --data")
+        same(self.lines("find", "/t", "--ephemeral", "--owner", hex(self.zk.client_id[0])), ["/t/B"], "find --owner")
+        same(self.lines("du", "/t"), ["1\t1\t/t/B", "2\t2\t/t/a", "6\t1\t/t/a-b", "0\t1\t/t/é", "9\t6\t/t"], "du")
+        same(self.json("du", "-d", "0", "/t"), [{"path": "/t", "bytes": 9, "znodes": 6}], "du --json")
+        self.fails("BadVersion", "rm", "-r", "-v", "3", "/t")
+        same(self.json("rm", "-r", "/t")["deleted"], 6, "rm -r")
+
+    def walks_during_deletions(self):
+        paths = ["/", *(f"/{a}{b}" for a in range(400) for b in ("", "/x")), *("/d" * n for n in range(1, 100))]
+        dump = {"format": "quorate-dump", "version": 1, "znodes": [{"path": path} for path in paths]}
+        same(self.json("load", "/wide", stdin=json.dumps(dump).encode())["created"], len(paths), "load")
+        same(self.lines("ls", "-R", "/wide"), sorted(f"/wide{path}".rstrip("/") for path in paths), "ls -R")
+        deleter = threading.Thread(target=lambda: [self.zk.delete(f"/wide/{a}", recursive=True) for a in range(60)])
+        deleter.start()
+        while deleter.is_alive():
+            check("/wide/399/x" in self.lines("find", "/wide"), "find lost a znode that stayed")
+        same(self.json("rm", "-r", "/wide")["deleted"], len(paths) - 120, "rm -r")
+
+    def acls(self):
+        bob = ("--auth", "bob:pw")
+        self.run("create", "-p", *bob, "--acl", "auth::cdrwa", "/acl/secret", "s")
+        self.run("create", "/acl/z")
+        self.fails("NoAuth", "get", "/acl/secret")
+        same(self.run("get", "/acl/secret", environment={**self.environment, "QUORATE_AUTH": "bob:pw"}), b"s", "data")
+        same(self.fails("/acl/secret", "ls", "-R", "/acl"), b"/acl\n/acl/secret\n/acl/z\n", "ls -R goes on")
+        self.fails("BadVersion", "acl", "-R", "-v", "4", *bob, "/acl", "world:anyone:r")
+        self.run("acl", "-R", "-v", "0", *bob, "/acl", "auth::cdrwa,world:anyone:r")
+        entries = ["digest:bob:ikIaKsbtGweaHnb/jKn7OHqbunM=:cdrwa", "world:anyone:r"]
+        same(self.lines("acl", *bob, "/acl/z"), entries, "the ACL of a child")
+        same(self.json("acl", "/acl")["acl"][1], {"scheme": "world", "id": "anyone", "permissions": "r"}, "JSON")
+        self.fails("admin permission", "dump", "/acl")
+        self.run("load", "/acl-open", stdin=self.run("dump", "--no-acl", "/acl"))
+        same(self.lines("acl", "/acl-open/secret"), ["world:anyone:cdrwa"], "without ACLs")
+        dump = self.run("dump", *bob, "/acl")
+        for target, who in (("/acl-2", ()), ("/acl-3", ("--auth", "eve:pw"))):
+            self.run("load", *who, target, stdin=dump)
+            same(self.run("dump", *bob, target), dump, "a subtree that its loader may not write to")
+
+    def dump_and_load(self):
+        for path, data in (("/d/text", "é\n".encode()), ("/d/text/binary", BINARY), ("/d/null", None)):
+            self.zk.create(path, data, makepath=True)
+        self.zk.set("/d", b"root")
+        dump = self.run("dump", "/d")
+        self.run("load", "/copies/1", stdin=dump)
+        same(self.run("dump", "/copies/1"), dump, "the round trip")
+        same(self.run("get", "/copies/1/text/binary"), BINARY, "binary data")
+        same(self.json("get", "/copies/1/null")["data"], None, "null data")
+        self.run("rm", "/copies/1/null")
+        self.run("set", "/copies/1/text", "changed")
+        self.fails("--overwrite", "load", "/copies/1", stdin=dump)
+        same(self.lines("ls", "/copies/1"), ["text"], "after a refused load")
+        (self.home / "d.json").write_bytes(dump)
+        loaded = self.json("load", "--overwrite", "/copies/1", "d.json")
+        same((loaded["created"], loaded["updated"], self.run("dump", "/copies/1")), (1, 1, dump), "--overwrite")
+        too_large = dump.replace(b"null,", b'"%s",' % (b"x" * (1 << 20)))
+        bad_path = dump.replace(b"/binary", b"/..")
+        for cause, text in (("not JSON", dump[:-3]), ("invalid path", bad_path), ("does not fit", too_large)):
+            self.fails(cause, "load", "/copies/2", stdin=text, code=INVALID)
+        self.fails("cannot read", "load", "/copies/2", "missing.json")
+        same(self.lines("ls", "/copies"), ["1"], "after invalid input")
+        self.zk.create("/d/ephemeral", ephemeral=True)
+        self.run("create", "/copies/3")
+        same(self.json("load", "/copies/3", stdin=self.run("dump", "/d"))["skipped_ephemerals"], 1, "ephemerals")
+        same(self.run("dump", "/copies/3"), dump, "loaded into an empty znode")
+
+    def ids_and_services(self):
+        ids = [int(self.run("id", "/ids/a")), *map(int, self.lines("id", "-n", "3", "/ids/a"))]
+        ids.append(self.json("id", "/ids/a")["id"])
+        same(sorted(set(ids)), ids, "ids rise")
+        self.fails("/service", "resolve", "/service")
+        for name, host in (("1", "b.example.com"), ("2", "a.example.com")):
+            record = {"name": "service", "id": name, "address": host, "port": 80, "serviceType": "DYNAMIC"}
+            self.zk.create(f"/service/{name}", json.dumps(record).encode(), ephemeral=True, makepath=True)
+        same(self.lines("resolve", "/service"), ["a.example.com:80", "b.example.com:80"], "resolve")
+        same([each["id"] for each in self.json("resolve", "/service")], ["2", "1"], "resolve --json")
+
+    def control_characters(self):
+        self.zk.create("/tty/a\u202eb", CONTROLS, makepath=True)
+        for shown, *words in (
+            (rb"\x1b]0;title\x07\xc2\x9b2J\xff\x0d", "get", "/tty/a\u202eb"), (rb"a\xe2\x80\xaeb", "ls", "/tty"),
+            (rb"a\xe2\x80\xaeb", "tree", "/tty"), (rb"a\u202eb", "dump", "/tty"),
+            (rb"\x1b]0;", "shell", "get", "/tty/a\u202eb"),
+        ):
+            with self.start(*words, terminal=True) as command:
+                output = command.finish()
+            check(shown in output and not re.search("[\x1b\x07\x9b\u202e]", output.decode()), f"{words}: {output!r}")
+
+    def shell_on_a_pipe(self):
+        self.fails("Node does not exist: /none", "shell", stdin=b"ls /\nget /none\n\nquit\n")
+        same(self.run("shell", stdin=b"get /none\nsync /"), b"Sync is OK\n", "only the last command counts")
+        self.fails("longer than", "shell", stdin=b"x" * (5 << 20), code=INVALID)
+        same(self.run("shell", "ls", "-R", "/zookeeper/config"), b"/zookeeper/config\n", "a single command")
+        event = "WatchedEvent state:SyncConnected type:"
+        with self.start("shell") as shell:
+            for line, answer in (
+                ("create /sh", "Created /sh\n"), ("get /sh", "null\n"), ("create -s -e /sh/e- 'a b'", "e-0000000000\n"),
+                ("get -s /sh/e-0000000000", "a b\ncZxid = 0x"), ("getEphemerals", "[/sh/e-0000000000]\n"),
+                ("create -c /sh/c", "Created"), ("ls -w /sh", "[c, e-0000000000]\n"),
+                ("delete /sh/c", event + "NodeChildrenChanged path:/sh\n"), ("getAllChildrenNumber /sh", "1\n"),
+                ("set /sh x -v 4", "version No is not valid : /sh\n"), ("set /sh a b", "set [-s] [-v version]"),
+                ("set /sh 'a", "not closed"), ("nosuch", "Command not found"), ("set -s /sh x", "dataVersion = 1\n"),
+                ("redo 13", "dataVersion = 2\n"), ("history", "14 - set -s /sh x\n15 - history\n"),
+                ("addauth digest bob:pw\nwhoami", "digest: bob\n"),
+                ("setAcl -R /sh auth::cdrwa,world:anyone:wr\ngetAcl /sh", "'world,'anyone\n: rw\n"),
+                ("setquota -n 9 /sh\nsetquota -B 99 /sh\nlistquota /sh", "count=9,bytes=-1=;byteHardLimit=99\n"),
+                ("setquota -n 1 /sh/e-0000000000", "has a parent /sh"),
+                ("delquota -n /sh\nlistquota /sh", "count=-1,bytes=-1=;byteHardLimit=99\nOutput stat for /sh count=2,"),
+                ("delquota /sh\nls /zookeeper/quota", "[]\n"), ("config -s", "server.3="), ("version", "CLI version"),
+                ("reconfig -remove 9 -members x", "reconfig [-s]"), ("reconfig -v 1 -remove 3", ")\n"),
+                ("addWatch /sh\nprintwatches", "printwatches is on\n"),
+            ):
+                shell.type(line + "\n")
+                shell.expect(answer)
+            self.zk.set("/sh", b"y")
+            shell.expect(event + "NodeDataChanged path:/sh\n")
+            shell.type("removewatches /sh -a\ndeleteall /sh -b 2\nstat /sh\nclose\nls /\nconnect\nsync /\nquit\n")
+            for answer in (event + "PersistentWatchRemoved", "does not exist: /sh", "Not connected", "Sync is OK"):
+                shell.expect(answer)
+            shell.finish()
+
+    def shell_on_a_terminal(self):
+        self.zk.create("/completed/é b", b"the value", makepath=True)
+        with self.start("shell", terminal=True) as shell:
+            for number, (keys, answer) in enumerate((
+                ("getAl\t/compl\t\n", "\n1\r\n"), ("get -w /compl\t\t\t\n", "the value"), ("addauth digest a:pw\n", ""),
+                ("\x1b[A\n", "the value"),
+            )):
+                shell.expect(f"(CONNECTED) {number}] ")
+                shell.type(keys)
+                shell.expect(answer)
+            shell.expect("4] ")
+            shell.type("ls /zookeeper/\t")
+            shell.expect("config  quota")
+            self.zk.set("/completed/é b", b"new")
+            shell.expect("NodeDataChanged")
+            shell.expect("4] ls /zookeeper/")
+            shell.type("\x03")
+            shell.expect("^C")
+            shell.expect("4] ")
+            shell.type("\x04")
+            shell.finish()
+        history = self.home / ".quorate_history"
+        check("addauth" not in history.read_text() and history.stat().st_mode & 0o077 == 0, "the history leaks")
+        with self.start("shell", terminal=True) as shell:
+            shell.expect("0] ")
+            shell.type("\x1b[A\n")
+            shell.expect("new\r\n")
+
+    def status(self):
+        """The servers allow no four-letter word but srvr. ZooKeeper's server lines have no client ports."""
+        status = self.json("status")
+        members = status["members"]
+        same([(each["id"], each["address"]) for each in members], list(enumerate(self.hosts.split(","), 1)), "members")
+        same(sorted(each["role"] for each in members), ["follower", "follower", "leader"], "roles")
+        same((status["quorum"], members[status["leader"] - 1]["role"]), (True, "leader"), "the leader")
+        check(all(each["zxid"] and bool(each["term"]) == self.options.zookeeper for each in members), f"{members}")
+
+        def is_idle():
+            return [sum(each[key] for each in self.json("status")["members"]) for key in ("lag", "clients")] == [0, 1]
+
+        waiting.until(is_idle, 30, "there is no lag, and kazoo is the only client")
+        table = self.run("status", "--server", f"127.0.0.1:{self.ports[0]}").decode()
+        check(("no client port" if self.options.zookeeper else "mntr is not in") in table, table)
+        listed = self.run("members", "--servers", self.hosts, "list").decode()
+        check(re.search(rf"^{status['leader']} +participant .* healthy +leader$", listed, re.M), listed)
+        same(self.json("members", "--servers", self.hosts, "list")["leader"], status["leader"], "members list --json")
+
+    def watch(self):
+        with self.start("watch", "-n", "3", "/w") as watch:
+            watch.expect("watching /w\n")
+            self.zk.create("/w/a", makepath=True)
+            self.zk.set("/w", b"x")
+            same(watch.finish().splitlines()[1:], [b"created /w", b"children_changed /w", b"data_changed /w"], "events")
+
+    def watch_across_a_killed_server(self):
+        self.zk.stop()
+        with self.start("watch", "-R", "--json", "/killed") as watch:
+            watch.expect("watching /killed\n")
+
+            def only_busy_server():
+                busy = [each["id"] for each in self.json("status")["members"] if each["clients"]]
+                return len(busy) == 1 and busy[0]
+
+            victim = waiting.until(only_busy_server, 30, "one server has a client")
+            self.kill(victim)
+            watch.expect('{"type":"resync","path":"/killed"}\n')
+            waiting.until(lambda: self.call("status").returncode == 0, 60, "there is a quorum again")
+            self.run("create", "-p", "/killed/a")
+            watch.expect('{"type":"created","path":"/killed/a"}\n')
+            watch.process.send_signal(signal.SIGTERM)
+            watch.finish(-signal.SIGTERM)
+        roles = {each["address"]: each["role"] for each in self.json("status")["members"]}
+        same(roles[f"127.0.0.1:{self.ports[victim - 1]}"], "down", "the killed server")
+        self.kill(victim % 3 + 1)
+        lost = self.fails("no quorum", "status", "--json", "--connect-timeout", "1000")
+        same(json.loads(lost)["quorum"], False, "with one server of three")
+
+
+@contextlib.contextmanager
+def three_servers(options, home):
+    """Yields their client ports, and a function that kills one by its id."""
+    if options.zookeeper:
+        with cluster.running(cluster.Cluster(options, settings={"4lw.commands.whitelist": "srvr"})) as ensemble:
+            yield [member.port for member in ensemble], lambda number: ensemble.members[number].kill()
+    else:
+        with up.Up(options.quorate, home, 3, options=["--set", "4lw.commands.whitelist=srvr"]) as local:
+            local.expect("connect: ")
+            ports = range(local.port, local.port + 3)
+
+            def all_serve():
+                status = subprocess.run([local.binary, "status"], cwd=home, env={}, capture_output=True).stdout
+                return status.count(b" follower ") == 2
+
+            waiting.until(all_serve, 60, "the servers of quorate up serve")
+            yield ports, lambda number: local.order("kill", str(number))
+
+
+def main():
+    options = servers.arguments(__doc__.splitlines()[0]).parse_args()
+    logging.disable(logging.CRITICAL)
+    report = cases.Report(options.only)
+    with tempfile.TemporaryDirectory(prefix="quorate-test-commands-") as directory:
+        with three_servers(options, pathlib.Path(directory)) as (ports, kill):
+            commands = Commands(options, pathlib.Path(directory), ports, kill)
+            for case in (
+                commands.status, commands.naming_service, commands.single_znodes, commands.connection_options,
+                commands.bad_input, commands.listings, commands.walks_during_deletions, commands.acls,
+                commands.dump_and_load, commands.ids_and_services, commands.control_characters, commands.watch,
+                commands.shell_on_a_pipe, commands.shell_on_a_terminal, commands.watch_across_a_killed_server,
+            ):
+                report.run(case.__name__.replace("_", " "), case)
+            commands.zk.stop()
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()
