@@ -7,8 +7,11 @@
 #include <memory>
 #include <new>
 #include <string>
+#include <vector>
 
 #include "cli/commands.hpp"
+#include "cli/guard/definitions.hpp"
+#include "cli/guard/guard.hpp"
 #include "cli/help_format.hpp"
 #include "server/process/exit_codes.hpp"
 #include "server/process/version.hpp"
@@ -49,6 +52,8 @@ int run(int count, char** arguments) {
   quorate::cli::add_serve(app, exit_code);
   quorate::cli::add_up(app, exit_code);
   quorate::cli::add_client_commands(app, exit_code);
+  const auto wrapped = quorate::cli::guard::cut_wrapped_command(count, arguments);
+  quorate::cli::guard::add_wrappers(app, wrapped.value_or(std::vector<std::string>{}), exit_code);
   quorate::cli::add_members(app, exit_code);
   quorate::cli::add_check_config(app, exit_code);
   quorate::cli::add_bench(app, exit_code);
@@ -70,7 +75,8 @@ int run(int count, char** arguments) {
     app.parse(count, arguments);
   } catch (const CLI::ParseError& error) {
     app.exit(error);  // Prints the help, the version, or what is wrong.
-    return error.get_exit_code() == 0 ? 0 : invalid;
+    // A wrapper passes on the exit code of its command, and 2 would look like one of those.
+    return error.get_exit_code() == 0 ? 0 : wrapped ? quorate::cli::guard::exit_failed : invalid;
   }
   return exit_code;
 }

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <csignal>
+#include <optional>
+#include <string>
+#include <sys/types.h>
+#include <vector>
+
+#include "base/result.hpp"
+#include "net/descriptor.hpp"
+
+namespace quorate::cli::guard {
+
+struct Command {
+  std::vector<std::string> words{};
+  std::vector<std::string> variables{};  // "NAME=value", added to the environment.
+  std::optional<std::string> input{};    // Its standard input, in place of this process's.
+};
+
+// A command in a process group of its own, which gets the terminal if this process has it (G-1, G-7). The group's
+// leader is not reaped before finish(), so the group's id cannot pass to a stranger while signals are sent to it.
+class ProcessGroup {
+ public:
+  // The command does not run until a byte is written to take_gate(); if that is closed first, it never does. `mask` is
+  // its signal mask.
+  [[nodiscard]] static Result<ProcessGroup> prepare(const Command& command, const sigset_t& mask);
+
+  [[nodiscard]] net::Descriptor take_gate() { return std::move(gate_); }
+  // Waits until the command runs or cannot. Returns the errno of exec, or 0.
+  [[nodiscard]] int await_exec() const;
+
+  [[nodiscard]] pid_t id() const { return id_; }
+  void signal(int number) const;
+  // If the terminal has stopped the command (Ctrl-Z), stops this process too, and continues both together.
+  void follow_stop() const;
+  // Kills what is left of the group, waits until it is dead, and takes the terminal back. Returns the command's exit
+  // code, or 128 plus the signal that ended it.
+  int finish() const;
+
+ private:
+  ProcessGroup() = default;
+  void pass_terminal(pid_t from, pid_t to) const;
+
+  pid_t id_ = 0;
+  net::Descriptor gate_;
+  net::Descriptor exec_error_;
+  net::Descriptor terminal_;
+};
+
+}  // namespace quorate::cli::guard

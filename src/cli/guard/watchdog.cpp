@@ -1,0 +1,101 @@
+#include "cli/guard/watchdog.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/timerfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace quorate::cli::guard {
+namespace {
+
+constexpr zk::Deadline dismissal{};
+constexpr int deadline_passed_status = 1;
+
+void wait_for_order(int orders, int timer, zk::BootClock::time_point limit) {
+  const std::int64_t limit_us = limit.time_since_epoch().count();
+  const itimerspec alarm{.it_interval = {},
+                         .it_value = {.tv_sec = limit_us / 1'000'000, .tv_nsec = limit_us % 1'000'000 * 1000}};
+  (void)::timerfd_settime(timer, TFD_TIMER_ABSTIME, &alarm, nullptr);
+  std::array<pollfd, 2> sources{pollfd{orders, POLLIN, 0}, pollfd{timer, POLLIN, 0}};
+  (void)::poll(sources.data(), sources.size(), -1);
+}
+
+// The child of a process with threads, without exec: system calls only.
+[[noreturn]] void keep_watch(pid_t group, zk::Deadline deadline, int orders, int timer, int gate) {
+  (void)::setsid();
+  (void)::prctl(PR_SET_NAME, "lock-watchdog");  // So that `killall quorate` does not take it too.
+  sigset_t all;
+  ::sigfillset(&all);
+  (void)::pthread_sigmask(SIG_SETMASK, &all, nullptr);
+  if (zk::BootClock::now() >= deadline.stop_at || ::write(gate, "g", 1) != 1) {
+    ::_exit(deadline_passed_status);
+  }
+  ::close(gate);
+  bool is_stopping = false;
+  while (true) {
+    zk::Deadline order;
+    const ssize_t bytes = ::recv(orders, &order, sizeof(order), MSG_DONTWAIT);
+    const zk::BootClock::time_point now = zk::BootClock::now();
+    if (bytes > 0 && order == dismissal) {
+      ::_exit(is_stopping ? deadline_passed_status : 0);
+    } else if (bytes > 0) {
+      deadline = is_stopping ? zk::Deadline{deadline.stop_at, std::min(deadline.end_at, order.end_at)} : order;
+    } else if (bytes == 0 || errno != EAGAIN || now >= deadline.end_at) {
+      (void)::kill(-group, SIGKILL);
+      ::_exit(deadline_passed_status);
+    } else if (!is_stopping && now >= deadline.stop_at) {
+      is_stopping = true;
+      (void)::kill(-group, SIGTERM);
+      (void)::kill(-group, SIGCONT);
+    } else {
+      wait_for_order(orders, timer, is_stopping ? deadline.end_at : deadline.stop_at);
+    }
+  }
+}
+
+}  // namespace
+
+Result<Watchdog> Watchdog::start(pid_t group, const zk::Deadline& deadline, net::Descriptor gate) {
+  std::array<int, 2> ends{};
+  const net::Descriptor timer(::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC));
+  if (!timer.is_open() || ::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
+    return std::unexpected(net::system_error("cannot start the watchdog", errno));
+  }
+  net::Descriptor ours(ends[0]);
+  const net::Descriptor theirs(ends[1]);
+  const pid_t pid = ::fork();
+  if (pid == 0) {
+    ours.reset();
+    keep_watch(group, deadline, theirs.number(), timer.number(), gate.number());
+  }
+  if (pid < 0) {
+    return std::unexpected(net::system_error("cannot start the watchdog", errno));
+  }
+  return Watchdog(pid, std::move(ours));
+}
+
+void Watchdog::set_deadline(const zk::Deadline& deadline) const {
+  // If it cannot be delivered, the watchdog has ended or is stopped, and the caller enforces the deadline too.
+  (void)::send(orders_.number(), &deadline, sizeof(deadline), MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+Watchdog::Verdict Watchdog::dismiss() {
+  set_deadline(dismissal);
+  orders_.reset();
+  (void)::kill(pid_, SIGCONT);
+  int status = 0;
+  while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
+  }
+  if (!WIFEXITED(status)) {
+    return Verdict::was_killed;
+  }
+  return WEXITSTATUS(status) == 0 ? Verdict::in_time : Verdict::deadline_passed;
+}
+
+}  // namespace quorate::cli::guard

@@ -1,0 +1,199 @@
+#include "cli/guard/wrappers.hpp"
+
+#include <array>
+#include <memory>
+#include <optional>
+#include <quorate/lock.hpp>
+#include <quorate/queue.hpp>
+#include <quorate/registry.hpp>
+#include <unistd.h>
+#include <utility>
+
+#include "cli/connect/terminal.hpp"
+#include "cli/guard/guard.hpp"
+#include "net/address.hpp"
+
+namespace quorate::cli::guard {
+namespace {
+
+// After a loss the servers are probably out of reach, and the session's end removes the znodes anyway.
+constexpr zk::Duration release_after_loss{1000};
+
+int wrapper_failure(const std::string& name, const zk::Error& error) {
+  report(name, to_string(error));
+  return exit_failed;
+}
+
+std::string host_and_pid() {
+  std::array<char, 256> host{};
+  (void)::gethostname(host.data(), host.size() - 1);
+  return std::string(host.data()) + ":" + std::to_string(::getpid());
+}
+
+std::unique_ptr<zk::Lock> make_lock(zk::Client& client, const WrapperOptions& options, zk::HolderCallbacks callbacks) {
+  zk::LockOptions how{.identifier = options.id.empty() ? host_and_pid() : options.id,
+                      .callbacks = std::move(callbacks)};
+  if (options.slots > 0) {
+    return std::make_unique<zk::Semaphore>(client, options.path, options.slots, std::move(how));
+  }
+  if (options.is_shared) {
+    return std::make_unique<zk::ReadLock>(client, options.path, std::move(how));
+  }
+  return std::make_unique<zk::Mutex>(client, options.path, std::move(how));
+}
+
+// Gets a grant or an item as the options say, or yields the exit code.
+template <class T, class Try, class Start>
+std::expected<T, int> obtain(Guard& guard, const std::string& name, const WrapperOptions& options, Try try_once,
+                             Start start) {
+  auto result = std::make_shared<std::optional<zk::Result<T>>>();
+  if (options.is_try) {
+    zk::Result<std::optional<T>> tried = try_once();
+    if (tried && !*tried) {
+      report(name, options.path + " has nothing to grant right now");
+      return std::unexpected(exit_not_acquired);
+    }
+    *result = tried ? zk::Result<T>(std::move(**tried)) : std::unexpected(tried.error());
+  } else {
+    const zk::Result<void> started = start([&guard, result](zk::Result<T> got) {
+      guard.post([result, got = std::move(got)]() mutable { *result = std::move(got); });
+    });
+    if (!started) {
+      *result = std::unexpected(started.error());
+    }
+  }
+  const zk::Duration timeout = options.timeout_ms > 0 ? zk::Duration(options.timeout_ms) : zk::forever;
+  if (const std::optional<int> code = guard.await([&] { return result->has_value(); }, timeout)) {
+    return std::unexpected(*code);
+  }
+  if (!**result) {
+    return std::unexpected(wrapper_failure(name, (*result)->error()));
+  }
+  return std::move(***result);
+}
+
+// A failure does not change the exit code: the command's work is done, and the session's end releases too.
+template <class Recipe>
+void give_back(Recipe& recipe, const std::string& name, const Guard& guard) {
+  const zk::Result<void> released = recipe.release(guard.is_lost() ? release_after_loss : zk::Duration(0));
+  if (!released && !guard.is_lost()) {
+    report(name, "warning: not released before the session ends: " + to_string(released.error()));
+  }
+}
+
+}  // namespace
+
+int run_locked(const std::string& name, const WrapperOptions& options) {
+  zk::Result<zk::Client> client = options.connection.connect(/*renew_session=*/true);
+  if (!client) {
+    return wrapper_failure(name, client.error());
+  }
+  Guard guard(name);
+  const std::unique_ptr<zk::Lock> lock = make_lock(*client, options, guard.callbacks());
+  const std::expected<zk::Grant, int> grant = obtain<zk::Grant>(
+      guard, name, options, [&] { return lock->try_acquire(); },
+      [&](zk::Callback<zk::Grant> done) { return lock->acquire_async(std::move(done)); });
+  if (!grant) {
+    give_back(*lock, name, guard);
+    return grant.error();
+  }
+  if (!options.no_kill) {
+    guard.enforce(grant->deadline);
+  }
+  const std::vector<std::string> variables{"QUORATE_FENCE=" + std::to_string(grant->fence),
+                                           "QUORATE_LOCK=" + grant->path};
+  int status = options.on_gain.empty() ? 0 : guard.run({{"/bin/sh", "-c", options.on_gain}, variables});
+  if (status == 0) {
+    status = guard.run({options.command, variables});
+  } else if (!guard.is_lost()) {
+    report(name, "--on-gain ended with status " + std::to_string(status) + ", so the command was not started");
+    status = exit_failed;
+  }
+  const bool is_lost = guard.is_lost();
+  if (!is_lost) {
+    give_back(*lock, name, guard);
+  }
+  guard.forget_grant();
+  if (const int hook = options.on_loss.empty() ? 0 : guard.run({{"/bin/sh", "-c", options.on_loss}, variables})) {
+    report(name, "warning: --on-loss ended with status " + std::to_string(hook));
+  }
+  if (is_lost) {
+    give_back(*lock, name, guard);
+  }
+  return status;
+}
+
+int run_queue_take(const WrapperOptions& options) {
+  const std::string name = "queue take";
+  zk::Result<zk::Client> client = options.connection.connect(/*renew_session=*/true);
+  if (!client) {
+    return wrapper_failure(name, client.error());
+  }
+  Guard guard(name);
+  zk::Queue queue(*client, options.path, {.max_attempts = options.max_attempts, .callbacks = guard.callbacks()});
+  std::expected<zk::QueueItem, int> item = obtain<zk::QueueItem>(
+      guard, name, options, [&] { return queue.try_take(); },
+      [&](zk::Callback<zk::QueueItem> done) { return queue.take_async(std::move(done)); });
+  if (!item) {
+    give_back(queue, name, guard);
+    return item.error();
+  }
+  if (!options.no_kill) {
+    guard.enforce(item->claim.deadline);
+  }
+  const int status = guard.run({options.command,
+                                {"QUORATE_ITEM=" + item->name, "QUORATE_FENCE=" + std::to_string(item->claim.fence)},
+                                std::move(item->data)});
+  if (status != 0) {
+    give_back(queue, name, guard);
+    return status;
+  }
+  const zk::Result<void> completed = queue.complete();
+  if (!completed) {
+    report(name, "the command succeeded, but the item may be delivered again: " + to_string(completed.error()));
+    return completed.error().code == zk::Code::lost ? exit_lost : exit_failed;
+  }
+  return 0;
+}
+
+int run_registered(const WrapperOptions& options) {
+  const std::string name = "register";
+  const Result<net::HostPort> address = net::parse_host_port(options.address, 0);
+  if (!address || address->port == 0) {
+    report(name, "'" + options.address + "' is not HOST:PORT");
+    return exit_failed;
+  }
+  zk::Result<zk::Client> client = options.connection.connect(/*renew_session=*/true);
+  if (!client) {
+    return wrapper_failure(name, client.error());
+  }
+  Guard guard(name);
+  std::optional<zk::Result<void>> first;
+  const auto on_status = [&](const zk::Result<void>& status) {
+    if (!first) {
+      first = status;
+    } else {
+      report(name, status ? "registered again" : "warning: not registered: " + to_string(status.error()));
+    }
+  };
+  zk::Result<zk::GroupMember> member = zk::register_service(
+      *client, options.path,
+      {.host = address->host, .port = address->port, .id = options.id, .payload = options.payload},
+      [&](const zk::Result<void>& status) { guard.post([&on_status, status] { on_status(status); }); });
+  if (!member) {
+    return wrapper_failure(name, member.error());
+  }
+  if (const std::optional<int> code = guard.await([&] { return first.has_value(); })) {
+    return *code;
+  }
+  if (!*first) {
+    return wrapper_failure(name, first->error());
+  }
+  const int status = guard.run({options.command});
+  if (const zk::Result<void> left = member->leave(); !left) {
+    report(name, "warning: the registration stays until the session ends: " + to_string(left.error()));
+  }
+  return status;
+}
+
+}  // namespace quorate::cli::guard
