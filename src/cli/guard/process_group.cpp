@@ -17,10 +17,11 @@ constexpr int never_started_status = 125;
 
 struct Pipe {
   Pipe() {
-    std::array<int, 2> ends{-1, -1};
-    (void)::pipe2(ends.data(), O_CLOEXEC);
-    reading = net::Descriptor(ends[0]);
-    writing = net::Descriptor(ends[1]);
+    std::array<int, 2> ends{};
+    if (::pipe2(ends.data(), O_CLOEXEC) == 0) {
+      reading = net::Descriptor(ends[0]);
+      writing = net::Descriptor(ends[1]);
+    }
   }
 
   net::Descriptor reading;
