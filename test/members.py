@@ -131,6 +131,7 @@ class Members:
         gone, stays = self.cluster.members[3], protocol.opened(self.cluster.members[1].port)
         moves, states = KazooClient(self.cluster.hosts(gone), timeout=20, randomize_hosts=False), []
         moves.start(20)
+        moves.exists("/")  # start() can return before kazoo has told listeners of the first connection.
         moves.add_listener(states.append)
         moves.create("/owned", ephemeral=True)
         self.run("remove", "3")

@@ -37,6 +37,7 @@ class Reconfig:
             member.wait_until_serving()
         self.boss = self.connected(auth_data=[("digest", "super:secret")])
         self.states = []
+        self.boss.exists("/")  # start() can return before kazoo has told listeners of the first connection.
         self.boss.add_listener(self.states.append)
 
     def connected(self, **how):

@@ -71,6 +71,7 @@ def sessions_survive(commands, server, provoke, kind="writes"):
         kazoo, states = KazooClient(host, timeout=40), []
         kazoo.start(60)
         stack.callback(kazoo.stop)
+        kazoo.exists("/")  # start() can return before kazoo has told listeners of the first connection.
         kazoo.add_listener(states.append)
         kazoo.create("/kazoo", ephemeral=True)
         provoke(protocol.opened(server.port))

@@ -59,6 +59,7 @@ class RegisterClient(threading.Thread):
         self.failure = None
         self.client = KazooClient(hosts=hosts, timeout=timeout, randomize_hosts=False)
         self.client.start(20)
+        self.client.exists("/")  # start() can return before kazoo has told listeners of the first connection.
         self.client.add_listener(self.states.append)
         self.number = next(history.clients)
         self.seen = {}  # register: (value, version) as last read

@@ -223,6 +223,7 @@ def ephemerals_and_sessions(t):
     # A session lives on while its connection is lost, and resumes with its id and password.
     states = []
     one = t.client(timeout=10.0)
+    one.exists("/")  # start() can return before kazoo has told listeners of the first connection.
     one.add_listener(lambda state: states.append(state))
     one.create("/s/kept", b"", ephemeral=True)
     session = one.client_id
