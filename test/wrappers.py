@@ -191,6 +191,26 @@ def wrapper_stopped(stage):
     check("lost" in holder.ends_with(123).errors.read_text(), "the loss is not reported")
 
 
+def signal_with_watchdog(holder, number):
+    """As `kill $(pidof quorate)` does. Both are stopped first, so that neither can react to the end of the other."""
+    wrapper = holder.process.pid
+    children = pathlib.Path(f"/proc/{wrapper}/task/{wrapper}/children").read_text().split()
+    watchdog, = (int(pid) for pid in children if pathlib.Path(f"/proc/{pid}/comm").read_text() == "lock-watchdog\n")
+    for each in (signal.SIGSTOP, number):
+        for pid in (wrapper, watchdog):
+            os.kill(pid, each)
+
+
+def watchdog_killed_too(stage):
+    """G-3"""
+    dead_before_the_next(stage, "/both-killed", lambda holder: signal_with_watchdog(holder, signal.SIGKILL))
+
+
+def watchdog_stopped_too(stage):
+    """G-3"""
+    dead_before_the_next(stage, "/both-stopped", lambda holder: signal_with_watchdog(holder, signal.SIGSTOP))
+
+
 def holder_cut_off(stage):
     """G-2, T-04"""
     links = Links({("holder", 1): stage.members.members[1].port})
@@ -378,8 +398,9 @@ def main():
     logging.disable(logging.CRITICAL)
     report = cases.Report(options.only)
     selected = [in_order, exit_codes, signals, terminal, shared_and_slots, wrapper_killed, wrapper_stopped,
-                holder_cut_off, znode_deleted, election, queue, register, hundred_waiters, beside_kazoo,
-                *([beside_curator] if options.curator else []), leader_killed, server_cut_off]
+                watchdog_killed_too, watchdog_stopped_too, holder_cut_off, znode_deleted, election, queue, register,
+                hundred_waiters, beside_kazoo, *([beside_curator] if options.curator else []), leader_killed,
+                server_cut_off]
     with cluster.running(cluster.Cluster(options, settings=SETTINGS, proxied=True)) as members:
         for case in selected:
             report.run(case.__name__.replace("_", " "), run, case, options, members)

@@ -132,7 +132,7 @@ int Guard::run(const Command& command) {
     return exec_error == ENOENT ? exit_not_found : exit_cannot_run;
   }
   if (verdict == Watchdog::Verdict::was_killed) {
-    report(name_, "the watchdog process was killed, so the command was killed too");
+    report(name_, "the watchdog process failed or was killed, so the command was killed too");
     return exit_failed;
   }
   if (verdict == Watchdog::Verdict::deadline_passed && !loss_) {
@@ -155,7 +155,7 @@ void Guard::supervise(const ProcessGroup& group, const std::optional<Watchdog>& 
       group.signal(number);
     }
     if (!watchdog) {
-      if (loss_ && is_reporting_loss_ && !std::exchange(has_warned, true)) {
+      if (loss_ && is_reporting_loss_ && !is_enforcing_ && !std::exchange(has_warned, true)) {
         report(name_, "warning: lost, and the command keeps running because of --no-kill: " + loss_->message);
       }
       continue;

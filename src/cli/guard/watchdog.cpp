@@ -4,6 +4,8 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <ctime>
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -16,12 +18,35 @@ namespace {
 
 constexpr zk::Deadline dismissal{};
 constexpr int deadline_passed_status = 1;
+constexpr int cannot_watch_status = 2;
 
-void wait_for_order(int orders, int timer, zk::BootClock::time_point limit) {
+// `kill -9 $(pidof quorate)` takes the wrapper and the watchdog together. So the kernel is asked to kill the group when
+// either end of a pipe is closed. Only the watchdog has this pipe, and it stays open until the watchdog ends.
+bool open_kill_switch(pid_t group) {
+  std::array<int, 2> ends{};
+  return ::pipe2(ends.data(), O_CLOEXEC) == 0 && std::ranges::all_of(ends, [group](int end) {
+           return ::fcntl(end, F_SETOWN, -group) == 0 && ::fcntl(end, F_SETSIG, SIGKILL) == 0 &&
+                  ::fcntl(end, F_SETFL, O_ASYNC) == 0;
+         });
+}
+
+// A timer that sends SIGCONT, so that a watchdog that was stopped together with the wrapper goes on in time.
+bool create_continuer(timer_t& continuer) {
+  sigevent event{};
+  event.sigev_notify = SIGEV_SIGNAL;
+  event.sigev_signo = SIGCONT;
+  return ::timer_create(CLOCK_BOOTTIME, &event, &continuer) == 0;
+}
+
+void set_timers(int timer, timer_t continuer, zk::BootClock::time_point limit) {
   const std::int64_t limit_us = limit.time_since_epoch().count();
   const itimerspec alarm{.it_interval = {},
                          .it_value = {.tv_sec = limit_us / 1'000'000, .tv_nsec = limit_us % 1'000'000 * 1000}};
   (void)::timerfd_settime(timer, TFD_TIMER_ABSTIME, &alarm, nullptr);
+  (void)::timer_settime(continuer, TIMER_ABSTIME, &alarm, nullptr);
+}
+
+void wait_for_order(int orders, int timer) {
   std::array<pollfd, 2> sources{pollfd{orders, POLLIN, 0}, pollfd{timer, POLLIN, 0}};
   (void)::poll(sources.data(), sources.size(), -1);
 }
@@ -33,6 +58,11 @@ void wait_for_order(int orders, int timer, zk::BootClock::time_point limit) {
   sigset_t all;
   ::sigfillset(&all);
   (void)::pthread_sigmask(SIG_SETMASK, &all, nullptr);
+  timer_t continuer{};
+  if (!open_kill_switch(group) || !create_continuer(continuer)) {
+    ::_exit(cannot_watch_status);
+  }
+  set_timers(timer, continuer, deadline.stop_at);
   if (zk::BootClock::now() >= deadline.stop_at || ::write(gate, "g", 1) != 1) {
     ::_exit(deadline_passed_status);
   }
@@ -54,7 +84,8 @@ void wait_for_order(int orders, int timer, zk::BootClock::time_point limit) {
       (void)::kill(-group, SIGTERM);
       (void)::kill(-group, SIGCONT);
     } else {
-      wait_for_order(orders, timer, is_stopping ? deadline.end_at : deadline.stop_at);
+      set_timers(timer, continuer, is_stopping ? deadline.end_at : deadline.stop_at);
+      wait_for_order(orders, timer);
     }
   }
 }
@@ -92,7 +123,7 @@ Watchdog::Verdict Watchdog::dismiss() {
   int status = 0;
   while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
   }
-  if (!WIFEXITED(status)) {
+  if (!WIFEXITED(status) || WEXITSTATUS(status) == cannot_watch_status) {
     return Verdict::was_killed;
   }
   return WEXITSTATUS(status) == 0 ? Verdict::in_time : Verdict::deadline_passed;
