@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Builds examples/ against the installed package, and runs each example."""
+"""Builds examples/ against the installed package, and runs each example (ZK-18)."""
 
 import os
 import pathlib
