@@ -251,7 +251,8 @@ SEEDS = {
 def main():
     if len(sys.argv) != 2:
         sys.exit(__doc__)
-    missing = {f"{path.parent.name}_{path.stem}" for path in (ROOT / "src").glob("*/*_fuzz.cpp")} ^ set(SEEDS)
+    source = ROOT / "src"
+    missing = {f"{path.relative_to(source).parts[0]}_{path.stem}" for path in source.rglob("*_fuzz.cpp")} ^ set(SEEDS)
     if missing:
         sys.exit(f"fuzz_seeds: targets and seeds differ: {', '.join(sorted(missing))}")
     for target, make in SEEDS.items():
