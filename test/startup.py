@@ -270,7 +270,7 @@ def main():
         ("limits of control groups", control_groups, True),
     ]:
         if mounts and not may_mount:
-            report.skip(name, "this process may not have mounts of its own")
+            report.not_tested(name, "this process may not have mounts of its own")
             continue
         with tempfile.TemporaryDirectory(prefix="quorate-test-startup-") as home:
             report.run(name, case, options, pathlib.Path(home))
