@@ -19,7 +19,7 @@ set(QUORATE_ALONE
   sim/storage_tests/storage_repair_test sim/storage_tests/storage_snapshots_test sim/storage_tests/storage_space_test sim/storage_tests/storage_transfer_test
   sim/history/linearizability_test sim/storage_tests/storage_crash_test sim/storage_tests/storage_damage_test sim/storage_tests/storage_member_test
   server/peers/peer_dialing server/startup/survivor server/clients/client_loop server/peers/peer_list_test cli/up/probe
-  server/startup/rejoin_stage server/startup/founding_lane server/peers/peer_arrivals cli/leader cli/up/terminal)
+  server/startup/rejoin_stage server/startup/founding_lane server/peers/peer_arrivals cli/up/terminal)
 
 function(quorate_unite target)
   if(QUORATE_TOGETHER GREATER 1)
