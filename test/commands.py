@@ -267,6 +267,9 @@ class Commands:
         same(self.run("shell", stdin=b"get /none\nsync /"), b"Sync is OK\n", "only the last command counts")
         self.fails("longer than", "shell", stdin=b"x" * (5 << 20), code=INVALID)
         same(self.run("shell", "ls", "-R", "/zookeeper/config"), b"/zookeeper/config\n", "a single command")
+        script = b"create /twice\nget -w /twice\nstat -w /twice\nset /twice 1\nget -w /twice\nset /twice 2\n"
+        script += b"addWatch /twice\nget -w /twice\nset /twice 3\nset /twice 4\n"
+        same(self.run("shell", stdin=script).count(b"NodeDataChanged"), 4, "one event a change, whatever the watches")
         event = "WatchedEvent state:SyncConnected type:"
         with self.start("shell") as shell:
             for line, answer in (

@@ -80,16 +80,29 @@ void ShellSession::close() {
 }
 
 std::string ShellSession::describe() const {
-  return fmt::format("{}({})", options_.servers, java_state(client_ ? client_->state() : zk::State::closed).in_prompt);
+  return fmt::format("{}({})", client_ ? client_->statistics().server : options_.servers,
+                     java_state(client_ ? client_->state() : zk::State::closed).in_prompt);
 }
 
 zk::Watcher ShellSession::watcher(const std::string& path, WatchKind kind) {
-  const auto on_event = [this, kind](const zk::Event& event) {
-    if (const std::string_view type = java_event_name(event.type, kind); !type.empty()) {
+  const auto on_event = [this, kind, watch = ++watches_made_](const zk::Event& event) {
+    if (const std::string_view type = java_event_name(event.type, kind);
+        !type.empty() && !is_repetition(event, watch)) {
       post_event("SyncConnected", type, event.path);
     }
   };
-  return watchers_.try_emplace({path, kind}, on_event).first->second;
+  return watchers_.emplace(std::pair(path, kind), on_event)->second;
+}
+
+// The client passes one event to each of its watches in turn.
+bool ShellSession::is_repetition(const zk::Event& event, std::uint64_t watch) {
+  if (event == last_event_ && watch <= watches_before_last_event_ && receivers_.insert(watch).second) {
+    return true;
+  }
+  last_event_ = event;
+  watches_before_last_event_ = watches_made_;
+  receivers_ = {watch};
+  return false;
 }
 
 bool ShellSession::forget_watches(const std::string& path, zk::WatchType type) {
@@ -97,10 +110,12 @@ bool ShellSession::forget_watches(const std::string& path, zk::WatchType type) {
   for (const WatchKind kind : {WatchKind::children, WatchKind::data, WatchKind::persistent}) {
     const bool is_meant =
         type == zk::WatchType::any || kind == (type == zk::WatchType::children ? WatchKind::children : WatchKind::data);
-    if (const auto found = watchers_.find({path, kind}); is_meant && found != watchers_.end()) {
-      client_->unwatch(found->second);
-      watchers_.erase(found);
-      has_found = true;
+    if (is_meant) {
+      const auto [first, last] = watchers_.equal_range({path, kind});
+      for (auto found = first; found != last; found = watchers_.erase(found)) {
+        client_->unwatch(found->second);
+        has_found = true;
+      }
     }
   }
   return has_found;

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <quorate/client.hpp>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -26,7 +28,7 @@ class ShellSession {
   // Such as "localhost:2181(CONNECTED)".
   [[nodiscard]] std::string describe() const;
 
-  // The same watcher for the same arguments, so that setting a watch twice reports an event once.
+  // For one watch. An event that triggers several watches is reported once, as in zkCli.
   [[nodiscard]] zk::Watcher watcher(const std::string& path, WatchKind kind);
   // Cancels watches without asking a server. Returns whether the shell ever set one.
   bool forget_watches(const std::string& path, zk::WatchType type);
@@ -37,12 +39,18 @@ class ShellSession {
   [[nodiscard]] Notices& notices() { return notices_; }
 
  private:
+  [[nodiscard]] bool is_repetition(const zk::Event& event, std::uint64_t watch);
   void post_event(std::string_view state, std::string_view type, std::string_view path);
 
   zk::Options options_;
   Notices notices_;
   std::atomic<bool> prints_events_ = true;
-  std::map<std::pair<std::string, WatchKind>, zk::Watcher> watchers_;
+  std::multimap<std::pair<std::string, WatchKind>, zk::Watcher> watchers_;
+  std::atomic<std::uint64_t> watches_made_ = 0;  // Numbers the watches from 1.
+  // The callback thread's: the event reported last, how many watches had been made then, and which have received it.
+  zk::Event last_event_;
+  std::uint64_t watches_before_last_event_ = 0;
+  std::set<std::uint64_t> receivers_;
   std::optional<zk::Client> client_;  // Last, because its callbacks use the members above.
 };
 
