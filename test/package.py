@@ -195,13 +195,15 @@ def can_overlay(home):
 def install_from_clone(home):
     clone, prefix = home / "clone", home / "a prefix"
     run("git", "clone", "--quiet", "--depth", "1", TOP.as_uri(), clone)
-    # No optimisation, and unity batches, only to keep the test short. The batch size is that of the sanitizer trees, so
-    # file-local names that collide here collide there too.
-    run("cmake", "-S", ".", "-B", "build", "-DBUILD_TESTING=OFF", "-DCMAKE_DISABLE_FIND_PACKAGE_GTest=ON",
-        "-DCMAKE_DISABLE_FIND_PACKAGE_benchmark=ON", "-DCMAKE_BUILD_TYPE=None", "-DQUORATE_TOGETHER=12", cwd=clone)
-    run("cmake", "--build", "build", "--target", "quorate", "--parallel", len(os.sched_getaffinity(0)), cwd=clone,
-        seconds=3600, env={**os.environ, "CCACHE_DISABLE": "1"})
-    run("cmake", "--install", "build", "--prefix", prefix, cwd=clone)
+    # Only to keep the test short: with the release tree's flags and depth, the compiler cache that ./check fills in CI
+    # has nearly every object.
+    tree = "build/plain"
+    run("cmake", "-S", ".", "-B", tree, "-DBUILD_TESTING=OFF", "-DCMAKE_DISABLE_FIND_PACKAGE_GTest=ON",
+        "-DCMAKE_DISABLE_FIND_PACKAGE_benchmark=ON", "-DCMAKE_CXX_COMPILER=g++", "-DQUORATE_TOGETHER=5",
+        "-DQUORATE_WERROR=ON", cwd=clone)
+    run("cmake", "--build", tree, "--target", "quorate", "--parallel", len(os.sched_getaffinity(0)), cwd=clone,
+        seconds=3600, env={**os.environ, "CCACHE_BASEDIR": str(clone), "CCACHE_NOHASHDIR": "1"})
+    run("cmake", "--install", tree, "--prefix", prefix, cwd=clone)
     shutil.rmtree(clone)
     config = prefix / "etc/quorate/zoo.cfg"
     check_installation(prefix, config, "site-functions", "")
