@@ -56,6 +56,11 @@ std::optional<std::string> ServerLink::tick(MonoTime now) {
   if (now >= silence_limit()) {
     return "nothing was heard from the server for " + std::to_string(elapsed_us(last_heard_, now) / 1000) + " ms";
   }
+  // Bytes that waited out a pause of this process say nothing about the present. The session may be about to expire,
+  // and its server would still answer, even a sync. Only resuming it makes the leader decide (T-20).
+  if (now >= after(last_sent_, timeout_ * 2 / 3)) {
+    return "the client was paused and sent nothing for " + std::to_string(elapsed_us(last_sent_, now) / 1000) + " ms";
+  }
   wire::append_request_frame(send(now), wire::ServerMessage::xid_of_ping, wire::Opcode::ping, {});
   is_pinging_ = true;
   return std::nullopt;

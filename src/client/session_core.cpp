@@ -127,8 +127,11 @@ void SessionCore::submit(Request&& request) {
     calls_.push_refused(std::move(request));
     return;
   }
+  // A removal that came behind this request could undo its watch, or let its write fire a watch that nobody wants.
+  if (request.has_watch() || !request.is_internal) {
+    remove_abandoned_watches();
+  }
   if (request.has_watch()) {
-    remove_abandoned_watches();  // Otherwise a removal could come behind this request, and undo it.
     watches_.add(request);
   }
   calls_.push(std::move(request));
