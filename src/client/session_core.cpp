@@ -127,9 +127,8 @@ void SessionCore::submit(Request&& request) {
     calls_.push_refused(std::move(request));
     return;
   }
-  // A removal that came behind this request could undo its watch, or let its write fire a watch that nobody wants.
   if (request.has_watch() || !request.is_internal) {
-    remove_abandoned_watches();
+    remove_abandoned_watches();  // Behind this request, a removal could undo its watch, or come after a needless event.
   }
   if (request.has_watch()) {
     watches_.add(request);
