@@ -13,17 +13,17 @@ Counter::Counter(const Client& client, std::string path, CounterFormat format)
 
 Result<std::int64_t> Counter::get(Duration timeout) const {
   return client::run_once<std::int64_t, client::recipes::Counter>(
-      *runtime_, timeout, [](auto& counter, auto finish) { counter.get(finish); }, path_, format_);
+      *runtime_, timeout, [](auto& counter, const auto& finish) { counter.get(finish); }, path_, format_);
 }
 
 Result<std::int64_t> Counter::add(std::int64_t delta, Duration timeout) const {
   return client::run_once<std::int64_t, client::recipes::Counter>(
-      *runtime_, timeout, [=](auto& counter, auto finish) { counter.add(delta, finish); }, path_, format_);
+      *runtime_, timeout, [=](auto& counter, const auto& finish) { counter.add(delta, finish); }, path_, format_);
 }
 
 Result<std::int64_t> Counter::compare_and_set(std::int64_t expected, std::int64_t desired, Duration timeout) const {
   return client::run_once<std::int64_t, client::recipes::Counter>(
-      *runtime_, timeout, [=](auto& counter, auto finish) { counter.compare_and_set(expected, desired, finish); },
+      *runtime_, timeout, [=](auto& counter, const auto& finish) { counter.compare_and_set(expected, desired, finish); },
       path_, format_);
 }
 
@@ -32,7 +32,7 @@ IdGenerator::IdGenerator(const Client& client, std::string path)
 
 Result<std::int64_t> IdGenerator::next(Duration timeout) const {
   return client::run_once<std::int64_t, client::recipes::IdGenerator>(
-      *runtime_, timeout, [](auto& generator, auto finish) { generator.next(finish); }, path_);
+      *runtime_, timeout, [](auto& generator, const auto& finish) { generator.next(finish); }, path_);
 }
 
 }  // namespace quorate::zk

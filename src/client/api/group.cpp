@@ -45,7 +45,7 @@ void GroupMember::set_data(std::string data) {
 }
 
 Result<void> GroupMember::leave(Duration timeout) {
-  return impl_->wait<void>(timeout, [](auto& presence, auto finish) { presence.leave(finish); });
+  return impl_->wait<void>(timeout, [](auto& presence, const auto& finish) { presence.leave(finish); });
 }
 
 struct GroupView::Impl : client::Hosted<client::recipes::ChildrenView> {

@@ -41,7 +41,7 @@ zk::Result<T> when_ready(const Hosted<Machine>& hosted, zk::Duration timeout, Us
   Finish<T> kept;
   return hosted.template wait<T>(
       timeout,
-      [&](Machine& machine, Finish<T> finish) {
+      [&](Machine& machine, const Finish<T>& finish) {
         kept = finish;
         ticket = machine.readiness().await([&machine, use, finish](const zk::Result<void>& ready) {
           ready ? use(machine, finish) : finish(std::unexpected(ready.error()));
