@@ -27,6 +27,9 @@ bool RecipeChecker::exists(const std::string& path) const {
 }
 
 void RecipeChecker::committed(const Written& written) {
+  if (!written.changes.empty()) {
+    changed_at_.emplace(raw(chronicle_.last()), around_.scheduler.now());
+  }
   for (const ZnodeChange& change : written.changes) {
     if (change.type == tree::EventType::created && exists(change.path)) {
       created(change.path);
@@ -96,6 +99,18 @@ RecipeChecker::RightId RecipeChecker::granted(Right right) {
   fences.newest_exclusive = right.is_shared ? fences.newest_exclusive : right.fence;
   rights_.emplace(++last_right_, std::move(right));
   return last_right_;
+}
+
+// A reply that needed the leader comes from a server that has all that was committed when the request was sent.
+void RecipeChecker::moved_deadline(RightId id, MonoTime stop_at, MonoTime end_at, std::int64_t seen) {
+  constexpr std::int64_t rounding_us = 10;
+  Right& right = rights_.at(id);
+  right.end_at = end_at;
+  const MonoTime sent_at = after_us(stop_at, -3 * elapsed_us(stop_at, end_at) - rounding_us);
+  if (const auto missed = changed_at_.upper_bound(seen); missed != changed_at_.end() && missed->second < sent_at) {
+    violate("T-22", fmt::format("client {} moves its deadline on the word of a server that lacks entry {}",
+                                right.client, missed->first));
+  }
 }
 
 void RecipeChecker::saw_leader(const std::string& znode, std::int64_t fence, std::int64_t earlier_fence) {

@@ -53,7 +53,8 @@ class RecipeChecker {
   void committed(const Written& written);
 
   RightId granted(Right right);
-  void moved_deadline(RightId id, MonoTime end_at) { rights_.at(id).end_at = end_at; }
+  // `seen`: the newest zxid that the client has been told of.
+  void moved_deadline(RightId id, MonoTime stop_at, MonoTime end_at, std::int64_t seen);
   // It was told of its loss, or has crashed: the right ends with its deadline.
   void stops(RightId id) { rights_.at(id).is_unaware = nullptr; }
   void released(RightId id) { rights_.erase(id); }
@@ -104,6 +105,7 @@ class RecipeChecker {
   Surroundings around_;
   const Chronicle& chronicle_;
   std::set<std::string> ephemerals_;
+  std::map<std::int64_t, MonoTime> changed_at_;  // When each change of the tree was committed, by zxid.
   std::map<RightId, Right> rights_;
   RightId last_right_ = 0;
   std::map<std::string, Fences> fences_;       // By resource.

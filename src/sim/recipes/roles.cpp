@@ -134,7 +134,9 @@ class Holder : public Actor {
 
   recipes::HoldEvents events() {
     return {.on_deadline =
-                [this](const recipes::DeadlineTimes& times) { stage_.checker.moved_deadline(*right_, times.end_at); },
+                [this](const recipes::DeadlineTimes& times) {
+                  stage_.checker.moved_deadline(*right_, times.stop_at, times.end_at, session().statistics().last_zxid);
+                },
             .on_lost = [this](const recipes::HoldLoss& loss) { lose(loss); }};
   }
 
