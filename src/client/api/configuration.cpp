@@ -101,7 +101,8 @@ Result<std::int32_t> Configuration::publish(std::string_view bytes, std::int32_t
   }
   return client::run_once<std::int32_t, client::recipes::Publication>(
       impl_->subscription.runtime(), timeout,
-      [&](auto& publication, const auto& finish) { publication.publish(std::string(bytes), version, finish); }, impl_->path);
+      [&](auto& publication, const auto& finish) { publication.publish(std::string(bytes), version, finish); },
+      impl_->path);
 }
 
 }  // namespace quorate::zk

@@ -23,8 +23,8 @@ Result<std::int64_t> Counter::add(std::int64_t delta, Duration timeout) const {
 
 Result<std::int64_t> Counter::compare_and_set(std::int64_t expected, std::int64_t desired, Duration timeout) const {
   return client::run_once<std::int64_t, client::recipes::Counter>(
-      *runtime_, timeout, [=](auto& counter, const auto& finish) { counter.compare_and_set(expected, desired, finish); },
-      path_, format_);
+      *runtime_, timeout,
+      [=](auto& counter, const auto& finish) { counter.compare_and_set(expected, desired, finish); }, path_, format_);
 }
 
 IdGenerator::IdGenerator(const Client& client, std::string path)

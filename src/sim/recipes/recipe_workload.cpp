@@ -172,7 +172,7 @@ void RecipeWorkload::supervise() {
 
 std::string RecipeWorkload::unfinished_work() const {
   const std::string znode = checker_.any_ephemeral();
-  const std::string left = znode.empty() ? "" : fmt::format("{} is still there", znode);
+  std::string left = znode.empty() ? "" : fmt::format("{} is still there", znode);
   for (const auto& machine : machines_) {
     if (!machine->role || machine->driver.is_paused() || !machine->driver.session()->is_connected()) {
       return fmt::format("client {} is not connected", machine->number);
