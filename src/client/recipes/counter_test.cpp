@@ -67,6 +67,7 @@ TEST_F(CounterTest, compare_and_set_needs_the_expected_value) {
 
 TEST_F(CounterTest, concurrent_additions_all_count) {
   std::vector<std::unique_ptr<Counter>> counters;
+  counters.reserve(20);
   std::set<std::int64_t> results;
   for (int i = 0; i < 20; ++i) {
     counters.push_back(std::make_unique<Counter>(bed.connect().session(), "/c", zk::CounterFormat::decimal));
