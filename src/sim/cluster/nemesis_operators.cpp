@@ -194,7 +194,15 @@ std::vector<raft::Member> Nemesis::draw_members(const Server& leading, std::uint
     }
   }
   std::ranges::sort(target, {}, &raft::Member::id);
-  return target;
+  // A server runs on with a bad sector and loses its data at its next start. That must stay a minority's loss (F-004).
+  std::size_t voters = 0;
+  std::size_t doomed = 0;
+  for (const raft::Member& member : target) {
+    const Server* server = find(member.id);
+    voters += member.role == raft::MemberRole::voter ? 1U : 0U;
+    doomed += member.role == raft::MemberRole::voter && server != nullptr && server->disk().has_bad_sectors() ? 1U : 0U;
+  }
+  return doomed > 0 && 2 * doomed >= voters ? leading.core().configuration().members : target;
 }
 
 // Somebody starts what is down, and takes care of what cannot start or is not who it was.
