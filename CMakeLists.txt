@@ -18,13 +18,13 @@ endif()
 
 # The rooms, bottom up (docs/internals/architecture.md, chapter 2). A room's sources, tests and fuzzers are found by their names;
 # which room may include which is checked by tools/tidy.py against tools/layers.txt.
-quorate_room(base LINK xxhash)
+quorate_room(base BUSY LINK xxhash)
 quorate_room(raft PURE DEPENDS base)
 quorate_room(paxos PURE DEPENDS base)
 quorate_room(tree PURE DEPENDS base LINK boost)
 quorate_room(wire PURE DEPENDS base raft paxos tree LINK zstd xxhash)
 quorate_room(replica PURE DEPENDS base raft tree wire LINK crypto)
-quorate_room(storage DEPENDS base raft paxos tree wire LINK fmt)
+quorate_room(storage BUSY DEPENDS base raft paxos tree wire LINK fmt)
 quorate_room(net TOGETHER DEPENDS base)
 quorate_room(client TOGETHER DEPENDS base net wire LINK json threads)
 target_include_directories(quorate_client PUBLIC ${CMAKE_SOURCE_DIR}/include)
@@ -32,7 +32,7 @@ if(BUILD_TESTING)
   target_link_libraries(client_testing PUBLIC quorate_replica)  # Its tests run against the server's core.
 endif()
 quorate_room(admin TOGETHER DEPENDS base LINK fmt)
-quorate_room(sim TOGETHER DEPENDS base raft paxos tree wire replica storage client LINK boost)
+quorate_room(sim BUSY TOGETHER DEPENDS base raft paxos tree wire replica storage client LINK boost)
 # The exhaustive search of the Raft core, scope by scope (docs/internals/raft.md).
 add_executable(explore src/sim/search/main.cpp)
 target_link_libraries(explore PRIVATE quorate_sim)
@@ -43,6 +43,14 @@ target_link_libraries(quorate_cli PRIVATE PkgConfig::LIBEDIT OpenSSL::Crypto)
 set_target_properties(quorate_cli quorate_main PROPERTIES QUORATE_COLD ON)
 if(NOT QUORATE_SANITIZE)
   include(cmake/client_package.cmake)
+endif()
+
+# The client library as it is installed, for test/client.py. The sanitizer trees have no package, and link the module instead.
+if(BUILD_TESTING)
+  add_executable(client_live_test test/client/live_test.cpp)
+  target_link_libraries(client_live_test PRIVATE $<IF:$<TARGET_EXISTS:quorate_client_package>,quorate_client_package,quorate_client>
+    quorate_flags quorate_test_flags GTest::gtest_main)
+  target_precompile_headers(client_live_test REUSE_FROM quorate_prelude_test)
 endif()
 
 # Whole processes and real clients: registered in the release tree only, where the binary is the one that users get.

@@ -48,7 +48,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   set(CMAKE_CXX_FLAGS_RELEASE "")
 endif()
 if(QUORATE_SANITIZE)
-  target_compile_options(quorate_flags INTERFACE -fsanitize=${QUORATE_SANITIZE} -fno-sanitize-recover=all -O1 -g1)
+  # Optimizing instrumented code takes three times as long as compiling it, so only the modules that the tests keep busy get it.
+  target_compile_options(quorate_flags INTERFACE -fsanitize=${QUORATE_SANITIZE} -fno-sanitize-recover=all -g1
+    $<IF:$<BOOL:$<TARGET_PROPERTY:QUORATE_BUSY>>,-O1,-O0>)
   target_link_options(quorate_flags INTERFACE -fsanitize=${QUORATE_SANITIZE})
 endif()
 # For the tests' own code, which is half of all: they look for faults of the product, not for their own, and most of it

@@ -1,4 +1,4 @@
-# quorate_room(name [PURE] [TOGETHER] [BINARY binary] [TEST_PARTS n] [DEPENDS rooms...] [LINK libraries...])
+# quorate_room(name [PURE] [BUSY] [TOGETHER] [BINARY binary] [TEST_PARTS n] [DEPENDS rooms...] [LINK libraries...])
 #
 # A room is the folder src/name: every .cpp in it is part of the library quorate_name, except
 #   x_test.cpp   collected into the GoogleTest binary name_test,
@@ -7,12 +7,13 @@
 #   main.cpp     the binary's, where BINARY names one,
 #   testing/     what tests and benchmarks share: the library name_testing.
 # PURE rooms build without exceptions; their tests do not (GoogleTest needs none, but may use them).
+# BUSY: the tests spend their time in it, so the sanitizer trees optimize it, as they do every PURE module.
 # TOGETHER: its files are compiled several at a time in all trees. Not where one of them may be replaced by a broken one
 # (test/mutants, test/next); the trees of clang do it everywhere.
 # TEST_PARTS: CTest runs name_test in so many parts side by side, where its tests mostly wait.
 
 function(quorate_room name)
-  cmake_parse_arguments(ROOM "PURE;TOGETHER" "BINARY;TEST_PARTS" "DEPENDS;LINK" ${ARGN})
+  cmake_parse_arguments(ROOM "PURE;BUSY;TOGETHER" "BINARY;TEST_PARTS" "DEPENDS;LINK" ${ARGN})
   set(folder ${CMAKE_SOURCE_DIR}/src/${name})
   # Relative, so that the filters do not match the path of the checkout.
   file(GLOB_RECURSE sources RELATIVE ${folder} CONFIGURE_DEPENDS ${folder}/*.cpp)
@@ -39,9 +40,14 @@ function(quorate_room name)
     if(ROOM_TOGETHER OR QUORATE_SANITIZE)
       quorate_unite(quorate_${name})
     endif()
+    if(ROOM_PURE OR ROOM_BUSY)
+      set_target_properties(quorate_${name} PROPERTIES QUORATE_BUSY ON)
+    endif()
     if(ROOM_PURE)
       target_compile_options(quorate_${name} PRIVATE -fno-exceptions)
       target_precompile_headers(quorate_${name} REUSE_FROM quorate_prelude_pure)
+    elseif(ROOM_BUSY)
+      target_precompile_headers(quorate_${name} REUSE_FROM quorate_prelude_busy)
     else()
       target_precompile_headers(quorate_${name} REUSE_FROM quorate_prelude)
     endif()

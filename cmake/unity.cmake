@@ -1,7 +1,6 @@
-# Files of a room are compiled together, so many at a time: what they include is read once for all of them, which is most
-# of the work. In the tree that is worked in they are few, so that changing one does not keep anybody waiting; the trees of
-# clang are only tested. Files whose local names another one of the room has too go alone. That every file stands alone is
-# shown by the debug tree (./check --long headers).
+# Unity builds: the files of a folder are compiled in batches, because reading their headers is most of the work. All presets
+# use the same batches. A file whose local names collide with another file's is compiled alone. The debug tree shows that every
+# file compiles by itself (./check --long headers).
 
 set(QUORATE_TOGETHER 1 CACHE STRING "Compile so many files of a room at a time")
 
@@ -21,18 +20,29 @@ set(QUORATE_ALONE
   server/peers/peer_dialing server/startup/survivor server/clients/client_loop server/peers/peer_list_test cli/up/probe
   server/startup/rejoin_stage server/startup/founding_lane server/peers/peer_arrivals cli/up/terminal)
 
+# A batch stays within one folder, so that a new file regroups only its neighbors.
 function(quorate_unite target)
-  if(QUORATE_TOGETHER GREATER 1)
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${QUORATE_TOGETHER})
+  if(NOT QUORATE_TOGETHER GREATER 1)
+    return()
   endif()
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+  get_target_property(sources ${target} SOURCES)
+  list(REMOVE_ITEM sources ${QUORATE_ALONE})
+  foreach(source ${sources})
+    cmake_path(GET source PARENT_PATH folder)
+    cmake_path(GET folder FILENAME folder)
+    list(APPEND seen_${folder} ${source})
+    list(LENGTH seen_${folder} count)
+    math(EXPR batch "(${count} - 1) / ${QUORATE_TOGETHER}")
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder}_${batch})
+  endforeach()
 endfunction()
 
 list(TRANSFORM QUORATE_ALONE PREPEND ${CMAKE_SOURCE_DIR}/src/)
 list(TRANSFORM QUORATE_ALONE APPEND .cpp)
-set_source_files_properties(${QUORATE_ALONE} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # These tests spend their time in their own code, and take many times as long without optimization.
-if(CMAKE_BUILD_TYPE STREQUAL "Release")
+if(CMAKE_BUILD_TYPE STREQUAL "Release" OR QUORATE_SANITIZE)
   set(busy_tests paxos/decree_search_test raft/testing/cluster raft/reference_test)
   list(TRANSFORM busy_tests REPLACE ".+" "${CMAKE_SOURCE_DIR}/src/\\0.cpp")
   set_source_files_properties(${busy_tests} PROPERTIES COMPILE_OPTIONS -O1 SKIP_PRECOMPILE_HEADERS ON)

@@ -2,9 +2,6 @@
 # They need Debian's python3 with python3-kazoo, zookeeper, libzookeeper-mt-dev and a C compiler.
 
 function(quorate_process_test name label timeout)
-  if(NOT TARGET quorate OR NOT EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
-    return()
-  endif()
   add_test(NAME process_${label}
     COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py --quorate $<TARGET_FILE:quorate> ${ARGN})
   # They mostly wait, so some may run at a time, but for those below.
@@ -57,8 +54,6 @@ quorate_process_test(bench_smoke bench 240)
 quorate_process_test(landings landings 120)
 
 # The client library as it is installed, against Quorate and against ZooKeeper.
-add_executable(client_live_test client/live_test.cpp)
-target_link_libraries(client_live_test PRIVATE Quorate::client quorate_flags quorate_test_flags GTest::gtest_main)
 quorate_process_test(client client 400 --tests $<TARGET_FILE:client_live_test>)
 quorate_process_test(client client_zookeeper 600 --tests $<TARGET_FILE:client_live_test> --zookeeper)
 
