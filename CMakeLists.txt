@@ -26,7 +26,8 @@ quorate_room(wire PURE DEPENDS base raft paxos tree LINK zstd xxhash)
 quorate_room(replica PURE DEPENDS base raft tree wire LINK crypto)
 quorate_room(storage BUSY DEPENDS base raft paxos tree wire LINK fmt)
 quorate_room(net TOGETHER DEPENDS base)
-quorate_room(client TOGETHER DEPENDS base net wire LINK json threads)
+quorate_room(auth DEPENDS base LINK crypto)
+quorate_room(client TOGETHER DEPENDS base net auth wire LINK json threads)
 target_include_directories(quorate_client PUBLIC ${CMAKE_SOURCE_DIR}/include)
 if(BUILD_TESTING)
   target_link_libraries(client_testing PUBLIC quorate_replica)  # Its tests run against the server's core.
@@ -36,7 +37,7 @@ quorate_room(sim BUSY TOGETHER DEPENDS base raft paxos tree wire replica storage
 # The exhaustive search of the Raft core, scope by scope (docs/internals/raft.md).
 add_executable(explore src/sim/search/main.cpp)
 target_link_libraries(explore PRIVATE quorate_sim)
-quorate_room(server TOGETHER TEST_PARTS 4 DEPENDS base wire replica storage net admin LINK spdlog threads)
+quorate_room(server TOGETHER TEST_PARTS 4 DEPENDS base wire replica storage net auth admin LINK spdlog threads)
 target_include_directories(quorate_server PRIVATE ${CMAKE_BINARY_DIR}/generated)
 quorate_room(cli TOGETHER DEPENDS base wire storage net client admin sim server LINK spdlog cli11 json threads BINARY quorate)
 target_link_libraries(quorate_cli PRIVATE PkgConfig::LIBEDIT OpenSSL::Crypto)

@@ -234,6 +234,11 @@ def words():
         yield name.encode() + b"\1\2\3\4\5\6\7\10" + b"/a/b\0" * 20
 
 
+def jaas_files() -> list[bytes]:
+    return [b'Server { // users\n a.b.DigestLoginModule required user_bob="p\\"w\\101" /* c */ user_ann=x; };\n',
+            b'Client { Krb5LoginModule optional useKeyTab=true keyTab="${user.home}${/}k" a="${{b}}"; };\n"B" {};']
+
+
 SEEDS = {
     "wire_request_fuzz": requests,
     "wire_command_fuzz": commands,
@@ -243,6 +248,7 @@ SEEDS = {
     "client_reply_fuzz": replies,
     "replica_front_fuzz": scripts,
     "sim_recovery_fuzz": directories,
+    "auth_jaas_fuzz": jaas_files,
     "server_config_fuzz": configurations,
     "admin_four_letter_words_fuzz": words,
 }

@@ -1,0 +1,29 @@
+// Any text is parsed or refused with a line number, and any text survives as a quoted value.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "auth/jaas.hpp"
+#include "base/ensure.hpp"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace quorate;
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  if (size > auth::jaas_bytes_max / 4) {
+    return 0;
+  }
+  const Result<auth::JaasFile> file = auth::parse_jaas(text, {{"user.home", "/home/bob"}});
+  ensure(file || file.error().message.starts_with("line "), "an error names its line");
+  if (text.contains("${")) {
+    return 0;
+  }
+  std::string quoted;
+  for (const char c : text) {
+    quoted.append(c == '"' || c == '\\' || c == '\n' || c == '\r' ? "\\" : "").push_back(c);
+  }
+  const Result<auth::JaasFile> again = auth::parse_jaas("S { M required v=\"" + quoted + "\"; };");
+  ensure(again && again->sections[0].modules[0].option("v") == text, "a quoted value is read as it was written");
+  return 0;
+}
