@@ -2,4 +2,5 @@
 
 include(CMakeFindDependencyMacro)
 find_dependency(Threads)
+find_dependency(OpenSSL 3.0)
 include(${CMAKE_CURRENT_LIST_DIR}/QuorateTargets.cmake)

@@ -239,7 +239,12 @@ def jaas_files() -> list[bytes]:
             b'Client { Krb5LoginModule optional useKeyTab=true keyTab="${user.home}${/}k" a="${{b}}"; };\n"B" {};']
 
 
+def java_stores() -> list[bytes]:
+    return [path.read_bytes() for path in sorted((ROOT / "src/auth/testdata").glob("*.jks"))]
+
+
 SEEDS = {
+    "auth_jks_fuzz": java_stores,
     "wire_request_fuzz": requests,
     "wire_command_fuzz": commands,
     "wire_log_fuzz": logs,

@@ -30,6 +30,7 @@ CHECKED_PAGES = [
     "docs/operations.md",
     "docs/performance.md",
     "docs/reads.md",
+    "docs/security.md",
     "docs/settings.md",
     "docs/internals/architecture.md",
     "docs/internals/cost-model.md",

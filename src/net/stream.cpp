@@ -52,9 +52,9 @@ Result<void> Stream::connect_outcome() const {
   return {};
 }
 
-Transfer Stream::read(std::span<char> into) {
+Transfer read_socket(int socket, std::span<char> into) {
   for (;;) {
-    const ssize_t got = ::recv(number(), into.data(), into.size(), 0);
+    const ssize_t got = ::recv(socket, into.data(), into.size(), 0);
     if (got > 0) {
       const auto bytes = static_cast<std::size_t>(got);
       return Transfer{.bytes = bytes, .blocked = bytes < into.size()};
@@ -69,10 +69,10 @@ Transfer Stream::read(std::span<char> into) {
   }
 }
 
-Transfer Stream::send(ByteView bytes) {
+Transfer send_socket(int socket, ByteView bytes) {
   Transfer done;
   while (done.bytes < bytes.size()) {
-    const ssize_t sent = ::send(number(), bytes.data() + done.bytes, bytes.size() - done.bytes, MSG_NOSIGNAL);
+    const ssize_t sent = ::send(socket, bytes.data() + done.bytes, bytes.size() - done.bytes, MSG_NOSIGNAL);
     if (sent >= 0) {
       done.bytes += static_cast<std::size_t>(sent);
     } else if (would_block(errno)) {
@@ -88,7 +88,18 @@ Transfer Stream::send(ByteView bytes) {
   return done;
 }
 
+Transfer Stream::read(std::span<char> into) {
+  return layer_ ? layer_->read(number(), into) : read_socket(number(), into);
+}
+
+Transfer Stream::send(ByteView bytes) {
+  return layer_ ? layer_->send(number(), std::span(&bytes, 1)) : send_socket(number(), bytes);
+}
+
 Transfer Stream::send(std::span<const ByteView> pieces) {
+  if (layer_) {
+    return layer_->send(number(), pieces);
+  }
   std::array<iovec, 64> vectors;
   std::size_t count = 0;
   std::size_t wanted = 0;
@@ -110,6 +121,9 @@ Transfer Stream::send(std::span<const ByteView> pieces) {
 }
 
 void Stream::finish() {
+  if (layer_) {
+    layer_->finish(number());
+  }
   (void)::shutdown(number(), SHUT_WR);
 }
 
@@ -121,7 +135,9 @@ void Stream::abort() {
 
 std::uint64_t Stream::unacknowledged() const {
   int bytes = 0;
-  return ::ioctl(descriptor_.number(), SIOCOUTQ, &bytes) == 0 ? static_cast<std::uint64_t>(bytes) : 0;
+  const std::uint64_t in_socket =
+      ::ioctl(descriptor_.number(), SIOCOUTQ, &bytes) == 0 ? static_cast<std::uint64_t>(bytes) : 0;
+  return layer_ ? layer_->unacknowledged(in_socket) : in_socket;
 }
 
 Address Stream::local_address() const {

@@ -1,9 +1,10 @@
 #pragma once
 
-// A non-blocking TCP connection with TCP_NODELAY.
+// A non-blocking TCP connection with TCP_NODELAY, in plaintext or under TLS (net/tls/session.hpp).
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 
 #include "base/bytes.hpp"
@@ -22,6 +23,22 @@ struct Transfer {
   bool timed_out = false;  // It broke because what was sent did not arrive (give_up_after()).
 };
 
+// What Stream::read() and Stream::send() do in plaintext.
+Transfer read_socket(int socket, std::span<char> into);
+Transfer send_socket(int socket, ByteView bytes);
+
+// Stands between a stream and its socket, to encrypt. All counts that it returns are of plaintext. Its user has two
+// duties: to read again, without waiting for the poller, after any read that is not `blocked`, even one of no bytes;
+// and to offer what send() did not take again, unchanged, because it may be encrypted already.
+class StreamLayer {
+ public:
+  virtual ~StreamLayer() = default;
+  virtual Transfer read(int socket, std::span<char> into) = 0;
+  virtual Transfer send(int socket, std::span<const ByteView> pieces) = 0;
+  virtual void finish(int socket) = 0;
+  [[nodiscard]] virtual std::uint64_t unacknowledged(std::uint64_t in_socket) const = 0;
+};
+
 class Stream {
  public:
   Stream() = default;
@@ -31,7 +48,7 @@ class Stream {
   static Result<Stream> connect(const Address& address);
   [[nodiscard]] Result<void> connect_outcome() const;
 
-  // One system call. A read that did not fill `into` has emptied the socket, so `blocked` is set with it.
+  // One system call. In plaintext, a read that did not fill `into` has emptied the socket, so `blocked` is set with it.
   Transfer read(std::span<char> into);
   // One system call in the usual case.
   Transfer send(ByteView bytes);
@@ -42,7 +59,14 @@ class Stream {
   void finish();
   // Closes with a reset: the other side learns at once, and nothing lingers here.
   void abort();
-  void close() { descriptor_.reset(); }
+  void close() {
+    layer_.reset();
+    descriptor_.reset();
+  }
+
+  void set_layer(std::unique_ptr<StreamLayer> layer) { layer_ = std::move(layer); }
+  [[nodiscard]] StreamLayer* layer() const { return layer_.get(); }
+  [[nodiscard]] bool is_encrypted() const { return layer_ != nullptr; }
 
   [[nodiscard]] int number() const { return descriptor_.number(); }
   [[nodiscard]] bool is_open() const { return descriptor_.is_open(); }
@@ -57,6 +81,7 @@ class Stream {
 
  private:
   Descriptor descriptor_;
+  std::unique_ptr<StreamLayer> layer_;
 };
 
 }  // namespace quorate::net

@@ -403,16 +403,6 @@ TEST(config, a_setting_that_has_no_meaning_here_is_named) {
 
 // Operations 1.8, 1.9: every key has its own line in the table, so that a slip is not taken for a setting.
 TEST(config, what_comes_later_says_so_by_name) {
-  for (const char* line : {"ssl.keyStore.location=/k", "ssl.keyStore.password=secret", "ssl.trustStore.type=PEM",
-                           "ssl.clientAuth=none", "ssl.enabledProtocols=TLSv1.3", "ssl.quorum.keyStore.location=/k",
-                           "ssl.quorum.crl=true", "ssl.handshakeDetectionTimeoutMillis=7", "secureClientPort=2281"}) {
-    const ConfigReading reading = read_more(line);
-    EXPECT_TRUE(reading.is_usable()) << line;
-    EXPECT_EQ(complaints(reading).size(), 1U) << line;
-    EXPECT_NE(join(complaints(reading)).find("has no effect in this version: TLS "), std::string::npos)
-        << join(complaints(reading));
-    EXPECT_EQ(join(complaints(reading)).find("secret"), std::string::npos);
-  }
   for (const char* line :
        {"admin.httpVersion=12", "admin.portUnification=true", "admin.rateLimiterIntervalInMS=1", "admin.idleTimeout=1",
         "metricsProvider.className=x", "quorum.auth.kerberos.servicePrincipal=x",

@@ -1,5 +1,6 @@
 #include "server/process/signals.hpp"
 
+#include <atomic>
 #include <csignal>
 #include <pthread.h>
 #include <sys/signalfd.h>
@@ -10,6 +11,14 @@
 
 namespace quorate::server {
 
+namespace {
+std::atomic<std::uint64_t> hangups_taken{0};
+}  // namespace
+
+std::uint64_t hangup_count() {
+  return hangups_taken.load();
+}
+
 Signals::Signals() {
   (void)std::signal(SIGPIPE, SIG_IGN);
   (void)std::signal(SIGHUP, SIG_IGN);
@@ -19,6 +28,7 @@ Signals::Signals() {
   ::sigemptyset(&wanted);
   ::sigaddset(&wanted, SIGTERM);
   ::sigaddset(&wanted, SIGINT);
+  ::sigaddset(&wanted, SIGHUP);  // A blocked signal is queued although it is ignored.
   (void)::pthread_sigmask(SIG_BLOCK, &wanted, nullptr);
   events_ = net::Descriptor(::signalfd(-1, &wanted, SFD_CLOEXEC | SFD_NONBLOCK));
   ensure(events_.is_open(), "a start takes the few descriptors it needs before clients can");
@@ -26,11 +36,14 @@ Signals::Signals() {
 
 bool Signals::take_stop() {
   signalfd_siginfo information{};
-  if (::read(events_.number(), &information, sizeof(information)) != static_cast<ssize_t>(sizeof(information))) {
-    return false;
+  while (::read(events_.number(), &information, sizeof(information)) == static_cast<ssize_t>(sizeof(information))) {
+    if (information.ssi_signo != SIGHUP) {
+      notify_service_manager("STOPPING=1");
+      return true;
+    }
+    ++hangups_taken;
   }
-  notify_service_manager("STOPPING=1");
-  return true;
+  return false;
 }
 
 }  // namespace quorate::server

@@ -1,10 +1,15 @@
 #pragma once
 
-// Signals as input of the loop: SIGTERM and SIGINT ask for a stop; SIGPIPE and SIGHUP mean nothing here.
+// Signals as input of the loop: SIGTERM and SIGINT ask for a stop; SIGHUP is counted; SIGPIPE means nothing here.
+
+#include <cstdint>
 
 #include "net/descriptor.hpp"
 
 namespace quorate::server {
+
+// How often Signals::take_stop() has met SIGHUP, which asks for a reload of certificates. Any thread may call it.
+std::uint64_t hangup_count();
 
 class Signals {
  public:

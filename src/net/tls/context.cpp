@@ -1,0 +1,276 @@
+#include "net/tls/context.hpp"
+
+#include <algorithm>
+#include <array>
+#include <ctime>
+#include <openssl/err.h>
+#include <openssl/hmac.h>
+#include <openssl/pem.h>
+#include <openssl/ssl.h>
+
+#include "base/ensure.hpp"
+
+namespace quorate::net::tls {
+
+namespace {
+
+// The one suite used with pre-shared keys: a key belongs to one hash function.
+constexpr const char* pre_shared_key_suite = "TLS_AES_128_GCM_SHA256";
+constexpr std::array<unsigned char, 2> pre_shared_key_suite_id{0x13, 0x01};
+constexpr std::string_view session_context = "quorate";  // OpenSSL takes a pre-shared key for a session to resume.
+constexpr long certificate_chain_bytes_max = 64L << 10;
+
+const unsigned char* octets_of(std::string_view text) {
+  return reinterpret_cast<const unsigned char*>(text.data());
+}
+
+std::string hmac_of(std::string_view secret, std::string_view label) {
+  std::string mac(32, '\0');
+  ensure(::HMAC(::EVP_sha256(), secret.data(), static_cast<int>(secret.size()), octets_of(label), label.size(),
+                reinterpret_cast<unsigned char*>(mac.data()), nullptr) != nullptr,
+         "OpenSSL has HMAC-SHA256");
+  return mac;
+}
+
+int version_of(std::string_view protocol) {
+  if (protocol == "TLSv1.2") {
+    return TLS1_2_VERSION;
+  }
+  return protocol == "TLSv1.3" ? TLS1_3_VERSION : 0;
+}
+
+// Java begins the names of the oldest suites with SSL_, where the IANA has TLS_.
+std::string iana_name_of(std::string_view java_name) {
+  return java_name.starts_with("SSL_") ? "TLS_" + std::string(java_name.substr(4)) : std::string(java_name);
+}
+
+// Null if there is none, or if it does not both encrypt and authenticate.
+const char* openssl_name_of(std::string_view java_name) {
+  const char* name = ::OPENSSL_cipher_name(iana_name_of(java_name).c_str());
+  return std::string_view(name) == "(NONE)" || java_name.contains("_NULL_") || java_name.contains("_anon_") ? nullptr
+                                                                                                            : name;
+}
+
+Result<void> limit_protocols(SSL_CTX* context, const Options& options) {
+  const auto allows = [&options](std::string_view protocol) {
+    return options.protocols.empty() || std::ranges::find(options.protocols, protocol) != options.protocols.end();
+  };
+  bool has_12 = allows("TLSv1.2");
+  bool has_13 = allows("TLSv1.3");
+  if (!options.pre_shared_keys.empty()) {
+    has_12 = false;
+    has_13 = has_13 && ::SSL_CTX_set_ciphersuites(context, pre_shared_key_suite) == 1;
+  } else if (!options.cipher_suites.empty()) {
+    std::string suites_12;
+    std::string suites_13;
+    for (const std::string& suite : options.cipher_suites) {
+      if (const char* name = openssl_name_of(suite); name != nullptr) {
+        std::string& list = suite.contains("_WITH_") ? suites_12 : suites_13;
+        list.append(list.empty() ? "" : ":").append(name);
+      }
+    }
+    has_12 = has_12 && !suites_12.empty() && ::SSL_CTX_set_cipher_list(context, suites_12.c_str()) == 1;
+    has_13 = has_13 && !suites_13.empty() && ::SSL_CTX_set_ciphersuites(context, suites_13.c_str()) == 1;
+  }
+  ::ERR_clear_error();
+  if (!has_12 && !has_13) {
+    return failure(ErrorCode::invalid, "none of the cipher suites can be used with the enabled protocols");
+  }
+  (void)SSL_CTX_set_min_proto_version(context, has_12 ? TLS1_2_VERSION : TLS1_3_VERSION);
+  (void)SSL_CTX_set_max_proto_version(context, has_13 ? TLS1_3_VERSION : TLS1_2_VERSION);
+  return {};
+}
+
+SSL_SESSION* session_with(SSL* ssl, const PreSharedKey& key) {
+  SSL_SESSION* session = ::SSL_SESSION_new();
+  if (session != nullptr &&
+      (::SSL_SESSION_set1_master_key(session, octets_of(key.key), key.key.size()) != 1 ||
+       ::SSL_SESSION_set_cipher(session, ::SSL_CIPHER_find(ssl, pre_shared_key_suite_id.data())) != 1 ||
+       ::SSL_SESSION_set1_id_context(session, octets_of(session_context), session_context.size()) != 1 ||
+       ::SSL_SESSION_set_protocol_version(session, TLS1_3_VERSION) != 1)) {
+    ::SSL_SESSION_free(session);
+    return nullptr;
+  }
+  return session;
+}
+
+const std::vector<PreSharedKey>& keys_of(const SSL* ssl) {
+  return static_cast<const Context*>(SSL_CTX_get_app_data(::SSL_get_SSL_CTX(ssl)))->pre_shared_keys();
+}
+
+// Both callbacks leave the key that they chose as the connection's application data, for established().
+int offer_key(SSL* ssl, const EVP_MD* /*hash*/, const unsigned char** identity, std::size_t* identity_bytes,
+              SSL_SESSION** session) {
+  const PreSharedKey& key = keys_of(ssl).front();
+  *identity = octets_of(key.identity);
+  *identity_bytes = key.identity.size();
+  *session = session_with(ssl, key);
+  (void)::SSL_set_ex_data(ssl, 0, const_cast<PreSharedKey*>(&key));
+  return *session != nullptr ? 1 : 0;
+}
+
+int find_key(SSL* ssl, const unsigned char* identity, std::size_t identity_bytes, SSL_SESSION** session) {
+  const std::vector<PreSharedKey>& keys = keys_of(ssl);
+  const std::string_view wanted(reinterpret_cast<const char*>(identity), identity_bytes);
+  const auto key = std::ranges::find(keys, wanted, &PreSharedKey::identity);
+  *session = nullptr;
+  if (key != keys.end()) {
+    *session = session_with(ssl, *key);
+    (void)::SSL_set_ex_data(ssl, 0, const_cast<PreSharedKey*>(&*key));
+  }
+  return 1;
+}
+
+int refuse_password(char* /*into*/, int /*size*/, int /*is_writing*/, void* /*argument*/) {
+  return -1;  // Without a callback, OpenSSL would ask on the terminal.
+}
+
+using PemSource = std::unique_ptr<BIO, decltype(&::BIO_free)>;
+PemSource pem_source(std::string_view pem) {
+  return {::BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), ::BIO_free};
+}
+
+// Calls `visit` with each certificate and each revocation list; stops with false when it returns false.
+template <class Visit>
+bool for_each_item(std::string_view pem, Visit visit) {
+  STACK_OF(X509_INFO)* items = ::PEM_X509_INFO_read_bio(pem_source(pem).get(), nullptr, refuse_password, nullptr);
+  bool is_good = items != nullptr;
+  for (int at = 0; is_good && at < sk_X509_INFO_num(items); ++at) {
+    is_good = visit(*sk_X509_INFO_value(items, at));
+  }
+  sk_X509_INFO_pop_free(items, ::X509_INFO_free);
+  return is_good;
+}
+
+void note_expiry(const X509* certificate, std::optional<std::int64_t>& earliest) {
+  std::tm time{};
+  if (::ASN1_TIME_to_tm(::X509_get0_notAfter(certificate), &time) == 1) {
+    const std::int64_t seconds = ::timegm(&time);
+    earliest = std::min(seconds, earliest.value_or(seconds));
+  }
+}
+
+}  // namespace
+
+std::string take_error() {
+  const unsigned long code = ::ERR_get_error();
+  ::ERR_clear_error();
+  const char* reason = ::ERR_reason_error_string(code);
+  return code != 0 && reason != nullptr ? reason : "unknown TLS error";
+}
+
+PreSharedKey derive_pre_shared_key(std::string_view secret) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  PreSharedKey derived{.identity = "quorate-", .key = hmac_of(secret, "quorate pre-shared key")};
+  for (const char byte : hmac_of(secret, "quorate pre-shared key identity").substr(0, 8)) {
+    derived.identity += digits[static_cast<unsigned char>(byte) >> 4U];
+    derived.identity += digits[static_cast<unsigned char>(byte) & 15U];
+  }
+  return derived;
+}
+
+bool is_supported_protocol(std::string_view java_name) {
+  return version_of(java_name) != 0;
+}
+
+bool is_supported_cipher_suite(std::string_view java_name) {
+  return openssl_name_of(java_name) != nullptr;
+}
+
+Result<ContextPtr> Context::create(const Options& options) {
+  ::ERR_clear_error();
+  const std::shared_ptr<Context> context(new Context);
+  SSL_CTX* native = context->native_ = ::SSL_CTX_new(::TLS_method());
+  if (native == nullptr) {
+    return failure(ErrorCode::io, "cannot initialise TLS: " + take_error());
+  }
+  (void)SSL_CTX_set_app_data(native, context.get());
+  // No resumption: every connection proves its certificate against the present trust store. The end of a connection
+  // without close_notify is an ordinary end, because the protocols above have their own framing.
+  (void)::SSL_CTX_set_options(native, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION |
+                                          SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_IGNORE_UNEXPECTED_EOF);
+  (void)SSL_CTX_set_session_cache_mode(native, SSL_SESS_CACHE_OFF);
+  (void)::SSL_CTX_set_num_tickets(native, 0);
+  (void)::SSL_CTX_set_session_id_context(native, octets_of(session_context), session_context.size());
+  (void)SSL_CTX_set_mode(native, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+  (void)SSL_CTX_set_max_cert_list(native, certificate_chain_bytes_max);
+  (void)SSL_CTX_set_dh_auto(native, 1);
+  context->client_auth_ = options.client_auth;
+  if (!options.pre_shared_keys.empty()) {
+    context->client_auth_ = ClientAuth::need;  // Or a client without the key could fall back to no proof at all.
+    context->pre_shared_keys_ = options.pre_shared_keys;
+    ::SSL_CTX_set_psk_use_session_callback(native, offer_key);
+    ::SSL_CTX_set_psk_find_session_callback(native, find_key);
+  }
+  Result<void> done = limit_protocols(native, options);
+  if (done && !options.key_pem.empty()) {
+    done = context->use_key(options.key_pem);
+  }
+  if (done) {
+    done = context->use_trust(options);
+  }
+  if (!done) {
+    return std::unexpected(done.error());
+  }
+  return ContextPtr(context);
+}
+
+Context::~Context() {
+  ::SSL_CTX_free(native_);
+}
+
+Result<void> Context::use_key(std::string_view pem) {
+  bool has_own = false;
+  const bool has_chain = for_each_item(pem, [this, &has_own](const X509_INFO& item) {
+    if (item.x509 == nullptr) {
+      return true;
+    }
+    note_expiry(item.x509, key_expiry_);
+    return std::exchange(has_own, true) ? SSL_CTX_add1_chain_cert(native_, item.x509) == 1
+                                        : ::SSL_CTX_use_certificate(native_, item.x509) == 1;
+  });
+  if (!has_chain || !has_own) {
+    return failure(ErrorCode::invalid,
+                   has_chain ? "the key has no certificate" : "the key's certificate cannot be used: " + take_error());
+  }
+  const std::unique_ptr<EVP_PKEY, decltype(&::EVP_PKEY_free)> key(
+      ::PEM_read_bio_PrivateKey(pem_source(pem).get(), nullptr, refuse_password, nullptr), ::EVP_PKEY_free);
+  if (!key || ::SSL_CTX_use_PrivateKey(native_, key.get()) != 1 || ::SSL_CTX_check_private_key(native_) != 1) {
+    return failure(ErrorCode::invalid, "the private key cannot be used: " + take_error());
+  }
+  return {};
+}
+
+Result<void> Context::use_trust(const Options& options) {
+  X509_STORE* store = ::SSL_CTX_get_cert_store(native_);
+  bool has_revocation_list = false;
+  if (!options.trust_pem.empty()) {
+    const bool is_good = for_each_item(options.trust_pem, [&](const X509_INFO& item) {
+      if (item.x509 != nullptr) {
+        note_expiry(item.x509, trust_expiry_);
+      }
+      has_revocation_list = has_revocation_list || item.crl != nullptr;
+      return (item.x509 == nullptr || ::X509_STORE_add_cert(store, item.x509) == 1) &&
+             (item.crl == nullptr || ::X509_STORE_add_crl(store, item.crl) == 1);
+    });
+    if (!is_good) {
+      return failure(ErrorCode::invalid, "the trusted certificates cannot be used: " + take_error());
+    }
+  } else if (options.pre_shared_keys.empty()) {
+    (void)::SSL_CTX_set_default_verify_paths(native_);
+  }
+  if (options.checks_revocation && !has_revocation_list) {
+    return failure(ErrorCode::invalid,
+                   "revocation checking needs a PEM trust store that contains the authorities' revocation lists; "
+                   "lists are not downloaded");
+  }
+  // As in Java, every certificate of the trust store is trusted, whether or not it is a root.
+  unsigned long flags = X509_V_FLAG_PARTIAL_CHAIN;
+  if (options.checks_revocation) {
+    flags |= X509_V_FLAG_CRL_CHECK;
+  }
+  (void)::X509_STORE_set_flags(store, flags);
+  return {};
+}
+
+}  // namespace quorate::net::tls

@@ -1,0 +1,43 @@
+#pragma once
+
+// One group of ZooKeeper's TLS keys: "ssl.*" for clients, "ssl.quorum.*" for peers and the admin server.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "auth/key_store.hpp"
+#include "base/result.hpp"
+#include "net/tls/context.hpp"
+
+namespace quorate::server {
+
+class GivenValues;
+struct Finding;
+
+struct TlsConfig {
+  std::string prefix;  // "ssl." or "ssl.quorum.", for messages.
+  auth::StoreFile key_store;
+  auth::StoreFile trust_store;  // Without one, the system's authorities are trusted.
+  net::tls::ClientAuth client_auth = net::tls::ClientAuth::need;
+  std::vector<std::string> protocols;
+  std::vector<std::string> cipher_suites;
+  bool checks_revocation = false;
+  bool verifies_server_host = true;   // hostnameVerification
+  bool verifies_client_host = false;  // clientHostnameVerification, which needs hostnameVerification too
+  bool reloads_on_change = true;      // Otherwise on SIGHUP only.
+  std::int32_t detection_timeout_ms = 5000;
+};
+
+// Reads the group that `needed_by` (the name of a setting that was given, such as "sslQuorum") turns on. Whatever
+// cannot be honoured is an error among the findings. Opens no file.
+TlsConfig read_tls_config(const std::string& prefix, const std::string& needed_by, const GivenValues& values,
+                          std::vector<Finding>& findings);
+
+// Reads the stores and makes a context of them. Errors name the setting and the file.
+Result<net::tls::ContextPtr> load_tls_context(const TlsConfig& config);
+
+// For load_config(): adds an error if load_tls_context() fails, and a warning if a certificate has expired.
+void check_tls_stores(const TlsConfig& config, std::vector<Finding>& findings);
+
+}  // namespace quorate::server

@@ -1,0 +1,63 @@
+#pragma once
+
+// A TLS context that follows its key store and trust store when they change, and on SIGHUP. A thread of its own reads
+// the files once a second, so that neither a slow file system nor the decryption of a store holds a loop. A store that
+// cannot be used is logged, and the last good context stays. Established connections are never affected.
+
+#include <condition_variable>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "base/result.hpp"
+#include "net/tls/context.hpp"
+#include "server/config/tls_config.hpp"
+
+namespace quorate::server {
+
+struct CertificateStatus {
+  std::string name;  // "client", "quorum" or "admin".
+  // When the first certificate of the store expires, in seconds since 1970.
+  std::optional<std::int64_t> key_store_expiry;
+  std::optional<std::int64_t> trust_store_expiry;
+  std::uint64_t reloads = 0;
+  std::uint64_t failed_reloads = 0;
+};
+
+class ReloadingContext {
+ public:
+  // Fails as load_tls_context() does. `name` appears in the log and in certificate_statuses().
+  static Result<std::unique_ptr<ReloadingContext>> open(std::string name, TlsConfig config);
+  ReloadingContext(const ReloadingContext&) = delete;
+  ReloadingContext& operator=(const ReloadingContext&) = delete;
+  ~ReloadingContext();
+
+  // The context for the next connection. Any thread may call these.
+  [[nodiscard]] net::tls::ContextPtr current() const;
+  [[nodiscard]] CertificateStatus status() const;
+  [[nodiscard]] const TlsConfig& config() const { return config_; }
+
+ private:
+  ReloadingContext(std::string name, TlsConfig config);
+  void watch(std::vector<auth::StoreContent> seen, std::uint64_t hangups);
+  void reload();
+
+  const std::string name_;
+  const TlsConfig config_;
+  mutable std::mutex mutex_;
+  std::condition_variable stop_;
+  net::tls::ContextPtr context_;
+  std::uint64_t reloads_ = 0;
+  std::uint64_t failed_reloads_ = 0;
+  bool is_stopping_ = false;
+  std::thread thread_;
+};
+
+// Of every ReloadingContext of the process, for the metrics. Any thread may call it.
+std::vector<CertificateStatus> certificate_statuses();
+
+}  // namespace quorate::server
