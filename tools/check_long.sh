@@ -100,8 +100,8 @@ long_mutants() { ninja -C build/release && python3 tools/mutants.py --table buil
 long_headers() { tools/check_headers.sh && tools/configure.sh debug strict && ninja -C build/debug quorate; }
 long_analyze() {
   tools/configure.sh asan-ubsan strict || return 1
-  QUORATE_TIDY_CHECKS='clang-analyzer-core.*,clang-analyzer-cplusplus.*,clang-analyzer-deadcode.*' \
-    tools/clang_tidy.sh build/asan-ubsan
+  python3 tools/lint.py --only-clang build/asan-ubsan \
+    --checks 'clang-analyzer-core.*,clang-analyzer-cplusplus.*,clang-analyzer-deadcode.*'
 }
 # Another commit's binary takes a tree of its own, which stays for the next time.
 long_upgrade() {

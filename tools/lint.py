@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs the standard linters on every file that tools/lint_exempt.txt does not list.
 
-flake8 checks Python, mypy checks Python that is not a test, shellcheck checks shell scripts, and clang-tidy checks C++
-tests, benchmarks and fuzzers (tools/clang_tidy.sh checks the product). The exit code is 1 if a linter objects.
+flake8 checks Python, mypy checks Python that is not a test, shellcheck checks shell scripts, and clang-tidy checks C++.
+The C++ of the product is never exempt. The exit code is 1 if a linter objects.
 """
 
 import argparse
@@ -17,7 +17,8 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 EXEMPT = "tools/lint_exempt.txt"
-CPP_TEST = re.compile(r"^src/.*(_(test|bench|fuzz)\.cpp|/testing/.*\.cpp)$")
+CPP = re.compile(r"^(src|test/client)/.*\.cpp$")
+CPP_TEST = re.compile(r".*(_(test|bench|fuzz)\.cpp|/testing/.*\.cpp)$")
 PYTHON_TEST = re.compile(r"^test/|_test\.py$")
 # Debian's interpreter, which sees Debian's flake8 and mypy whatever comes first on PATH.
 PYTHON = "/usr/bin/python3"
@@ -62,35 +63,46 @@ def lint_scripts(files: list[str]) -> bool:
     return all(results)
 
 
-def compiler_flags(tree: pathlib.Path) -> dict[pathlib.Path, list[str]]:
-    """The flags of each source file in a build tree, also of those that are compiled as part of a unity file."""
-    flags = {}
+def translation_units(tree: pathlib.Path) -> list[tuple[list[str], list[str]]]:
+    """The source files of each translation unit of a configured tree, relative to the root, and its compiler flags."""
+    units = []
     for entry in json.loads((tree / "compile_commands.json").read_text()):
-        words = shlex.split(entry["command"])
+        # Only the compiler that made a precompiled header can read it. The same header is also included as text.
+        words = shlex.split(re.sub(r"-Xclang -include-pch -Xclang \S+", "", entry["command"]))
         unit = pathlib.Path(entry["file"])
         parts = re.findall(r'^#include "(.+)"', unit.read_text(), re.M) if unit.parent.name == "Unity" else [unit]
-        flags.update({pathlib.Path(part).resolve(): words[1 : words.index("-o")] for part in parts})
-    return flags
+        names = [os.path.relpath(pathlib.Path(part).resolve(), ROOT) for part in parts]
+        units.append((names, words[1 : words.index("-o")]))
+    return units
 
 
-def lint_cpp_tests(files: list[str], tree: pathlib.Path) -> bool:
-    flags = compiler_flags(tree)
-    tests = [ROOT / name for name in files if CPP_TEST.match(name)]
-    # The sanitizer trees do not build benchmarks; a unit test's flags fit them.
-    default = next(words for path, words in flags.items() if path.name.endswith("_test.cpp"))
+def lint_cpp(files: list[str], new_files: list[str], tree: pathlib.Path, checks: str) -> bool:
+    """Runs clang-tidy on those of `files` that belong to the product or are new, in the batches of the build."""
+    new = set(new_files)
+    wanted = {name for name in files if CPP.match(name) and (name in new or not CPP_TEST.match(name))}
+    units = translation_units(tree)
+    # The sanitizer trees do not build benchmarks. The flags of the top module's tests fit them.
+    default: list[str] = next((flags for names, flags in units if re.match(r"src/cli/.*_test", names[0])), [])
+    units = [([name for name in names if name in wanted], flags) for names, flags in units]
+    unbuilt = wanted.difference(*(names for names, _ in units))
+    units = [unit for unit in units if unit[0]] + [([name], default) for name in sorted(unbuilt)]
+    test_headers = [name for name in new_files if "/testing/" in name and name.endswith(".hpp")]
 
-    def check(test: pathlib.Path) -> bool:
-        # Headers are reported only if they are new too; the product's headers are checked with the product.
-        headers = "|".join(re.escape(name) for name in files if "/testing/" in name and name.endswith(".hpp")) or "^$"
-        command = ["clang-tidy-19", "--quiet", f"--header-filter={headers}", str(test), "--", *flags.get(test, default)]
+    def check(unit: tuple[list[str], list[str]]) -> bool:
+        names, flags = unit
+        command = ["clang-tidy-22", "--quiet", f"--config-file={ROOT}/.clang-tidy", f"--checks={checks}"]
+        if CPP_TEST.match(names[0]):  # The product's headers are checked with the product.
+            command.append("--header-filter=" + "|".join(re.escape(name) for name in names + test_headers))
+        included = [word for name in names[:-1] for word in ("-Xclang", "-include", "-Xclang", str(ROOT / name))]
+        command += [str(ROOT / names[-1]), "--", *flags, *included, "-Wno-everything"]
         done = subprocess.run(command, cwd=tree, capture_output=True, text=True, check=False)
         if done.returncode != 0:
             print(done.stdout + done.stderr, flush=True)
         return done.returncode == 0
 
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        results = list(pool.map(check, tests))
-    print(f"lint: clang-tidy on {len(tests)} test files")
+        results = list(pool.map(check, units))
+    print(f"lint: clang-tidy on {len(wanted)} files")
     return all(results)
 
 
@@ -99,13 +111,18 @@ def main() -> int:
     which = parser.add_mutually_exclusive_group(required=True)
     which.add_argument("--no-clang", action="store_true", help="run flake8, mypy and shellcheck")
     which.add_argument("--only-clang", metavar="TREE", type=pathlib.Path, help="run clang-tidy with this tree's flags")
+    parser.add_argument("--checks", default="", help="clang-tidy checks to add to those of .clang-tidy")
+    parser.add_argument("files", nargs="*", help="check only these files")
     options = parser.parse_args()
 
     present, exempt = project_files(), exempt_files()
     for name in sorted(exempt - present):
         print(f"{EXEMPT}: {name} does not exist; if it has moved, write its new path there")
-    files = sorted(present - exempt)
-    is_clean = lint_scripts(files) if options.no_clang else lint_cpp_tests(files, options.only_clang.resolve())
+    files = sorted(present.intersection(options.files or present))
+    if options.no_clang:
+        is_clean = lint_scripts([name for name in files if name not in exempt])
+    else:
+        is_clean = lint_cpp(files, sorted(present - exempt), options.only_clang.resolve(), options.checks)
     return 0 if is_clean and exempt <= present else 1
 
 

@@ -9,7 +9,7 @@ run_packages=(g++ cmake make ninja-build pkg-config ccache
   libfmt-dev libspdlog-dev libcli11-dev libssl-dev libzstd-dev libxxhash-dev libedit-dev
   nlohmann-json3-dev libgtest-dev libgmock-dev libbenchmark-dev)
 quick_packages=(python3 python3-kazoo python3-cryptography gcc git procps util-linux e2fsprogs)
-strict_packages=(clang-19 clang-tidy-19 clang-format-19 libclang-rt-19-dev lld-19 llvm-19
+strict_packages=(clang-19 clang-tidy-22 clang-format-19 libclang-rt-19-dev lld-19 llvm-19
   flake8 mypy shellcheck zookeeper zookeeper-bin libzookeeper-mt-dev
   default-jdk-headless libcurator-client-java libcurator-framework-java libcurator-recipes-java
   dpkg-dev lintian mount systemd zsh)

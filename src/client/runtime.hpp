@@ -178,7 +178,7 @@ class Hosted {
   template <class T, class Start, class OnTimeout>
   zk::Result<T> wait(zk::Duration timeout, Start start, OnTimeout on_timeout) const {
     return runtime_->wait<T>(
-        timeout, [&](Session&, Finish<T> finish) { start(*machine_, std::move(finish)); },
+        timeout, [&](Session&, const Finish<T>& finish) { start(*machine_, finish); },
         [&](Session&) { on_timeout(*machine_); });
   }
   template <class T, class Start>

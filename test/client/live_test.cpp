@@ -374,6 +374,7 @@ TEST_F(Live, AsynchronousCallsOfManyThreadsCompleteInOrder) {
   std::vector<std::vector<std::int32_t>> versions(3);
   {
     std::vector<std::jthread> threads;
+    threads.reserve(versions.size());
     for (std::size_t number = 0; number < versions.size(); ++number) {
       threads.emplace_back([&, number] {
         const std::string path = "/" + std::to_string(number);

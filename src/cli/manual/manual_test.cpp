@@ -38,6 +38,7 @@ Command sample_commands() {
 std::string bash_offers(const std::string& words) {
   const std::string script = bash_completion(sample_commands()) + "COMP_WORDS=(tool " + words +
                              "); COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _tool; printf %s \"${COMPREPLY[*]}\"\n";
+  // NOLINTNEXTLINE(bugprone-command-processor): the shell is what the completions are tested in.
   std::FILE* const shell = ::popen(("bash 2>&1 <<'END'\n" + script + "END\n").c_str(), "r");
   if (shell == nullptr) {
     return "bash did not start";

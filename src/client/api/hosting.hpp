@@ -24,10 +24,10 @@ zk::Result<T> run_once(Runtime& runtime, zk::Duration timeout, Start start, cons
   Finish<T> kept;  // Without it, destroying the machine would end the wait as cancelled.
   zk::Result<T> result = runtime.wait<T>(
       timeout,
-      [&](Session& session, Finish<T> finish) {
+      [&](Session& session, const Finish<T>& finish) {
         kept = finish;
         machine = std::make_unique<Machine>(session, arguments...);
-        start(*machine, std::move(finish));
+        start(*machine, finish);
       },
       [&](Session&) { machine.reset(); });
   runtime.post([machine = std::move(machine), kept = std::move(kept)](Session&) {});

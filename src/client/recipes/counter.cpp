@@ -92,9 +92,9 @@ void Counter::read() {
       on_error(synced.error());
       return;
     }
-    scope_.get(path_, [this, on_error](zk::Result<zk::Data> data) {
+    scope_.get(path_, [this, on_error](const zk::Result<zk::Data>& data) {
       if (data || data.error().code == zk::Code::no_node) {
-        on_read(data ? std::optional(std::move(*data)) : std::nullopt);
+        on_read(data ? std::optional(*data) : std::nullopt);
       } else {
         on_error(data.error());
       }
