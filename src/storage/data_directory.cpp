@@ -407,12 +407,18 @@ Result<void> DataDirectory::write_slot() {
   return identity_file_->sync_data();  // Founding made the whole size durable.
 }
 
+// For what a start cannot work out from the older slot, should the newer one be damaged.
+Result<void> DataDirectory::write_both_slots() {
+  const Result<void> first = write_slot();
+  return first ? write_slot() : first;
+}
+
 Result<void> DataDirectory::record_newest_segment(std::uint64_t sequence) {
   if (slot_.newest_segment == sequence) {
     return {};
   }
   const std::uint64_t before = std::exchange(slot_.newest_segment, sequence);
-  Result<void> written = write_slot();
+  Result<void> written = write_both_slots();
   slot_.newest_segment = written ? sequence : before;
   return written;
 }
@@ -422,7 +428,7 @@ Result<void> DataDirectory::record_doubt(bool is_in_doubt) {
     return {};
   }
   slot_.is_in_doubt = is_in_doubt;
-  Result<void> written = write_slot();
+  Result<void> written = write_both_slots();
   slot_.is_in_doubt = written ? is_in_doubt : !is_in_doubt;
   return written;
 }

@@ -123,6 +123,7 @@ class DataDirectory {
   Result<void> load();
   [[nodiscard]] std::uint64_t birth() const;
   Result<void> write_slot();
+  Result<void> write_both_slots();
   Result<void> remove_leftovers();
   Result<void> remove_former_aside(const Paths& aside);
   Result<void> declare_damaged(const std::vector<std::string>& log_names);

@@ -393,6 +393,23 @@ TEST(StorageRecovery, a_newest_segment_that_was_cut_shorter_is_damage) {  // R-1
   }
 }
 
+TEST(StorageRecovery, a_lost_newest_segment_is_noticed_with_either_slot_of_the_identity) {  // R-117, I-107
+  Sample sample;
+  {
+    Life life{sample.disk, sample.promises, one_segment};
+    ASSERT_TRUE(life.start() && life.append(1, 10)) << life.complaint;
+  }
+  for (const std::uint64_t slot : {std::uint64_t{0}, std::uint64_t{4096}}) {
+    Sample damaged = sample;
+    damaged.disk.restart();
+    damaged.disk.corrupt("data/identity", slot + 20, 0x10);
+    ASSERT_TRUE(damaged.disk.remove("data/log/00000000000000000002.log"));
+    const auto recovery = look(damaged.disk);
+    ASSERT_TRUE(recovery) << recovery.error().message;
+    EXPECT_FALSE(recovery->may_start()) << slot;
+  }
+}
+
 TEST(StorageRecovery, an_identity_of_an_older_copy_repeats_no_start_counter) {
   Disk disk;
   Promises promises;
