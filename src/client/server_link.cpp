@@ -110,9 +110,24 @@ void ServerLink::enter(Phase phase, MonoTime now) {
   phase_ = phase;
   entered_at_ = now;
   last_heard_ = now;
+  gap_.reset();
+}
+
+std::optional<ServerLink::Gap> ServerLink::gap_before(MonoTime now) const {
+  const MonoTime covered_until = after(last_sent_, timeout_ / 4);
+  if (phase_ == Phase::serving && now > covered_until) {
+    return Gap{.covered_until = covered_until, .reported_at = after(now, timeout_ / 8)};
+  }
+  return gap_ && now < gap_->reported_at ? gap_ : std::nullopt;
+}
+
+MonoTime ServerLink::counts_from(MonoTime now) const {
+  const std::optional<Gap> gap = gap_before(now);
+  return gap ? gap->covered_until : now;
 }
 
 std::string& ServerLink::send(MonoTime now) {
+  gap_ = gap_before(now);
   last_sent_ = now;
   return output_;
 }

@@ -42,6 +42,10 @@ class ServerLink {
   void set_timeout(zk::Duration timeout) { timeout_ = timeout; }
   void heard(MonoTime now) { last_heard_ = now; }
   void heard_ping() { is_pinging_ = false; }
+  // From when a deadline may be counted if a sync that is sent now is answered (G-2). That is `now`, except just after
+  // a gap in sending: a follower answers at once but reports the session later, and may be cut off in between. The
+  // leader then knows only of the request before the gap.
+  [[nodiscard]] MonoTime counts_from(MonoTime now) const;
   // The buffer to append a frame to.
   std::string& send(MonoTime now);
   [[nodiscard]] ByteView output() const { return ByteView(output_).substr(output_sent_); }
@@ -58,6 +62,12 @@ class ServerLink {
   [[nodiscard]] const HostList& hosts() const { return hosts_; }
 
  private:
+  struct Gap {
+    MonoTime covered_until{};  // What the request before the gap is good for.
+    MonoTime reported_at{};    // When the server has reported the request after it.
+  };
+
+  [[nodiscard]] std::optional<Gap> gap_before(MonoTime now) const;
   [[nodiscard]] MonoTime ping_due() const;
   [[nodiscard]] MonoTime silence_limit() const;
   [[nodiscard]] zk::Duration pause_before_next_attempt();
@@ -74,6 +84,7 @@ class ServerLink {
   std::size_t failed_attempts_ = 0;
   MonoTime entered_at_{};  // The present phase.
   MonoTime last_sent_{};
+  std::optional<Gap> gap_;
   MonoTime last_heard_{};
   bool is_pinging_ = false;
 

@@ -172,7 +172,7 @@ void SessionCore::send_waiting() {
     } else if (request.opcode == wire::Opcode::remove_watches && !request.is_internal) {
       watches_.on_send_removal(request.server_path(), zk::WatchType{request.watch_argument()});
     }
-    calls_.send(std::move(request), now_, link_.send(now_));
+    calls_.send(std::move(request), link_.counts_from(now_), link_.send(now_));
     send_set_watches(std::move(sequel));
   }
 }

@@ -203,6 +203,20 @@ TEST_F(LockTest, APauseThatComesNearTheDeadlineGivesAWarning) {
   EXPECT_TRUE(a.holds());
 }
 
+// G-2: the follower that answers may be cut off before it tells the leader, who then counts from before the pause.
+TEST_F(LockTest, ASyncJustAfterAPauseExtendsTheDeadlineOnlyToWhatTheLeaderKnows) {
+  line_up(bed, a);
+  const MonoTime last_sent = bed.now();
+  a.client.pause();
+  bed.advance(zk::Duration(4500));
+  a.client.restore();
+  bed.advance(zk::Duration(100));
+  ASSERT_FALSE(a.deadlines.empty());
+  EXPECT_LT(a.deadlines.back().end_at, after_ms(last_sent, 10'000));
+  bed.advance(zk::Duration(2000));
+  EXPECT_GT(a.deadlines.back().end_at, after_ms(last_sent, 12'000));
+}
+
 // T-20: the leader may be about to expire the session, and a sync would be answered all the same.
 TEST_F(LockTest, AWaiterThatWasPausedForMostOfItsTimeoutResumesItsSessionBeforeItHolds) {
   line_up(bed, a, b);
