@@ -1,0 +1,106 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/ids.hpp"
+#include "net/http/limits.hpp"
+#include "net/http/message.hpp"
+#include "net/http/port.hpp"
+#include "net/http/request_parser.hpp"
+#include "net/stream.hpp"
+
+namespace quorate::net::http {
+
+// One client of a Service, from the TLS handshake to the close. It reads a request, waits for the response, writes it,
+// and only then looks at the next request. Every phase has a deadline.
+class Connection {
+ public:
+  // What a connection needs of its service. Responses and pieces come back through respond() and add_piece() in a later
+  // turn, never during these calls.
+  class Owner {
+   public:
+    virtual ~Owner() = default;
+    // False: the client has exceeded its request rate.
+    virtual bool admits(const Connection& connection) = 0;
+    virtual Responder responder_for(const Connection& connection) = 0;
+    virtual BodySink sink_for(const Connection& connection) = 0;
+    virtual void complain(const std::string& peer_host, std::string_view reason) = 0;
+  };
+
+  // `owner`, `port` and `limits` outlive the connection. The stream is watched for input and output, edge-triggered.
+  Connection(std::uint64_t id, Stream stream, std::string peer_host, const Port& port, const Limits& limits,
+             Owner& owner, MonoTime now);
+
+  // Does all that is possible without waiting. It is called for each report of the poller.
+  void advance(MonoTime now);
+  void respond(Response response, MonoTime now);
+  void add_piece(std::optional<std::string> piece, MonoTime now);
+  // The deadline has passed.
+  void time_out(MonoTime now);
+  // Closes at once. A reason is reported to the owner.
+  void drop(std::string_view reason = {});
+
+  [[nodiscard]] std::uint64_t id() const { return id_; }
+  [[nodiscard]] const std::string& peer_host() const { return peer_host_; }
+  [[nodiscard]] bool is_closed() const { return phase_ == Phase::closed; }
+  [[nodiscard]] MonoTime deadline() const { return deadline_; }
+  // When connections are scarce, the one with the lowest value is closed: no request before one in progress, then the
+  // longest in its phase.
+  [[nodiscard]] std::pair<int, MonoTime> worth() const;
+
+ private:
+  enum class Phase : std::uint8_t {
+    detecting,
+    handshaking,
+    idle,
+    reading,
+    handling,
+    writing,
+    awaiting_piece,
+    lingering,  // Input is discarded until the client closes: a reset could destroy the response on its way.
+    closed
+  };
+
+  void enter(Phase phase, std::int64_t timeout_ms);
+  // Each of these returns true if there is more to do now.
+  bool detect();
+  bool shake_hands();
+  bool read_request();
+  bool receive();
+  bool flush();
+  bool write_response();
+  bool linger();
+  void hand_over(RequestParser& parser);
+  void refuse(int status, const std::string& reason);
+  void begin_response(Response response);
+
+  const std::uint64_t id_;
+  Stream stream_;
+  const std::string peer_host_;
+  const Port& port_;
+  const Limits& limits_;
+  Owner& owner_;
+
+  Phase phase_;
+  MonoTime now_;
+  MonoTime entered_;
+  MonoTime deadline_;
+  std::string client_subject_;
+  std::string input_;
+  std::optional<RequestParser> parser_;  // From the first byte of a request.
+  bool keeps_alive_ = false;
+  bool wants_body_ = true;
+  bool uses_chunks_ = false;
+  std::string output_;
+  std::size_t sent_ = 0;  // Of output_.
+  std::function<void(BodySink)> body_stream_;
+  std::optional<std::uint64_t> body_bytes_left_;
+  std::size_t discarded_bytes_ = 0;
+};
+
+}  // namespace quorate::net::http

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <functional>
+
+#include "net/http/message.hpp"
+#include "net/tls/context.hpp"
+
+namespace quorate::net::http {
+
+// How the connections of one listening port are served.
+struct Port {
+  Handler handler;
+  std::function<tls::ContextPtr()> tls_context = {};  // Is asked for each connection. Empty: no TLS.
+  bool also_plaintext = false;                        // With TLS: the first byte decides.
+};
+
+}  // namespace quorate::net::http

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "net/http/limits.hpp"
+#include "net/http/message.hpp"
+
+namespace quorate::net::http {
+
+// Parses one HTTP/1.0 or 1.1 request incrementally, within the size limits. It does no I/O.
+class RequestParser {
+ public:
+  enum class Progress : std::uint8_t { incomplete, complete, refused };
+  struct Refusal {
+    int status = 400;
+    std::string reason;  // Never contains input.
+  };
+
+  explicit RequestParser(const Limits& limits);
+  ~RequestParser();
+  RequestParser(const RequestParser&) = delete;
+  RequestParser& operator=(const RequestParser&) = delete;
+
+  // Erases what it has parsed from the front of `input`. It may be called again only after `incomplete`.
+  Progress parse(std::string& input);
+  // True once, if the client waits for "100 Continue" before it sends the body.
+  [[nodiscard]] bool take_expectation();
+
+  // After `complete`.
+  [[nodiscard]] Request& request();
+  [[nodiscard]] bool keeps_alive() const;
+  [[nodiscard]] bool understands_chunks() const;
+  // After `refused`.
+  [[nodiscard]] const Refusal& refusal() const { return refusal_; }
+
+ private:
+  class Beast;
+  Progress refuse(int status, std::string reason);
+
+  Limits limits_;
+  std::unique_ptr<Beast> beast_;
+  std::size_t parsed_bytes_ = 0;
+  Refusal refusal_;
+};
+
+// "Not Found" for 404.
+[[nodiscard]] std::string_view reason_phrase(int status);
+
+}  // namespace quorate::net::http

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "net/http/message.hpp"
+
+namespace quorate::net::http {
+
+// Chooses the handler of a request by its path and method. Paths are opaque text: nothing is normalized, and no path is
+// mapped to a file.
+class Router {
+ public:
+  // A `path` that ends in '*' matches every path with that prefix. An exact match wins, then the longest prefix. A GET
+  // route also serves HEAD.
+  void add(std::string method, std::string path, Handler handler);
+
+  // Answers 404 if no route has the path, and 405 if none of those that have it takes the method.
+  void route(const Request& request, const Responder& responder) const;
+
+ private:
+  struct Route {
+    std::string method;
+    std::string path;
+    Handler handler;
+  };
+  std::vector<Route> routes_;
+};
+
+}  // namespace quorate::net::http

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string_view>
+
+#include "base/result.hpp"
+#include "net/http/limits.hpp"
+#include "net/http/port.hpp"
+#include "net/listener.hpp"
+
+namespace quorate::net::http {
+
+// An HTTP/1.1 server with keep-alive: one event loop for any number of ports. It runs on the thread that calls run(),
+// and so do all handlers and tasks. A connection has one request in progress at a time.
+class Service {
+ public:
+  using Task = std::move_only_function<void()>;
+  // Is told why a connection was closed for bad input or a limit.
+  using Complaint = std::function<void(std::string_view peer_host, std::string_view reason)>;
+
+  explicit Service(const Limits& limits = {}, Complaint complaint = {});
+  ~Service();
+  Service(const Service&) = delete;
+  Service& operator=(const Service&) = delete;
+
+  // These two are called before run() or on the service's thread. `listener` must be listening.
+  Result<void> serve(Listener listener, Port port);
+  void after(std::int64_t delay_ms, Task task);
+
+  // Returns after stop(), with all connections closed.
+  void run();
+
+  // These two may be called from any thread.
+  void post(Task task);
+  void stop();
+
+ private:
+  class Engine;
+  std::unique_ptr<Engine> engine_;
+};
+
+}  // namespace quorate::net::http
