@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <numeric>
 
 #include "base/ensure.hpp"
 
@@ -45,6 +46,20 @@ void Histogram::merge(const Histogram& other) {
   sum_ += other.sum_;
   minimum_ = std::min(minimum_, other.minimum_);
   maximum_ = std::max(maximum_, other.maximum_);
+}
+
+void Histogram::subtract(const Histogram& earlier) {
+  for (std::size_t i = 0; i < buckets; ++i) {
+    const std::uint64_t common = std::min(counts_[i], earlier.counts_[i]);
+    counts_[i] -= common;
+    count_ -= common;
+  }
+  sum_ -= std::min(sum_, earlier.sum_);
+}
+
+std::uint64_t Histogram::count_up_to(std::uint64_t value) const {
+  const auto end = static_cast<std::ptrdiff_t>(bucket_of(value)) + 1;
+  return std::accumulate(counts_.begin(), counts_.begin() + end, std::uint64_t{0});
 }
 
 void Histogram::reset() {

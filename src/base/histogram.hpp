@@ -12,6 +12,8 @@ class Histogram {
  public:
   void record(std::uint64_t value);
   void merge(const Histogram& other);
+  // Leaves what was recorded after the copy `earlier` was taken. The minimum and the maximum stay as they are.
+  void subtract(const Histogram& earlier);
   void reset();
 
   [[nodiscard]] std::uint64_t count() const { return count_; }
@@ -20,6 +22,8 @@ class Histogram {
   [[nodiscard]] std::uint64_t maximum() const { return maximum_; }
   // The smallest recorded bucket bound that at least the given share (0 to 1) of all values do not exceed; 0 if empty.
   [[nodiscard]] std::uint64_t percentile(double share) const;
+  // How many values lie in the bucket of `value` and below.
+  [[nodiscard]] std::uint64_t count_up_to(std::uint64_t value) const;
 
  private:
   static constexpr std::size_t sub_bits = 5;

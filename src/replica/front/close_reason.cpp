@@ -32,6 +32,7 @@ std::string_view describe(CloseReason reason) {
       "the server is refusing writes, so it cannot create or resume a session",
       "this server cannot serve the session now",
       "a leader is available again, which ends read-only sessions",
+      "an operator has set a degradation level that does not admit it",
       "this server is resyncing from the leader's snapshot",
   });
   static_assert(words.size() == close_reasons);

@@ -32,9 +32,10 @@ enum class CloseReason : std::uint8_t {
   writes_are_refused,    // No session can be made or resumed now: not serving, full disk, or too much under way.
   no_leader,             // For half of its session's timeout: it can go on at another server.
   leader_is_back,        // A client that was served without one can have all again (protocol 8.7).
+  degraded,              // The degradation level does not admit it.
   state_replaced,        // By a peer's snapshot: the client looks again at what it watches.
 };
-inline constexpr std::size_t close_reasons = 24;
+inline constexpr std::size_t close_reasons = 25;
 
 // "its session expired": ends the sentence "connection closed: ".
 [[nodiscard]] std::string_view describe(CloseReason reason);

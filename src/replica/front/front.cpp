@@ -314,6 +314,13 @@ void Front::set_leader_contact(MonoTime at, MonoTime while_flushing) {
   state_->flushing_contact = while_flushing;
 }
 
+void Front::set_degradation(Degradation level) {
+  state_->degradation = level;
+  if (level == Degradation::drained) {
+    state_->close_all_clients(CloseReason::degraded);
+  }
+}
+
 void Front::take_actions(std::vector<Action>& into) {
   into.clear();
   for (const std::uint32_t slot : state_->actions) {

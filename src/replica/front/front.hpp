@@ -26,6 +26,7 @@
 #include "replica/front/barriers.hpp"
 #include "replica/front/close_reason.hpp"
 #include "replica/front/connection_throttle.hpp"
+#include "replica/front/degradation.hpp"
 #include "replica/front/front_stats.hpp"
 #include "replica/front/read_level.hpp"
 #include "tree/tree.hpp"
@@ -145,6 +146,8 @@ class Front {
   void set_leader_contact(MonoTime at, MonoTime while_flushing = {});
   // There has been none for long enough that clients who asked for it are served without (serves_read_only).
   [[nodiscard]] bool is_read_only() const;
+  // Restricts service from now on. Writes that are in flight are not affected.
+  void set_degradation(Degradation level);
 
   // What the shell does next: send, close (after sending what is queued), stop or go on reading.
   struct Action {

@@ -55,7 +55,7 @@ struct Front::State {
   void answer_left_reads(Connection& connection, tree::Status refusal);
   Unanswered pop_unanswered(Connection& connection);
   void close_session_holder(SessionId session, CloseReason reason, std::optional<std::uint32_t> but_generation);
-  void close_all_clients();
+  void close_all_clients(CloseReason reason);
   void begin_close(Connection& connection, CloseReason reason);
   void release_input(Connection& connection);
   void forget_unanswered(Connection& connection);
@@ -201,6 +201,7 @@ struct Front::State {
   tree::Tree* tree;
   tree::WatchTable watches;
   FrontStats stats;
+  Degradation degradation = Degradation::normal;
   MonoTime now{};
   static constexpr std::int64_t pause_us = 1'000'000;
   MonoTime last_serve{};   // When serve() was called last.

@@ -75,6 +75,10 @@ bool Front::State::handle_connect(Connection& connection, ByteView frame) {
     malformed(connection, CloseReason::malformed_handshake);
     return true;
   }
+  if (degradation >= (wanted->session == SessionId{} ? Degradation::no_new_sessions : Degradation::drained)) {
+    begin_close(connection, CloseReason::degraded);  // Without a reply, so that the client tries another server.
+    return true;
+  }
   connection.timeout_ms = negotiate(wanted->timeout_ms);
   if (is_read_only() && wanted->read_only.value_or(false)) {
     begin_read_only(connection, *wanted);

@@ -56,7 +56,7 @@ void Front::State::deliver(const MailItem& item, ByteView bytes) {
       close_session_holder(item.session, CloseReason::session_moved, item.generation);
       return;
     case MailItem::Kind::state_replaced:
-      close_all_clients();
+      close_all_clients(CloseReason::state_replaced);
       return;
     default:
       break;
@@ -213,10 +213,10 @@ void Front::State::close_session_holder(SessionId session, CloseReason reason,
 }
 
 // What they watch may have changed without an event, and what they wait for has no answer any more.
-void Front::State::close_all_clients() {
+void Front::State::close_all_clients(CloseReason reason) {
   for (const auto& connection : connections) {
     if (connection->phase == Phase::serving || connection->phase == Phase::connecting) {
-      begin_close(*connection, CloseReason::state_replaced);
+      begin_close(*connection, reason);
     }
   }
 }

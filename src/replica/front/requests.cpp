@@ -268,6 +268,9 @@ bool Front::State::handle_frame(Connection& connection, ByteView frame) {
     begin_close(connection, CloseReason::stale_request);
     return true;
   }
+  if (degradation >= Degradation::read_only && is_write && info->opcode != wire::Opcode::close_session) {
+    return connection.unanswered.empty() && refuse_without_leader(connection, *header, *info);
+  }
   if (is_write && must_wait_for_bytes(frame.size() + connection.credentials_bytes)) {
     writes_are_held = true;
     hold_back(connection);
