@@ -48,6 +48,10 @@ std::string figures(const ServerStatus& server) {
     const SizeStatus& sizes = server.ensemble->leader->proposal_sizes;
     text += fmt::format("Proposal sizes last/min/max: {}/{}/{}\n", sizes.last, sizes.minimum, sizes.maximum);
   }
+  // Only while it is news, so that a healthy server answers exactly as ZooKeeper does.
+  if (server.degradation.level != 0 && !server.read_only_mode) {
+    text += fmt::format("Degradation: {}\n", describe(server.degradation));
+  }
   return text;
 }
 
@@ -174,10 +178,10 @@ struct Quantile {
 constexpr std::array<Quantile, 4> quantiles{Quantile{"p50", 0.5}, Quantile{"p95", 0.95}, Quantile{"p99", 0.99},
                                             Quantile{"p999", 0.999}};
 
-void add_summary(const Metric& metric, std::string& text) {
+void add_summary(const Metric& metric, std::vector<Figure>& list) {
   const Histogram& values = *metric.histogram;
   const auto line = [&](std::string_view prefix, const auto& value) {
-    fmt::format_to(std::back_inserter(text), "zk_{}_{}\t{}\n", prefix, metric.name, value);
+    list.push_back({fmt::format("{}_{}", prefix, metric.name), fmt::format("{}", value), true});
   };
   if (metric.kind != Metric::Kind::quantiles) {
     line("avg", decimal(values.sum(), values.count() * metric.unit));
@@ -236,15 +240,27 @@ std::string format_dirs(const DirectoryStatus& directories) {
   return fmt::format("datadir_size: {}\nlogdir_size: {}\n", directories.data_bytes, directories.log_bytes);
 }
 
+std::vector<Figure> list_environment(const EnvironmentStatus& environment, std::string_view version) {
+  const auto megabytes = [](std::uint64_t bytes) { return fmt::format("{}MB", bytes >> 20U); };
+  return {{"zookeeper.version", std::string(version)},
+          {"host.name", environment.host_name},
+          {"os.name", environment.os_name},
+          {"os.arch", environment.os_arch},
+          {"os.version", environment.os_version},
+          {"user.name", environment.user_name},
+          {"user.home", environment.user_home},
+          {"user.dir", environment.user_directory},
+          {"os.memory.free", megabytes(environment.memory_free_bytes)},
+          {"os.memory.max", megabytes(environment.memory_max_bytes)},
+          {"os.memory.total", megabytes(environment.memory_total_bytes)}};
+}
+
 std::string format_envi(const EnvironmentStatus& environment, std::string_view version) {
-  const auto megabytes = [](std::uint64_t bytes) { return bytes >> 20U; };
-  return fmt::format(
-      "Environment:\nzookeeper.version={}\nhost.name={}\nos.name={}\nos.arch={}\nos.version={}\nuser.name={}\n"
-      "user.home={}\nuser.dir={}\nos.memory.free={}MB\nos.memory.max={}MB\nos.memory.total={}MB\n",
-      version, environment.host_name, environment.os_name, environment.os_arch, environment.os_version,
-      environment.user_name, environment.user_home, environment.user_directory,
-      megabytes(environment.memory_free_bytes), megabytes(environment.memory_max_bytes),
-      megabytes(environment.memory_total_bytes));
+  std::string text = "Environment:\n";
+  for (const Figure& figure : list_environment(environment, version)) {
+    text += fmt::format("{}={}\n", figure.name, figure.value);
+  }
+  return text;
 }
 
 std::string format_dump(const Snapshot& snapshot, std::size_t bytes_max) {
@@ -299,29 +315,36 @@ std::string format_hash(std::span<const DigestStatus> digests, std::size_t bytes
   return text.take();
 }
 
-std::string format_mntr(const ServerStatus& server, const Metrics* metrics) {
-  std::string text = fmt::format("zk_version\t{}\nzk_server_state\t{}\n", server.version, describe(server.role));
-  const auto append = std::back_inserter(text);
+std::vector<Figure> list_monitor(const ServerStatus& server, const Metrics* metrics) {
+  std::vector<Figure> list{{"version", server.version}, {"server_state", std::string(describe(server.role))}};
   if (server.ensemble) {
-    fmt::format_to(append, "zk_peer_state\t{}\n", server.ensemble->peer_state);
+    list.push_back({"peer_state", server.ensemble->peer_state});
   }
   for (const Metric& metric : list_metrics(server, metrics)) {
+    std::string name(metric.name);
     switch (metric.kind) {
       case Metric::Kind::gauge:
       case Metric::Kind::counter:
-        fmt::format_to(append, "zk_{}{}\t{}\n", metric.name,
-                       metric.server == NodeId{} ? std::string() : fmt::format("_{}", raw(metric.server)),
-                       metric.value);
+        name += metric.server == NodeId{} ? std::string() : fmt::format("_{}", raw(metric.server));
+        list.push_back({std::move(name), std::to_string(metric.value), true});
         break;
       case Metric::Kind::fraction:
-        fmt::format_to(append, "zk_{}\t{}\n", metric.name, decimal(metric.numerator, metric.denominator));
+        list.push_back({std::move(name), decimal(metric.numerator, metric.denominator), true});
         break;
       case Metric::Kind::summary:
       case Metric::Kind::detailed:
       case Metric::Kind::quantiles:
-        add_summary(metric, text);
+        add_summary(metric, list);
         break;
     }
+  }
+  return list;
+}
+
+std::string format_mntr(const ServerStatus& server, const Metrics* metrics) {
+  std::string text;
+  for (const Figure& figure : list_monitor(server, metrics)) {
+    fmt::format_to(std::back_inserter(text), "zk_{}\t{}\n", figure.name, figure.value);
   }
   return text;
 }

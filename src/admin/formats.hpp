@@ -6,10 +6,20 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "admin/status.hpp"
 
 namespace quorate::admin {
+
+// One line of `envi` or of `mntr`, without the prefix zk_. The AdminServer shows the same lists.
+struct Figure {
+  std::string name;
+  std::string value;
+  bool is_number = false;
+};
+[[nodiscard]] std::vector<Figure> list_environment(const EnvironmentStatus& environment, std::string_view version);
+[[nodiscard]] std::vector<Figure> list_monitor(const ServerStatus& server, const Metrics* metrics);
 
 [[nodiscard]] std::string format_srvr(const ServerStatus& server);
 [[nodiscard]] std::string format_stat(const Snapshot& snapshot, std::size_t bytes_max);

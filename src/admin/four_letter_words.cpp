@@ -34,7 +34,7 @@ std::string_view read_only_text(const ServerStatus& server) {
   if (!server.serving) {
     return "null";
   }
-  return server.read_only_mode ? "ro" : "rw";
+  return server.refuses_writes() ? "ro" : "rw";
 }
 
 std::string show(Word word, const Snapshot& snapshot) {

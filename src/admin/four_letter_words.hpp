@@ -71,6 +71,7 @@ struct Parts {
   bool configuration = false;
   bool directories = false;
   bool environment = false;
+  bool members = false;
 
   friend bool operator==(const Parts&, const Parts&) = default;
 };

@@ -19,6 +19,7 @@ class List {
   void gauge(std::string_view name, std::uint64_t value, NodeId server) {
     gauge(name, value);
     metrics_.back().server = server;
+    metrics_.back().is_ours = true;
   }
   void counter(std::string_view name, std::uint64_t value) { number(name, Kind::counter, shown(value)); }
   void number(std::string_view name, Kind kind, std::int64_t value) {
@@ -49,10 +50,18 @@ class List {
     number(maximum, Kind::gauge, sizes.maximum);
     number(minimum, Kind::gauge, sizes.minimum);
   }
-  std::vector<Metric> take() { return std::move(metrics_); }
+  // What is added from now on is not ZooKeeper's.
+  void begin_ours() { ours_begin_ = metrics_.size(); }
+  std::vector<Metric> take() {
+    for (std::size_t at = ours_begin_; at < metrics_.size(); ++at) {
+      metrics_[at].is_ours = true;
+    }
+    return std::move(metrics_);
+  }
 
  private:
   std::vector<Metric> metrics_;
+  std::size_t ours_begin_ = SIZE_MAX;
 };
 
 constexpr std::uint64_t milliseconds = 1000;  // Recorded in microseconds, shown in milliseconds.
@@ -157,6 +166,7 @@ void list_own(const ServerStatus& server, const Metrics* metrics, List& list) {
   list.gauge("log_commit_index", raw(server.log_commit));
   list.gauge("log_applied_index", raw(server.log_applied));
   list.gauge("feature_level", server.feature_level);
+  list.number("degradation_level", Kind::gauge, server.degradation.level);
   list.number("last_zxid", Kind::gauge, raw(server.last_zxid));
   list.gauge("resident_memory_bytes", server.memory.resident_bytes);
   list.gauge("tree_memory_bytes", server.memory.tree_bytes);
@@ -190,6 +200,7 @@ std::vector<Metric> list_metrics(const ServerStatus& server, const Metrics* metr
     list_counters(*metrics, list);
     list_summaries(*metrics, list);
   }
+  list.begin_ours();
   list_own(server, metrics, list);
   return list.take();
 }

@@ -20,6 +20,11 @@ std::string_view describe(Role role) {
   return "unknown";
 }
 
+std::string describe(const DegradationStatus& degradation) {
+  const std::string name(degradation.name);
+  return degradation.reason.empty() ? name : name + " (" + std::string(degradation.reason) + ")";
+}
+
 bool GatherBudget::spend(std::size_t bytes) {
   if (spent_ || rows_ == 0 || bytes > bytes_) {
     spent_ = true;

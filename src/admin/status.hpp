@@ -13,6 +13,7 @@
 
 #include "base/histogram.hpp"
 #include "base/ids.hpp"
+#include "wire/server_line.hpp"
 
 namespace quorate::admin {
 
@@ -50,6 +51,8 @@ struct LeaderStatus {
     std::uint64_t entries = 0;  // Of the leader's log, which that member is not known to have on its disk.
     Index match{};              // matchIndex and nextIndex of the Raft paper.
     Index next{};
+    Zxid zxid{};  // Of `match`.
+    bool is_connected = false;
   };
   std::vector<Lag> lags = {};  // Of all other members, connected or not.
 };
@@ -59,7 +62,20 @@ struct EnsembleStatus {
   std::string peer_state;         // "leading - broadcast" and so on.
   std::uint64_t quorum_size = 0;  // Voters configured.
   std::optional<LeaderStatus> leader;
+  NodeId own_id{};
+  NodeId leader_id{};  // NodeId{}: none is known.
 };
+
+// See replica::Degradation. The texts are literals.
+struct DegradationStatus {
+  static constexpr int read_only = 2;
+  int level = 0;  // 0 is normal, 3 is drained.
+  std::string_view name = "normal";
+  std::string_view reason = {};
+  std::string_view forced_name = "normal";  // The level that an operator has set.
+};
+// "read-only (the log's disk is full)", or "normal".
+[[nodiscard]] std::string describe(const DegradationStatus& degradation);
 
 // Where time goes and what happened since the start; `srst` does not touch them (operations 4.1).
 struct Metrics {
@@ -146,6 +162,11 @@ struct ServerStatus {
   std::int64_t trace_mask = 306;
   MemoryStatus memory;
   std::optional<EnsembleStatus> ensemble;
+  DegradationStatus degradation;
+
+  [[nodiscard]] bool refuses_writes() const {
+    return read_only_mode || degradation.level >= DegradationStatus::read_only;
+  }
 };
 
 // One connection of the port that was asked (operations 2.6).
@@ -169,6 +190,8 @@ struct ConnectionStatus {
   std::uint64_t sent = 0;
   std::optional<Session> session;
   WallTime expires{};  // When silence would close it; for `dump`.
+  WallTime opened{};
+  bool is_secure = false;
 };
 
 // The configuration in force (operations 2.5).
@@ -197,6 +220,8 @@ struct ConfigurationStatus {
 struct DirectoryStatus {
   std::uint64_t data_bytes = 0;
   std::uint64_t log_bytes = 0;
+  Zxid snapshot_zxid{-1};  // Of the newest snapshot; both -1 if there is none.
+  std::int64_t snapshot_seconds = -1;  // Since 1970.
 };
 
 struct EnvironmentStatus {
@@ -260,6 +285,7 @@ struct Snapshot {
   ConfigurationStatus configuration;
   DirectoryStatus directories;
   EnvironmentStatus environment;
+  std::vector<wire::ServerLine> members;
   Omitted omitted;
 };
 

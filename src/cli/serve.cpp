@@ -10,7 +10,9 @@
 
 #include "cli/commands.hpp"
 #include "cli/config_flags.hpp"
+#include "server/admin_routes.hpp"
 #include "server/config/config.hpp"
+#include "server/http/admin_server.hpp"
 #include "server/process/exit_codes.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/service_manager.hpp"
@@ -72,9 +74,15 @@ void say_how_to_use(const server::Config& config, std::uint16_t port) {
   std::fflush(stdout);
 }
 
-server::ExitCode serve_with(server::Config config, storage::Disk& disk, server::Signals& signals) {
+server::ExitCode serve_with(const server::ConfigReading& reading, storage::Disk& disk, server::Signals& signals) {
+  const auto admin = server::AdminServer::start(reading, server::add_all_routes);
+  if (!admin) {
+    server::log_error(admin.error().message);
+    return server::ExitCode::invalid_config;
+  }
+  server::Config config = reading.config;
   for (bool is_first = true;; is_first = false) {
-    server::Started<std::unique_ptr<server::Server>> server = server::Server::start(config, disk, &signals);
+    server::Started<std::unique_ptr<server::Server>> server = server::Server::start(config, disk, &signals, &(*admin)->link());
     if (!server) {
       const bool is_wanted = server.error().code == server::ExitCode::stopped;
       is_wanted ? server::log_info(server.error().message) : server::log_error(server.error().message);
@@ -109,7 +117,7 @@ server::ExitCode serve_with(server::Config config, storage::Disk& disk, server::
   log_findings(reading);
   server::ExitCode code = server::ExitCode::invalid_config;
   if (reading.is_usable()) {
-    code = serve_with(reading.config, disk, signals);
+    code = serve_with(reading, disk, signals);
     if (code == server::ExitCode::stopped) {
       server::log_info("stopped");
     }

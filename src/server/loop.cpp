@@ -6,6 +6,7 @@
 
 #include "base/ensure.hpp"
 #include "net/clock.hpp"
+#include "net/http/limits.hpp"
 #include "server/config/loop_config.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
@@ -28,6 +29,11 @@ constexpr std::int64_t idle_tick_ms = 500;
 constexpr std::size_t descriptors_a_loop = 2;
 constexpr std::uint64_t fronts_max = 256;  // A barrier's number for the replica has its front in it.
 
+// Its connections, each port with two listeners and their reserves, and the poller and the waker.
+std::size_t http_descriptors(const Config& config) {
+  return config.admin.ports.empty() ? 0 : net::http::Limits{}.connections_max + 4 * config.admin.ports.size() + 2;
+}
+
 }  // namespace
 
 Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> clients, std::vector<net::Listener> peers,
@@ -42,7 +48,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                                  .total_max = config.connections_max,
                                  .descriptors_max = descriptors_max,
                                  .descriptors_for_others = peer_descriptors(config.cluster.servers.size()) +
-                                                           descriptors_a_loop * client_loops(config)}),
+                                                           descriptors_a_loop * client_loops(config) + http_descriptors(config)}),
       port_(limits_, poller_, front_),
       client_loops_(config_, client_loops(config_), replica_.tree(), limits_,
                     [this](std::uint32_t front, std::unique_ptr<Handover> handover) {
@@ -55,6 +61,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
       log_(LogWriterConfig{.sync_warning_us = config.sync_warning_us, .may_flush_inline = config.cluster.is_alone()},
            *wal_, threads_->flusher, threads_->housekeeper, inbox_),
       snapshotter_(config, *directory_, replica_, client_loops_.lock(), threads_->snapshots, inbox_, data.snapshots),
+      degradation_(config_, {.replica = replica_, .log = log_, .limits = limits_, .front = front_, .client_loops = client_loops_}),
       admin_(config_,
              AdminDesk::Sources{.clients = {AdminDesk::Clients{.front = front_, .port = port_}},
                                 .replica = replica_,
@@ -63,7 +70,9 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                                 .snapshotter = snapshotter_,
                                 .start = figures_,
                                 .peers = peers_,
-                                .catch_up = catch_up_},
+                                .catch_up = catch_up_,
+.degradation = degradation_,
+.inbox = inbox_},
              descriptors_max, net::monotonic_now()),
       figures_(data.figures) {
   replica_.attach(0, mail_, front_.watches());
@@ -71,7 +80,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
   std::uint32_t number = 0;
   for (const std::unique_ptr<ClientLoop>& loop : client_loops_.all()) {
     replica_.attach(++number, loop->mail(), loop->front().watches());
-    admin_.add({.front = loop->front(), .port = loop->port()});
+    admin_.add({.front = loop->front(), .port = loop->port(), .loop = loop.get()});
   }
   ensure(poller_.add(inbox_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
          "the inbox is watched before anything else");
@@ -317,7 +326,9 @@ void Loop::take(std::uint32_t front, Handover& handover) {
   }
   obey_wish(handover.wanted_leader);
   for (replica::Front::AdminRequest& request : handover.admin_requests) {
-    words_.push_back({.front = front, .request = std::move(request)});
+    if (!admin_.answer_unpaused(front, request)) {
+      words_.push_back({.front = front, .request = std::move(request)});
+    }
   }
 }
 
@@ -408,7 +419,9 @@ bool Loop::is_better_elsewhere() {
 // Tells the fronts how long they may keep their clients, and what to log if they disconnect some.
 void Loop::publish_contact() {
   MonoTime while_flushing{};
-  if (!is_better_elsewhere()) {
+  const bool is_moving_clients = is_better_elsewhere();
+  degradation_.set_moving_clients(is_moving_clients);
+  if (!is_moving_clients) {
     contact_ = replica_.leader_contact();
     while_flushing = replica_.contact_while_flushing();
   }
@@ -450,6 +463,7 @@ void Loop::keep_time() {
     next_second_ = after_ms(now_, 1000);
     tick();
   }
+  report_vitals();
 }
 
 // Once a second.
@@ -464,6 +478,7 @@ void Loop::tick() {
     follow_client_port();
     log_.release(release_before());
   }
+  degradation_.tick(now_);
   tell_changes();
 }
 

@@ -24,6 +24,7 @@
 #include "server/disk/catch_up_desk.hpp"
 #include "server/disk/log_writer.hpp"
 #include "server/disk/snapshotter.hpp"
+#include "server/http/loop_link.hpp"
 #include "server/peers/peer_desk.hpp"
 #include "server/process/event_lines.hpp"
 #include "server/process/exit_codes.hpp"
@@ -47,7 +48,8 @@ class Loop {
   Loop(const Loop&) = delete;
   Loop& operator=(const Loop&) = delete;
 
-  ExitCode run();
+  // `link` is attached while it serves.
+  ExitCode run(LoopLink& link);
   void ask_to_stop();
   [[nodiscard]] const std::vector<net::Listener>& listeners() const { return door_.listeners(); }
   [[nodiscard]] Index applied() const { return replica_.applied(); }
@@ -85,6 +87,8 @@ class Loop {
   bool begin_service();
   bool replay_alone();
   void forget_mail();
+  [[nodiscard]] LoopView view();
+  void report_vitals();
   void announce_service();
   void follow_client_port();
   [[nodiscard]] bool is_over();
@@ -121,9 +125,12 @@ class Loop {
   Snapshotter snapshotter_;
   std::unique_ptr<PeerDesk> peers_;  // Both null for a server that runs alone.
   std::unique_ptr<CatchUpDesk> catch_up_;
+  DegradationControl degradation_;
   AdminDesk admin_;
   ChangeLines changes_;
   StartFigures figures_;
+  LoopLink* link_ = nullptr;
+  MonoTime next_vitals_{};
 
   MonoTime now_{};
   MonoTime next_second_{};

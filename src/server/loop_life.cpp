@@ -25,11 +25,14 @@ std::uint64_t microseconds_since(MonoTime start) {
 
 }  // namespace
 
-ExitCode Loop::run() {
+ExitCode Loop::run(LoopLink& link) {
+  link_ = &link;
   if (begin_service()) {
+    link_->attach(view());
     while (!is_over()) {
       turn();
     }
+    link_->enter(admin::Stage::stopping);
     finish();
   }
   if (divergence_) {
@@ -39,6 +42,26 @@ ExitCode Loop::run() {
     }
   }
   return exit_code();
+}
+
+LoopView Loop::view() {
+  return {.config = config_,
+          .replica = replica_,
+          .admin = admin_,
+          .degradation = degradation_,
+          .snapshotter = snapshotter_,
+          .directory = *directory_,
+          .peers = peers_.get(),
+          .inbox = inbox_,
+          .now = now_};
+}
+
+void Loop::report_vitals() {
+  constexpr std::int64_t interval_ms = 50;
+  if (now_ >= next_vitals_) {
+    next_vitals_ = after_ms(now_, interval_ms);
+    link_->report(view());
+  }
 }
 
 const std::optional<Error>& Loop::disk_failure() const {

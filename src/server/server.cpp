@@ -201,10 +201,10 @@ constexpr std::size_t descriptors_min = 64;
 
 }  // namespace
 
-Server::Server(std::unique_ptr<Loop> loop) : loop_(std::move(loop)) {}
+Server::Server(std::unique_ptr<Loop> loop, LoopLink* link) : loop_(std::move(loop)), link_(link) {}
 Server::~Server() = default;
 
-Started<std::unique_ptr<Server>> Server::start(const Config& config, storage::Disk& disk, Signals* signals) {
+Started<std::unique_ptr<Server>> Server::start(const Config& config, storage::Disk& disk, Signals* signals, LoopLink* link) {
   const std::size_t descriptors = net::raise_descriptor_limit();
   if (descriptors < descriptors_min) {
     return std::unexpected(StartFailure{
@@ -226,6 +226,10 @@ Started<std::unique_ptr<Server>> Server::start(const Config& config, storage::Di
     return cannot_listen(config, clients.error());
   }
   Doorkeeper door(config, *clients);
+  if (link != nullptr) {
+    link->enter(admin::Stage::loading);
+    door.on_attend([link] { link->enter(admin::Stage::waiting_for_peers); });
+  }
   Started<std::vector<net::Listener>> peers = open_peer_port(config, signals, door);
   if (!peers) {
     return std::unexpected(peers.error());
@@ -245,11 +249,12 @@ Started<std::unique_ptr<Server>> Server::start(const Config& config, storage::Di
   }
   auto loop =
       std::make_unique<Loop>(config, std::move(*data), std::move(*clients), std::move(*peers), signals, descriptors);
-  return std::unique_ptr<Server>(new Server(std::move(loop)));
+  return std::unique_ptr<Server>(new Server(std::move(loop), link));
 }
 
 ExitCode Server::run() {
-  return loop_->run();
+  LoopLink unused;
+  return loop_->run(link_ != nullptr ? *link_ : unused);
 }
 
 void Server::stop() {

@@ -15,12 +15,14 @@
 namespace quorate::server {
 
 class Loop;
+class LoopLink;
 
 class Server {
  public:
   // Takes the port, then opens and reads the data. Clients may connect when it returns; they are answered once run()
-  // serves. `disk` and `signals` outlive the server; without signals only stop() ends it.
-  static Started<std::unique_ptr<Server>> start(const Config& config, storage::Disk& disk, Signals* signals = nullptr);
+  // serves. `disk` and `signals` outlive the server; without signals only stop() ends it. `link`, if given, outlives
+  // run(): through it the admin server follows the start and reaches the loop.
+  static Started<std::unique_ptr<Server>> start(const Config& config, storage::Disk& disk, Signals* signals = nullptr, LoopLink* link = nullptr);
   ~Server();
 
   // Serves until a stop is asked for or the disk fails. The lines at start and stop are the log's.
@@ -34,8 +36,9 @@ class Server {
   [[nodiscard]] std::uint16_t port() const;  // The real one, where the configuration said 0.
 
  private:
-  explicit Server(std::unique_ptr<Loop> loop);
+  Server(std::unique_ptr<Loop> loop, LoopLink* link);
   std::unique_ptr<Loop> loop_;
+  LoopLink* link_;
 };
 
 }  // namespace quorate::server

@@ -31,14 +31,26 @@ const char* ClientLimits::enter(const std::string& host) {
   if (config_.per_address_max != 0 && same_host != per_host_.end() && same_host->second >= config_.per_address_max) {
     return "maxClientCnxns is reached for this address";
   }
+  if (const char* limit = exhausted_under_lock()) {
+    return limit;
+  }
+  ++per_host_[host];
+  ++open_;
+  return nullptr;
+}
+
+const char* ClientLimits::exhausted() {
+  const std::lock_guard lock(mutex_);
+  return exhausted_under_lock();
+}
+
+const char* ClientLimits::exhausted_under_lock() const {
   if (config_.total_max != 0 && open_ >= config_.total_max) {
     return "maxCnxns is reached";
   }
   if (open_ + lingering_ + kept_descriptors() >= config_.descriptors_max) {
     return "the open file limit is almost reached; raise ulimit -n";
   }
-  ++per_host_[host];
-  ++open_;
   return nullptr;
 }
 

@@ -23,6 +23,8 @@ class ClientLimits {
 
   // nullptr: there was room for one more from `host`, and it is taken until left(). Otherwise which limit forbids it.
   [[nodiscard]] const char* enter(const std::string& host);
+  // The limit that refuses a client from any address now; nullptr: none.
+  [[nodiscard]] const char* exhausted();
   void left(const std::string& host);
   // Sockets that stay open for a moment after that.
   void lingers();
@@ -35,6 +37,8 @@ class ClientLimits {
   [[nodiscard]] std::size_t descriptors_max() const { return config_.descriptors_max; }
 
  private:
+  [[nodiscard]] const char* exhausted_under_lock() const;
+
   const ClientLimitsConfig config_;
   std::mutex mutex_;
   std::unordered_map<std::string, std::size_t> per_host_;

@@ -55,6 +55,13 @@ void ClientLoop::let_in(NewClient&& client) {
   });
 }
 
+void ClientLoop::post(Task task) {
+  inbox_.post([this, posted = std::move(task)]() mutable {
+    const TreeLock::Reading reading(around_.lock);
+    posted();
+  });
+}
+
 void ClientLoop::taken(const Handover& handover) {
   if (!handover.touches.empty()) {
     has_told_touches_ = false;

@@ -61,6 +61,8 @@ class ClientLoop {
   [[nodiscard]] bool has_news() const;
   [[nodiscard]] replica::Mailbox& mail() { return posted_.mail; }
   [[nodiscard]] replica::Front& front() { return front_; }
+  // Runs `task` on this loop at the start of a turn, under the reader lock. From any thread.
+  void post(Task task);
   void wake() { inbox_.waker().wake(); }
   // What was posted leaves, as far as the sockets take it; then the thread ends.
   void finish();

@@ -283,6 +283,7 @@ class Reader {
     fill_times_and_limits();
     judge_patience();
     fill_storage_and_tree();
+    reading_.config.admin = read_admin_config(values_, reading_.findings);
     fill_access();
   }
 

@@ -14,6 +14,7 @@
 #include "base/result.hpp"
 #include "replica/front/connection_throttle.hpp"
 #include "replica/front/read_level.hpp"
+#include "server/config/admin_config.hpp"
 #include "server/config/cluster_config.hpp"
 #include "server/config/settings.hpp"
 
@@ -30,6 +31,7 @@ struct Config {
   NodeId node{1};
   bool is_node_free = false;  // No server line names it: a directory that was begun as another one goes on as that.
   ClusterConfig cluster;
+  AdminConfig admin;
   std::int32_t tick_ms = 3000;
   std::int32_t min_session_timeout_ms = 6000;
   std::int32_t max_session_timeout_ms = 60000;

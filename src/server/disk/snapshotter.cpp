@@ -49,6 +49,7 @@ Snapshotter::Snapshotter(const Config& config, storage::DataDirectory& directory
   if (known.loaded) {
     keeper_.trust(*known.loaded);
     newest_ = *known.loaded;
+    newest_time_ = known.loaded_time;
   }
 }
 
@@ -185,6 +186,7 @@ void Snapshotter::drop() {
 
 void Snapshotter::installed(Index index) {
   newest_ = index;
+  newest_time_ = net::wall_now();
   ++purges_;
   worker_.post([this, index, retain = kept()] {
     keeper_.begin_anew(index);
@@ -221,6 +223,7 @@ void Snapshotter::took(const Result<bool>& more) {
   writer_.reset();
   running_ = false;
   newest_ = point_.index;
+  newest_time_ = net::wall_now();
   wait_ms_ = 0;
   ++stats_.taken;
   const std::int64_t took_us = elapsed_us(began_, net::monotonic_now());

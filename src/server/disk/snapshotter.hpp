@@ -34,6 +34,7 @@ struct KnownSnapshots {
   std::optional<Index> loaded;
   std::vector<Index> damaged;  // Did not load.
   std::uint64_t bytes = 0;     // Of all.
+  WallTime loaded_time{};  // When its file was written.
 };
 
 class Snapshotter {
@@ -55,6 +56,7 @@ class Snapshotter {
   [[nodiscard]] bool is_overfull() const { return walking_ && writer_->is_overfull(); }
   [[nodiscard]] bool is_running() const { return running_; }
   [[nodiscard]] Index newest() const { return newest_; }  // Of the snapshots that count.
+  [[nodiscard]] WallTime newest_time() const { return newest_time_; }
   // Another server's snapshot is about to take the place of the state: one that is being taken leads nowhere.
   void abandon();
   // It has its name on disk, and the log begins behind it.
@@ -108,6 +110,7 @@ class Snapshotter {
   bool is_abandoned_ = false;  // Goes when the job that is under way has come back.
   bool was_full_ = false;
   Index newest_{};
+  WallTime newest_time_{};
   MonoTime not_before_{};
   std::int64_t wait_ms_ = 0;  // After the next failure twice as long.
   std::optional<Index> release_;

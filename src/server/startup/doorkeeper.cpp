@@ -18,6 +18,7 @@ Doorkeeper::Doorkeeper(const Config& config, std::vector<net::Listener>& clients
     : clients_(clients), words_(config.four_letter_words, false) {}
 
 void Doorkeeper::attend(MonoTime now) {
+  observer_();
   if (!is_open_) {
     is_open_ = true;
     for (net::Listener& listener : clients_) {

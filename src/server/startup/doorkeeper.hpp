@@ -4,7 +4,9 @@
 // starts servers one after the other may wait for that before the next one, and a cluster is founded only when all are
 // there. Everybody else is closed at once, and finds another server.
 
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "admin/four_letter_words.hpp"
@@ -21,6 +23,8 @@ class Doorkeeper {
   Doorkeeper(const Config& config, std::vector<net::Listener>& clients);
   // Several times a second, from the first time on that a server has to wait for others.
   void attend(MonoTime now);
+  // `observer` is called by each attend(), and so learns that the server is waiting.
+  void on_attend(std::function<void()> observer) { observer_ = std::move(observer); }
 
  private:
   struct Visitor {
@@ -33,6 +37,7 @@ class Doorkeeper {
 
   std::vector<net::Listener>& clients_;
   admin::Whitelist words_;
+  std::function<void()> observer_ = [] {};
   bool is_open_ = false;
   std::vector<Visitor> visitors_;
 };

@@ -7,6 +7,7 @@
 #include <optional>
 #include <sys/mman.h>
 #include <system_error>
+#include <sys/stat.h>
 #include <utility>
 #include <vector>
 
@@ -286,6 +287,9 @@ KnownSnapshots known_snapshots(storage::DataDirectory& directory, const storage:
       storage::bytes_of(storage::list_snapshots(directory).value_or(std::vector<storage::SnapshotFile>{}));
   if (recovery.snapshot) {
     snapshots.loaded = recovery.snapshot->index;
+    if (struct stat file{}; ::stat(recovery.snapshot->path.c_str(), &file) == 0) {
+      snapshots.loaded_time = WallTime{std::int64_t{file.st_mtime} * 1000};
+    }
   }
   for (const storage::Damage& damage : recovery.damage) {
     if (damage.kind == storage::Damage::Kind::bad_snapshot) {

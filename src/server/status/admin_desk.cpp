@@ -4,9 +4,10 @@
 #include <fmt/format.h>
 #include <optional>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 
+#include "net/clock.hpp"
+#include "replica/members/server_list.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/process_facts.hpp"
 #include "server/process/version.hpp"
@@ -14,19 +15,19 @@
 #include "storage/snapshots.hpp"
 #include "tree/session_table.hpp"
 #include "tree/tree.hpp"
-#include "tree/watch_table.hpp"
 
 namespace quorate::server {
 
 namespace {
 
-constexpr std::size_t paths_a_slice = 256;
+constexpr std::size_t unpaused_words_max = 64;
 
-admin::LatencyStatus status_of(const replica::LatencySpan& latency) {
-  return {.count = latency.count,
-          .sum_us = latency.sum_us,
-          .minimum_us = latency.minimum_us,
-          .maximum_us = latency.maximum_us};
+void reset_front(replica::Front& front, admin::Effect effect) {
+  if (effect == admin::Effect::reset_server_statistics) {
+    front.reset_stats();
+  } else if (effect == admin::Effect::reset_connection_statistics) {
+    front.reset_connection_stats();
+  }
 }
 
 // One value, if what it measures took place.
@@ -64,51 +65,87 @@ void AdminDesk::answer(std::uint32_t front, const replica::Front::AdminRequest& 
     return;
   }
   log_debug(fmt::format("four-letter word {} from {}", name, asking.port.host_of(request.connection)));
-  const admin::Parts parts = whitelist_.allows(*word) ? admin::parts_of(*word) : admin::Parts{};
+  FrontReport fronts(whitelist_.allows(*word) ? admin::parts_of(*word) : admin::Parts{}, now, wall);
+  std::ranges::for_each(sources_.clients, [&](const Clients& each) { fronts.add(each.front); });
   const admin::Answer answer = admin::answer(
-      *word, std::string_view(request.rest).substr(0, admin::argument_bytes(*word)), whitelist_, gather(parts));
-  switch (answer.effect) {
-    case admin::Effect::none:
-      break;
-    case admin::Effect::reset_server_statistics:
-      std::ranges::for_each(sources_.clients, [](const Clients& each) { each.front.reset_stats(); });
-      break;
-    case admin::Effect::reset_connection_statistics:
-      std::ranges::for_each(sources_.clients, [](const Clients& each) { each.front.reset_connection_stats(); });
-      break;
-    case admin::Effect::set_trace_mask:
-      trace_mask_ = answer.trace_mask;
-      break;
+      *word, std::string_view(request.rest).substr(0, admin::argument_bytes(*word)), whitelist_, gather(fronts));
+  std::ranges::for_each(sources_.clients, [&](const Clients& each) { reset_front(each.front, answer.effect); });
+  if (answer.effect == admin::Effect::set_trace_mask) {
+    trace_mask_ = answer.trace_mask;
   }
   asking.front.answer_admin(request.connection, answer.text);
 }
 
-admin::Snapshot AdminDesk::gather(const admin::Parts& parts) const {
+bool AdminDesk::answer_unpaused(std::uint32_t front, const replica::Front::AdminRequest& request) {
+  using enum admin::Word;
+  const std::optional<admin::Word> known = admin::recognise({request.word.data(), request.word.size()});
+  const Clients& asking = sources_.clients[front];
+  if (!known || (*known != mntr && *known != srvr && *known != ruok && *known != isro) || asking.loop == nullptr ||
+      unpaused_words_ == unpaused_words_max) {
+    return false;
+  }
+  ++unpaused_words_;
+  const admin::Word word = *known;
+  collect(admin::parts_of(word), [this, &asking, word, connection = request.connection](const auto& snapshot) {
+    --unpaused_words_;
+    asking.loop->post([&asking, word, connection, text = admin::answer(word, {}, whitelist_, *snapshot).text] {
+      if (asking.front.awaits_word(connection)) {
+        log_debug(fmt::format("four-letter word {} from {}", describe(word), asking.port.host_of(connection)));
+        asking.front.answer_admin(connection, text);
+      }
+    });
+  });
+  return true;
+}
+
+void AdminDesk::collect(const admin::Parts& parts, Receiver receiver) {
+  auto collection =
+      std::make_unique<Collection>(FrontReport(parts, net::monotonic_now(), net::wall_now()), std::move(receiver));
+  collection->report.add(sources_.clients.front().front);
+  visit(1, std::move(collection));
+}
+
+// It is called on the loop before `front`, and reads only what does not change after the start.
+void AdminDesk::visit(std::size_t front, std::unique_ptr<Collection> collection) {
+  if (front < sources_.clients.size()) {
+    sources_.clients[front].loop->post([this, front, passed = std::move(collection)]() mutable {
+      passed->report.add(sources_.clients[front].front);
+      visit(front + 1, std::move(passed));
+    });
+    return;
+  }
+  sources_.inbox.post([this, complete = std::move(collection)] {
+    now_ = net::monotonic_now();
+    wall_ = net::wall_now();
+    complete->receiver(std::make_shared<const admin::Snapshot>(gather(complete->report)));
+  });
+}
+
+void AdminDesk::reset(admin::Effect effect) {
+  for (const Clients& each : sources_.clients) {
+    if (each.loop == nullptr) {
+      reset_front(each.front, effect);
+    } else {
+      each.loop->post([&front = each.front, effect] { reset_front(front, effect); });
+    }
+  }
+}
+
+admin::Snapshot AdminDesk::gather(FrontReport& fronts) const {
+  const admin::Parts& parts = fronts.parts();
   admin::Snapshot snapshot;
   gather_server(snapshot.server);
   if (parts.metrics) {
     gather_memory(snapshot.server);
     snapshot.server.open_files = open_descriptors();
-    snapshot.metrics = gather_metrics();
+    snapshot.metrics = gather_metrics(fronts.stats());
   }
-  if (parts.connections) {
-    gather_connections(snapshot);
-  }
+  fronts.move_into(snapshot);
   if (parts.sessions) {
     gather_sessions(snapshot);
   }
   if (parts.ephemerals) {
     gather_ephemerals(snapshot);
-  }
-  if (parts.watch_summary) {
-    for (const Clients& each : sources_.clients) {  // A path counts once a loop that watches it.
-      snapshot.watch_summary.watchers += each.front.watches().data_watcher_count();
-      snapshot.watch_summary.paths += each.front.watches().data_path_count();
-      snapshot.watch_summary.watches += each.front.watches().data_watch_count();
-    }
-  }
-  if (parts.watches) {
-    gather_watches(snapshot);
   }
   if (parts.digests) {
     sources_.replica.for_each_digest(
@@ -123,19 +160,13 @@ admin::Snapshot AdminDesk::gather(const admin::Parts& parts) const {
   if (parts.environment) {
     snapshot.environment = environment();
   }
+  if (parts.members) {
+    snapshot.members = replica::servers_of(sources_.replica.core().configuration());
+  }
   return snapshot;
 }
 
-replica::FrontStats AdminDesk::stats_of_fronts() const {
-  replica::FrontStats sum = sources_.clients.front().front.stats();
-  for (std::size_t front = 1; front < sources_.clients.size(); ++front) {
-    sum.add(sources_.clients[front].front.stats());
-  }
-  return sum;
-}
-
 void AdminDesk::gather_server(admin::ServerStatus& into) const {
-  const replica::FrontStats front = stats_of_fronts();
   const tree::Tree& tree = sources_.replica.tree();
   into.version = admin::version_text(version(), commit(), commit_date());
   into.serving = sources_.replica.is_serving();
@@ -147,11 +178,6 @@ void AdminDesk::gather_server(admin::ServerStatus& into) const {
     into.serving = into.serving || into.read_only_mode;
     into.role = into.read_only_mode ? admin::Role::read_only : into.role;
   }
-  into.latency = status_of(front.since_reset.latency);
-  into.packets_received = front.since_reset.traffic.packets_received;
-  into.packets_sent = front.since_reset.traffic.packets_sent;
-  into.connections = front.connections;
-  into.outstanding = front.outstanding;
   into.last_zxid = tree.last_zxid();
   const raft::Core& core = sources_.replica.core();
   into.term = core.term();
@@ -166,17 +192,11 @@ void AdminDesk::gather_server(admin::ServerStatus& into) const {
   into.sessions = tree.sessions().size();
   into.files_max = descriptors_max_;
   into.uptime_ms = static_cast<std::uint64_t>(elapsed_us(started_, now_) / 1000);
-  into.response_sizes = {
-      .last = front.reply_bytes_last, .minimum = front.reply_bytes_min, .maximum = front.reply_bytes_max};
   into.trace_mask = trace_mask_;
-  for (const Clients& each : sources_.clients) {
-    into.watches += each.front.watches().watch_count();
-    into.connection_drop_probability =
-        std::max(into.connection_drop_probability, each.front.connection_drop_probability());
-  }
+  into.degradation = sources_.degradation.status(now_);
 }
 
-// Walks all ACLs and connections, so only for who asks.
+// Walks all ACLs, so only for who asks.
 void AdminDesk::gather_memory(admin::ServerStatus& into) const {
   const tree::Tree& tree = sources_.replica.tree();
   into.memory = {.resident_bytes = resident_bytes(),
@@ -184,14 +204,10 @@ void AdminDesk::gather_memory(admin::ServerStatus& into) const {
                  .tree_live_bytes = tree.live_bytes(),
                  .tree_limit_bytes = config_.tree_bytes_max.value_or(0),
                  .log_bytes = sources_.replica.core().log().bytes()};
-  for (const Clients& each : sources_.clients) {
-    into.memory.watch_bytes += each.front.watches().bytes();
-  }
 }
 
-std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics() const {
+std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontStats& front) const {
   auto metrics = std::make_unique<admin::Metrics>();
-  const replica::FrontStats front = stats_of_fronts();
   const replica::ReplicaStats& replica = sources_.replica.stats();
   metrics->read_latency_us = front.read_latency_us;
   metrics->update_latency_us = front.write_latency_us;
@@ -245,44 +261,6 @@ WallTime AdminDesk::wall_of(MonoTime time) const {
   return WallTime{raw(wall_) - elapsed_us(time, now_) / 1000};
 }
 
-void AdminDesk::gather_connections(admin::Snapshot& into) const {
-  admin::GatherBudget budget;
-  const auto gather = [&](const replica::ConnectionInfo& info) {
-    if (!budget.spend(info.ip.size() + 160)) {
-      return;
-    }
-    const std::string host =
-        info.ip.find(':') == std::string_view::npos ? std::string(info.ip) : fmt::format("[{}]", info.ip);
-    admin::ConnectionStatus status{.peer = fmt::format("{}:{}", host, info.port),
-                                   .reading = info.wants_input,
-                                   .writing = info.has_output,
-                                   .queued = info.queued,
-                                   .received = info.traffic.packets_received,
-                                   .sent = info.traffic.packets_sent,
-                                   .session = std::nullopt};
-    status.expires = wall_of(after_ms(info.opened, config_.handshake_timeout_ms));
-    if (info.session != SessionId{}) {
-      status.expires = wall_of(after_ms(now_, info.timeout_ms));
-      status.session = admin::ConnectionStatus::Session{
-          .id = info.session,
-          .last_operation = info.last_operation,
-          .established = wall_of(info.opened),
-          .timeout_ms = info.timeout_ms,
-          .last_xid = info.last_xid,
-          .last_zxid = info.last_zxid,
-          .response_ms = raw(info.last_reply) / 1000,
-          .last_latency_us = static_cast<std::uint64_t>(std::max<std::int64_t>(info.last_latency_us, 0)),
-          .latency = {.count = info.latency_count,
-                      .sum_us = static_cast<std::uint64_t>(info.latency_sum_us),
-                      .minimum_us = static_cast<std::uint64_t>(info.latency_min_us),
-                      .maximum_us = static_cast<std::uint64_t>(info.latency_max_us)}};
-    }
-    into.connections.push_back(std::move(status));
-  };
-  std::ranges::for_each(sources_.clients, [&](const Clients& each) { each.front.for_each_connection(gather); });
-  into.omitted.connections = budget.is_spent();
-}
-
 void AdminDesk::gather_sessions(admin::Snapshot& into) const {
   admin::GatherBudget budget;
   const tree::SessionTable& sessions = sources_.replica.tree().sessions();
@@ -323,30 +301,6 @@ void AdminDesk::gather_ephemerals(admin::Snapshot& into) const {
   into.omitted.ephemerals = budget.is_spent();
 }
 
-void AdminDesk::gather_watches(admin::Snapshot& into) const {
-  admin::GatherBudget budget;
-  for (const Clients& each : sources_.clients) {
-    gather_watches(each.front, budget, into);
-  }
-  into.omitted.watches = budget.is_spent();
-}
-
-void AdminDesk::gather_watches(replica::Front& front, admin::GatherBudget& budget, admin::Snapshot& into) {
-  std::unordered_map<std::uint32_t, SessionId> sessions;
-  front.for_each_connection(
-      [&sessions](const replica::ConnectionInfo& info) { sessions.emplace(info.watcher, info.session); });
-  std::uint32_t cursor = 0;
-  do {
-    cursor =
-        front.watches().walk_data_watches(cursor, paths_a_slice, [&](std::string_view path, tree::WatcherId watcher) {
-          const auto owner = sessions.find(static_cast<std::uint32_t>(watcher));
-          if (owner != sessions.end() && budget.spend(path.size() + 24)) {
-            into.watches.push_back({.session = owner->second, .path = std::string(path)});
-          }
-        });
-  } while (cursor != 0 && !budget.is_spent());
-}
-
 void AdminDesk::gather_configuration(admin::ConfigurationStatus& into) const {
   into.client_port =
       sources_.door.listeners().empty() ? config_.port : sources_.door.listeners().front().address().port();
@@ -367,6 +321,10 @@ void AdminDesk::gather_configuration(admin::ConfigurationStatus& into) const {
 void AdminDesk::gather_directories(admin::DirectoryStatus& into) const {
   into.log_bytes = sources_.log.wal().disk_bytes();
   into.data_bytes = sources_.snapshotter.disk_bytes();
+  if (const Index newest = sources_.snapshotter.newest(); newest != Index{}) {
+    into.snapshot_zxid = sources_.replica.zxid_of(newest);
+    into.snapshot_seconds = raw(sources_.snapshotter.newest_time()) / 1000;
+  }
   if (config_.data_directory == config_.log_directory) {
     // One directory for both: both say the same (operations 2.2).
     into.data_bytes += into.log_bytes;

@@ -19,8 +19,8 @@ bool is_observer(const raft::Member& member) {
   return line && line->observer;
 }
 
-std::string peer_state(const replica::Replica& replica, bool has_contact) {
-  if (!has_contact) {
+std::string peer_state(const replica::Replica& replica, bool is_in_contact) {
+  if (!is_in_contact) {
     return "looking";
   }
   const std::string phase = replica.is_serving() ? "broadcast" : "synchronization";
@@ -34,12 +34,6 @@ std::string peer_state(const replica::Replica& replica, bool has_contact) {
   }
 }
 
-bool has_contact(const replica::Replica& replica, const ClusterConfig& cluster, MonoTime now) {
-  // A slow flush must not fail a readiness probe before syncLimit.
-  const MonoTime contact = std::max(replica.leader_contact(), replica.contact_while_flushing());
-  return elapsed_us(contact, now) < 2 * cluster.election_ms * 1000;
-}
-
 admin::LeaderStatus leader_status(const replica::Replica& replica, const PeerDesk& peers, MonoTime now) {
   admin::LeaderStatus status;
   const raft::Core& core = replica.core();
@@ -49,7 +43,9 @@ admin::LeaderStatus leader_status(const replica::Replica& replica, const PeerDes
       status.lags.push_back({.server = peer.id(),
                              .entries = raw(core.log().last().index) - raw(peer.match()),
                              .match = peer.match(),
-                             .next = peer.next_index()});
+                             .next = peer.next_index(),
+.zxid = replica.zxid_of(peer.match()),
+.is_connected = peers.port().is_connected(peer.id())});
     }
     if (member == nullptr || !peers.port().is_connected(peer.id())) {
       continue;
@@ -83,6 +79,12 @@ admin::Role role_in(const replica::Replica& replica) {
   return own != nullptr && is_observer(*own) ? admin::Role::observer : admin::Role::follower;
 }
 
+bool has_contact(const replica::Replica& replica, const ClusterConfig& cluster, MonoTime now) {
+  // A slow flush must not fail a readiness probe before syncLimit.
+  const MonoTime contact = std::max(replica.leader_contact(), replica.contact_while_flushing());
+  return elapsed_us(contact, now) < 2 * cluster.election_ms * 1000;
+}
+
 bool has_service(const replica::Replica& replica, const ClusterConfig& cluster, MonoTime now) {
   return replica.is_serving() && has_contact(replica, cluster, now);
 }
@@ -93,6 +95,8 @@ admin::EnsembleStatus ensemble_status(const replica::Replica& replica, const Pee
   status.peer_state = peer_state(replica, has_contact(replica, cluster, now));
   status.quorum_size = static_cast<std::uint64_t>(
       std::ranges::count(replica.core().configuration().members, raft::MemberRole::voter, &raft::Member::role));
+  status.own_id = replica.core().self();
+  status.leader_id = replica.core().leader();
   if (replica.core().role() == raft::Role::leader) {
     status.leader = leader_status(replica, peers, now);
   }

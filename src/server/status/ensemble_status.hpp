@@ -13,6 +13,7 @@
 namespace quorate::server {
 
 [[nodiscard]] admin::Role role_in(const replica::Replica& replica);
+[[nodiscard]] bool has_contact(const replica::Replica& replica, const ClusterConfig& cluster, MonoTime now);
 // This server is caught up, and was in contact with a leader a moment ago: a change of leader does not show.
 [[nodiscard]] bool has_service(const replica::Replica& replica, const ClusterConfig& cluster, MonoTime now);
 [[nodiscard]] admin::EnsembleStatus ensemble_status(const replica::Replica& replica, const PeerDesk& peers,

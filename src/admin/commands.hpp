@@ -1,0 +1,29 @@
+#pragma once
+
+// The AdminServer commands that show a status snapshot, with ZooKeeper's keys and types (operations 3.2).
+
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "admin/four_letter_words.hpp"
+#include "admin/json_writer.hpp"
+#include "admin/status.hpp"
+
+namespace quorate::admin {
+
+inline constexpr std::string_view not_serving_error = "This ZooKeeper instance is not currently serving requests";
+
+struct StatusCommand {
+  std::vector<std::string_view> names;  // The primary name, then aliases.
+  Parts parts;                          // What `write` reads besides Snapshot::server.
+  // Writes the data keys, and returns the text of the key "error"; empty: none. Lists that the snapshot has cut short
+  // add `"truncated" : true`.
+  std::string_view (*write)(const Snapshot& snapshot, JsonWriter& json) = nullptr;
+  // False: it also answers without a leader, and from an empty snapshot while the server starts.
+  bool needs_serving = true;
+};
+
+[[nodiscard]] std::span<const StatusCommand> status_commands();
+
+}  // namespace quorate::admin

@@ -1,0 +1,42 @@
+#pragma once
+
+// What the health probes /livez, /readyz and /startupz answer.
+
+#include <cstdint>
+#include <span>
+#include <string>
+
+namespace quorate::admin {
+
+enum class Probe : std::uint8_t { liveness, readiness, startup };
+
+enum class Stage : std::uint8_t {
+  loading,            // Reading its own data.
+  waiting_for_peers,  // For the bootstrap, or to be admitted to a running cluster.
+  running,            // The event loop runs.
+  stopping,
+};
+
+// A running event loop takes a turn at least twice a second.
+inline constexpr std::int64_t stall_until_unready_ms = 5'000;
+inline constexpr std::int64_t stall_until_dead_ms = 120'000;
+
+struct Vitals {
+  Stage stage = Stage::loading;
+  bool has_started = false;  // This process has left the stage `loading` before.
+  // The rest is meaningful while the event loop runs.
+  std::int64_t stalled_ms = 0;  // Since its last turn.
+  bool is_caught_up = false;
+  bool has_leader = false;
+  std::string degradation = {};  // The level and its reason; empty: normal.
+};
+
+struct Verdict {
+  bool has_passed = false;
+  std::string text;  // "ok", or one line for each check if `is_verbose` or a check has failed.
+};
+// `excluded` names checks that do not count. A name that the probe does not have is reported and changes nothing.
+[[nodiscard]] Verdict run_probe(Probe probe, const Vitals& vitals, std::span<const std::string> excluded,
+                                bool is_verbose);
+
+}  // namespace quorate::admin

@@ -1,0 +1,205 @@
+#include "admin/prometheus.hpp"
+
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+#include <iterator>
+#include <string_view>
+#include <utility>
+
+#include "admin/metrics.hpp"
+#include "admin/text.hpp"
+
+namespace quorate::admin {
+namespace {
+
+// Collects samples by family, because the format wants each family in one piece.
+class Exposition {
+ public:
+  explicit Exposition(std::span<const std::string> wanted) : wanted_(wanted) {}
+
+  // Begins a family, or continues it.
+  void family(const std::string& name, std::string_view type, std::string_view help) {
+    const auto [found, is_new] = families_.try_emplace(name);
+    current_ = found;
+    if (is_new) {
+      found->second.head = fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name, help, type);
+    }
+  }
+  // `labels`: with their braces, or empty.
+  void sample(std::string_view suffix, std::string_view labels, const std::string& value) {
+    const std::string name = current_->first + std::string(suffix);
+    if (wanted_.empty() || std::ranges::count(wanted_, name) + std::ranges::count(wanted_, current_->first) > 0) {
+      fmt::format_to(std::back_inserter(current_->second.samples), "{}{} {}\n", name, labels, value);
+    }
+  }
+  void gauge(const std::string& name, std::string_view help, std::uint64_t value, std::string_view labels = "") {
+    family(name, "gauge", help);
+    sample("", labels, std::to_string(value));
+  }
+
+  [[nodiscard]] std::string text() const {
+    std::string all;
+    for (const auto& [name, each] : families_) {
+      all += each.samples.empty() ? "" : each.head + each.samples;
+    }
+    return all;
+  }
+
+ private:
+  struct Family {
+    std::string head;
+    std::string samples;
+  };
+  std::span<const std::string> wanted_;
+  std::map<std::string, Family> families_;
+  std::map<std::string, Family>::iterator current_;
+};
+
+std::string in_units(std::uint64_t value, std::uint64_t unit) {
+  return fmt::format("{}", static_cast<double>(value) / static_cast<double>(unit));
+}
+
+std::string_view help_of(std::string_view name) {
+  static const std::map<std::string_view, std::string_view> texts = {
+      {"term", "The current Raft term."},
+      {"log_last_index", "Index of the last entry in this server's log."},
+      {"log_durable_index", "Index of the last entry on this server's disk."},
+      {"log_commit_index", "Index of the last entry known to be committed."},
+      {"log_applied_index", "Index of the last entry applied to the tree."},
+      {"member_lag", "Entries of the leader's log that a member has not acknowledged."},
+      {"member_match_index", "Index of the last entry that a member has acknowledged."},
+      {"member_next_index", "Index of the next entry to send to a member."},
+      {"feature_level", "The feature level of the cluster."},
+      {"degradation_level", "0 normal, 1 no new sessions, 2 read-only, 3 drained."},
+      {"last_zxid", "The last applied zxid."},
+      {"resident_memory_bytes", "Resident memory."},
+      {"tree_memory_bytes", "Memory held by the tree, including free space kept for reuse."},
+      {"tree_live_bytes", "Memory of the tree that counts against treeMemoryLimitInMb."},
+      {"tree_limit_bytes", "treeMemoryLimitInMb in bytes; 0 means no limit."},
+      {"log_memory_bytes", "Memory of the log entries kept in memory."},
+      {"watch_memory_bytes", "Memory of the watches."},
+      {"disk_full", "1 while writes are refused because the log's disk is full."},
+      {"writes_refused", "Writes refused before they entered the log."},
+      {"writes_refused_for_memory", "Writes refused because of treeMemoryLimitInMb."},
+      {"peer_links_refused", "Peer connections refused in the handshake."},
+      {"peer_links_broken", "Peer connections closed because of malformed input."},
+      {"snapshots_failed", "Snapshots that could not be written."},
+      {"connections_rate_limited", "Client connections refused by connectionMaxTokens."}};
+  const auto found = texts.find(name);
+  return found == texts.end() ? name : found->second;
+}
+
+void export_number(const Metric& metric, Exposition& out) {
+  const bool is_counter = metric.kind == Metric::Kind::counter;
+  const bool is_ours = metric.is_ours;
+  out.family(is_ours ? fmt::format("quorate_{}{}", metric.name, is_counter ? "_total" : "") : std::string(metric.name),
+             is_counter ? "counter" : "gauge", is_ours ? help_of(metric.name) : metric.name);
+  out.sample("", metric.server == NodeId{} ? "" : fmt::format("{{member=\"{}\"}}", raw(metric.server)),
+             metric.kind == Metric::Kind::fraction ? decimal(metric.numerator, metric.denominator)
+                                                   : std::to_string(metric.value));
+}
+
+void export_summary(const Metric& metric, const Histogram& recent, Exposition& out) {
+  out.family(std::string(metric.name), "summary", metric.name);
+  for (const double share : {0.5, 0.9, 0.99}) {
+    if (share == 0.5 || metric.kind == Metric::Kind::detailed) {
+      out.sample("", fmt::format("{{quantile=\"{}\"}}", share),
+                 recent.count() == 0 ? "NaN" : in_units(recent.percentile(share), metric.unit));
+    }
+  }
+  out.sample("_count", "", std::to_string(metric.histogram->count()));
+  out.sample("_sum", "", in_units(metric.histogram->sum(), metric.unit));
+}
+
+// Unlike a summary, a histogram can be aggregated over servers and over any span of time.
+void export_durations(const std::string& name, std::string_view help, const Histogram& microseconds, Exposition& out) {
+  constexpr auto bounds_us = std::to_array<std::uint64_t>({50, 100, 250, 500, 1'000, 2'500, 5'000, 10'000, 25'000, 50'000,
+                                                           100'000, 250'000, 500'000, 1'000'000, 2'500'000, 10'000'000});
+  out.family(name, "histogram", help);
+  for (const std::uint64_t bound : bounds_us) {
+    out.sample("_bucket", fmt::format("{{le=\"{}\"}}", in_units(bound, 1'000'000)),
+               std::to_string(microseconds.count_up_to(bound)));
+  }
+  out.sample("_bucket", "{le=\"+Inf\"}", std::to_string(microseconds.count()));
+  out.sample("_count", "", std::to_string(microseconds.count()));
+  out.sample("_sum", "", in_units(microseconds.sum(), 1'000'000));
+}
+
+void export_process(const ProcessStatus& process, Exposition& out) {
+  out.family("process_cpu_seconds_total", "counter", "User and system CPU time spent, in seconds.");
+  out.sample("", "", fmt::format("{:.3f}", process.cpu_seconds));
+  out.gauge("process_start_time_seconds", "When the process started, in seconds since 1970.",
+            static_cast<std::uint64_t>(process.start_seconds));
+  out.gauge("process_resident_memory_bytes", "Resident memory.", process.resident_bytes);
+  out.gauge("process_open_fds", "Open file descriptors.", process.open_files);
+  out.gauge("process_max_fds", "The limit of open file descriptors.", process.files_max);
+  out.gauge("quorate_memory_limit_bytes", "Memory of the machine or the control group.", process.memory_limit_bytes);
+  // So that the memory panels and alerts made for ZooKeeper keep working.
+  out.gauge("jvm_memory_bytes_used", "Resident memory.", process.resident_bytes, "{area=\"heap\"}");
+  out.gauge("jvm_memory_bytes_max", "Memory of the machine or the control group.", process.memory_limit_bytes,
+            "{area=\"heap\"}");
+}
+
+void export_role(const ServerStatus& server, Exposition& out) {
+  std::string version = one_line(server.version.substr(0, server.version.find(',')));
+  std::erase_if(version, [](char each) { return each == '"' || each == '\\'; });
+  out.gauge("quorate_build_info", "Always 1; the label has the version.", 1, fmt::format("{{version=\"{}\"}}", version));
+  const bool has_leader = server.serving && !server.read_only_mode;
+  out.gauge("quorate_has_leader", "1 if this server has caught up and is in contact with a leader.",
+            has_leader ? 1 : 0);
+  out.gauge("quorate_is_leader", "1 if this server is the leader or standalone.",
+            has_leader && (server.role == Role::leader || server.role == Role::standalone) ? 1 : 0);
+}
+
+void export_storage_and_latency(const Metrics& metrics, const DirectoryStatus& directories, Exposition& out) {
+  out.gauge("quorate_data_dir_bytes", "Size of the files in dataDir.", directories.data_bytes);
+  out.gauge("quorate_log_dir_bytes", "Size of the files in dataLogDir.", directories.log_bytes);
+  export_durations("quorate_read_duration_seconds", "From the arrival of a read to its reply.", metrics.read_latency_us,
+                   out);
+  export_durations("quorate_write_duration_seconds", "From the arrival of a write to its reply.",
+                   metrics.update_latency_us, out);
+  export_durations("quorate_fsync_duration_seconds", "One flush of the log.", metrics.fsync_us, out);
+}
+
+}  // namespace
+
+Histogram PrometheusExporter::recent(const std::string& name, const Histogram& all, MonoTime now) {
+  const auto [found, is_new] = windows_.try_emplace(name);
+  Window& window = found->second;
+  if (is_new || all.count() < window.newer.count()) {  // The server can restart inside its process.
+    window.older.reset();
+    window.newer.reset();
+    window.newer_taken = now;
+  } else if (now >= after_ms(window.newer_taken, window_step_ms)) {
+    window.older = std::exchange(window.newer, all);
+    window.newer_taken = now;
+  }
+  Histogram since = all;
+  since.subtract(window.older);
+  return since;
+}
+
+std::string PrometheusExporter::scrape(const Snapshot& snapshot, const ProcessStatus& process,
+                                       std::span<const std::string> wanted, MonoTime now) {
+  Exposition out(wanted);
+  export_process(process, out);
+  export_role(snapshot.server, out);
+  for (const Metric& metric : list_metrics(snapshot.server, snapshot.metrics.get())) {
+    // Zeros from a server that is still loading would look like an empty tree.
+    if (!snapshot.metrics && metric.name != "degradation_level") {
+      continue;
+    }
+    if (metric.histogram == nullptr) {
+      export_number(metric, out);
+    } else if (metric.kind != Metric::Kind::quantiles) {
+      export_summary(metric, recent(std::string(metric.name), *metric.histogram, now), out);
+    }
+  }
+  if (snapshot.metrics) {
+    export_storage_and_latency(*snapshot.metrics, snapshot.directories, out);
+  }
+  return out.text();
+}
+
+}  // namespace quorate::admin

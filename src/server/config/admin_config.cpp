@@ -1,0 +1,127 @@
+#include "server/config/admin_config.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/config/config.hpp"
+#include "server/config/config_values.hpp"
+#include "wire/server_line.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+class AdminConfigReader {
+ public:
+  AdminConfigReader(const GivenValues& values, std::vector<Finding>& findings) : values_(values), findings_(findings) {}
+
+  AdminConfig read() {
+    if (lower(values_.text("admin.enableServer")) != "false") {
+      read_admin_port();
+    }
+    read_metrics_ports();
+    const std::int64_t idle_ms = values_.number("admin.idleTimeout");
+    config_.idle_ms = idle_ms == 0 ? INT32_MAX : idle_ms;
+    config_.x509_super_user = values_.text("X509AuthenticationProvider.superUser");
+    config_.is_snapshot_enabled = values_.is_true("admin.snapshot.enabled");
+    config_.is_restore_enabled = values_.is_true("admin.restore.enabled");
+    config_.rate_limit_ms = values_.number("admin.rateLimiterIntervalInMS");
+    return std::move(config_);
+  }
+
+ private:
+  using Security = HttpPortConfig::Security;
+
+  void report(Finding::Severity severity, const std::string& key, const std::string& text) {
+    findings_.push_back(Finding{.severity = severity, .origin = values_.origin_of(key), .text = key + text});
+  }
+  [[nodiscard]] bool is_given(const char* key) const { return values_.find(key) != nullptr; }
+
+  HttpPortConfig& add_port(const char* host_key, const char* port_key, Security security) {
+    const std::string host = wire::without_brackets(values_.text(host_key));
+    config_.ports.push_back({.setting = port_key,
+                             .host = wire::is_wildcard(host) ? "" : host,
+                             .port = static_cast<std::uint16_t>(values_.number(port_key)),
+                             .security = security});
+    return config_.ports.back();
+  }
+
+  void use_tls(const std::string& needed_by) {
+    if (!config_.tls) {
+      TlsConfig tls = read_tls_config("ssl.quorum.", needed_by, values_, findings_);
+      tls.client_auth =
+          values_.is_true("admin.needClientAuth") ? net::tls::ClientAuth::need : net::tls::ClientAuth::none;
+      config_.tls = std::move(tls);
+    }
+  }
+
+  Security read_admin_security() {
+    const bool needs_certificate = values_.is_true("admin.needClientAuth");
+    if (values_.is_true("admin.forceHttps")) {
+      use_tls("admin.forceHttps");
+      return Security::tls;
+    }
+    if (values_.is_true("admin.portUnification") && is_given("ssl.quorum.keyStore.location")) {
+      use_tls("admin.portUnification");
+      if (needs_certificate) {
+        report(Finding::Severity::warning, "admin.needClientAuth",
+               " applies to HTTPS only, and plain HTTP is still accepted; add admin.forceHttps=true");
+      }
+      return Security::both;
+    }
+    if (needs_certificate) {
+      report(Finding::Severity::error, "admin.needClientAuth",
+             " needs HTTPS: add admin.forceHttps=true and ssl.quorum.keyStore.location");
+    } else if (values_.is_true("admin.portUnification")) {
+      report(Finding::Severity::warning, "admin.portUnification",
+             " has no effect without ssl.quorum.keyStore.location: only plain HTTP is accepted");
+    }
+    return Security::plaintext;
+  }
+
+  void read_admin_port() {
+    HttpPortConfig& port = add_port("admin.serverAddress", "admin.serverPort", read_admin_security());
+    port.has_commands = true;
+    if (values_.text("admin.serverAddress").empty()) {
+      port.host = "127.0.0.1";  // A template variable that was not set must not expose the port.
+    }
+    std::string path = values_.text("admin.commandURL");
+    path.erase(path.find_last_not_of('/') + 1);
+    if (path.starts_with('/') && !path.contains('*')) {
+      config_.command_path = path;
+    } else {
+      report(Finding::Severity::warning, "admin.commandURL", " is not a path such as /commands; /commands is used");
+    }
+  }
+
+  void read_metrics_ports() {
+    const std::string provider = values_.text("metricsProvider.className");
+    const bool is_prometheus = provider.ends_with("PrometheusMetricsProvider");
+    if (!provider.empty() && !is_prometheus) {
+      if (!provider.ends_with("DefaultMetricsProvider") && !provider.ends_with("NullMetricsProvider")) {
+        report(Finding::Severity::warning, "metricsProvider.className",
+               " has no effect: Java classes cannot be loaded, and only PrometheusMetricsProvider is built in");
+      }
+      return;
+    }
+    if (is_given("metricsProvider.httpsPort")) {
+      use_tls("metricsProvider.httpsPort");
+      add_port("metricsProvider.httpHost", "metricsProvider.httpsPort", Security::tls);
+    }
+    if (is_given("metricsProvider.httpPort") || (is_prometheus && !is_given("metricsProvider.httpsPort"))) {
+      add_port("metricsProvider.httpHost", "metricsProvider.httpPort", Security::plaintext);
+    }
+  }
+
+  const GivenValues& values_;
+  std::vector<Finding>& findings_;
+  AdminConfig config_;
+};
+
+}  // namespace
+
+AdminConfig read_admin_config(const GivenValues& values, std::vector<Finding>& findings) {
+  return AdminConfigReader(values, findings).read();
+}
+
+}  // namespace quorate::server

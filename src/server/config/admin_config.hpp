@@ -1,0 +1,40 @@
+#pragma once
+
+// The settings of the HTTP ports: admin.* and metricsProvider.* (operations 1.8).
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/config/tls_config.hpp"
+
+namespace quorate::server {
+
+class GivenValues;
+struct Finding;
+
+struct HttpPortConfig {
+  enum class Security : std::uint8_t { plaintext, tls, both };
+  std::string setting;  // The key of its number, for messages.
+  std::string host;     // Empty: all interfaces.
+  std::uint16_t port = 0;
+  Security security = Security::plaintext;
+  bool has_commands = false;  // False: only the metrics and the probes.
+};
+
+struct AdminConfig {
+  std::vector<HttpPortConfig> ports;
+  std::optional<TlsConfig> tls;  // Set if a port needs it.
+  std::string command_path = "/commands";  // Without a slash at its end.
+  std::int64_t idle_ms = 30'000;
+  std::string x509_super_user;  // The subject of its certificate; empty: none.
+  bool is_snapshot_enabled = true;
+  bool is_restore_enabled = true;
+  std::int64_t rate_limit_ms = 300'000;  // Between two snapshots.
+};
+
+// Opens no file. A key that asks for TLS and cannot be honoured is an error among the findings.
+AdminConfig read_admin_config(const GivenValues& values, std::vector<Finding>& findings);
+
+}  // namespace quorate::server

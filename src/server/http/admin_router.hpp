@@ -1,0 +1,84 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "admin/four_letter_words.hpp"
+#include "admin/json_writer.hpp"
+#include "admin/status.hpp"
+#include "net/http/message.hpp"
+#include "net/http/router.hpp"
+#include "net/http/service.hpp"
+#include "server/config/config.hpp"
+#include "server/http/authorizer.hpp"
+#include "server/http/loop_link.hpp"
+#include "server/process/line_limit.hpp"
+
+namespace quorate::server {
+
+enum class Access : std::uint8_t { anyone, super_user };
+
+// A command under admin.commandURL.
+struct AdminCommand {
+  std::vector<std::string_view> names;  // The primary name, then aliases. They must be literals.
+  std::string_view method = "GET";      // A GET command also takes POST, and HEAD if anyone may use it.
+  Access access = Access::anyone;
+  net::http::Handler handler;
+};
+
+// The answer of a command: the keys in `data`, then "command" and "error", which is null if `error` is empty.
+[[nodiscard]] net::http::Response command_response(std::string_view command, admin::JsonWriter& data,
+                                                   std::string_view error = {});
+[[nodiscard]] net::http::Response command_response(std::string_view command, int status, std::string_view error);
+
+// The routes of a server's HTTP ports, and what their handlers need: authorization and a way to the main loop. Routes
+// are added before the HTTP thread starts, and handlers run on it.
+class AdminRouter {
+ public:
+  using StatusReceiver = std::function<void(const admin::Snapshot&)>;
+
+  AdminRouter(const ConfigReading& reading, net::http::Service& service, LoopLink& loop);
+  AdminRouter(const AdminRouter&) = delete;
+  AdminRouter& operator=(const AdminRouter&) = delete;
+
+  // On the admin port. See net::http::Router for the form of `path`.
+  void add(std::string method, std::string path, Access access, net::http::Handler handler);
+  void add_command(const AdminCommand& command);
+  // For anyone, on the admin port and the metrics ports.
+  void add_to_all_ports(const std::string& path, const net::http::Handler& handler);
+
+  // Collects a status snapshot without pausing any loop, and passes it to `then` on the HTTP thread. While no loop runs,
+  // the snapshot says that the server is not serving, and has only the version and the environment.
+  void with_status(const admin::Parts& parts, const StatusReceiver& then);
+  // The same from the main loop.
+  void with_status(LoopView& view, const admin::Parts& parts, const StatusReceiver& then);
+
+  [[nodiscard]] const Config& config() const { return reading_.config; }
+  [[nodiscard]] const std::vector<Effective>& settings() const { return reading_.effective; }
+  [[nodiscard]] net::http::Service& service() { return service_; }
+  [[nodiscard]] LoopLink& loop() { return loop_; }
+  [[nodiscard]] Authorizer& authorizer() { return authorizer_; }
+
+  void route(bool is_admin_port, const net::http::Request& request, const net::http::Responder& responder) const;
+
+ private:
+  // False: the request has been refused.
+  bool authorize(std::string_view name, const net::http::Request& request, const net::http::Responder& responder);
+  void run_command(const net::http::Request& request, const net::http::Responder& responder);
+  [[nodiscard]] net::http::Response list_commands() const;
+
+  const ConfigReading& reading_;
+  net::http::Service& service_;
+  LoopLink& loop_;
+  Authorizer authorizer_;
+  LineLimit refusal_lines_;
+  net::http::Router admin_routes_;
+  net::http::Router metrics_routes_;
+  std::map<std::string_view, AdminCommand> commands_;  // Under each of their names.
+};
+
+}  // namespace quorate::server

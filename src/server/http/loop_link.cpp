@@ -1,0 +1,61 @@
+#include "server/http/loop_link.hpp"
+
+#include <utility>
+
+#include "server/status/ensemble_status.hpp"
+
+namespace quorate::server {
+
+bool LoopLink::post(LoopTask task) {
+  const std::lock_guard lock(mutex_);
+  if (!view_ || waiting_ >= tasks_max) {
+    return false;
+  }
+  ++waiting_;
+  view_->inbox.post([this, view = view_, posted = std::move(task)]() mutable {
+    {
+      const std::lock_guard counting(mutex_);
+      --waiting_;
+    }
+    posted(*view);
+  });
+  return true;
+}
+
+admin::Vitals LoopLink::vitals(MonoTime now) const {
+  const std::lock_guard lock(mutex_);
+  admin::Vitals vitals = vitals_;
+  vitals.stalled_ms = elapsed_us(reported_, now) / 1000;
+  return vitals;
+}
+
+void LoopLink::enter(admin::Stage stage) {
+  const std::lock_guard lock(mutex_);
+  view_.reset();
+  waiting_ = 0;
+  vitals_ = {.stage = stage, .has_started = vitals_.has_started || stage == admin::Stage::waiting_for_peers};
+}
+
+void LoopLink::attach(const LoopView& view) {
+  {
+    const std::lock_guard lock(mutex_);
+    view_ = std::make_shared<LoopView>(view);
+  }
+  report(view);
+}
+
+void LoopLink::report(const LoopView& view) {
+  const admin::DegradationStatus degradation = view.degradation.status(view.now);
+  admin::Vitals vitals{.stage = admin::Stage::running,
+                       .has_started = true,
+                       .is_caught_up = view.replica.is_serving(),
+                       .has_leader = view.peers == nullptr || has_contact(view.replica, view.config.cluster, view.now),
+                       .degradation = degradation.level == 0 ? "" : admin::describe(degradation)};
+  const std::lock_guard lock(mutex_);
+  if (view_) {
+    vitals_ = std::move(vitals);
+    reported_ = view.now;
+  }
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "admin/probes.hpp"
+#include "base/ids.hpp"
+#include "replica/replica.hpp"
+#include "server/config/config.hpp"
+#include "server/disk/snapshotter.hpp"
+#include "server/peers/peer_desk.hpp"
+#include "server/process/worker.hpp"
+#include "server/status/admin_desk.hpp"
+#include "server/status/degradation_control.hpp"
+#include "storage/data_directory.hpp"
+
+namespace quorate::server {
+
+// What a task may use while it runs on the main loop. Reading the tree there needs no lock.
+struct LoopView {
+  const Config& config;
+  replica::Replica& replica;
+  AdminDesk& admin;
+  DegradationControl& degradation;
+  Snapshotter& snapshotter;
+  storage::DataDirectory& directory;
+  PeerDesk* peers;  // Null on a standalone server.
+  Inbox& inbox;
+  const MonoTime& now;
+};
+
+// Connects the HTTP thread, which lives as long as the process, with the main loop, which exists only once the data is
+// loaded and may be replaced. Tasks travel one way and the facts for the probes the other. Any thread may use it.
+class LoopLink {
+ public:
+  using LoopTask = std::move_only_function<void(LoopView&)>;
+  static constexpr std::size_t tasks_max = 1024;  // Waiting for a loop that is stalled.
+
+  // Runs `task` at the start of a turn. False: no loop runs, or too many tasks wait; the task is destroyed. It is also
+  // destroyed without running if the loop ends first.
+  bool post(LoopTask task);
+  [[nodiscard]] admin::Vitals vitals(MonoTime now) const;
+
+  // ---- For the server.
+
+  // Any stage but `running`. It detaches the loop.
+  void enter(admin::Stage stage);
+  void attach(const LoopView& view);
+  // On the attached loop, at least twice a second.
+  void report(const LoopView& view);
+
+ private:
+  mutable std::mutex mutex_;
+  std::shared_ptr<LoopView> view_;
+  std::size_t waiting_ = 0;
+  admin::Vitals vitals_;
+  MonoTime reported_{};
+};
+
+}  // namespace quorate::server
