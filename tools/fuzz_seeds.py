@@ -227,6 +227,13 @@ def configurations():
     yield (basis + "# a comment\n! another\n  key\\ with : a \\\n   second line\nauthProvider.1=x\n\\u0041=\\t\\n\n4lw.commands.whitelist=*\n").encode()
 
 
+def http_requests() -> list[bytes]:
+    return [b"\0GET /commands/stmk?traceMask=%31+&x HTTP/1.1\r\nHost: a\r\nAuthorization: digest super:x\r\n\r\n",
+            b"\7HEAD http://a/metrics?name[]=up HTTP/1.0\r\nConnection: keep-alive\r\n\r\nGET / HTTP/1.1\r\n\r\n",
+            b"\1POST /commands/x HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 3\r\n\r\nabc",
+            b"\3POST /api/v1/a%2Fb HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n3;x=y\r\nabc\r\n0\r\nA: b\r\n\r\n"]
+
+
 def words():
     names = re.findall(r'"(\w{4})"', (ROOT / "src/admin/four_letter_words.cpp").read_text())
     for name in names:
@@ -250,6 +257,7 @@ SEEDS = {
     "wire_log_fuzz": logs,
     "wire_peer_fuzz": peers,
     "wire_snapshot_fuzz": snapshots,
+    "net_routing_fuzz": http_requests,
     "client_reply_fuzz": replies,
     "replica_front_fuzz": scripts,
     "sim_recovery_fuzz": directories,

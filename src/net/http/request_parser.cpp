@@ -25,7 +25,7 @@ class RequestParser::Beast final : public boost::beast::http::basic_parser<true>
                        Code& /*code*/) override {
     request.method.assign(method.data(), method.size());
     is_version_1_1 = version >= 11;
-    if (!parse_target({target.data(), target.size()}, request)) {
+    if (!net::http::parse_target({target.data(), target.size()}, request)) {
       defect = "the request target is malformed";
     }
   }
@@ -33,8 +33,8 @@ class RequestParser::Beast final : public boost::beast::http::basic_parser<true>
     if (has_head_) {
       return;  // A trailer must not pass for a header.
     }
-    Field& field = request.headers.emplace_back(std::string(name.data(), name.size()),
-                                                std::string(value.data(), value.size()));
+    Field& field =
+        request.headers.emplace_back(std::string(name.data(), name.size()), std::string(value.data(), value.size()));
     std::ranges::transform(field.name, field.name.begin(),
                            [](char each) { return each >= 'A' && each <= 'Z' ? static_cast<char>(each + 32) : each; });
     if (known == Name::transfer_encoding && !boost::beast::iequals(value, "chunked")) {

@@ -41,7 +41,9 @@ class Service::Engine final : public Connection::Owner {
     }
     return watched;
   }
-  void after(std::int64_t delay_ms, Task task) { timers_.emplace(after_ms(monotonic_now(), delay_ms), std::move(task)); }
+  void after(std::int64_t delay_ms, Task task) {
+    timers_.emplace(after_ms(monotonic_now(), delay_ms), std::move(task));
+  }
   void post(Task task) { tasks_->post(std::move(task)); }
   void stop() {
     post([this] { is_stopped_ = true; });
@@ -149,7 +151,8 @@ class Service::Engine final : public Connection::Owner {
     forget_closed();
     if (connections_.size() >= limits_.connections_max) {
       // Refusing the new one would let idle clients lock a liveness probe out.
-      const auto least = std::ranges::min_element(connections_, {}, [](const auto& each) { return each.second.worth(); });
+      const auto least =
+          std::ranges::min_element(connections_, {}, [](const auto& each) { return each.second.worth(); });
       least->second.drop("more than " + std::to_string(limits_.connections_max) + " connections are open");
       connections_.erase(least);
     }
