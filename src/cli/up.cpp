@@ -35,6 +35,7 @@ struct UpArguments {
   std::optional<int> servers;
   std::uint16_t client_port = 2181;
   std::optional<std::uint16_t> peer_port;
+  std::optional<std::uint16_t> admin_port;
   std::vector<std::string> settings;
   int server = 0;  // Of a second command.
 };
@@ -76,6 +77,31 @@ std::string own_path() {
   return failed ? "quorate" : relative.empty() || relative.starts_with("..") ? path.string() : relative;
 }
 
+// What the server will make of its file, --set included.
+server::Config config_of(const up::Layout& layout, const up::Place& place) {
+  return server::read_config(
+             {.file_name = "zoo.cfg", .file_text = up::config_text(layout, place), .flags = {}, .read_file = {}})
+      .config;
+}
+
+// A line with each server's URL; empty if the admin server is off.
+std::string describe_admin_ports(const up::Layout& layout) {
+  std::string urls;
+  for (const up::Place& place : layout.servers) {
+    const server::AdminConfig admin = config_of(layout, place).admin;
+    if (admin.ports.empty() || !admin.ports.front().has_commands) {
+      return "";
+    }
+    const server::HttpPortConfig& port = admin.ports.front();
+    const std::optional<net::Address> address =
+        net::parse_address(port.host.empty() ? "127.0.0.1" : port.host, port.port);
+    urls += fmt::format("{}://{}{} ", port.security == server::HttpPortConfig::Security::tls ? "https" : "http",
+                        address ? net::describe(*address) : fmt::format("{}:{}", port.host, port.port),
+                        !address || net::Listener::open(*address, 1) ? "" : " (in use: choose another --admin-port)");
+  }
+  return fmt::format("  admin:   {}   (/metrics, /readyz, /commands)\n", urls);
+}
+
 void say_how_to_use(const up::Layout& layout, const std::string& directory) {
   const std::size_t count = layout.servers.size();
   const std::string servers = up::connection_string(layout);
@@ -93,7 +119,7 @@ void say_how_to_use(const up::Layout& layout, const std::string& directory) {
                  "{}"
                  "  stop:    Ctrl-C\n",
                  server::version(), count == 1 ? "one server" : fmt::format("{} servers", count), directory, servers,
-                 servers, own_path(), data_option, count, members)
+                 servers, own_path(), data_option, count, members + describe_admin_ports(layout))
                  .c_str(),
              stdout);
   std::fflush(stdout);
@@ -101,12 +127,7 @@ void say_how_to_use(const up::Layout& layout, const std::string& directory) {
 
 // One of --set may have chosen it; that there is none of this name is for the servers to say.
 std::string digest_algorithm_of(const up::Layout& layout) {
-  const server::ConfigReading reading =
-      server::read_config({.file_name = "zoo.cfg",
-                           .file_text = up::config_text(layout, layout.servers.front()),
-                           .flags = {},
-                           .read_file = {}});
-  const std::string& chosen = reading.config.digest_algorithm;
+  const std::string chosen = config_of(layout, layout.servers.front()).digest_algorithm;
   return replica::is_digest_algorithm(chosen) ? chosen : "SHA1";
 }
 
@@ -126,7 +147,8 @@ int run(const UpArguments& arguments) {
                                                .client_port = arguments.client_port,
                                                .peer_port = arguments.peer_port,
                                                .settings = arguments.settings,
-                                               .first = up::find_first_server(directory)},
+                                               .first = up::find_first_server(directory),
+                                               .admin_port = arguments.admin_port},
                                               up::count_servers(directory));
   if (!layout) {
     return complain(layout.error(), ExitCode::invalid_config);
@@ -171,6 +193,10 @@ void add_options(CLI::App& command, UpArguments& arguments) {
   command
       .add_option("--peer-port", arguments.peer_port,
                   "Peer port of server 1; the others use the following ports. Default: client port + 707")
+      ->check(CLI::Range(1, 65535));
+  command
+      .add_option("--admin-port", arguments.admin_port,
+                  "HTTP admin port of server 1; the others use the following ports. Default: client port + 5899 (8080)")
       ->check(CLI::Range(1, 65535));
   command.add_option("--data-dir", arguments.directory, "Directory for the data of all servers")->capture_default_str();
   command.add_option("--set", arguments.settings, "Set any setting on every server: NAME=VALUE")

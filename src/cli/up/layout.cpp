@@ -13,9 +13,30 @@ namespace {
 constexpr int servers_standard = 3;  // The fewest that go on when one fails.
 constexpr int peer_distance = 2888 - 2181;
 constexpr int election_distance = 1000;
+constexpr int admin_distance = 8080 - 2181;
 
 std::unexpected<Error> wrong(std::string text) {
   return failure(ErrorCode::invalid, std::move(text));
+}
+
+// Of server 1. The default gives way to the other ports, so that it never makes a layout impossible.
+Result<int> plan_admin_port(const Wishes& wishes, int peer_port, int count) {
+  const auto fits = [&](int port) {
+    return port + count - 1 <= UINT16_MAX && std::abs(port - wishes.client_port) >= count &&
+           std::abs(port - peer_port) >= count;
+  };
+  if (wishes.admin_port) {
+    return fits(*wishes.admin_port)
+               ? Result<int>(*wishes.admin_port)
+               : wrong(fmt::format("--admin-port: {} ports from {} overlap the client or peer ports, or exceed 65535",
+                                   count, *wishes.admin_port));
+  }
+  int port = wishes.client_port + admin_distance;
+  port -= port > UINT16_MAX - 4 * servers_max ? 2 * admin_distance : 0;
+  while (!fits(port)) {
+    ++port;
+  }
+  return port;
 }
 
 }  // namespace
@@ -48,6 +69,10 @@ Result<Layout> plan_layout(const Wishes& wishes, int found) {
   if (std::abs(peer_port - wishes.client_port) < count) {
     return wrong("the port ranges of --client-port and --peer-port overlap: each server needs one port from each");
   }
+  const Result<int> admin_port = plan_admin_port(wishes, peer_port, count);
+  if (!admin_port) {
+    return std::unexpected(admin_port.error());
+  }
   Layout layout{.servers = {}, .settings = wishes.settings, .super_digest = {}};
   for (int number = 1; number <= count; ++number) {
     const int offset = number - 1;
@@ -55,7 +80,8 @@ Result<Layout> plan_layout(const Wishes& wishes, int found) {
                               .directory = number == 1 ? first : directory_of(wishes.directory, number),
                               .client_port = static_cast<std::uint16_t>(wishes.client_port + offset),
                               .peer_port = static_cast<std::uint16_t>(peer_port + offset),
-                              .election_port = static_cast<std::uint16_t>(peer_port + election_distance + offset)});
+                              .election_port = static_cast<std::uint16_t>(peer_port + election_distance + offset),
+                              .admin_port = static_cast<std::uint16_t>(*admin_port + offset)});
   }
   return layout;
 }
@@ -74,11 +100,12 @@ std::string config_text(const Layout& layout, const Place& place) {
       "dataDir={}\n"
       "clientPortAddress=127.0.0.1\n"
       "clientPort={}\n"
+      "admin.serverPort={}\n"
       "tickTime=2000\n"
       "initLimit=10\n"
       "syncLimit=5\n"
       "4lw.commands.whitelist=*\n",
-      config_mark, place.directory, place.client_port);
+      config_mark, place.directory, place.client_port, place.admin_port);
   if (layout.servers.size() > 1) {
     for (const Place& each : layout.servers) {
       const bool has_vote = static_cast<std::size_t>(each.number) <= raft::voters_max;

@@ -21,6 +21,7 @@ struct Place {
   std::uint16_t client_port = 0;
   std::uint16_t peer_port = 0;
   std::uint16_t election_port = 0;  // ZooKeeper's form wants one; nobody listens there.
+  std::uint16_t admin_port = 0;
 };
 
 struct Layout {
@@ -40,6 +41,7 @@ struct Wishes {
   std::optional<std::uint16_t> peer_port;  // Not said: as far from the client port as ZooKeeper's 2888 from its 2181.
   std::vector<std::string> settings;
   FirstServer first = FirstServer::nowhere;
+  std::optional<std::uint16_t> admin_port = {};  // Default: as far from the client port as 8080 is from 2181.
 };
 
 // The subdirectory of `base` for server `number`.

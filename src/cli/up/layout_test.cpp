@@ -24,6 +24,17 @@ TEST(Layout, three_servers_take_zookeepers_ports_and_sibling_directories) {
   EXPECT_EQ(connection_string(layout), "127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183");
 }
 
+TEST(Layout, each_server_has_an_admin_port_that_nothing_else_uses) {
+  Wishes wishes{.directory = "/data", .servers = {}, .peer_port = {}, .settings = {}};
+  EXPECT_EQ(plan(wishes).servers[2].admin_port, 8082);
+  wishes.peer_port = 8081;
+  EXPECT_EQ(plan(wishes).servers[0].admin_port, 8084);
+  wishes.client_port = 65000;
+  EXPECT_EQ(plan(wishes).servers[0].admin_port, 59101);
+  wishes.admin_port = 65002;
+  EXPECT_FALSE(plan_layout(wishes, 0));
+}
+
 TEST(Layout, a_cluster_keeps_its_size) {
   const Wishes wishes{.directory = "/data", .servers = {}, .peer_port = {}, .settings = {}};
   EXPECT_EQ(plan(wishes, 5).servers.size(), 5U);
