@@ -82,7 +82,8 @@ server::ExitCode serve_with(const server::ConfigReading& reading, storage::Disk&
   }
   server::Config config = reading.config;
   for (bool is_first = true;; is_first = false) {
-    server::Started<std::unique_ptr<server::Server>> server = server::Server::start(config, disk, &signals, &(*admin)->link());
+    server::Started<std::unique_ptr<server::Server>> server =
+        server::Server::start(config, disk, &signals, &(*admin)->link());
     if (!server) {
       const bool is_wanted = server.error().code == server::ExitCode::stopped;
       is_wanted ? server::log_info(server.error().message) : server::log_error(server.error().message);

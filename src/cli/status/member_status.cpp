@@ -69,9 +69,37 @@ std::string notes_on_unknowns(const ClusterStatus& cluster) {
     notes += "A member is unknown if its server line has no client port and no server of --server answers for it.\n";
   }
   if (!cluster.trouble.empty() && !any([](const MemberStatus& member) { return member.line.has_value(); })) {
-    notes += "The membership cannot be read without a quorum, so only the servers that were named are listed.\n";
+    notes +=
+        fmt::format("The membership cannot be read without a {}, so only the servers that were named are listed.\n",
+                    cluster.is_quorum_unknown ? "session" : "quorum");
   }
   return notes;
+}
+
+std::string notes_on_degradation(const ClusterStatus& cluster) {
+  std::string notes;
+  for (const MemberStatus& member : cluster.members) {
+    if (member.report.is_degraded()) {
+      notes += fmt::format("Server {} is degraded to {}: {}.\n",
+                           member.line ? std::to_string(member.line->id) : member.address, member.report.degradation,
+                           member.report.degradation_reason);
+    }
+  }
+  return notes;
+}
+
+// From "read-only (the reason)". A server at the normal level has no such line.
+void parse_degradation_line(std::string_view line, ServerReport& report) {
+  const std::size_t open = line.find(" (");
+  if (open != std::string_view::npos && line.ends_with(')')) {
+    report.degradation = line.substr(0, open);
+    report.degradation_reason = line.substr(open + 2, line.size() - open - 3);
+  } else if (report.mode == "read-only") {
+    report.degradation = report.mode;
+    report.degradation_reason = "no leader";
+  } else {
+    report.degradation = "normal";
+  }
 }
 
 JsonObject cluster_object(const ClusterStatus& cluster, const std::vector<std::string>& members) {
@@ -101,6 +129,7 @@ ServerReport parse_report(std::string_view srvr, std::string_view mntr) {
   }
   if (report.is_quorate) {
     report.term = whole_number<std::int64_t>(value_after(mntr, "zk_term\t"));
+    parse_degradation_line(value_after(srvr, "Degradation: "), report);
   } else if (report.zxid) {
     report.term = *report.zxid >> 32;
   }
@@ -158,7 +187,7 @@ std::string status_table(const ClusterStatus& cluster) {
     }
     table += row.back() + "\n";
   }
-  return table + notes_on_unknowns(cluster);
+  return table + notes_on_degradation(cluster) + notes_on_unknowns(cluster);
 }
 
 std::string status_json(const ClusterStatus& cluster) {
@@ -174,9 +203,12 @@ std::string status_json(const ClusterStatus& cluster) {
                           .number("zxid", member.report.zxid)
                           .number("lag", lag_of(cluster, member))
                           .number("clients", member.report.clients)
+                          .text_or_null("degradation", member.report.degradation)
+                          .text_or_null("degradation_reason", member.report.degradation_reason)
                           .str());
   }
-  return cluster_object(cluster, members).boolean("quorum", cluster.trouble.empty()).str() + "\n";
+  const char* const quorum = cluster.is_quorum_unknown ? "null" : cluster.trouble.empty() ? "true" : "false";
+  return cluster_object(cluster, members).raw("quorum", quorum).str() + "\n";
 }
 
 std::string members_table(const ClusterStatus& cluster, bool with_health) {

@@ -27,7 +27,10 @@ struct ServerReport {
   std::optional<std::int64_t> term{};  // On ZooKeeper, the epoch.
   std::optional<std::int64_t> zxid{};
   std::optional<std::int64_t> clients{};
+  std::string degradation{};  // "normal", "no-new-sessions", "read-only" or "drained". ZooKeeper has no levels.
+  std::string degradation_reason{};
 
+  [[nodiscard]] bool is_degraded() const { return !degradation.empty() && degradation != "normal"; }
   [[nodiscard]] bool leads() const { return mode == "leader" || mode == "standalone"; }
 };
 
@@ -39,8 +42,9 @@ struct MemberStatus {
 
 struct ClusterStatus {
   std::vector<MemberStatus> members{};
-  std::string version{};  // Of the membership, in hexadecimal.
-  std::string trouble{};  // Why there is no quorum; empty if there is one.
+  std::string version{};           // Of the membership, in hexadecimal.
+  std::string trouble{};           // Why there is no quorum; empty if there is one.
+  bool is_quorum_unknown = false;  // With `trouble`: no server would give the session that finding out takes.
 };
 
 // From the answers to the four-letter words srvr and mntr. Each may be empty or a refusal.
@@ -52,7 +56,8 @@ struct ClusterStatus {
 // How many transactions a member is behind the leader, if that can be told.
 [[nodiscard]] std::optional<std::int64_t> lag_of(const ClusterStatus& cluster, const MemberStatus& member);
 
-// The output of `quorate status`. The table is followed by a sentence for each kind of unknown.
+// The output of `quorate status`. The table is followed by a sentence for each degraded server and each kind of
+// unknown.
 [[nodiscard]] std::string status_table(const ClusterStatus& cluster);
 [[nodiscard]] std::string status_json(const ClusterStatus& cluster);
 

@@ -144,9 +144,15 @@ ClusterStatus cluster_status(zk::Options options) {
   const std::vector<MemberStatus> named = ask_named_servers(options.servers);
   options.servers.clear();
   for (const MemberStatus& server : named) {
-    if (server.report.health == Health::healthy) {
+    if (server.report.health == Health::healthy && !server.report.is_degraded()) {
       options.servers += (options.servers.empty() ? "" : ",") + server.address;
     }
+  }
+  if (options.servers.empty() &&
+      std::ranges::any_of(named, [](const MemberStatus& server) { return server.report.health == Health::healthy; })) {
+    return {.members = named,
+            .trouble = "none of the servers that were named accepts new sessions",
+            .is_quorum_unknown = true};
   }
   if (options.servers.empty()) {
     return {.members = named, .trouble = "none of the servers that were named is serving requests"};
@@ -185,7 +191,7 @@ int run_status(const ConnectionOptions& connection, bool json) {
     return report_failure("status", flushed.error());
   }
   if (!cluster.trouble.empty()) {
-    report("status", "no quorum: " + cluster.trouble);
+    report("status", (cluster.is_quorum_unknown ? "cannot check the quorum: " : "no quorum: ") + cluster.trouble);
   }
   return cluster.trouble.empty() ? 0 : 1;
 }
