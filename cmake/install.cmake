@@ -5,6 +5,8 @@ include(GNUInstallDirs)
 install(TARGETS quorate RUNTIME)
 install(FILES README.md packaging/zoo.cfg TYPE DOC)
 install(DIRECTORY docs TYPE DOC)
+install(FILES packaging/monitoring/alerts.yml packaging/monitoring/grafana-dashboard.json
+  DESTINATION ${CMAKE_INSTALL_DATADIR}/quorate/monitoring)
 # systemd looks in lib/, whatever the platform calls its library directory.
 install(FILES packaging/quorate.sysusers DESTINATION lib/sysusers.d RENAME quorate.conf)
 

@@ -1,0 +1,85 @@
+# Prometheus alert rules for Quorate; see docs/monitoring.md.
+# They expect one scrape job for each cluster, with a name that starts with "quorate".
+groups:
+  - name: quorate
+    rules:
+      - alert: QuorateServerDown
+        expr: up{job=~"quorate.*"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer scrapes."
+
+      - alert: QuorateNoLeader
+        expr: max by (job) (quorate_has_leader) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has no leader and accepts no writes."
+
+      # The leader and its synced followers are a bare majority, and there are more voters than that.
+      - alert: QuorateQuorumAtRisk
+        expr: synced_followers + 1 <= floor(quorum_size / 2) + 1 and synced_followers + 1 < quorum_size
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "One more failure stops {{ $labels.job }}."
+
+      - alert: QuorateFrequentElections
+        expr: max by (job) (increase(looking_count[15m])) > 3
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader of {{ $labels.job }} keeps changing. Check the network and the disks."
+
+      - alert: QuorateMemberLagging
+        expr: quorate_member_lag > 10000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Server {{ $labels.member }} of {{ $labels.job }} is far behind the leader."
+
+      - alert: QuorateDegraded
+        expr: quorate_degradation_level > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is at degradation level {{ $value }}. /commands/degradation has the reason."
+
+      - alert: QuorateDiskFull
+        expr: quorate_disk_full == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes because its disk is full."
+
+      - alert: QuorateSlowDisk
+        expr: histogram_quantile(0.99, rate(quorate_fsync_duration_seconds_bucket[5m])) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Log flushes on {{ $labels.instance }} take more than 250 ms."
+
+      - alert: QuorateSnapshotsFailing
+        expr: increase(quorate_snapshots_failed_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write snapshots, so its log keeps growing."
+
+      - alert: QuorateTreeNearMemoryLimit
+        expr: quorate_tree_live_bytes / (quorate_tree_limit_bytes > 0) > 0.85
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The tree on {{ $labels.instance }} uses more than 85 % of treeMemoryLimitInMb."
+
+      - alert: QuorateNearOpenFileLimit
+        expr: open_file_descriptor_count / max_file_descriptor_count > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 80 % of its open file limit."
+
+      - alert: QuorateStateMismatch
+        expr: digest_mismatches_count > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The servers of {{ $labels.job }} disagree about their state and refuse writes."

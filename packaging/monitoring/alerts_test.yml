@@ -1,0 +1,150 @@
+# promtool test rules alerts_test.yml
+# Each case has one series that must raise the alert and others that must not.
+rule_files: [alerts.yml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="quorate", instance="a"}', values: 0x20}
+      - {series: 'up{job="quorate", instance="b"}', values: 1x20}
+      - {series: 'up{job="other", instance="c"}', values: 0x20}
+    alert_rule_test:
+      - alertname: QuorateServerDown
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a}
+            exp_annotations: {summary: "a does not answer scrapes."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_has_leader{job="quorate", instance="a"}', values: 0x20}
+      - {series: 'quorate_has_leader{job="quorate-2", instance="b"}', values: 0x20}
+      - {series: 'quorate_has_leader{job="quorate-2", instance="c"}', values: 1x20}
+    alert_rule_test:
+      - alertname: QuorateNoLeader
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: quorate}
+            exp_annotations: {summary: "quorate has no leader and accepts no writes."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'synced_followers{job="quorate", instance="a"}', values: 1x20}
+      - {series: 'quorum_size{job="quorate", instance="a"}', values: 3x20}
+      - {series: 'synced_followers{job="quorate", instance="b"}', values: 3x20}
+      - {series: 'quorum_size{job="quorate", instance="b"}', values: 5x20}
+      - {series: 'synced_followers{job="quorate", instance="c"}', values: 0x20}
+      - {series: 'quorum_size{job="quorate", instance="c"}', values: 1x20}
+    alert_rule_test:
+      - alertname: QuorateQuorumAtRisk
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: quorate, instance: a}
+            exp_annotations: {summary: "One more failure stops quorate."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'looking_count{job="quorate", instance="a"}', values: 0+1x20}
+      - {series: 'looking_count{job="quorate-2", instance="b"}', values: 7x10 8x9}
+    alert_rule_test:
+      - alertname: QuorateFrequentElections
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate}
+            exp_annotations: {summary: "The leader of quorate keeps changing. Check the network and the disks."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_member_lag{job="quorate", instance="a", member="2"}', values: 20000x20}
+      - {series: 'quorate_member_lag{job="quorate", instance="a", member="3"}', values: 5x20}
+    alert_rule_test:
+      - alertname: QuorateMemberLagging
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a, member: "2"}
+            exp_annotations: {summary: "Server 2 of quorate is far behind the leader."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_degradation_level{job="quorate", instance="a"}', values: 2x20}
+      - {series: 'quorate_degradation_level{job="quorate", instance="b"}', values: 0x18 3 3}
+    alert_rule_test:
+      - alertname: QuorateDegraded
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a}
+            exp_annotations: {summary: "a is at degradation level 2. /commands/degradation has the reason."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_disk_full{job="quorate", instance="a"}', values: 1x20}
+      - {series: 'quorate_disk_full{job="quorate", instance="b"}', values: 0x20}
+    alert_rule_test:
+      - alertname: QuorateDiskFull
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: quorate, instance: a}
+            exp_annotations: {summary: "a refuses writes because its disk is full."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_fsync_duration_seconds_bucket{job="quorate", instance="a", le="0.25"}', values: 0+50x20}
+      - {series: 'quorate_fsync_duration_seconds_bucket{job="quorate", instance="a", le="0.5"}', values: 0+100x20}
+      - {series: 'quorate_fsync_duration_seconds_bucket{job="quorate", instance="a", le="+Inf"}', values: 0+100x20}
+      - {series: 'quorate_fsync_duration_seconds_bucket{job="quorate", instance="b", le="0.25"}', values: 0+100x20}
+      - {series: 'quorate_fsync_duration_seconds_bucket{job="quorate", instance="b", le="0.5"}', values: 0+100x20}
+      - {series: 'quorate_fsync_duration_seconds_bucket{job="quorate", instance="b", le="+Inf"}', values: 0+100x20}
+    alert_rule_test:
+      - alertname: QuorateSlowDisk
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a}
+            exp_annotations: {summary: "Log flushes on a take more than 250 ms."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_snapshots_failed_total{job="quorate", instance="a"}', values: 0x15 1x4}
+      - {series: 'quorate_snapshots_failed_total{job="quorate", instance="b"}', values: 3x20}
+    alert_rule_test:
+      - alertname: QuorateSnapshotsFailing
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a}
+            exp_annotations: {summary: "a cannot write snapshots, so its log keeps growing."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_tree_live_bytes{job="quorate", instance="a"}', values: 90x20}
+      - {series: 'quorate_tree_limit_bytes{job="quorate", instance="a"}', values: 100x20}
+      - {series: 'quorate_tree_live_bytes{job="quorate", instance="b"}', values: 90x20}
+      - {series: 'quorate_tree_limit_bytes{job="quorate", instance="b"}', values: 0x20}
+    alert_rule_test:
+      - alertname: QuorateTreeNearMemoryLimit
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a}
+            exp_annotations: {summary: "The tree on a uses more than 85 % of treeMemoryLimitInMb."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'open_file_descriptor_count{job="quorate", instance="a"}', values: 900x20}
+      - {series: 'max_file_descriptor_count{job="quorate", instance="a"}', values: 1024x20}
+      - {series: 'open_file_descriptor_count{job="quorate", instance="b"}', values: 90x20}
+      - {series: 'max_file_descriptor_count{job="quorate", instance="b"}', values: 1024x20}
+    alert_rule_test:
+      - alertname: QuorateNearOpenFileLimit
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a}
+            exp_annotations: {summary: "a uses more than 80 % of its open file limit."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'digest_mismatches_count{job="quorate", instance="a"}', values: 1x20}
+      - {series: 'digest_mismatches_count{job="quorate", instance="b"}', values: 0x20}
+    alert_rule_test:
+      - alertname: QuorateStateMismatch
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: quorate, instance: a}
+            exp_annotations: {summary: "The servers of quorate disagree about their state and refuse writes."}
