@@ -94,7 +94,8 @@ def up_serves_kazoo(binary, home):
     if UNPRIVILEGED:
         shutil.chown(directory, UNPRIVILEGED)
     port = three_free_ports()
-    command = [binary, "up", "--client-port", port, "--peer-port", three_free_ports(), "--set", "preAllocSize=1024"]
+    command = [binary, "up", "--client-port", port, "--peer-port", three_free_ports(), "--set", "preAllocSize=1024",
+               "--set", "admin.enableServer=false"]
     with running(command, directory, UNPRIVILEGED):
         with client_of(port) as writer, client_of(port + 2) as reader:
             writer.create("/installed", b"yes")
@@ -222,7 +223,8 @@ def reinstall_keeps_configuration(binary, home):
 
 def standalone_notifies(binary, home):
     port, address = servers.free_port(), str(home / "notify")
-    command = [binary, "serve", "--client-port", port, "--data-dir", "standalone", "--pre-alloc-size", 1024]
+    command = [binary, "serve", "--client-port", port, "--data-dir", "standalone", "--pre-alloc-size", 1024,
+               "--set", "admin.enableServer=false"]
     with service_manager(address) as manager:
         with running(command, home, variables={"NOTIFY_SOCKET": address}):
             same(manager.recv(4096), b"READY=1", "the first notification")
@@ -236,6 +238,7 @@ def member_notifies_without_quorum(binary, home):
     (data / "myid").write_text("1\n")
     lines = [f"server.{n}=127.0.0.1:{servers.free_port()}:{servers.free_port()};127.0.0.1:{servers.free_port()}"
              for n in (1, 2, 3)]
+    lines.append("admin.enableServer=false")
     (home / "member.cfg").write_text("\n".join([f"dataDir={data}", "initLimit=10", "syncLimit=5", *lines, ""]))
     with service_manager(address) as manager:
         with running([binary, "serve", "member.cfg"], home, variables={"NOTIFY_SOCKET": address}):

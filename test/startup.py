@@ -190,7 +190,7 @@ def predictions(options, home):
         shutil.rmtree(data, ignore_errors=True)
         shutil.copytree(original.data, data, ignore=shutil.ignore_patterns("spare-*", "reserve"))
         prepare()
-        lines += f"dataDir={data}\nclientPort={original.port}\nclientPortAddress=127.0.0.1\n"
+        lines += f"dataDir={data}\nclientPort={original.port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n"
         (home / "zoo.cfg").write_text(lines)
         before = sorted(home.rglob("*"))
         run(options, "check-config", home / "zoo.cfg", code=code)
@@ -218,7 +218,8 @@ def layouts(options, home):
         same((data / "identity").exists(), is_nested, "server 1 is in the directory itself")
         same((data / "server1").exists(), not is_nested, "server 1 has a subdirectory")
         if not is_nested:
-            run(options, "serve", "--data-dir", data, "--client-port", servers.free_port(), code=DATA_DIRECTORY)
+            run(options, "serve", "--data-dir", data, "--client-port", servers.free_port(),
+                "--set", "admin.enableServer=false", code=DATA_DIRECTORY)
             for path in list((data / "server1").iterdir()):
                 path.rename(data / path.name)
             (data / "server1").rmdir()

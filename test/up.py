@@ -28,6 +28,8 @@ class Up:
         self.port = port or free_range(count)
         self.output = b""
         command = [self.binary, "up", "--servers", str(count), "--client-port", str(self.port), *options]
+        if "--admin-port" not in options:  # The default ports are outside this test's range.
+            command += ["--set", "admin.enableServer=false"]
         if terminal:
             self.screen, inner = pty.openpty()
             self.settings = termios.tcgetattr(self.screen)

@@ -12,6 +12,7 @@ quick_packages=(python3 python3-kazoo python3-cryptography gcc git procps util-l
 strict_packages=(clang-19 clang-tidy-22 clang-format-19 libclang-rt-19-dev lld-19 llvm-19
   flake8 mypy shellcheck zookeeper zookeeper-bin libzookeeper-mt-dev
   default-jdk-headless libcurator-client-java libcurator-framework-java libcurator-recipes-java
+  curl libservlet-api-java prometheus
   dpkg-dev lintian mount systemd zsh)
 
 case "${1:-run}" in
@@ -67,6 +68,11 @@ attempt() {
 }
 for try in 1 2 3; do
   if attempt; then
+    # The tests need only its promtool, but the package starts a server. One that was installed before is left alone.
+    if [[ " ${missing[*]} " == *" prometheus "* ]]; then
+      invoke-rc.d --force prometheus stop >>"$log" 2>&1 || true
+      systemctl disable prometheus >>"$log" 2>&1 || update-rc.d prometheus disable >>"$log" 2>&1 || true
+    fi
     echo "setup: done"
     exit 0
   fi

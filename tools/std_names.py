@@ -49,7 +49,7 @@ NAMES = {
 }
 HEADER_OF = {name: header for header, names in NAMES.items() for name in names.split()}
 # What every standard header brings.
-ANYWHERE = set("size_t ptrdiff_t max_align_t byte move forward swap exchange pair to_underlying".split())
+ANYWHERE = set("size_t nullptr_t ptrdiff_t max_align_t byte move forward swap exchange pair to_underlying".split())
 # What a header is sure to bring with it.
 BRINGS = {"string": {"string_view"}, "algorithm": {"iterator"}, "map": {"tuple"}, "deque": {"initializer_list"}, "vector": {"initializer_list"}}
 USED = re.compile(r"\bstd::((?:ranges|views|filesystem)::\w+|\w+)")

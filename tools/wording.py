@@ -27,6 +27,7 @@ CHECKED_PAGES = [
     "docs/recipes.md",
     "docs/differences.md",
     "docs/exit-codes.md",
+    "docs/monitoring.md",
     "docs/operations.md",
     "docs/performance.md",
     "docs/reads.md",

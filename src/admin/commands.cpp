@@ -249,7 +249,8 @@ ErrorText write_stats(const Snapshot& snapshot, JsonWriter& json) {
 // ---- The cluster.
 
 const wire::ServerLine* line_of(const Snapshot& snapshot, NodeId id) {
-  const auto found = std::ranges::find(snapshot.members, id, [](const wire::ServerLine& line) { return node_id(line.id); });
+  const auto found =
+      std::ranges::find(snapshot.members, id, [](const wire::ServerLine& line) { return node_id(line.id); });
   return found == snapshot.members.end() ? nullptr : &*found;
 }
 

@@ -17,7 +17,7 @@ class JsonWriter {
   // Inside an object, each value follows a key.
   JsonWriter& key(std::string_view name);
   void value(std::string_view text);
-  void value(std::nullptr_t) { literal("null"); }
+  void value(std::nullptr_t /*null*/) { literal("null"); }
   void value(const char* text) { value(std::string_view(text)); }
   void value(bool truth) { literal(truth ? "true" : "false"); }
   void value(std::integral auto number) { literal(std::to_string(number)); }

@@ -30,7 +30,7 @@ struct Metric {
   std::uint64_t numerator = 0;
   std::uint64_t denominator = 1;
   const Histogram* histogram = nullptr;  // Of summaries; borrowed from the Metrics.
-  bool is_ours = false;  // ZooKeeper has no such name.
+  bool is_ours = false;                  // ZooKeeper has no such name.
   std::uint64_t unit = 1;                // What is recorded, in units of what is shown: 1000 for microseconds.
 };
 

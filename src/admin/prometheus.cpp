@@ -114,8 +114,9 @@ void export_summary(const Metric& metric, const Histogram& recent, Exposition& o
 
 // Unlike a summary, a histogram can be aggregated over servers and over any span of time.
 void export_durations(const std::string& name, std::string_view help, const Histogram& microseconds, Exposition& out) {
-  constexpr auto bounds_us = std::to_array<std::uint64_t>({50, 100, 250, 500, 1'000, 2'500, 5'000, 10'000, 25'000, 50'000,
-                                                           100'000, 250'000, 500'000, 1'000'000, 2'500'000, 10'000'000});
+  constexpr auto bounds_us =
+      std::to_array<std::uint64_t>({50, 100, 250, 500, 1'000, 2'500, 5'000, 10'000, 25'000, 50'000, 100'000, 250'000,
+                                    500'000, 1'000'000, 2'500'000, 10'000'000});
   out.family(name, "histogram", help);
   for (const std::uint64_t bound : bounds_us) {
     out.sample("_bucket", fmt::format("{{le=\"{}\"}}", in_units(bound, 1'000'000)),
@@ -144,7 +145,8 @@ void export_process(const ProcessStatus& process, Exposition& out) {
 void export_role(const ServerStatus& server, Exposition& out) {
   std::string version = one_line(server.version.substr(0, server.version.find(',')));
   std::erase_if(version, [](char each) { return each == '"' || each == '\\'; });
-  out.gauge("quorate_build_info", "Always 1; the label has the version.", 1, fmt::format("{{version=\"{}\"}}", version));
+  out.gauge("quorate_build_info", "Always 1; the label has the version.", 1,
+            fmt::format("{{version=\"{}\"}}", version));
   const bool has_leader = server.serving && !server.read_only_mode;
   out.gauge("quorate_has_leader", "1 if this server has caught up and is in contact with a leader.",
             has_leader ? 1 : 0);

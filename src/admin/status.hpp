@@ -220,7 +220,7 @@ struct ConfigurationStatus {
 struct DirectoryStatus {
   std::uint64_t data_bytes = 0;
   std::uint64_t log_bytes = 0;
-  Zxid snapshot_zxid{-1};  // Of the newest snapshot; both -1 if there is none.
+  Zxid snapshot_zxid{-1};              // Of the newest snapshot; both -1 if there is none.
   std::int64_t snapshot_seconds = -1;  // Since 1970.
 };
 

@@ -48,7 +48,8 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                                  .total_max = config.connections_max,
                                  .descriptors_max = descriptors_max,
                                  .descriptors_for_others = peer_descriptors(config.cluster.servers.size()) +
-                                                           descriptors_a_loop * client_loops(config) + http_descriptors(config)}),
+                                                           descriptors_a_loop * client_loops(config) +
+                                                           http_descriptors(config)}),
       port_(limits_, poller_, front_),
       client_loops_(config_, client_loops(config_), replica_.tree(), limits_,
                     [this](std::uint32_t front, std::unique_ptr<Handover> handover) {
@@ -61,7 +62,9 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
       log_(LogWriterConfig{.sync_warning_us = config.sync_warning_us, .may_flush_inline = config.cluster.is_alone()},
            *wal_, threads_->flusher, threads_->housekeeper, inbox_),
       snapshotter_(config, *directory_, replica_, client_loops_.lock(), threads_->snapshots, inbox_, data.snapshots),
-      degradation_(config_, {.replica = replica_, .log = log_, .limits = limits_, .front = front_, .client_loops = client_loops_}),
+      degradation_(
+          config_,
+          {.replica = replica_, .log = log_, .limits = limits_, .front = front_, .client_loops = client_loops_}),
       admin_(config_,
              AdminDesk::Sources{.clients = {AdminDesk::Clients{.front = front_, .port = port_}},
                                 .replica = replica_,
@@ -71,8 +74,8 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                                 .start = figures_,
                                 .peers = peers_,
                                 .catch_up = catch_up_,
-.degradation = degradation_,
-.inbox = inbox_},
+                                .degradation = degradation_,
+                                .inbox = inbox_},
              descriptors_max, net::monotonic_now()),
       figures_(data.figures) {
   replica_.attach(0, mail_, front_.watches());

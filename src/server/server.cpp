@@ -204,7 +204,8 @@ constexpr std::size_t descriptors_min = 64;
 Server::Server(std::unique_ptr<Loop> loop, LoopLink* link) : loop_(std::move(loop)), link_(link) {}
 Server::~Server() = default;
 
-Started<std::unique_ptr<Server>> Server::start(const Config& config, storage::Disk& disk, Signals* signals, LoopLink* link) {
+Started<std::unique_ptr<Server>> Server::start(const Config& config, storage::Disk& disk, Signals* signals,
+                                               LoopLink* link) {
   const std::size_t descriptors = net::raise_descriptor_limit();
   if (descriptors < descriptors_min) {
     return std::unexpected(StartFailure{

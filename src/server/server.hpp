@@ -22,7 +22,8 @@ class Server {
   // Takes the port, then opens and reads the data. Clients may connect when it returns; they are answered once run()
   // serves. `disk` and `signals` outlive the server; without signals only stop() ends it. `link`, if given, outlives
   // run(): through it the admin server follows the start and reaches the loop.
-  static Started<std::unique_ptr<Server>> start(const Config& config, storage::Disk& disk, Signals* signals = nullptr, LoopLink* link = nullptr);
+  static Started<std::unique_ptr<Server>> start(const Config& config, storage::Disk& disk, Signals* signals = nullptr,
+                                                LoopLink* link = nullptr);
   ~Server();
 
   // Serves until a stop is asked for or the disk fails. The lines at start and stop are the log's.

@@ -25,7 +25,7 @@ struct HttpPortConfig {
 
 struct AdminConfig {
   std::vector<HttpPortConfig> ports;
-  std::optional<TlsConfig> tls;  // Set if a port needs it.
+  std::optional<TlsConfig> tls;            // Set if a port needs it.
   std::string command_path = "/commands";  // Without a slash at its end.
   std::int64_t idle_ms = 30'000;
   std::string x509_super_user;  // The subject of its certificate; empty: none.

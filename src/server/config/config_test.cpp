@@ -403,11 +403,8 @@ TEST(config, a_setting_that_has_no_meaning_here_is_named) {
 
 // Operations 1.8, 1.9: every key has its own line in the table, so that a slip is not taken for a setting.
 TEST(config, what_comes_later_says_so_by_name) {
-  for (const char* line :
-       {"admin.httpVersion=12", "admin.portUnification=true", "admin.rateLimiterIntervalInMS=1", "admin.idleTimeout=1",
-        "metricsProvider.className=x", "quorum.auth.kerberos.servicePrincipal=x",
-        "kerberos.removeHostFromPrincipal=true", "security.auth_to_local=x", "quorum.auth.learner.saslLoginContext=x",
-        "metricsProvider.httpsPort=1"}) {
+  for (const char* line : {"quorum.auth.kerberos.servicePrincipal=x", "kerberos.removeHostFromPrincipal=true",
+                           "security.auth_to_local=x", "quorum.auth.learner.saslLoginContext=x"}) {
     EXPECT_NE(join(complaints(read_more(line))).find("has no effect in this version: "), std::string::npos) << line;
   }
 }

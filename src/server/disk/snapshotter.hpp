@@ -34,7 +34,7 @@ struct KnownSnapshots {
   std::optional<Index> loaded;
   std::vector<Index> damaged;  // Did not load.
   std::uint64_t bytes = 0;     // Of all.
-  WallTime loaded_time{};  // When its file was written.
+  WallTime loaded_time{};      // When its file was written.
 };
 
 class Snapshotter {

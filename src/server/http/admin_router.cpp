@@ -32,8 +32,9 @@ AdminRouter::AdminRouter(const ConfigReading& reading, net::http::Service& servi
     : reading_(reading), service_(service), loop_(loop), authorizer_(reading.config) {
   for (const char* method : {"GET", "POST"}) {
     for (const char* rest : {"", "/*"}) {
-      admin_routes_.add(method, config().admin.command_path + rest,
-                        [this](const Request& request, const Responder& responder) { run_command(request, responder); });
+      admin_routes_.add(
+          method, config().admin.command_path + rest,
+          [this](const Request& request, const Responder& responder) { run_command(request, responder); });
     }
   }
 }
@@ -108,7 +109,7 @@ Response AdminRouter::list_commands() const {
   std::string path;
   for (const char each : config().admin.command_path) {
     path += std::string_view("\"<>&").contains(each) ? fmt::format("%{:02X}", static_cast<int>(each))
-                                                      : std::string(1, each);
+                                                     : std::string(1, each);
   }
   Response page{.content_type = "text/html; charset=utf-8"};
   for (const auto& [name, command] : commands_) {

@@ -51,8 +51,8 @@ class AdminRouter {
   // For anyone, on the admin port and the metrics ports.
   void add_to_all_ports(const std::string& path, const net::http::Handler& handler);
 
-  // Collects a status snapshot without pausing any loop, and passes it to `then` on the HTTP thread. While no loop runs,
-  // the snapshot says that the server is not serving, and has only the version and the environment.
+  // Collects a status snapshot without pausing any loop, and passes it to `then` on the HTTP thread. While no loop
+  // runs, the snapshot says that the server is not serving, and has only the version and the environment.
   void with_status(const admin::Parts& parts, const StatusReceiver& then);
   // The same from the main loop.
   void with_status(LoopView& view, const admin::Parts& parts, const StatusReceiver& then);

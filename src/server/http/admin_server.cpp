@@ -135,8 +135,8 @@ Result<void> AdminServer::listen(const HttpPortConfig& config, const std::vector
     if (Result<void> served = service_.serve(std::move(listener), port); !served) {
       return served;
     }
-    log_info(fmt::format("{} port {}://{}", config.has_commands ? "admin" : "metrics", has_tls ? "https" : "http",
-                         address));
+    log_info(
+        fmt::format("{} port {}://{}", config.has_commands ? "admin" : "metrics", has_tls ? "https" : "http", address));
   }
   return {};
 }

@@ -33,16 +33,17 @@ void add_status_command(AdminRouter& router, const admin::StatusCommand& command
 void change_then_answer(AdminRouter& router, std::string_view name, const Responder& responder,
                         std::function<void(LoopView&)> change,
                         void (*write)(const admin::Snapshot&, admin::JsonWriter&) = nullptr) {
-  const bool is_posted = router.loop().post([&router, name, responder, write, apply = std::move(change)](LoopView& loop) {
-    apply(loop);
-    router.with_status(loop, {}, [name, responder, write](const admin::Snapshot& snapshot) {
-      admin::JsonWriter json;
-      if (write != nullptr) {
-        write(snapshot, json);
-      }
-      responder.send(command_response(name, json));
-    });
-  });
+  const bool is_posted =
+      router.loop().post([&router, name, responder, write, apply = std::move(change)](LoopView& loop) {
+        apply(loop);
+        router.with_status(loop, {}, [name, responder, write](const admin::Snapshot& snapshot) {
+          admin::JsonWriter json;
+          if (write != nullptr) {
+            write(snapshot, json);
+          }
+          responder.send(command_response(name, json));
+        });
+      });
   if (!is_posted) {
     responder.send(command_response(name, 503, admin::not_serving_error));
   }
@@ -150,7 +151,8 @@ void add_admin_commands(AdminRouter& router) {
   }
   add_reset_command(router, "stat_reset", "srst", admin::Effect::reset_server_statistics);
   add_reset_command(router, "connection_stat_reset", "crst", admin::Effect::reset_connection_statistics);
-  add_reset_command(router, "observer_connection_stat_reset", "orst", admin::Effect::none);  // There are no such counts.
+  add_reset_command(router, "observer_connection_stat_reset", "orst",
+                    admin::Effect::none);  // There are no such counts.
   add_trace_mask_command(router);
   add_settings_commands(router);
   add_degradation_commands(router);

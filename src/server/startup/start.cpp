@@ -6,8 +6,8 @@
 #include <memory>
 #include <optional>
 #include <sys/mman.h>
-#include <system_error>
 #include <sys/stat.h>
+#include <system_error>
 #include <utility>
 #include <vector>
 

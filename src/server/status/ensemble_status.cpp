@@ -44,8 +44,8 @@ admin::LeaderStatus leader_status(const replica::Replica& replica, const PeerDes
                              .entries = raw(core.log().last().index) - raw(peer.match()),
                              .match = peer.match(),
                              .next = peer.next_index(),
-.zxid = replica.zxid_of(peer.match()),
-.is_connected = peers.port().is_connected(peer.id())});
+                             .zxid = replica.zxid_of(peer.match()),
+                             .is_connected = peers.port().is_connected(peer.id())});
     }
     if (member == nullptr || !peers.port().is_connected(peer.id())) {
       continue;
