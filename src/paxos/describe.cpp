@@ -63,6 +63,9 @@ std::string body(const Answer& m) {
 std::string body(const Deliberation& m) {
   return std::visit([](const auto& known) { return body(known); }, m.message) + " in " + describe(m.seats);
 }
+std::string body(const ImportNote& /*m*/) {
+  return "import note";
+}
 
 }  // namespace
 

@@ -131,7 +131,7 @@ const Cluster* Founding::cluster() const {
   return is_cluster_durable_ && state_.cluster ? &*state_.cluster : nullptr;
 }
 
-void Founding::send(NodeId to, std::variant<Ask, Answer, Deliberation> content) {
+void Founding::send(NodeId to, decltype(FoundingMessage::content) content) {
   outbox_.push_back(FoundingEnvelope{
       .to = to, .message = FoundingMessage{.sender = config_.incarnation, .content = std::move(content)}});
 }
@@ -241,6 +241,10 @@ void Founding::on(NodeId from, Incarnation sender, const Answer& answer) {
   }
 }
 
+void Founding::on(NodeId /*from*/, Incarnation /*sender*/, const ImportNote& /*note*/) {
+  has_heard_of_import_ = true;
+}
+
 // All have answered this round. They enrol on the second round in a row that finds the same servers with the same
 // incarnations: every answer of it, "I belong to no cluster" above all, was given when all of these were known to live,
 // so after the wipes that lie behind them.
@@ -317,6 +321,9 @@ Objection Founding::objection_to(const Seats& seats) const {
 
 // the explicit act speaks for those who do not answer, never for those who do.
 Objection Founding::objection_to_order() const {
+  if (has_heard_of_import_) {
+    return Objection::import_under_way;
+  }
   if (!state_.enrolled.empty()) {
     return Objection::founding_under_way;
   }

@@ -48,9 +48,17 @@ struct Deliberation {
   friend bool operator==(const Deliberation&, const Deliberation&) = default;
 };
 
+// Says that ZooKeeper's data is being imported (docs/internals/import.md). The bytes are opaque here. A server that
+// receives one before it belongs to a cluster no longer obeys --found.
+struct ImportNote {
+  Blob bytes;
+
+  friend bool operator==(const ImportNote&, const ImportNote&) = default;
+};
+
 struct FoundingMessage {
   Incarnation sender;
-  std::variant<Ask, Answer, Deliberation> content;
+  std::variant<Ask, Answer, Deliberation, ImportNote> content;
 
   friend bool operator==(const FoundingMessage&, const FoundingMessage&) = default;
 };
@@ -113,6 +121,7 @@ enum class Objection : std::uint8_t {
   founding_under_way,     // Told to found, but this server or another has enrolled with others already.
   several_told_to_found,  // As the word says.
   doubled_id,             // Another server speaks under this one's id (F-702).
+  import_under_way,       // Told to found, but another server has imported ZooKeeper's data.
 };
 
 struct Difference {
@@ -185,6 +194,7 @@ class Founding {
   [[nodiscard]] Answer answer(std::uint64_t nonce) const;
   void on(NodeId from, Incarnation sender, const Ask& ask);
   void on(NodeId from, Incarnation sender, const Answer& answer);
+  void on(NodeId from, Incarnation sender, const ImportNote& note);
   void adopt_own_cluster();
   [[nodiscard]] bool is_member(const Seat& seat) const;
   [[nodiscard]] std::vector<std::pair<NodeId, ClusterId>> told() const;
@@ -206,7 +216,7 @@ class Founding {
   void on(NodeId from, Incarnation sender, const Deliberation& deliberation);
   [[nodiscard]] bool is_sound(NodeId from, const Message& message) const;
 
-  void send(NodeId to, std::variant<Ask, Answer, Deliberation> content);
+  void send(NodeId to, decltype(FoundingMessage::content) content);
 
   FoundingConfig config_;
   FoundingState state_;
@@ -226,6 +236,7 @@ class Founding {
   std::optional<Seats> members_;                 // Of the own cluster.
   bool is_led_ = false;                          // It has a leader.
   bool is_doubled_ = false;
+  bool has_heard_of_import_ = false;
 
   std::uint64_t enrolments_ = 0;
   bool is_enrolment_durable_ = false;

@@ -46,6 +46,9 @@ std::string reason(const Report& report) {
       return "--found is refused: a bootstrap with the other listed servers is in progress; start all of them";
     case Objection::several_told_to_found:
       return "--found is refused: another listed server was also started with it; use it on only one server";
+    case Objection::import_under_way:
+      return "--found is refused: another listed server has imported ZooKeeper's data, and the cluster must start from "
+             "that; import on a majority of ZooKeeper's voters and start them";
     case Objection::doubled_id:
       return "another server uses this server's id: give each server a unique myid";
   }

@@ -103,6 +103,10 @@ void pass_fields(auto& io, Is<paxos::Answer> auto& answer) {
   io.flag(answer.is_led);
 }
 
+void pass_fields(auto& io, Is<paxos::ImportNote> auto& note) {
+  io.blob(note.bytes);
+}
+
 void pass_fields(auto& io, Is<paxos::Deliberation> auto& deliberation);
 
 // A variant: the number of its alternative, then that one's fields.
