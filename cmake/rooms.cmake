@@ -40,6 +40,10 @@ function(quorate_room name)
     if(ROOM_TOGETHER OR QUORATE_SANITIZE)
       quorate_unite(quorate_${name})
     endif()
+    if(QUORATE_FUZZ AND name MATCHES "^(raft|paxos|sim|lab|cli)$")  # No fuzz target is guided by them, and coverage is slow.
+      target_compile_options(quorate_${name} PRIVATE
+        -fno-sanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table,stack-depth)
+    endif()
     if(ROOM_PURE OR ROOM_BUSY)
       set_target_properties(quorate_${name} PROPERTIES QUORATE_BUSY ON)
     endif()
