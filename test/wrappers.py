@@ -246,6 +246,10 @@ def election(stage):
     same(watcher.line(second.line("holds ").split()[0] + "\t"), "second\\x0a", "the next leader")
     same(second.finish().lines()[-1], "loss", "the hook after a normal end")
     same(stage.shell("elect", "/election", "--on-gain", "exit 4").finish(125).lines(), [], "after a failed hook")
+    stopped = stage.shell("elect", "/election", "--on-gain", "trap 'exit 0' TERM; echo gain; tail -f /dev/null & wait")
+    stopped.line("gain")
+    stopped.process.terminate()
+    same(stopped.ends_with(143).lines(), ["gain"], "after SIGTERM during a hook that catches it")
 
 
 def queue(stage):

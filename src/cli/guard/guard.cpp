@@ -153,6 +153,7 @@ void Guard::supervise(const ProcessGroup& group, const std::optional<Watchdog>& 
     const int number = take_events(watchdog ? deadline_->end_at : no_limit);
     if (number != 0 && number != SIGCHLD) {
       group.signal(number);
+      forwarded_signal_ = number;
     }
     if (!watchdog) {
       if (loss_ && is_reporting_loss_ && !is_enforcing_ && !std::exchange(has_warned, true)) {

@@ -45,6 +45,8 @@ class Guard {
   // Runs the command until it ends and its whole group is dead. Returns the wrapper's exit code.
   [[nodiscard]] int run(const Command& command);
   [[nodiscard]] bool is_lost() const { return loss_.has_value(); }
+  // The last signal that asked this process to end and was passed on to a command, or 0.
+  [[nodiscard]] int forwarded_signal() const { return forwarded_signal_; }
 
  private:
   // Runs posted tasks and returns a signal that has come, or 0. Waits until `limit` at most.
@@ -59,6 +61,7 @@ class Guard {
   std::mutex mutex_;
   std::vector<std::function<void()>> posted_;  // A few for each session timeout, taken whenever this process runs.
 
+  int forwarded_signal_ = 0;
   bool is_enforcing_ = false;
   bool is_reporting_loss_ = true;
   std::optional<zk::Deadline> deadline_;

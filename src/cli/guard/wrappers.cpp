@@ -103,7 +103,9 @@ int run_locked(const std::string& name, const WrapperOptions& options) {
   const std::vector<std::string> variables{"QUORATE_FENCE=" + std::to_string(grant->fence),
                                            "QUORATE_LOCK=" + grant->path};
   int status = options.on_gain.empty() ? 0 : guard.run({{"/bin/sh", "-c", options.on_gain}, variables});
-  if (status == 0) {
+  if (status == 0 && guard.forwarded_signal() != 0) {  // The hook caught it, but it was meant for the whole run.
+    status = 128 + guard.forwarded_signal();
+  } else if (status == 0) {
     status = guard.run({options.command, variables});
   } else if (!guard.is_lost()) {
     report(name, "--on-gain ended with status " + std::to_string(status) + ", so the command was not started");
