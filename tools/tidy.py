@@ -36,7 +36,7 @@ THREADS = re.compile(r"\bstd::j?thread\b")
 THREAD_HOMES = ("src/server/", "src/cli/", "src/client/io/", "src/client/api/")
 # What would bring the client's threads and sockets into its pure folders, and the files there that are shells.
 IMPURE_OF_CLIENT = re.compile(r'#include (<quorate/client\.hpp>|"client/runtime\.hpp"|"net/(?!address)\w+\.hpp"|<unordered_)')
-SHELLS = ("src/client/runtime.hpp", "src/client/channel.")
+SHELLS = ("src/client/runtime.hpp",)
 INCLUDE = re.compile(r'^#include "([^"]+)"')
 PUBLIC_INCLUDE = re.compile(r"#include <([a-z_]+|quorate/\w+\.hpp)>")
 MACRO = re.compile(r"^\s*#define\s+(\w+)")

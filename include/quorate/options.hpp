@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <quorate/tls.hpp>
 #include <quorate/types.hpp>
 #include <string>
 #include <vector>
@@ -47,7 +48,7 @@ struct Options {
   bool allow_read_only = false;  // Accept a server that has no leader, and keep looking for one that has.
 
   // Watch /zookeeper/config and also use the members that it lists. false: connect only to `servers`, as is needed
-  // behind a proxy.
+  // behind a proxy. Ignored with TLS, because that znode lists only plaintext ports.
   bool follow_config = true;
   // Open a new session when one has expired. Persistent watches are set again; ephemeral znodes are not.
   bool renew_session = false;
@@ -71,6 +72,8 @@ struct Options {
   // Resume this session instead of opening one: see Client::session_id() and Client::session_password().
   std::int64_t session_id = 0;
   std::string session_password{};
+
+  TlsOptions tls{};
 };
 
 struct CallOptions {

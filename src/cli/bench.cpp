@@ -18,7 +18,8 @@
 #include "base/result.hpp"
 #include "cli/bench_report.hpp"
 #include "cli/commands.hpp"
-#include "client/channel.hpp"
+#include "cli/connect/tls_flags.hpp"
+#include "client/io/channel.hpp"
 #include "client/load/fleet.hpp"
 #include "client/load/mix.hpp"
 #include "client/load/mix_load.hpp"
@@ -63,6 +64,7 @@ struct BenchOptions {
   std::vector<int> server_pids;
   std::string json_file;
   std::string samples_file;
+  zk::TlsOptions tls;
 };
 
 // One line on a terminal that is written over and over; nothing anywhere else.
@@ -124,7 +126,7 @@ class Bench {
   }
 
   BenchOptions options_;
-  std::vector<net::Address> addresses_;
+  std::vector<client::Destination> addresses_;
   load::Mix mix_;
   Progress progress_;
   nlohmann::json json_;
@@ -398,7 +400,11 @@ Result<void> Bench::write_json() const {
 }
 
 Result<void> Bench::run() {
-  Result<std::vector<net::Address>> addresses = client::resolve_servers(options_.servers);
+  const auto tls = client::TlsConnector::open(options_.tls);
+  if (!tls) {
+    return std::unexpected(tls.error());
+  }
+  Result<std::vector<client::Destination>> addresses = client::resolve_servers(options_.servers, *tls);
   if (!addresses) {
     return std::unexpected(addresses.error());
   }
@@ -442,6 +448,7 @@ Result<void> Bench::run() {
 
 void add_load_options(CLI::App& command, BenchOptions& options) {
   command.add_option("--servers", options.servers, "Comma-separated list of host:port")->capture_default_str();
+  add_tls_flags(command, options.tls);
   command.add_option("--connections", options.connections, "Number of sessions, each on its own connection")
       ->check(CLI::Range(1, 100'000))
       ->capture_default_str();

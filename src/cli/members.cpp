@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "cli/commands.hpp"
+#include "cli/connect/tls_flags.hpp"
 #include "cli/consistency.hpp"
 #include "cli/status/leader.hpp"
 #include "cli/status/member_status.hpp"
@@ -23,8 +24,8 @@
 #include "cli/up/access.hpp"
 #include "cli/up/control.hpp"
 #include "cli/up/order.hpp"
-#include "client/channel.hpp"
 #include "client/errors.hpp"
+#include "client/io/channel.hpp"
 #include "net/address.hpp"
 #include "net/clock.hpp"
 #include "net/poller.hpp"
@@ -59,13 +60,19 @@ struct MembersArguments {
   std::string line;                      // Of add.
   std::uint64_t id = 0;
   bool json = false;
+  zk::TlsOptions tls;
 };
 
 // Whose members are meant.
 struct Target {
   std::string servers;
   std::string auth;
-  bool is_up = false;  // The cluster of quorate up.
+  bool is_up = false;                                 // The cluster of quorate up.
+  std::shared_ptr<const client::TlsConnector> tls{};  // Null for plaintext.
+
+  [[nodiscard]] std::vector<client::Destination> destinations(const std::string& list) const {
+    return client::resolve_servers(list, tls).value_or(std::vector<client::Destination>{});
+  }
 };
 
 int complain(const std::string& message) {
@@ -152,19 +159,23 @@ Result<Target> find_target(const MembersArguments& arguments) {
 }
 
 // Tries each address once, so that the command fails at once if none is running.
-zk::Result<zk::Client> connect(const std::string& servers, const std::string& auth, zk::Duration session_timeout) {
-  const auto addresses = client::resolve_servers(servers);
+zk::Result<zk::Client> connect(const Target& target, const std::string& auth, zk::Duration session_timeout) {
+  const auto addresses = client::resolve_servers(target.servers);
   if (!addresses) {
     return zk::error(zk::Code::bad_arguments, addresses.error().message);
   }
   std::string resolved;
-  for (const net::Address& address : *addresses) {
-    resolved += (resolved.empty() ? "" : ",") + net::describe(address);
+  for (const client::Destination& server : *addresses) {
+    resolved += (resolved.empty() ? "" : ",") + net::describe(server.address);
   }
   zk::Options options{.servers = resolved,
                       .session_timeout = session_timeout,
                       .call_timeout = zk::Duration(answer_ms),
                       .follow_config = false};
+  if (target.tls) {
+    options.servers = target.servers;  // Certificates are checked against the names.
+    options.tls = target.tls->options();
+  }
   if (!auth.empty()) {
     options.credentials = {{.scheme = "digest", .secret = auth}};
   }
@@ -196,7 +207,7 @@ std::string explain(const zk::Error& error) {
 // Hands the text of /zookeeper/config to `show`, whose exit code counts.
 int read_members(const Target& target, const std::function<int(const std::string&)>& show) {
   // The password that quorate up keeps is shown only where it is needed.
-  zk::Result<zk::Client> session = connect(target.servers, target.is_up ? std::string() : target.auth, short_session);
+  zk::Result<zk::Client> session = connect(target, target.is_up ? std::string() : target.auth, short_session);
   if (!session) {
     return complain(session.error().message);
   }
@@ -206,7 +217,7 @@ int read_members(const Target& target, const std::function<int(const std::string
 }
 
 int change(const Target& target, const zk::Reconfig& wanted) {
-  zk::Result<zk::Client> session = connect(target.servers, target.auth, long_session);
+  zk::Result<zk::Client> session = connect(target, target.auth, long_session);
   if (!session) {
     return complain(session.error().message);
   }
@@ -269,27 +280,31 @@ int promote(const Target& target, std::uint64_t id) {
   });
 }
 
-// Where clients find it.
-std::vector<net::Address> addresses_of(const wire::ServerLine& member) {
-  const std::string& host = wire::is_wildcard(member.client_host) ? member.addresses.front().host : member.client_host;
-  return net::resolve(host, member.client_port).value_or(std::vector<net::Address>{});
+std::string server_string(const std::string& host, std::uint16_t port) {
+  return fmt::format("{}:{}", host.contains(':') ? "[" + host + "]" : host, port);
 }
 
-// Clients' addresses of the members; `id`: of that one alone. Some have none in their lines.
-std::vector<net::Address> addresses_in(const std::string& members, std::optional<std::uint64_t> id) {
-  std::vector<net::Address> found;
+// Clients' addresses of the members; `id`: of that one alone. Some have none in their lines. The lines name plaintext
+// ports, so with TLS only those count that speak both.
+std::vector<client::Destination> addresses_in(const Target& target, const std::string& members,
+                                              std::optional<std::uint64_t> id) {
+  std::vector<client::Destination> found;
   for (const std::string& line : lines_of(members)) {
     const auto member = parse_member(line);
     if (member && member->has_client && member->id == id.value_or(member->id)) {
-      std::ranges::move(addresses_of(*member), std::back_inserter(found));
+      const std::string& host =
+          wire::is_wildcard(member->client_host) ? member->addresses.front().host : member->client_host;
+      std::ranges::move(target.destinations(server_string(host, member->client_port)), std::back_inserter(found));
     }
   }
+  std::erase_if(found,
+                [](const client::Destination& server) { return server.tls && ask_word(server, "srvr").empty(); });
   return found;
 }
 
 // None: the server is down, does not serve, or does not allow `hash`. Before its first digest a server answers `hash`
 // with nothing, as one that is down does, so `srvr` tells the two apart.
-std::optional<Digests> ask_digests(const net::Address& server) {
+std::optional<Digests> ask_digests(const client::Destination& server) {
   if (!ask_word(server, "srvr").contains("Mode: ")) {
     return std::nullopt;
   }
@@ -305,12 +320,12 @@ int check(const Target& target, const std::string& members) {
   for (const std::string& line : lines_of(members)) {
     if (const auto member = parse_member(line)) {
       std::optional<Digests>& digests = servers[member->id];
-      for (const net::Address& address : addresses_in(members, member->id)) {
+      for (const client::Destination& address : addresses_in(target, members, member->id)) {
         digests = digests ? digests : ask_digests(address);
       }
     }
   }
-  for (const net::Address& address : client::resolve_servers(target.servers).value_or(std::vector<net::Address>{})) {
+  for (const client::Destination& address : target.destinations(target.servers)) {
     const std::optional<std::uint64_t> id = ask_number(address);
     if (id && servers.contains(*id) && !servers[*id]) {
       servers[*id] = ask_digests(address);
@@ -331,14 +346,17 @@ int check(const Target& target, const std::string& members) {
 }
 
 int transfer(const Target& target, std::uint64_t id, const std::string& members) {
-  std::vector<net::Address> servers = client::resolve_servers(target.servers).value_or(std::vector<net::Address>{});
-  std::ranges::move(addresses_in(members, std::nullopt), std::back_inserter(servers));
-  const std::vector<net::Address> wanted = addresses_in(members, id);
+  std::vector<client::Destination> servers = target.destinations(target.servers);
+  std::ranges::move(addresses_in(target, members, std::nullopt), std::back_inserter(servers));
+  const std::vector<client::Destination> wanted = addresses_in(target, members, id);
   const std::optional<Leader> former = find_leader(servers);
   if (!former) {
     return complain("no server reports being the leader; list all members with --servers");
   }
-  zk::Result<zk::Client> session = connect(net::describe(former->address), target.auth, short_session);
+  Target at_leader = target;
+  const client::Destination& place = former->server;
+  at_leader.servers = server_string(target.tls ? place.host : place.address.host(), place.address.port());
+  zk::Result<zk::Client> session = connect(at_leader, target.auth, short_session);
   if (!session) {
     return complain(session.error().message);
   }
@@ -349,8 +367,7 @@ int transfer(const Target& target, std::uint64_t id, const std::string& members)
   }
   // Who leads may not tell its number, and the line not where clients find it: then a change is all there is to see.
   const auto is_it = [&](const Leader& leader) {
-    return !wanted.empty() ||
-           (leader.number ? leader.number == id : net::describe(leader.address) != net::describe(former->address));
+    return !wanted.empty() || (leader.number ? leader.number == id : leader.server.address != place.address);
   };
   net::Poller pause;
   std::vector<net::Ready> ready;
@@ -384,11 +401,16 @@ void add_members(CLI::App& app, int& exit_code) {
                       "command lines. A cluster of quorate up needs no credentials and ignores QUORATE_AUTH");
   command->add_option("--data-dir", arguments->directory, "Data directory of quorate up")
       ->default_str(standard_directory);
+  add_tls_flags(*command, arguments->tls);
   command->require_subcommand(1);
   command->fallthrough();  // The options may stand behind the subcommand as well.
   const auto run = [arguments, &exit_code](const std::function<int(const Target&)>& carry_out) {
     return [arguments, &exit_code, carry_out] {
-      const Result<Target> target = find_target(*arguments);
+      const auto tls = client::TlsConnector::open(arguments->tls);
+      Result<Target> target = tls ? find_target(*arguments) : Result<Target>(std::unexpected(tls.error()));
+      if (target) {
+        target->tls = *tls;
+      }
       exit_code = target ? carry_out(*target) : complain(target.error().message);
     };
   };
@@ -396,7 +418,7 @@ void add_members(CLI::App& app, int& exit_code) {
   listing->add_flag("--json", arguments->json, "Print JSON");
   listing->callback(run([arguments](const Target& target) {
     return read_members(target, [&](const std::string& members) {
-      status::list_members(target.servers, members, arguments->json);
+      status::list_members(target.servers, target.tls, members, arguments->json);
       return 0;
     });
   }));

@@ -19,6 +19,7 @@ namespace quorate::client {
 
 class CallbackQueue;
 class IoLoop;
+class TlsConnector;
 
 using SessionTask = std::move_only_function<void(Session&)>;
 
@@ -64,7 +65,7 @@ class Deliverer {
 class Runtime {
  public:
   // Starts both threads. The options have passed check_options().
-  explicit Runtime(const zk::Options& options);
+  Runtime(const zk::Options& options, std::shared_ptr<TlsConnector> tls);  // `tls` is null for plaintext.
   Runtime(const Runtime&) = delete;
   Runtime& operator=(const Runtime&) = delete;
   // Runs the tasks that were posted and stops the threads.

@@ -582,7 +582,7 @@ void SessionCore::probe_if_due() {
 
 // After an error, the next connection tries again.
 void SessionCore::read_config() {
-  if (!options_.follow_config || ending_ || watches_.contains(config_watch_)) {
+  if (!options_.follow_config || options_.tls.enabled || ending_ || watches_.contains(config_watch_)) {
     return;
   }
   Operation<zk::Data> read = Operations::get_config();

@@ -63,6 +63,7 @@ zk::Result<zk::Options> ConnectionOptions::client_options() const {
   options.call_timeout = zk::Duration(connect_timeout_ms);
   options.read_level = *level;
   options.follow_config = false;
+  options.tls = tls;
   std::vector<std::string> secrets = auth;
   if (std::string exported = environment_value("QUORATE_AUTH"); secrets.empty() && !exported.empty()) {
     secrets.push_back(std::move(exported));

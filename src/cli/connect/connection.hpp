@@ -16,6 +16,7 @@ struct ConnectionOptions {
   std::int32_t session_timeout_ms = 10'000;
   std::int32_t connect_timeout_ms = 10'000;  // Also the timeout of each request.
   std::string read_level{};                  // "session", "linearizable" or "lease". Empty: the server's default.
+  zk::TlsOptions tls{};
 
   // "host:port,host:port/chroot", with the defaults applied.
   [[nodiscard]] std::string server_list() const;

@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/connect/connection.hpp"
+#include "cli/connect/tls_flags.hpp"
 
 namespace quorate::cli {
 
@@ -42,6 +43,7 @@ inline void add_connection_flags(CLI::App& command, ConnectionOptions& options) 
                   "Consistency of reads: session, linearizable or lease. Not supported by Apache ZooKeeper")
       ->type_name("LEVEL")
       ->group(group);
+  add_tls_flags(command, options.tls);
 }
 
 }  // namespace quorate::cli

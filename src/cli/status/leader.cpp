@@ -9,6 +9,7 @@
 #include "net/clock.hpp"
 #include "net/poller.hpp"
 #include "net/stream.hpp"
+#include "net/tls/session.hpp"
 
 namespace quorate::cli {
 
@@ -28,28 +29,31 @@ std::optional<std::uint64_t> number_in(const std::string& conf) {
   return number;
 }
 
-}  // namespace
-
-std::string ask_word(const net::Address& server, const std::string& word) {
-  Result<net::Stream> stream = net::Stream::connect(server);
+std::string exchange_word(net::Stream& stream, const std::string& word) {
   net::Poller poller;
-  if (!stream || !poller.add(stream->number(), net::Interest::input_or_output, net::Tag{})) {
+  if (!poller.add(stream.number(), net::Interest::input_or_output, net::Tag{})) {
     return {};
   }
   std::string answer;
   bool has_asked = false;
   std::vector<net::Ready> ready;
-  const MonoTime end = after_ms(net::monotonic_now(), patience_ms);
+  const MonoTime end = after_ms(net::monotonic_now(), patience_ms * (stream.is_encrypted() ? 3 : 1));
   for (MonoTime now = net::monotonic_now(); now < end; now = net::monotonic_now()) {
     poller.wait(now, end, ready);
     if (!has_asked) {
-      if (!stream->connect_outcome() || stream->send(word).bytes != word.size()) {
+      const Result<bool> established = client::establish_stream(stream);
+      if (established && !*established) {
+        continue;
+      }
+      if (!established) {
         return {};
       }
+      (void)stream.send(word);  // If that fails, the read below ends, and may find the reason.
       has_asked = true;
     }
     std::array<char, 4096> bytes;
-    for (net::Transfer got = stream->read(bytes); got.bytes > 0 || got.ended; got = stream->read(bytes)) {
+    for (net::Transfer got; got.bytes > 0 || !got.blocked;) {
+      got = stream.read(bytes);
       answer.append(bytes.data(), got.bytes);
       if (got.ended || answer.size() > answer_bytes_max) {
         return answer;
@@ -59,15 +63,26 @@ std::string ask_word(const net::Address& server, const std::string& word) {
   return answer;
 }
 
-std::optional<std::uint64_t> ask_number(const net::Address& server) {
+}  // namespace
+
+std::string ask_word(const client::Destination& server, const std::string& word, std::string* tls_failure) {
+  Result<net::Stream> stream = server.connect();
+  std::string answer = stream ? exchange_word(*stream, word) : std::string();
+  if (stream && tls_failure != nullptr && tls_failure->empty()) {
+    *tls_failure = net::tls::failure_of(*stream);
+  }
+  return answer;
+}
+
+std::optional<std::uint64_t> ask_number(const client::Destination& server) {
   return number_in(ask_word(server, "conf"));
 }
 
-std::optional<Leader> find_leader(const std::vector<net::Address>& servers) {
+std::optional<Leader> find_leader(const std::vector<client::Destination>& servers) {
   const auto leader = std::ranges::find_if(
-      servers, [](const net::Address& server) { return ask_word(server, "srvr").contains("Mode: leader"); });
+      servers, [](const client::Destination& server) { return ask_word(server, "srvr").contains("Mode: leader"); });
   return leader == servers.end() ? std::nullopt
-                                 : std::optional(Leader{.address = *leader, .number = ask_number(*leader)});
+                                 : std::optional(Leader{.server = *leader, .number = ask_number(*leader)});
 }
 
 }  // namespace quorate::cli

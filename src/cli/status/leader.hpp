@@ -7,22 +7,24 @@
 #include <string>
 #include <vector>
 
-#include "net/address.hpp"
+#include "client/io/channel.hpp"
 
 namespace quorate::cli {
 
 struct Leader {
-  net::Address address;
+  client::Destination server;
   std::optional<std::uint64_t> number;  // None: its whitelist does not let `conf` tell.
 };
 
-// The answer to a four-letter word; empty: none within a second.
-[[nodiscard]] std::string ask_word(const net::Address& server, const std::string& word);
+// The answer to a four-letter word; empty: none within a second, or three with TLS. If TLS is why, `tls_failure` gets
+// the reason.
+[[nodiscard]] std::string ask_word(const client::Destination& server, const std::string& word,
+                                   std::string* tls_failure = nullptr);
 
 // None: it does not answer, or its whitelist does not let `conf` tell.
-[[nodiscard]] std::optional<std::uint64_t> ask_number(const net::Address& server);
+[[nodiscard]] std::optional<std::uint64_t> ask_number(const client::Destination& server);
 
 // Each is given a second to answer. nullopt: none says so.
-[[nodiscard]] std::optional<Leader> find_leader(const std::vector<net::Address>& servers);
+[[nodiscard]] std::optional<Leader> find_leader(const std::vector<client::Destination>& servers);
 
 }  // namespace quorate::cli

@@ -29,6 +29,7 @@ struct ServerReport {
   std::optional<std::int64_t> clients{};
   std::string degradation{};  // "normal", "no-new-sessions", "read-only" or "drained". ZooKeeper has no levels.
   std::string degradation_reason{};
+  std::string tls_failure{};  // Of a server that counts as down because no TLS connection could be made.
 
   [[nodiscard]] bool is_degraded() const { return !degradation.empty() && degradation != "normal"; }
   [[nodiscard]] bool leads() const { return mode == "leader" || mode == "standalone"; }

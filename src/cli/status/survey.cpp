@@ -19,6 +19,8 @@ namespace {
 
 constexpr std::uint16_t default_client_port = 2181;
 
+using Tls = std::shared_ptr<const client::TlsConnector>;  // Null for plaintext.
+
 std::vector<net::Address> resolved(std::string_view address) {
   const auto parsed = net::parse_host_port(address, default_client_port);
   if (address.empty() || !parsed) {
@@ -27,34 +29,40 @@ std::vector<net::Address> resolved(std::string_view address) {
   return net::resolve(parsed->host, parsed->port).value_or(std::vector<net::Address>{});
 }
 
-ServerReport ask_server(const std::string& address) {
-  for (const net::Address& candidate : resolved(address)) {
-    if (const std::string srvr = ask_word(candidate, "srvr"); !srvr.empty()) {
+std::vector<client::Destination> destinations_of(const std::string& address, const Tls& tls) {
+  return client::resolve_servers(address, tls).value_or(std::vector<client::Destination>{});
+}
+
+ServerReport ask_server(const std::string& address, const Tls& tls) {
+  std::string tls_failure;
+  for (const client::Destination& candidate : destinations_of(address, tls)) {
+    if (const std::string srvr = ask_word(candidate, "srvr", &tls_failure); !srvr.empty()) {
       const ServerReport brief = parse_report(srvr, "");
       return brief.is_quorate ? parse_report(srvr, ask_word(candidate, "mntr")) : brief;
     }
   }
-  return {.health = address.empty() ? Health::unknown : Health::down};
+  return {.health = address.empty() ? Health::unknown : Health::down, .tls_failure = tls_failure};
 }
 
 // All at once, so that the answers are from the same moment and servers that are stalled cost one timeout together.
-void ask_servers(std::vector<MemberStatus>& members) {
+void ask_servers(std::vector<MemberStatus>& members, const Tls& tls) {
   std::vector<std::future<ServerReport>> reports;
   reports.reserve(members.size());
   for (const MemberStatus& member : members) {
-    reports.push_back(std::async(std::launch::async, ask_server, member.address));
+    reports.push_back(std::async(std::launch::async, ask_server, member.address, tls));
   }
   for (std::size_t at = 0; at < members.size(); ++at) {
     members[at].report = reports[at].get();
   }
 }
 
-// The servers of a connection string with their reports. A name with several addresses stands for those that answer.
-std::vector<MemberStatus> ask_named_servers(std::string_view servers) {
+// The servers of a connection string with their reports. A name with several addresses stands for those that answer,
+// except with TLS, where certificates are checked against the name.
+std::vector<MemberStatus> ask_named_servers(std::string_view servers, const Tls& tls) {
   std::vector<MemberStatus> candidates;
   std::vector<std::size_t> ends;  // Of each name's candidates.
   for (const std::string_view name : pieces_of(servers.substr(0, servers.find('/')), ',')) {
-    const std::vector<net::Address> addresses = resolved(name);
+    const std::vector<net::Address> addresses = tls ? std::vector<net::Address>() : resolved(name);
     for (const net::Address& address : addresses) {
       candidates.push_back({.address = net::describe(address)});
     }
@@ -63,7 +71,7 @@ std::vector<MemberStatus> ask_named_servers(std::string_view servers) {
     }
     ends.push_back(candidates.size());
   }
-  ask_servers(candidates);
+  ask_servers(candidates, tls);
   std::vector<MemberStatus> named;
   std::size_t start = 0;
   for (const std::size_t end : ends) {
@@ -82,20 +90,23 @@ std::vector<MemberStatus> ask_named_servers(std::string_view servers) {
 }
 
 // The id of the server at `address`: from conf if that is allowed, or else from the high byte of a new session's id.
-std::optional<std::uint64_t> identify(const std::string& address, const ClusterStatus& cluster) {
-  const std::vector<net::Address> addresses = resolved(address);
-  if (const auto id = addresses.empty() ? std::nullopt : ask_number(addresses.front())) {
-    return id;
+std::optional<std::uint64_t> identify(const std::string& address, const ClusterStatus& cluster, const Tls& tls) {
+  for (const client::Destination& candidate : destinations_of(address, tls)) {
+    if (const auto id = ask_number(candidate)) {
+      return id;
+    }
   }
   if (std::ranges::any_of(cluster.members, [](const MemberStatus& member) { return member.line->id > 254; })) {
     return std::nullopt;
   }
-  const auto client =
-      zk::Client::connect({.servers = address, .connect_timeout = zk::Duration(2000), .follow_config = false});
+  const auto client = zk::Client::connect({.servers = address,
+                                           .connect_timeout = zk::Duration(2000),
+                                           .follow_config = false,
+                                           .tls = tls ? tls->options() : zk::TlsOptions()});
   return client ? std::optional(static_cast<std::uint64_t>(client->session_id()) >> 56U) : std::nullopt;
 }
 
-MemberStatus* find_member_at(ClusterStatus& cluster, const MemberStatus& server) {
+MemberStatus* find_member_at(ClusterStatus& cluster, const MemberStatus& server, const Tls& tls) {
   const std::vector<net::Address> wanted = resolved(server.address);
   for (MemberStatus& member : cluster.members) {
     if (!wanted.empty() && std::ranges::count(resolved(member.address), wanted.front()) > 0) {
@@ -103,29 +114,35 @@ MemberStatus* find_member_at(ClusterStatus& cluster, const MemberStatus& server)
     }
   }
   const bool can_be_asked = server.report.health == Health::healthy && !cluster.members.empty();
-  const std::optional<std::uint64_t> id = can_be_asked ? identify(server.address, cluster) : std::nullopt;
+  const std::optional<std::uint64_t> id = can_be_asked ? identify(server.address, cluster, tls) : std::nullopt;
   const auto member =
       std::ranges::find_if(cluster.members, [&](const MemberStatus& each) { return each.line->id == id; });
   return member == cluster.members.end() ? nullptr : &*member;
 }
 
 // The members of `config`, reached at the addresses that were named where possible, and then the other named servers.
-ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberStatus>& named) {
+ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberStatus>& named, const Tls& tls) {
   ClusterStatus cluster = parse_membership(config);
   std::vector<MemberStatus> unmatched;
   for (const MemberStatus& server : named) {
-    if (MemberStatus* const member = find_member_at(cluster, server)) {
+    if (MemberStatus* const member = find_member_at(cluster, server, tls)) {
       member->address = server.address;
     } else if (std::ranges::count(unmatched, server.address, &MemberStatus::address) == 0) {
       unmatched.push_back(server);
     }
   }
   cluster.members.insert(cluster.members.end(), unmatched.begin(), unmatched.end());
-  ask_servers(cluster.members);
+  ask_servers(cluster.members, tls);
+  // The membership lists plaintext ports. One that does not speak TLS says nothing about its server's health.
+  for (MemberStatus& member : cluster.members) {
+    if (!member.report.tls_failure.empty() && std::ranges::count(named, member.address, &MemberStatus::address) == 0) {
+      member = {.line = member.line};
+    }
+  }
   // Our own session is a transaction that may still be on its way. A second answer tells that from a real lag.
   for (MemberStatus& member : cluster.members) {
     if (lag_of(cluster, member) > 0) {
-      member.report = ask_server(member.address);
+      member.report = ask_server(member.address, tls);
     }
   }
   return cluster;
@@ -140,8 +157,8 @@ zk::Result<std::string> read_config(zk::Client& client) {
   return config ? config->bytes : std::string();
 }
 
-ClusterStatus cluster_status(zk::Options options) {
-  const std::vector<MemberStatus> named = ask_named_servers(options.servers);
+ClusterStatus cluster_status(zk::Options options, const Tls& tls) {
+  const std::vector<MemberStatus> named = ask_named_servers(options.servers, tls);
   options.servers.clear();
   for (const MemberStatus& server : named) {
     if (server.report.health == Health::healthy && !server.report.is_degraded()) {
@@ -162,7 +179,7 @@ ClusterStatus cluster_status(zk::Options options) {
   if (!config) {
     return {.members = named, .trouble = zk::to_string(config.error())};
   }
-  ClusterStatus cluster = survey_cluster(*config, named);
+  ClusterStatus cluster = survey_cluster(*config, named, tls);
   const std::string ours = client->statistics().server;
   for (MemberStatus& member : cluster.members) {
     if (member.address == ours && member.report.clients > 0) {
@@ -185,10 +202,19 @@ int run_status(const ConnectionOptions& connection, bool json) {
       return report_failure("status", {.code = zk::Code::bad_arguments, .message = parsed.error().message});
     }
   }
-  const ClusterStatus cluster = cluster_status(*options);
+  const auto tls = client::TlsConnector::open(options->tls);
+  if (!tls) {
+    return report_failure("status", {.code = zk::Code::bad_arguments, .message = tls.error().message});
+  }
+  const ClusterStatus cluster = cluster_status(*options, *tls);
   (void)write_stdout(json ? status_json(cluster) : for_stdout(status_table(cluster), Lines::keep));
   if (const zk::Result<void> flushed = flush_stdout(); !flushed) {
     return report_failure("status", flushed.error());
+  }
+  for (const MemberStatus& member : cluster.members) {
+    if (!member.report.tls_failure.empty()) {
+      report("status", member.address + ": TLS failed: " + member.report.tls_failure);
+    }
   }
   if (!cluster.trouble.empty()) {
     report("status", (cluster.is_quorum_unknown ? "cannot check the quorum: " : "no quorum: ") + cluster.trouble);
@@ -196,8 +222,8 @@ int run_status(const ConnectionOptions& connection, bool json) {
   return cluster.trouble.empty() ? 0 : 1;
 }
 
-void list_members(const std::string& servers, const std::string& config, bool json) {
-  const ClusterStatus cluster = survey_cluster(config, ask_named_servers(servers));
+void list_members(const std::string& servers, const Tls& tls, const std::string& config, bool json) {
+  const ClusterStatus cluster = survey_cluster(config, ask_named_servers(servers, tls), tls);
   (void)write_stdout(json ? members_json(cluster) : for_stdout(members_table(cluster, true), Lines::keep));
 }
 

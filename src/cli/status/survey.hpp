@@ -3,9 +3,11 @@
 // `quorate status` and `quorate members list`: they ask every member about itself. They need only the four-letter word
 // srvr, which every whitelist allows.
 
+#include <memory>
 #include <string>
 
 #include "cli/connect/connection.hpp"
+#include "client/io/tls_connector.hpp"
 
 namespace quorate::cli::status {
 
@@ -13,7 +15,8 @@ namespace quorate::cli::status {
 [[nodiscard]] int run_status(const ConnectionOptions& connection, bool json);
 
 // Prints the members in `config`, the text of /zookeeper/config. `servers` may name those that have no client port
-// there.
-void list_members(const std::string& servers, const std::string& config, bool json);
+// there. `tls` is null for plaintext.
+void list_members(const std::string& servers, const std::shared_ptr<const client::TlsConnector>& tls,
+                  const std::string& config, bool json);
 
 }  // namespace quorate::cli::status

@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "client/api/client_calls.hpp"
+#include "client/io/tls_connector.hpp"
 #include "client/session_core.hpp"
 #include "net/descriptor.hpp"
 
@@ -68,8 +69,12 @@ Result<Client> Client::start(const Options& options) {
   if (Result<void> enough = check_descriptors(); !enough) {
     return std::unexpected(std::move(enough.error()));
   }
+  auto tls = client::TlsConnector::open(options.tls);
+  if (!tls) {
+    return error(Code::bad_arguments, tls.error().message);
+  }
   try {
-    return Client(std::make_shared<client::Runtime>(options));
+    return Client(std::make_shared<client::Runtime>(options, std::move(*tls)));
   } catch (const std::system_error& failed) {
     return error(Code::system_error, std::string("the client cannot start its threads: ") + failed.what());
   }

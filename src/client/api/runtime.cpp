@@ -97,10 +97,10 @@ struct Runtime::Threads {
   std::thread callbacks;
 };
 
-Runtime::Runtime(const zk::Options& options)
+Runtime::Runtime(const zk::Options& options, std::shared_ptr<TlsConnector> tls)
     : options_(options),
       callbacks_(std::make_shared<CallbackQueue>(options.max_queued_events)),
-      loop_(std::make_shared<IoLoop>(options, callbacks_)),
+      loop_(std::make_shared<IoLoop>(options, callbacks_, std::move(tls))),
       threads_(std::make_unique<Threads>()),
       fork_depth_(fork_depth()) {
   // Callbacks count themselves in the loop, so this thread keeps that alive too.

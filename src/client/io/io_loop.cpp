@@ -25,14 +25,15 @@ Prng unpredictable_prng() {
 
 }  // namespace
 
-IoLoop::IoLoop(const zk::Options& options, std::shared_ptr<CallbackQueue> callbacks)
+IoLoop::IoLoop(const zk::Options& options, std::shared_ptr<CallbackQueue> callbacks, std::shared_ptr<TlsConnector> tls)
     : operations_(options),
       callbacks_(std::move(callbacks)),
       session_(std::make_unique<Session>(options, unpredictable_prng(), net::monotonic_now())),
       // The timeout of epoll stands still while the machine sleeps, and this clock does not (T-13).
       alarm_(::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK)),
       resolver_(waker_, [](const Endpoint& endpoint) { return net::resolve(endpoint.host, endpoint.port); }),
-      buffer_(read_buffer_bytes) {
+      buffer_(read_buffer_bytes),
+      tls_(std::move(tls)) {
   ensure(poller_.add(waker_->number(), net::Interest::input_level, waker_tag) &&
              poller_.add(alarm_.number(), net::Interest::input_edge, alarm_tag),
          "a client gets the few descriptors that it needs");
@@ -137,6 +138,10 @@ void IoLoop::carry_out_actions() {
     unresolved_.reset();
     if (action->kind == SessionAction::Kind::connect) {
       connection_ = action->connection;
+      host_ = action->endpoint.host;
+      if (tls_) {
+        tls_->refresh();
+      }
       unresolved_ = action->endpoint;
       use_addresses(resolver_.start(action->endpoint));
     }
@@ -160,7 +165,7 @@ void IoLoop::use_addresses(std::optional<Resolver::Addresses> addresses) {
 void IoLoop::try_next_address(std::string last_failure) {
   close_transport();
   while (!untried_.empty()) {
-    Result<std::unique_ptr<Transport>> opened = connect_tcp(untried_.front());
+    Result<std::unique_ptr<Transport>> opened = connect_tcp(untried_.front(), tls_.get(), host_);
     untried_.erase(untried_.begin());
     const Result<void> polled =
         opened ? poller_.add((*opened)->descriptor(), net::Interest::input_or_output, transport_tag)
@@ -177,9 +182,13 @@ void IoLoop::try_next_address(std::string last_failure) {
 void IoLoop::establish() {
   const Result<bool> outcome = transport_->establish();
   if (!outcome) {
+    if (outcome.error().code == ErrorCode::unsupported) {
+      untried_.clear();  // Or the failure of an address where nothing listens would hide that of the handshake.
+    }
     try_next_address(outcome.error().message);
   } else if (*outcome) {
     is_established_ = true;
+    is_readable_ = is_readable_ || tls_ != nullptr;
     is_writable_ = true;
     session_->on_connected(connection_, net::monotonic_now());
   } else {
@@ -199,7 +208,7 @@ void IoLoop::receive() {
     session_->on_bytes(connection_, ByteView(buffer_.data(), got.bytes), net::monotonic_now());
   }
   if (got.ended) {
-    report_closed(got.broken ? "the connection broke" : "the server closed the connection");
+    report_closed(transport_->describe_end(got));
   }
 }
 

@@ -25,7 +25,7 @@ namespace quorate::client {
 
 class IoLoop {
  public:
-  IoLoop(const zk::Options& options, std::shared_ptr<CallbackQueue> callbacks);
+  IoLoop(const zk::Options& options, std::shared_ptr<CallbackQueue> callbacks, std::shared_ptr<TlsConnector> tls);
 
   // From any thread. Tasks and requests are taken up in the order in which they came.
   void post(std::move_only_function<void(Session&)> task);
@@ -82,9 +82,11 @@ class IoLoop {
   MonoTime alarm_at_{};
   Resolver resolver_;
   std::vector<char> buffer_;
+  std::shared_ptr<TlsConnector> tls_;  // Null for plaintext.
 
   // The latest connection.
   ConnectionId connection_{};
+  std::string host_;
   std::optional<Endpoint> unresolved_;
   std::vector<net::Address> untried_;
   std::unique_ptr<Transport> transport_;

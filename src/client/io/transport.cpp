@@ -45,14 +45,12 @@ class TcpTransport final : public Transport {
   }
 
   [[nodiscard]] int descriptor() const override { return stream_.number(); }
-  Result<bool> establish() override {
-    if (const Result<void> outcome = stream_.connect_outcome(); !outcome) {
-      return std::unexpected(outcome.error());
-    }
-    return true;
-  }
+  Result<bool> establish() override { return establish_stream(stream_); }
   net::Transfer read(std::span<char> into) override { return stream_.read(into); }
   net::Transfer send(ByteView bytes) override { return stream_.send(bytes); }
+  [[nodiscard]] std::string describe_end(const net::Transfer& end) const override {
+    return client::describe_end(stream_, end);
+  }
 
  private:
   net::Stream stream_;
@@ -60,11 +58,15 @@ class TcpTransport final : public Transport {
 
 }  // namespace
 
-Result<std::unique_ptr<Transport>> connect_tcp(const net::Address& address) {
+Result<std::unique_ptr<Transport>> connect_tcp(const net::Address& address, const TlsConnector* tls,
+                                               const std::string& host) {
   const std::lock_guard lock(open_sockets().mutex);
   Result<net::Stream> stream = net::Stream::connect(address);
   if (!stream) {
     return std::unexpected(stream.error());
+  }
+  if (tls != nullptr) {
+    tls->attach(*stream, host);
   }
   open_sockets().descriptors.push_back(stream->number());
   return std::unique_ptr<Transport>(std::make_unique<TcpTransport>(std::move(*stream)));

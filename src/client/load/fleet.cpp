@@ -19,7 +19,7 @@ constexpr std::size_t openings_in_flight = 64;   // Less than any server's accep
 
 }  // namespace
 
-Fleet::Fleet(std::vector<net::Address> servers, const Settings& settings)
+Fleet::Fleet(std::vector<Destination> servers, const Settings& settings)
     : alarm_(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)),
       servers_(std::move(servers)),
       settings_(settings),
@@ -60,7 +60,7 @@ Result<void> Fleet::start_elsewhere(std::size_t position, Error error) {
   for (;;) {
     absent_.insert(at_[position]);
     if (absent_.size() == servers_.size()) {
-      return failure(error.code, net::describe(servers_[at_[position]]) + ": " + error.message);
+      return failure(error.code, net::describe(servers_[at_[position]].address) + ": " + error.message);
     }
     while (absent_.contains(next_server_ % servers_.size())) {
       ++next_server_;

@@ -12,8 +12,8 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
-#include "client/channel.hpp"
 #include "client/connection.hpp"
+#include "client/io/channel.hpp"
 #include "net/address.hpp"
 #include "net/descriptor.hpp"
 #include "net/poller.hpp"
@@ -27,7 +27,7 @@ struct Losses {
 
 class Fleet {
  public:
-  Fleet(std::vector<net::Address> servers, const Settings& settings);
+  Fleet(std::vector<Destination> servers, const Settings& settings);
 
   // Adds connections until there are `count`, and waits until all sessions stand. An error names the first reason.
   Result<void> open(std::size_t count, MonoTime deadline);
@@ -58,7 +58,7 @@ class Fleet {
 
   net::Poller poller_;
   net::Descriptor alarm_;  // A timerfd: the poller itself counts in milliseconds.
-  std::vector<net::Address> servers_;
+  std::vector<Destination> servers_;
   Settings settings_;
   std::vector<std::optional<Channel>> channels_;
   std::vector<std::uint32_t> generations_;

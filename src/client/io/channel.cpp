@@ -1,12 +1,19 @@
-#include "client/channel.hpp"
+#include "client/io/channel.hpp"
 
 #include "base/ensure.hpp"
 
 namespace quorate::client {
 
-Result<Channel> Channel::open(const net::Address& address, const Settings& settings, net::Poller& poller,
-                              net::Tag tag) {
+Result<net::Stream> Destination::connect() const {
   Result<net::Stream> stream = net::Stream::connect(address);
+  if (stream && tls) {
+    tls->attach(*stream, host);
+  }
+  return stream;
+}
+
+Result<Channel> Channel::open(const Destination& server, const Settings& settings, net::Poller& poller, net::Tag tag) {
+  Result<net::Stream> stream = server.connect();
   if (!stream) {
     return std::unexpected(stream.error());
   }
@@ -25,7 +32,7 @@ bool Channel::read(std::span<char> buffer) {
   const net::Transfer got = stream_.read(buffer);
   connection_.receive(ByteView(buffer.data(), got.bytes));
   if (got.ended) {
-    failure_ = Error{.code = ErrorCode::io, .message = "the server closed the connection"};
+    failure_ = Error{.code = ErrorCode::io, .message = describe_end(stream_, got)};
   }
   return !got.blocked && !got.ended;
 }
@@ -49,12 +56,12 @@ void Channel::flush() {
 void Channel::on_output() {
   is_blocked_ = false;
   if (!is_connected_ && !failure_) {
-    const Result<void> outcome = stream_.connect_outcome();
+    const Result<bool> outcome = establish_stream(stream_);
     if (!outcome) {
       failure_ = outcome.error();
       return;
     }
-    is_connected_ = true;
+    is_connected_ = *outcome;
   }
   flush();
 }
@@ -71,9 +78,10 @@ const Error* Channel::failure() const {
   return connection_.failure() ? &*connection_.failure() : nullptr;
 }
 
-Result<std::vector<net::Address>> resolve_servers(std::string_view servers) {
+Result<std::vector<Destination>> resolve_servers(std::string_view servers,
+                                                 const std::shared_ptr<const TlsConnector>& tls) {
   constexpr std::uint16_t default_port = 2181;
-  std::vector<net::Address> addresses;
+  std::vector<Destination> addresses;
   std::optional<Error> unknown;  // The name of a machine that is gone keeps nobody from the others.
   while (!servers.empty()) {
     const std::size_t comma = servers.find(',');
@@ -85,7 +93,9 @@ Result<std::vector<net::Address>> resolve_servers(std::string_view servers) {
     }
     const Result<std::vector<net::Address>> found = net::resolve(parsed->host, parsed->port);
     if (found) {
-      addresses.insert(addresses.end(), found->begin(), found->end());  // The server may listen on any one of them.
+      for (const net::Address& address : *found) {  // The server may listen on any one of them.
+        addresses.push_back({.address = address, .host = parsed->host, .tls = tls});
+      }
     } else {
       unknown = found.error();
     }

@@ -3,8 +3,10 @@
 // A Connection over TCP: the thin shell that moves its bytes. The owner's loop says when.
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -12,16 +14,27 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "client/connection.hpp"
+#include "client/io/tls_connector.hpp"
 #include "net/address.hpp"
 #include "net/poller.hpp"
 #include "net/stream.hpp"
 
 namespace quorate::client {
 
+// One address of a server, and how to talk to it.
+struct Destination {
+  net::Address address;
+  std::string host{};                         // As the user named it, which is what its certificate must say.
+  std::shared_ptr<const TlsConnector> tls{};  // Null for plaintext.
+
+  // Starts to connect; establish_stream() continues.
+  [[nodiscard]] Result<net::Stream> connect() const;
+};
+
 class Channel {
  public:
   // Starts to connect and registers with the poller; the handshake follows by itself.
-  static Result<Channel> open(const net::Address& address, const Settings& settings, net::Poller& poller, net::Tag tag);
+  static Result<Channel> open(const Destination& server, const Settings& settings, net::Poller& poller, net::Tag tag);
 
   // One read into `buffer`, which stays in use until the connection has been emptied with next(). True: there may be
   // more to read.
@@ -49,6 +62,7 @@ class Channel {
 
 // "host:port,host:port", resolved; names that are unknown are left out, unless all are. An error names the part that is
 // wrong.
-Result<std::vector<net::Address>> resolve_servers(std::string_view servers);
+Result<std::vector<Destination>> resolve_servers(std::string_view servers,
+                                                 const std::shared_ptr<const TlsConnector>& tls = nullptr);
 
 }  // namespace quorate::client

@@ -1,0 +1,44 @@
+#pragma once
+
+// The command-line flags of zk::TlsOptions; inline for the same reason as those in flags.hpp.
+
+#include <CLI/CLI.hpp>
+#include <quorate/tls.hpp>
+#include <string>
+
+namespace quorate::cli {
+
+// Each flag turns TLS on. `tls` must outlive `command`.
+inline void add_tls_flags(CLI::App& command, zk::TlsOptions& tls) {
+  constexpr const char* group = "TLS";
+  command.add_flag_callback(
+             "--tls", [&tls] { tls.enabled = true; }, "Connect with TLS; the flags below imply it")
+      ->envname("QUORATE_TLS")
+      ->group(group);
+  const auto add = [&](const char* flag, const char* variable, const char* type, std::string& into, const char* help) {
+    const auto take = [&tls, &into](const std::string& value) {
+      into = value;
+      tls.enabled = true;
+    };
+    command.add_option_function<std::string>(flag, take, help)->type_name(type)->envname(variable)->group(group);
+  };
+  add("--tls-ca", "QUORATE_TLS_CA", "FILE", tls.trust_store,
+      "Trusted certificates: PEM, PKCS12 or JKS. Default: the system's");
+  add("--tls-ca-password-file", "QUORATE_TLS_CA_PASSWORD_FILE", "FILE", tls.trust_store_password_file,
+      "File with the password of --tls-ca");
+  add("--tls-key", "QUORATE_TLS_KEY", "FILE", tls.key_store, "The client's key and certificate: PEM, PKCS12 or JKS");
+  add("--tls-key-password-file", "QUORATE_TLS_KEY_PASSWORD_FILE", "FILE", tls.key_store_password_file,
+      "File with the password of --tls-key");
+  add("--tls-cert", "QUORATE_TLS_CERT", "FILE", tls.certificate,
+      "The certificate, if --tls-key is a PEM key without it");
+  add("--tls-server-name", "QUORATE_TLS_SERVER_NAME", "NAME", tls.server_name,
+      "The name that the servers' certificates must have. Default: each server's host");
+  const auto skip_host = [&tls] {
+    tls.enabled = true;
+    tls.verify_host = false;
+  };
+  command.add_flag_callback("--tls-no-verify-host", skip_host, "Accept a trusted certificate of any name")
+      ->group(group);
+}
+
+}  // namespace quorate::cli
