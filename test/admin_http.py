@@ -14,6 +14,7 @@ from harness.cases import check, same
 from harness.cluster import Cluster, role
 from harness.full_disk import FullDisk, may_mount
 from harness.machine import SYNC_HANGS, SYNC_WORKS, Machine
+from scaling import await_voters, has_data, put_data, write_lines
 from up import Up, free_range
 
 MONITORING = servers.ROOT / "packaging/monitoring"
@@ -59,11 +60,11 @@ def gives_session(server, **connect):
 
 
 def bootstrap(cluster):
-    """A StatefulSet starts from nothing: startup and liveness pass without the other servers."""
+    """Startup and liveness pass without the other servers."""
     first = cluster.members[1].launch()
     web.await_status(first.metrics_port, "/startupz", 200)
     same(probes(first.metrics_port), [200, 200, 503], "the probes during bootstrap")
-    check(b"[-]running failed: waiting for other" in web.get(first.admin_port, "/readyz").body, "readyz names no cause")
+    check(b"[-]membership failed: waiting" in web.get(first.admin_port, "/readyz").body, "readyz names no cause")
     check("not currently serving" in web.command(first, "monitor")["error"], "monitor during bootstrap")
     same(web.command(first, "zabstate")["zabstate"], "", "zabstate")
     samples = web.metrics(first.metrics_port)
@@ -266,6 +267,35 @@ def joining_and_lost_quorum(cluster):
     check(role(replaced), "a ready server does not serve")
 
 
+def stateful_set(options):
+    """As the controller does it: the next pod is started or replaced only when all others are ready."""
+    cluster = Cluster(options, 4)
+    pods = [web.with_admin(member) for member in cluster]
+
+    def start(pod, replicas):
+        write_lines(cluster, pod, range(1, replicas + 1))
+        pod.launch()
+        for each in pods:
+            if each.is_running():
+                web.await_status(each.admin_port, "/readyz?exclude=membership", 200)
+
+    try:
+        for pod in pods[:3]:
+            start(pod, 3)
+        for pod in pods[:3]:
+            web.await_status(pod.admin_port, "/readyz", 200)
+        put_data(pods[0])
+        start(pods[3], 4)
+        same(probes(pods[3].admin_port), [200, 200, 503], "the probes of a server that is not admitted yet")
+        for pod in reversed(pods[:3]):
+            pod.stop()
+            start(pod, 4)
+        await_voters(cluster, [1, 2, 3, 4], 60)
+        has_data(pods[3])
+    finally:
+        cluster.destroy()
+
+
 # Single servers.
 
 
@@ -394,6 +424,7 @@ def main():
     zookeepers.destroy()
     cluster.destroy()
     with tempfile.TemporaryDirectory(prefix="quorate-test-") as home:
+        report.run("a StatefulSet starts and scales up", stateful_set, options)
         report.run("probes while loading", loading, options)
         report.run("a busy port is retried", busy_port, options)
         report.run("HTTPS", https, options, pathlib.Path(home))

@@ -40,7 +40,9 @@ TEST(Probes, a_server_that_loads_is_alive_and_nothing_more) {
   const Vitals loading{.stalled_ms = 10 * stall_until_dead_ms};
   EXPECT_TRUE(passes(Probe::liveness, loading));
   EXPECT_FALSE(passes(Probe::startup, loading));
-  EXPECT_FALSE(passes(Probe::readiness, loading));
+  const std::vector<std::string> excluded{"membership"};
+  EXPECT_FALSE(run_probe(Probe::readiness, loading, excluded, false).has_passed);
+  EXPECT_FALSE(run_probe(Probe::readiness, {.stage = Stage::running, .has_leader = true}, excluded, false).has_passed);
 }
 
 TEST(Probes, a_stalled_loop_is_unready_long_before_it_is_dead) {

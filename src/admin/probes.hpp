@@ -35,7 +35,7 @@ struct Verdict {
   bool has_passed = false;
   std::string text;  // "ok", or one line for each check if `is_verbose` or a check has failed.
 };
-// `excluded` names checks that do not count. A name that the probe does not have is reported and changes nothing.
+// `excluded` names checks that do not count. Other names are ignored.
 [[nodiscard]] Verdict run_probe(Probe probe, const Vitals& vitals, std::span<const std::string> excluded,
                                 bool is_verbose);
 

@@ -227,13 +227,13 @@ Started<std::unique_ptr<Server>> Server::start(const Config& config, storage::Di
     return cannot_listen(config, clients.error());
   }
   Doorkeeper door(config, *clients);
-  if (link != nullptr) {
-    link->enter(admin::Stage::loading);
-    door.on_attend([link] { link->enter(admin::Stage::waiting_for_peers); });
-  }
   Started<std::vector<net::Listener>> peers = open_peer_port(config, signals, door);
   if (!peers) {
     return std::unexpected(peers.error());
+  }
+  if (link != nullptr) {
+    link->enter(admin::Stage::loading);
+    door.on_attend([link] { link->enter(admin::Stage::waiting_for_peers); });
   }
   Started<OpenedData> data = open_data(config, disk, *peers, signals, &door);
   if (!data) {
