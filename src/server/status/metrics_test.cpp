@@ -150,6 +150,7 @@ const std::map<std::string_view, std::string_view> constant = {
     {"unrecoverable_error_count", "such an error ends the process"},
     {"snapshots_failed", "the disk takes them all"},
     {"disk_full", "it never is"},
+    {"degradation_level", "test/admin_http.py walks through the levels"},
     {"peer_links_refused", "a server alone has no peers"},
     {"peer_links_broken", "a server alone has no peers"},
     {"max_file_descriptor_count", "the process' limit"},
