@@ -78,6 +78,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses more than 80 % of its open file limit."
 
+      - alert: QuorateCertificateExpiring
+        expr: quorate_tls_client_key_store_expiry_seconds - time() < 14 * 86400 or quorate_tls_quorum_key_store_expiry_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires within two weeks."
+
       - alert: QuorateStateMismatch
         expr: digest_mismatches_count > 0
         labels: {severity: critical}

@@ -148,3 +148,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: quorate, instance: a}
             exp_annotations: {summary: "The servers of quorate disagree about their state and refuse writes."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_tls_client_key_store_expiry_seconds{job="quorate", instance="a"}', values: 9000000x20}
+      - {series: 'quorate_tls_quorum_key_store_expiry_seconds{job="quorate", instance="a"}', values: 90000x20}
+      - {series: 'quorate_tls_client_key_store_expiry_seconds{job="quorate", instance="b"}', values: 9000000x20}
+    alert_rule_test:
+      - alertname: QuorateCertificateExpiring
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a}
+            exp_annotations: {summary: "A certificate of a expires within two weeks."}
