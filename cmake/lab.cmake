@@ -1,0 +1,31 @@
+# The protocol lab. A protocol is one line here: NAME stands for the function `Protocol NAME_protocol()` in quorate::lab.
+set(lab_protocols
+  # Consensus
+  raft
+
+  # Membership, transactions, replication and locks
+)
+
+# Sets `variable` to the C++ initializers of a table of BuiltInFile. `name` is a regular expression for the end of a path.
+function(lab_embed variable pattern name)
+  file(GLOB_RECURSE files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${pattern})
+  set(table "")
+  foreach(file ${files})
+    if(file MATCHES "/testdata/(${name})\\.txt$")
+      set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
+      file(READ ${file} text)
+      string(APPEND table "    {\"${CMAKE_MATCH_1}\", R\"scenario(${text})scenario\"},\n")
+    endif()
+  endforeach()
+  set(${variable} "${table}" PARENT_SCOPE)
+endfunction()
+
+lab_embed(lab_scenarios src/lab/*.txt "[^/]+")
+lab_embed(lab_raft_scripts src/raft/testdata/*.txt "[^/]+/[^/]+")
+list(TRANSFORM lab_protocols REPLACE ".+" "Protocol \\0_protocol()" OUTPUT_VARIABLE lab_declarations)
+list(TRANSFORM lab_protocols APPEND "_protocol()" OUTPUT_VARIABLE lab_calls)
+list(JOIN lab_declarations ";\n" lab_declarations)
+list(JOIN lab_calls ", " lab_calls)
+configure_file(${CMAKE_SOURCE_DIR}/cmake/lab_built_in.cpp.in ${CMAKE_BINARY_DIR}/generated/lab_built_in.cpp @ONLY)
+target_sources(quorate_lab PRIVATE ${CMAKE_BINARY_DIR}/generated/lab_built_in.cpp)
+set_source_files_properties(${CMAKE_BINARY_DIR}/generated/lab_built_in.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -1,0 +1,131 @@
+#include "lab/framework/expectation.hpp"
+
+#include <algorithm>
+#include <compare>
+#include <optional>
+
+#include "lab/framework/commands.hpp"
+
+namespace quorate::lab {
+namespace {
+
+constexpr std::string_view relation_characters = "=!<>";
+
+struct Comparison {
+  std::string key;
+  std::string relation;
+  std::string value;
+};
+
+std::optional<std::int64_t> as_quantity(const std::string& text) {
+  const auto number = text.ends_with('s') ? parse_duration(text) : parse_number(text, INT64_MIN, INT64_MAX);
+  return number ? std::optional(*number) : std::nullopt;
+}
+
+Result<Comparison> parse_comparison(const std::string& word) {
+  const std::size_t at = word.find_first_of(relation_characters);
+  if (at != 0 && at != std::string::npos) {
+    const std::size_t length = word[at] != '=' && word.substr(at + 1, 1) == "=" ? 2 : 1;
+    Comparison comparison{.key = word.substr(0, at), .relation = word.substr(at, length), .value = word.substr(at + length)};
+    if (comparison.relation.ends_with('=') && (word[at] == '=' || word[at] == '!')) {
+      return comparison;
+    }
+    if (word[at] != '!' && as_quantity(comparison.value)) {
+      return comparison;
+    }
+  }
+  return invalid(fmt::format("'{}' is not a comparison such as role=leader, role!=leader or term>=2", word));
+}
+
+bool holds(const Comparison& comparison, const std::string& found) {
+  const std::string& relation = comparison.relation;
+  const auto left = as_quantity(found);
+  const auto right = as_quantity(comparison.value);
+  const bool is_equal = left && right ? *left == *right : found == comparison.value;
+  if (relation == "=" || relation == "!=") {
+    return is_equal == (relation == "=");
+  }
+  if (!left || !right) {
+    return false;
+  }
+  return is_equal ? relation.ends_with('=') : (*left < *right) == relation.starts_with('<');
+}
+
+// What the fields have in place of the first comparison that fails; empty if all hold.
+std::string mismatch(const Fields& fields, const std::vector<Comparison>& comparisons, bool are_counters) {
+  for (const Comparison& comparison : comparisons) {
+    std::optional<std::string> found = fields.find(comparison.key);
+    if (!found && are_counters && as_quantity(comparison.value)) {
+      found = "0";  // A counter appears when it is first counted.
+    }
+    if (!found) {
+      return "no " + comparison.key;
+    }
+    if (!holds(comparison, *found)) {
+      return comparison.key + "=" + *found;
+    }
+  }
+  return {};
+}
+
+Result<std::string> evaluate_nodes(const Simulation& simulation, const std::string& who,
+                                   const std::vector<Comparison>& comparisons) {
+  const bool is_any = who == "some";
+  const auto ids = parse_nodes(simulation, is_any ? "all" : who);
+  if (!ids) {
+    return ids.error().code == ErrorCode::not_found ? Result<std::string>(ids.error().message)
+                                                    : std::unexpected(ids.error());
+  }
+  for (const Id id : *ids) {
+    const std::string found = mismatch(simulation.state(id), comparisons, false);
+    if (is_any && found.empty()) {
+      return std::string();
+    }
+    if (!is_any && !found.empty()) {
+      return fmt::format("node {} has {}", simulation.name(id), found);
+    }
+  }
+  return std::string(is_any ? "no node is in that state" : "");
+}
+
+Result<std::string> evaluate_violation(const Simulation& simulation, const Words& words) {
+  const std::vector<Named>& invariants = simulation.protocol().invariants;
+  if (words.size() != 2 || std::ranges::find(invariants, words[1], &Named::name) == invariants.end()) {
+    return invalid(fmt::format("{} has no invariant '{}'; `quorate lab explain {}` lists them",
+                               simulation.protocol().name, join(words, 1), simulation.protocol().name));
+  }
+  const std::vector<Violation>& violations = simulation.recorder().violations();
+  const bool is_violated = std::ranges::find(violations, words[1], &Violation::invariant) != violations.end();
+  return std::string(is_violated ? "" : "the invariant has held");
+}
+
+}  // namespace
+
+Result<std::string> evaluate(const Simulation& simulation, const Words& words) {
+  if (words.size() > 1 && words[0] == "story") {
+    const auto has_text = [text = join(words, 1)](const StoryLine& line) { return line.text.contains(text); };
+    return std::string(std::ranges::any_of(simulation.recorder().story(), has_text) ? "" : "the story has no such line");
+  }
+  if (!words.empty() && words[0] == "violation") {
+    return evaluate_violation(simulation, words);
+  }
+  const bool has_nodes = !words.empty() && words[0].find_first_of(relation_characters) == std::string::npos;
+  std::vector<Comparison> comparisons;
+  for (std::size_t i = has_nodes ? 1 : 0; i < words.size(); ++i) {
+    auto comparison = parse_comparison(words[i]);
+    if (!comparison) {
+      return std::unexpected(comparison.error());
+    }
+    comparisons.push_back(std::move(*comparison));
+  }
+  if (comparisons.empty()) {
+    return invalid("a condition is `[NODES] KEY=VALUE...`, `story TEXT` or `violation INVARIANT`");
+  }
+  if (has_nodes) {
+    return evaluate_nodes(simulation, words[0], comparisons);
+  }
+  const std::string found = mismatch(simulation.facts(), comparisons, true);
+  return found.empty() ? found : "the run has " + found;
+}
+
+}  // namespace quorate::lab

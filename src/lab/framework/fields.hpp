@@ -1,0 +1,56 @@
+#pragma once
+
+// Named values in a fixed order: the description of a message or of a node. They are written as a JSON object in traces
+// and as `key=value` in stories, and scenarios compare their expectations with the second form.
+
+#include <concepts>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::lab {
+
+class Fields {
+ public:
+  struct Field {
+    std::string key;
+    std::string json;
+    std::string text;  // Strings have no quotes, and lists are joined with commas.
+  };
+
+  Fields& add(std::string_view key, std::string_view text);
+  // An integer or a boolean.
+  template <std::integral Number>
+  Fields& add(std::string_view key, Number number) {
+    if constexpr (std::same_as<Number, bool>) {
+      return add_literal(key, number ? "true" : "false");
+    } else {
+      return add_literal(key, std::to_string(number));
+    }
+  }
+  Fields& add(std::string_view key, const Fields& object);
+  Fields& add(std::string_view key, const std::vector<unsigned>& numbers);
+  Fields& add(std::string_view key, const std::vector<std::string>& texts);
+  Fields& add(std::string_view key, const std::vector<Fields>& objects);
+  // A value that is already written in both forms.
+  Fields& add_json(std::string_view key, std::string json, std::string text);
+  // Adds all fields of `other`.
+  Fields& append(const Fields& other);
+
+  [[nodiscard]] const std::vector<Field>& all() const { return fields_; }
+  [[nodiscard]] std::optional<std::string> find(std::string_view key) const;
+  [[nodiscard]] std::string json() const;
+  [[nodiscard]] std::string text() const;
+
+ private:
+  Fields& add_literal(std::string_view key, const std::string& literal);
+
+  std::vector<Field> fields_;
+};
+
+// With its quotes. Bytes that are not UTF-8 become U+FFFD.
+[[nodiscard]] std::string json_string(std::string_view text);
+
+}  // namespace quorate::lab

@@ -1,0 +1,201 @@
+#include "lab/framework/network.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::lab {
+namespace {
+
+constexpr std::int64_t delay_factor_max = 30;
+
+bool any_matches(const std::vector<Route>& routes, const Packet& packet) {
+  return std::ranges::any_of(routes, [&packet](const Route& route) { return route.matches(packet); });
+}
+
+}  // namespace
+
+Network::Network(sim::Scheduler& scheduler, Recorder& recorder, Prng random, Id nodes, bool is_fifo, Arrival arrival)
+    : scheduler_(scheduler),
+      recorder_(recorder),
+      random_(random),
+      nodes_(nodes),
+      is_fifo_(is_fifo),
+      arrival_(std::move(arrival)),
+      links_(std::size_t{nodes} * nodes) {}
+
+bool Network::happens(std::int64_t ppm) {
+  return ppm > 0 && random_.chance(static_cast<std::uint64_t>(ppm), 1'000'000);
+}
+
+bool Network::is_blocked(const Packet& packet) const {
+  return is_cut(packet.from, packet.to) || any_matches(typed_cuts_, packet);
+}
+
+void Network::send(Id from, Id to, std::shared_ptr<const Payload> payload) {
+  Counters& counters = recorder_.counters();
+  ++counters.messages;
+  ++counters.by_type[payload->type()];
+  counters.bytes += payload->bytes();
+  const std::uint64_t id = launch(Packet{.from = from, .to = to, .payload = std::move(payload)}, 0);
+  if (is_blocked(in_flight_.rbegin()->second)) {
+    drop(id, "cut");
+  } else if (happens(rates_.loss)) {
+    drop(id, "loss");
+  } else if (happens(rates_.duplication)) {
+    duplicate(id);
+  }
+}
+
+std::uint64_t Network::duplicate(std::uint64_t id) {
+  return launch(in_flight_.at(id), id);
+}
+
+std::uint64_t Network::launch(Packet packet, std::uint64_t original) {
+  packet.id = ++last_id_;
+  packet.sent = raw(scheduler_.now());
+  packet.is_held = any_matches(holds_, packet);
+  Packet& stored = in_flight_.emplace_hint(in_flight_.end(), last_id_, std::move(packet))->second;
+  schedule(stored);
+  if (recorder_.is_tracing()) {
+    Fields fields;
+    fields.add("due", stored.due).add("bytes", stored.payload->bytes());
+    if (original != 0) {
+      fields.add("copy_of", original);
+    }
+    record(stored, "send", std::move(fields));
+  }
+  return last_id_;
+}
+
+void Network::schedule(Packet& packet) {
+  Link& used = link(packet.from, packet.to);
+  Time latency = random_.between(used.latency.low, used.latency.high);
+  if (happens(rates_.delay)) {
+    latency = random_.between(latency, latency * delay_factor_max);
+  }
+  packet.due = std::max(raw(scheduler_.now()) + latency, is_fifo_ ? used.last_due : 0);
+  used.last_due = packet.due;
+  scheduler_.at(MonoTime{packet.due}, [this, id = packet.id] {
+    const auto found = in_flight_.find(id);
+    // A message that was held and released has a later event of its own.
+    if (found != in_flight_.end() && !found->second.is_held && found->second.due == raw(scheduler_.now())) {
+      arrival_(id, found->second.to);
+    }
+  });
+}
+
+std::optional<Packet> Network::take(std::uint64_t id) {
+  const auto found = in_flight_.find(id);
+  if (found == in_flight_.end()) {
+    return std::nullopt;
+  }
+  if (is_blocked(found->second)) {
+    drop(id, "cut");
+    return std::nullopt;
+  }
+  Packet packet = std::move(found->second);
+  in_flight_.erase(found);
+  record(packet, "receive", {});
+  return packet;
+}
+
+void Network::drop(std::uint64_t id, std::string_view reason) {
+  const auto found = in_flight_.find(id);
+  if (found == in_flight_.end()) {
+    return;
+  }
+  ++recorder_.counters().lost;
+  if (recorder_.is_narrating()) {
+    record(found->second, "lost", Fields().add("reason", reason));
+  }
+  in_flight_.erase(found);
+}
+
+void Network::record(const Packet& packet, std::string_view event, Fields fields) {
+  if (!recorder_.is_tracing() && !recorder_.wants_messages()) {
+    return;
+  }
+  Fields content;
+  packet.payload->describe(content);
+  const std::string_view type = packet.payload->type();
+  const std::string words = fmt::format("{}{}{}", type, content.all().empty() ? "" : " ", content.text());
+  const bool is_receive = event == "receive";
+  if (event == "send") {
+    fields.add("fields", content);
+  }
+  Fields line;
+  line.add(is_receive ? "from" : "to", is_receive ? packet.from : packet.to).add("message", words);
+  line.add("id", packet.id).add("type", type).append(fields);
+  recorder_.trace(is_receive ? packet.to : packet.from, event, line);
+  if (recorder_.wants_messages() && event != "send") {
+    recorder_.tell(StoryLine::Kind::event, 0,
+                   fmt::format("  {} {} {}: {}", packet.from, is_receive ? "->" : "-x", packet.to, words));
+  }
+}
+
+bool Network::set_cut(const Route& route, bool is_cut) {
+  bool has_changed = false;
+  for (Id from = 1; from <= nodes_; ++from) {
+    for (Id to = 1; to <= nodes_; ++to) {
+      if (from != to && route.joins(from, to) && std::exchange(link(from, to).is_cut, is_cut) != is_cut) {
+        has_changed = true;
+        if (recorder_.is_tracing()) {
+          recorder_.trace(from, is_cut ? "cut" : "mend", Fields().add("to", to));
+        }
+      }
+    }
+  }
+  return has_changed;
+}
+
+void Network::cut(const Route& route) {
+  if (route.type.empty()) {
+    set_cut(route, true);
+  } else {
+    typed_cuts_.push_back(route);
+  }
+}
+
+bool Network::heal(const Route& route) {
+  const bool was_cut = set_cut(route, false);
+  // A cut of one type is a single rule, and ends as a whole when any of its links is repaired.
+  const std::size_t rules = std::erase_if(typed_cuts_, [this, &route](const Route& rule) {
+    for (Id from = 1; from <= nodes_; ++from) {
+      for (Id to = 1; to <= nodes_; ++to) {
+        if (rule.joins(from, to) && route.joins(from, to)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  });
+  return was_cut || rules > 0;
+}
+
+void Network::hold(const Route& route) {
+  holds_.push_back(route);
+  for (auto& [id, packet] : in_flight_) {
+    packet.is_held = packet.is_held || route.matches(packet);
+  }
+}
+
+void Network::release() {
+  holds_.clear();
+  for (auto& [id, packet] : in_flight_) {
+    if (std::exchange(packet.is_held, false)) {
+      schedule(packet);
+    }
+  }
+}
+
+void Network::set_latency(const Route& route, TimeRange latency) {
+  for (Id from = 1; from <= nodes_; ++from) {
+    for (Id to = 1; to <= nodes_; ++to) {
+      if (route.joins(from, to)) {
+        link(from, to).latency = latency;
+      }
+    }
+  }
+}
+
+}  // namespace quorate::lab

@@ -1,0 +1,114 @@
+#pragma once
+
+// The messages in flight, and everything that can happen to them: latency, loss, duplication, cut links and holding.
+// Every message that is sent is either taken by its receiver or dropped, exactly once; a duplicate has an id of its own.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/prng.hpp"
+#include "lab/framework/node.hpp"
+#include "lab/framework/recorder.hpp"
+#include "sim/kernel/scheduler.hpp"
+
+namespace quorate::lab {
+
+struct TimeRange {
+  Time low = 0;
+  Time high = 0;
+};
+
+struct Packet {
+  std::uint64_t id = 0;
+  Id from = 0;
+  Id to = 0;
+  Time sent = 0;
+  Time due = 0;
+  bool is_held = false;
+  std::shared_ptr<const Payload> payload;
+};
+
+// Selects messages by sender, receiver and type.
+struct Route {
+  std::vector<bool> from;  // By id.
+  std::vector<bool> to;
+  bool is_both_ways = false;
+  std::string type;  // Empty for all types.
+
+  [[nodiscard]] bool joins(Id sender, Id receiver) const {
+    return (from[sender] && to[receiver]) || (is_both_ways && from[receiver] && to[sender]);
+  }
+  [[nodiscard]] bool matches(const Packet& packet) const {
+    return joins(packet.from, packet.to) && (type.empty() || type == packet.payload->type());
+  }
+};
+
+class Network {
+ public:
+  // Probabilities for each message, in parts per million.
+  struct Rates {
+    std::int64_t loss = 0;
+    std::int64_t duplication = 0;
+    std::int64_t delay = 0;
+  };
+  // Called when a message is due. It stays in flight until take() or drop().
+  using Arrival = std::function<void(std::uint64_t id, Id to)>;
+
+  Network(sim::Scheduler& scheduler, Recorder& recorder, Prng random, Id nodes, bool is_fifo, Arrival arrival);
+
+  void send(Id from, Id to, std::shared_ptr<const Payload> payload);
+  // Removes a message for its receiver. Empty if it is gone, or if its link is cut, which drops it.
+  [[nodiscard]] std::optional<Packet> take(std::uint64_t id);
+  void drop(std::uint64_t id, std::string_view reason);
+  // Puts a copy in flight and returns its id.
+  std::uint64_t duplicate(std::uint64_t id);
+
+  void cut(const Route& route);
+  // Repairs these links, for all types of message. False if none was cut.
+  bool heal(const Route& route);
+  void hold(const Route& route);
+  void release();
+  void set_latency(const Route& route, TimeRange latency);
+  [[nodiscard]] Rates& rates() { return rates_; }
+
+  [[nodiscard]] const std::map<std::uint64_t, Packet>& in_flight() const { return in_flight_; }
+  // For all types of message.
+  [[nodiscard]] bool is_cut(Id from, Id to) const { return link(from, to).is_cut; }
+
+ private:
+  struct Link {
+    TimeRange latency{ms(4), ms(6)};
+    Time last_due = 0;
+    bool is_cut = false;
+  };
+
+  [[nodiscard]] Link& link(Id from, Id to) { return links_[std::size_t{from - 1} * nodes_ + to - 1]; }
+  [[nodiscard]] const Link& link(Id from, Id to) const { return links_[std::size_t{from - 1} * nodes_ + to - 1]; }
+  [[nodiscard]] bool is_blocked(const Packet& packet) const;
+  [[nodiscard]] bool happens(std::int64_t ppm);
+  std::uint64_t launch(Packet packet, std::uint64_t original);
+  void schedule(Packet& packet);
+  bool set_cut(const Route& route, bool is_cut);
+  void record(const Packet& packet, std::string_view event, Fields fields);
+
+  sim::Scheduler& scheduler_;
+  Recorder& recorder_;
+  Prng random_;
+  Id nodes_;
+  bool is_fifo_;
+  Arrival arrival_;
+  Rates rates_;
+  std::vector<Link> links_;
+  std::vector<Route> typed_cuts_;
+  std::vector<Route> holds_;
+  std::map<std::uint64_t, Packet> in_flight_;
+  std::uint64_t last_id_ = 0;
+};
+
+}  // namespace quorate::lab

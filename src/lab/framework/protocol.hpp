@@ -1,0 +1,126 @@
+#pragma once
+
+// What a protocol gives to the lab: its description (Protocol), and for each run an object that owns the disks and the
+// invariant checkers and builds the nodes (Cluster). cmake/lab.cmake lists the protocols.
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.hpp"
+#include "lab/framework/node.hpp"
+
+namespace quorate::lab {
+
+// The choices that are made before a run starts.
+struct Setup {
+  std::uint64_t seed = 1;
+  Id servers = 0;
+  std::string variant;                                         // Empty for the correct protocol.
+  std::map<std::string, std::string, std::less<>> parameters;  // A Cluster gets all of them, with valid values.
+
+  [[nodiscard]] const std::string& text(std::string_view parameter) const;
+  // Of a duration: microseconds.
+  [[nodiscard]] std::int64_t number(std::string_view parameter) const;
+  [[nodiscard]] bool is_on(std::string_view parameter) const { return text(parameter) == "on"; }
+};
+
+// The kinds of fault that a seed may choose from.
+struct Faults {
+  bool loss = false;
+  bool duplication = false;
+  bool delay = false;      // Some messages take up to 30 times the link's latency.
+  bool partition = false;  // Cut links too.
+  bool crash = false;      // With a later restart. Any number of nodes may be down at once.
+  bool pause = false;
+  bool clock_jump = false;
+};
+
+struct NodeInfo {
+  std::string name;             // One word; empty means the node's number.
+  std::string kind = "server";  // Or "client", "coordinator", "store" and so on.
+  bool may_fail = true;         // Whether random faults crash it, pause it and change its clock.
+};
+
+class Cluster {
+ public:
+  virtual ~Cluster() = default;
+
+  // The first one has id 1. Asked once, before the first boot().
+  [[nodiscard]] virtual std::vector<NodeInfo> nodes() const = 0;
+  // Builds a node from its durable state: at the start, at a crash (to show what is left) and at a restart.
+  [[nodiscard]] virtual std::unique_ptr<Node> boot(Id id) = 0;
+  // Called once, after all nodes have started.
+  virtual void start() {}
+  // Checks the invariants after a step, crash or restart of this node; reports with World::violate().
+  virtual void check(Id /*id*/) {}
+  // Checks liveness. Called by the command `check-liveness`, with which a random run ends after its quiet period.
+  virtual void check_liveness() {}
+  // Whom the word "leader" means in a scenario, and where the workload sends most writes; 0 if there is none.
+  [[nodiscard]] virtual Id leader() const { return 0; }
+  // The scenario command for the workload's operation with this number, counted from 1. If it is empty, the workload
+  // writes "v<number>" to the leader, or now and then to a random node.
+  [[nodiscard]] virtual std::string workload(std::uint64_t /*number*/) { return {}; }
+  // Runs one of Protocol::commands. words[0] is its name, and the number of words is within its limits.
+  virtual Result<void> command(const Words& /*words*/) { return {}; }
+  // A command that random faults should run now, in addition to their own; empty for none.
+  [[nodiscard]] virtual std::string random_fault(Prng& /*random*/) { return {}; }
+  // Facts about the whole run. They are printed at its end, and `expect KEY=VALUE` reads them.
+  virtual void describe(Fields& /*fields*/) const {}
+};
+
+// A wrong variant or an invariant.
+struct Named {
+  std::string name;  // Lower case, with hyphens.
+  std::string summary;
+};
+
+// Set by `set NAME VALUE` in a scenario and by `--set NAME=VALUE`.
+struct Parameter {
+  std::string name;
+  std::string initial;
+  std::string values;  // A choice "on|off", a range of numbers "1..9", or a range of durations "1ms..10s".
+  std::string summary;
+};
+
+// A scenario command of one protocol.
+struct Command {
+  std::string name;
+  std::string arguments;  // "NODE [VALUE]": words in brackets are optional, and "..." allows any number of further ones.
+  std::string summary;
+};
+
+// A run without a scenario: faults and the workload for `busy`, then repairs, then `quiet` without either.
+struct RandomRun {
+  Time busy = seconds(10);
+  Time quiet = seconds(5);
+  Time request_interval = ms(200);  // 0 for no workload.
+  Time fault_interval = ms(600);    // On average. A fault lasts up to three times as long.
+};
+
+struct Protocol {
+  std::string name;
+  std::string summary;                // One line.
+  std::vector<std::string> promises;  // Sentences, for `lab explain`.
+  std::vector<std::string> limits;    // What it does not promise.
+  std::vector<Named> invariants;      // Every name that World::violate() gets.
+  std::vector<Named> variants;
+  std::vector<Parameter> parameters;
+  std::vector<Command> commands;
+  Id servers = 3;
+  Id servers_min = 1;
+  Id servers_max = 9;
+  Faults survives;
+  bool has_fifo_links = false;  // Messages on a link never overtake each other, though they may be lost.
+  RandomRun random_run;
+  // The world has no nodes yet: keep the reference, and use it from boot() on. Fails if the parameters do not fit together.
+  Result<std::unique_ptr<Cluster>> (*create)(World& world, const Setup& setup) = nullptr;
+};
+
+// Fills in the defaults. Fails if the protocol has no such variant or parameter, or if a value is out of its range.
+[[nodiscard]] Result<Setup> complete_setup(const Protocol& protocol, Setup setup);
+
+}  // namespace quorate::lab

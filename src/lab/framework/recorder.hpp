@@ -1,0 +1,108 @@
+#pragma once
+
+// What a run leaves behind: its story, its trace (docs/lab/trace.md), its counters and its violations.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "lab/framework/node.hpp"
+#include "sim/kernel/scheduler.hpp"
+
+namespace quorate::lab {
+
+// Who listens. Nothing is described unless somebody does, and listening never changes a run.
+struct Listeners {
+  bool wants_story = false;
+  bool wants_messages = false;                       // The story also names each message that arrives or is lost.
+  std::function<void(std::string_view line)> trace;  // Gets each line, without its end.
+};
+
+struct StoryLine {
+  enum class Kind : std::uint8_t {
+    event,      // Told by a node or by the protocol's checkers.
+    fault,      // A fault, a repair or another command.
+    narration,  // A scenario's `say`.
+    picture,    // One row of a scenario's `show`.
+    violation,
+  };
+  Time time = 0;
+  Kind kind = Kind::event;
+  std::string text;
+};
+
+struct Violation {
+  std::string invariant;
+  std::string details;
+  Time time = 0;
+  std::uint64_t step = 0;
+};
+
+struct Counters {
+  std::uint64_t messages = 0;  // Sent to other nodes, whether or not they arrived.
+  std::uint64_t bytes = 0;
+  std::uint64_t lost = 0;
+  std::map<std::string_view, std::uint64_t> by_type;
+  std::uint64_t disk_writes = 0;
+  std::uint64_t requests = 0;
+  std::uint64_t commits = 0;  // Writes that were acknowledged to their clients.
+  std::uint64_t reads = 0;    // Reads that were answered.
+  std::vector<Time> commit_latencies;
+  // From each crash, pause or partition to the first commit of a write that began after it.
+  std::vector<Time> recoveries;
+  std::map<std::string, std::int64_t, std::less<>> own;  // World::count().
+};
+
+class Recorder {
+ public:
+  static constexpr std::size_t story_lines_max = 200'000;
+
+  Recorder(const sim::Scheduler& scheduler, Listeners listeners)
+      : scheduler_(scheduler), listeners_(std::move(listeners)) {}
+
+  [[nodiscard]] bool is_tracing() const { return listeners_.trace != nullptr; }
+  [[nodiscard]] bool is_narrating() const { return listeners_.wants_story || is_tracing(); }
+  [[nodiscard]] bool wants_messages() const { return listeners_.wants_messages; }
+
+  // The number of the current step, which trace lines and violations carry.
+  void set_step(std::uint64_t step) { step_ = step; }
+  void trace(Id node, std::string_view event, const Fields& fields = {}) const;
+  void tell(StoryLine::Kind kind, Id node, std::string text);
+  void violate(std::string_view invariant, std::string details);
+
+  // Returns the request's id.
+  std::uint64_t begin_request(bool is_read);
+  // Returns false if the request has ended before.
+  bool end_request(std::uint64_t id, bool is_ok);
+  // Starts measuring a recovery.
+  void note_fault();
+
+  [[nodiscard]] Counters& counters() { return counters_; }
+  [[nodiscard]] const Counters& counters() const { return counters_; }
+  [[nodiscard]] const std::vector<StoryLine>& story() const { return story_; }
+  [[nodiscard]] const std::vector<Violation>& violations() const { return violations_; }
+
+ private:
+  struct Operation {
+    Time start = 0;
+    bool is_read = false;
+    bool has_ended = false;
+  };
+
+  [[nodiscard]] Time now() const { return raw(scheduler_.now()); }
+
+  const sim::Scheduler& scheduler_;
+  Listeners listeners_;
+  std::uint64_t step_ = 0;
+  Counters counters_;
+  std::vector<StoryLine> story_;
+  std::vector<Violation> violations_;
+  std::vector<Operation> operations_;  // By id - 1.
+  std::vector<Time> open_faults_;      // Ascending.
+};
+
+}  // namespace quorate::lab

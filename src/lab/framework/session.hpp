@@ -1,0 +1,128 @@
+#pragma once
+
+// A run that can be stepped, inspected, given faults, rewound and saved: what `quorate lab run` and the playground drive.
+//
+// A step is one scenario command that takes no time, one event of the simulation, or one action of the user. Events are
+// closures and cannot be copied, so going back means replaying the scenario and the recorded actions from the start.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "lab/framework/commands.hpp"
+#include "lab/framework/scenario.hpp"
+#include "lab/framework/simulation.hpp"
+
+namespace quorate::lab {
+
+class Session {
+ public:
+  // Beyond these, a run ends with an error.
+  static constexpr std::uint64_t steps_max = 20'000'000;
+  static constexpr std::uint64_t requests_max = 100'000;
+  static constexpr std::size_t in_flight_max = 200'000;
+
+  // Checks the setup and the names of the commands, and starts the nodes. `protocol` must outlive the session.
+  [[nodiscard]] static Result<std::unique_ptr<Session>> open(const Protocol& protocol, Scenario scenario,
+                                                             Listeners listeners);
+
+  // These fail if the scenario has a mistake, such as a node that does not exist; the message names its line.
+
+  // Plays the scenario to its end, or to the first violation unless the scenario expects one.
+  Result<void> finish();
+  // Takes one step, unless none is due at or before `limit`: then time moves to `limit` and the result is false. After
+  // the scenario's last line, the simulation simply goes on.
+  Result<bool> step(Time limit = time_max);
+  // Takes all steps up to this time.
+  Result<void> advance_to(Time time);
+  // Goes to the state after this many steps, backwards or forwards. Going back sends the trace again from its first line.
+  // Recorded actions stay, and happen again when their step is reached.
+  Result<void> seek(std::uint64_t position);
+
+  // Runs a command that takes no time, such as "crash 2" or "drop message 17", as the next step, and records it. Actions
+  // that were recorded for later steps are forgotten. From here on the scenario's expectations are ignored, and its
+  // commands are skipped if they no longer apply. A command that fails changes nothing.
+  Result<void> act(std::string_view command);
+  // A scenario file that repeats everything up to now exactly.
+  [[nodiscard]] std::string save() const;
+
+  [[nodiscard]] std::uint64_t position() const { return run_->position; }
+  [[nodiscard]] Time now() const { return simulation().now(); }
+  // The scenario has no more lines.
+  [[nodiscard]] bool is_finished() const { return !run_->wait && run_->next_line == scenario_.lines.size(); }
+  [[nodiscard]] const Scenario& scenario() const { return scenario_; }
+  // Valid until the next seek().
+  [[nodiscard]] const Simulation& simulation() const { return run_->simulation; }
+  [[nodiscard]] Fields state(Id id) const { return simulation().state(id); }
+  [[nodiscard]] Fields facts() const { return simulation().facts(); }
+  // Everything that a player draws, as one object (docs/lab/trace.md).
+  [[nodiscard]] Fields snapshot() const;
+  [[nodiscard]] const Counters& counters() const { return simulation().recorder().counters(); }
+  [[nodiscard]] const std::vector<StoryLine>& story() const { return simulation().recorder().story(); }
+  [[nodiscard]] const std::vector<Violation>& violations() const { return simulation().recorder().violations(); }
+  [[nodiscard]] std::size_t expectations_met() const { return run_->expectations_met; }
+  // One sentence for each expectation that was not met.
+  [[nodiscard]] const std::vector<std::string>& failures() const { return run_->failures; }
+
+ private:
+  // A `run`, `step` or `settle` that is under way.
+  struct Wait {
+    const Scenario::Line* line = nullptr;
+    Time end = time_max;
+    std::optional<std::uint64_t> events;  // step: how many are left.
+    Words condition;                      // run until.
+    bool is_settle = false;
+  };
+  struct Action {
+    std::uint64_t position = 0;
+    Time time = 0;
+    bool was_drained = false;
+    Words words;
+  };
+  // All that a replay builds again.
+  struct Run {
+    Run(const Protocol& protocol, const Setup& setup, const Listeners& listeners);
+
+    Simulation simulation;
+    Commands commands;
+    std::uint64_t position = 0;
+    std::size_t next_line = 0;
+    std::size_t next_action = 0;
+    std::optional<Wait> wait;
+    bool is_drained = false;  // Every event up to the present time has run.
+    std::size_t expectations_met = 0;
+    std::vector<std::string> failures;
+    // The commands so far with the waits between them, and what has passed since the last one.
+    Scenario journal;
+    Time journal_time = 0;
+    std::uint64_t journal_events = 0;
+  };
+
+  Session(const Protocol& protocol, Scenario scenario, Listeners listeners);
+  Result<void> begin();
+  Result<bool> take_step(Time limit, bool stops_at_end);
+  Result<bool> play(Time limit, bool stops_at_end);
+  Result<bool> run_event(Time limit);
+  Result<void> update_wait();
+  Result<void> end_wait_at_deadline();
+  [[nodiscard]] Result<Wait> parse_wait(const Scenario::Line& line) const;
+  Result<void> run_line(const Scenario::Line& line);
+  Result<void> run_command(const Words& words);
+  Result<void> run_action(const Words& words);
+  void note_failure(const Scenario::Line& line, const std::string& found);
+  void add_elapsed(Scenario& journal) const;
+  void add_to_journal(const Words& words);
+
+  const Protocol& protocol_;
+  Scenario scenario_;
+  Listeners listeners_;
+  bool expects_violation_ = false;
+  std::vector<Action> actions_;
+  std::unique_ptr<Run> run_;
+};
+
+}  // namespace quorate::lab

@@ -1,0 +1,128 @@
+#include "lab/framework/words.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <fmt/format.h>
+#include <optional>
+
+namespace quorate::lab {
+namespace {
+
+template <class Number>
+std::optional<Number> whole_number(std::string_view word) {
+  Number number{};
+  const char* const begin = std::to_address(word.begin());
+  const char* const end = std::to_address(word.end());
+  const auto [rest, error] = std::from_chars(begin, end, number);
+  return error == std::errc{} && rest == end ? std::optional(number) : std::nullopt;
+}
+
+// "1.5" times `unit`, a power of ten, if that is a whole number.
+std::optional<std::int64_t> scaled_decimal(std::string_view word, std::int64_t unit) {
+  const std::size_t dot = std::min(word.find('.'), word.size());
+  const auto whole = whole_number<std::uint32_t>(word.substr(0, dot));
+  if (!whole || dot + 1 == word.size()) {
+    return std::nullopt;
+  }
+  std::int64_t value = *whole * unit;
+  for (const char digit : word.substr(std::min(dot + 1, word.size()))) {
+    unit /= 10;
+    if (digit < '0' || digit > '9' || (unit == 0 && digit != '0')) {
+      return std::nullopt;
+    }
+    value += (digit - '0') * unit;
+  }
+  return value;
+}
+
+}  // namespace
+
+Words split_words(std::string_view line) {
+  Words words;
+  constexpr std::string_view blanks = " \t\r\n";
+  for (std::size_t at = line.find_first_not_of(blanks); at != std::string_view::npos;) {
+    const std::size_t end = line.find_first_of(blanks, at);
+    words.emplace_back(line.substr(at, end - at));
+    at = line.find_first_not_of(blanks, end);
+  }
+  return words;
+}
+
+Words split_at(std::string_view text, char separator) {
+  Words parts;
+  for (std::size_t at = 0; at <= text.size();) {
+    const std::size_t end = std::min(text.find(separator, at), text.size());
+    parts.emplace_back(text.substr(at, end - at));
+    at = end + 1;
+  }
+  return parts;
+}
+
+std::string join(const Words& words, std::size_t from, std::string_view separator) {
+  std::string text;
+  for (std::size_t i = from; i < words.size(); ++i) {
+    text += i == from ? "" : separator;
+    text += words[i];
+  }
+  return text;
+}
+
+Result<std::int64_t> parse_number(std::string_view word, std::int64_t low, std::int64_t high) {
+  const auto number = whole_number<std::int64_t>(word);
+  if (!number || *number < low || *number > high) {
+    return invalid(fmt::format("'{}' is not a number from {} to {}", word, low, high));
+  }
+  return *number;
+}
+
+Result<std::uint64_t> parse_seed(std::string_view word) {
+  const auto seed = whole_number<std::uint64_t>(word);
+  if (!seed) {
+    return invalid(fmt::format("'{}' is not a seed: a number from 0 to {}", word, UINT64_MAX));
+  }
+  return *seed;
+}
+
+Result<Time> parse_duration(std::string_view word) {
+  std::optional<Time> duration;
+  if (word == "0") {
+    duration = 0;
+  } else if (word.ends_with("us") || word.ends_with("ms")) {
+    duration = scaled_decimal(word.substr(0, word.size() - 2), word.ends_with("us") ? 1 : ms(1));
+  } else if (word.ends_with('s')) {
+    duration = scaled_decimal(word.substr(0, word.size() - 1), seconds(1));
+  }
+  if (!duration || *duration > time_max) {
+    return invalid(fmt::format("'{}' is not a duration such as 250us, 20ms or 1.5s, of at most {}", word,
+                               format_duration(time_max)));
+  }
+  return *duration;
+}
+
+Result<std::int64_t> parse_probability(std::string_view word) {
+  const auto ppm = scaled_decimal(word, 1'000'000);
+  if (!ppm || *ppm > 1'000'000) {
+    return invalid(fmt::format("'{}' is not a probability from 0 to 1 with at most six decimals, such as 0.2", word));
+  }
+  return *ppm;
+}
+
+std::string format_duration(Time duration) {
+  if (duration < 0) {
+    return "-" + format_duration(-duration);
+  }
+  const bool is_long = duration >= seconds(1);
+  const Time unit = is_long ? seconds(1) : ms(1);
+  std::string text = fmt::format("{}.{:0{}}", duration / unit, duration % unit, is_long ? 6 : 3);
+  text.erase(text.find_last_not_of('0') + 1);
+  if (text.back() == '.') {
+    text.pop_back();
+  }
+  return text + (is_long ? "s" : "ms");
+}
+
+std::unexpected<Error> invalid(std::string message) {
+  return failure(ErrorCode::invalid, std::move(message));
+}
+
+}  // namespace quorate::lab

@@ -1,0 +1,26 @@
+#pragma once
+
+// The protocols and scenarios that are built into the binary (cmake/lab.cmake).
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.hpp"
+#include "lab/framework/protocol.hpp"
+#include "lab/framework/scenario.hpp"
+
+namespace quorate::lab {
+
+struct BuiltInScenario {
+  std::string name;
+  Scenario scenario;
+};
+
+[[nodiscard]] const std::vector<Protocol>& protocols();
+// The error lists the protocols.
+[[nodiscard]] Result<const Protocol*> find_protocol(std::string_view name);
+// Sorted by name.
+[[nodiscard]] std::vector<BuiltInScenario> scenarios_of(const Protocol& protocol);
+
+}  // namespace quorate::lab
