@@ -39,9 +39,11 @@ quorate_room(sim TOGETHER DEPENDS base raft paxos tree wire replica storage clie
 # The exhaustive search of the Raft core, scope by scope (docs/internals/raft.md).
 add_executable(explore src/sim/search/main.cpp)
 target_link_libraries(explore PRIVATE quorate_sim)
+quorate_room(lab TOGETHER DEPENDS base raft paxos sim LINK fmt)
+include(cmake/lab.cmake)
 quorate_room(server TOGETHER TEST_PARTS 4 DEPENDS base wire replica storage net web auth admin LINK spdlog threads)
 target_include_directories(quorate_server PRIVATE ${CMAKE_BINARY_DIR}/generated)
-quorate_room(cli TOGETHER DEPENDS base wire storage net client admin sim server LINK spdlog cli11 json threads BINARY quorate)
+quorate_room(cli TOGETHER DEPENDS base wire storage net client admin sim lab server LINK spdlog cli11 json threads BINARY quorate)
 target_link_libraries(quorate_cli PRIVATE PkgConfig::LIBEDIT OpenSSL::Crypto)
 set_target_properties(quorate_cli quorate_main PROPERTIES QUORATE_COLD ON)
 if(NOT QUORATE_SANITIZE)

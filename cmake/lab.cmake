@@ -29,3 +29,7 @@ list(JOIN lab_calls ", " lab_calls)
 configure_file(${CMAKE_SOURCE_DIR}/cmake/lab_built_in.cpp.in ${CMAKE_BINARY_DIR}/generated/lab_built_in.cpp @ONLY)
 target_sources(quorate_lab PRIVATE ${CMAKE_BINARY_DIR}/generated/lab_built_in.cpp)
 set_source_files_properties(${CMAKE_BINARY_DIR}/generated/lab_built_in.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
+# `quorate lab run raft` plays the scripts of the Raft core's tests with the tests' own interpreter.
+target_sources(quorate_lab PRIVATE src/raft/testing/cluster.cpp src/raft/testing/notation.cpp src/raft/testing/scenario.cpp)
+set_source_files_properties(src/raft/testing/notation.cpp src/raft/testing/scenario.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -311,9 +311,8 @@ Result<void> Commands::change_status(const Words& words) {
     apply("resume", &Simulation::resume, [this](Id id) { return simulation_.is_paused(id); });
   }
   if (words.size() > 2) {
-    simulation_.after(*duration, [this, list = fmt::format("{}", fmt::join(*ids, ","))] {
-      std::ignore = execute({"resume", list});
-    });
+    simulation_.after(
+        *duration, [this, list = fmt::format("{}", fmt::join(*ids, ","))] { std::ignore = execute({"resume", list}); });
   }
   return {};
 }

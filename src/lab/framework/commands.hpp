@@ -1,7 +1,8 @@
 #pragma once
 
 // The scenario commands that take no simulated time: faults, repairs, client operations and steering by hand. Scenario
-// files, command-line flags, random faults and the playground all act through these. A command that fails has no effect.
+// files, command-line flags, random faults and the playground all act through these. A command that fails has no
+// effect.
 
 #include <cstddef>
 #include <cstdint>

@@ -26,7 +26,8 @@ Result<Comparison> parse_comparison(const std::string& word) {
   const std::size_t at = word.find_first_of(relation_characters);
   if (at != 0 && at != std::string::npos) {
     const std::size_t length = word[at] != '=' && word.substr(at + 1, 1) == "=" ? 2 : 1;
-    Comparison comparison{.key = word.substr(0, at), .relation = word.substr(at, length), .value = word.substr(at + length)};
+    Comparison comparison{
+        .key = word.substr(0, at), .relation = word.substr(at, length), .value = word.substr(at + length)};
     if (comparison.relation.ends_with('=') && (word[at] == '=' || word[at] == '!')) {
       return comparison;
     }
@@ -104,7 +105,8 @@ Result<std::string> evaluate_violation(const Simulation& simulation, const Words
 Result<std::string> evaluate(const Simulation& simulation, const Words& words) {
   if (words.size() > 1 && words[0] == "story") {
     const auto has_text = [text = join(words, 1)](const StoryLine& line) { return line.text.contains(text); };
-    return std::string(std::ranges::any_of(simulation.recorder().story(), has_text) ? "" : "the story has no such line");
+    return std::string(std::ranges::any_of(simulation.recorder().story(), has_text) ? ""
+                                                                                    : "the story has no such line");
   }
   if (!words.empty() && words[0] == "violation") {
     return evaluate_violation(simulation, words);

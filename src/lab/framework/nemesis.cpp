@@ -20,9 +20,9 @@ void Nemesis::start() {
   }
   const Faults& survives = simulation_.protocol().survives;
   static constexpr std::array<std::string_view, 4> rates = {"0.02", "0.05", "0.1", "0.25"};
-  for (const auto& [is_survived, command] : {std::pair(survives.loss, "loss"),
-                                             std::pair(survives.duplication, "duplicate"),
-                                             std::pair(survives.delay, "delay")}) {
+  for (const auto& [is_survived, command] :
+       {std::pair(survives.loss, "loss"), std::pair(survives.duplication, "duplicate"),
+        std::pair(survives.delay, "delay")}) {
     if (is_survived && random_.chance(1, 2)) {
       run(fmt::format("{} {}", command, rates.at(random_.below(rates.size()))));
     }
@@ -43,13 +43,12 @@ void Nemesis::choose_kinds() {
   const bool has_links = survives.partition && simulation_.size() > 1;
   const bool has_victims = !victims_.empty();
   kinds_ = {Kind::own};
-  for (const auto& [is_possible, kind] : {std::pair(survives.crash && has_victims, Kind::crash),
-                                          std::pair(has_links, Kind::partition),
-                                          std::pair(has_links && has_victims, Kind::isolation),
-                                          std::pair(has_links, Kind::cut),
-                                          std::pair(survives.pause && has_victims, Kind::pause),
-                                          std::pair(survives.clock_jump && has_victims, Kind::clock_jump),
-                                          std::pair(survives.delay && has_victims, Kind::slow_disk)}) {
+  for (const auto& [is_possible, kind] :
+       {std::pair(survives.crash && has_victims, Kind::crash), std::pair(has_links, Kind::partition),
+        std::pair(has_links && has_victims, Kind::isolation), std::pair(has_links, Kind::cut),
+        std::pair(survives.pause && has_victims, Kind::pause),
+        std::pair(survives.clock_jump && has_victims, Kind::clock_jump),
+        std::pair(survives.delay && has_victims, Kind::slow_disk)}) {
     if (is_possible && random_.chance(2, 3)) {
       kinds_.insert(kinds_.end(), kind == Kind::crash ? 2 : 1, kind);
     }

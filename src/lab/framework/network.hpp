@@ -1,7 +1,8 @@
 #pragma once
 
 // The messages in flight, and everything that can happen to them: latency, loss, duplication, cut links and holding.
-// Every message that is sent is either taken by its receiver or dropped, exactly once; a duplicate has an id of its own.
+// Every message that is sent is either taken by its receiver or dropped, exactly once; a duplicate has an id of its
+// own.
 
 #include <cstdint>
 #include <functional>

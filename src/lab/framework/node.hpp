@@ -85,6 +85,8 @@ class World {
   virtual void count(std::string_view counter, std::int64_t amount) = 0;
   // Runs a scenario command that takes no time, such as "crash 2" or "write leader x", at once. Not for use by nodes.
   virtual Result<void> execute(std::string_view command) = 0;
+  // Builds a node again from its durable state, which a command has changed. It is no crash, and no part of the story.
+  virtual void reload(Id id) = 0;
   // Calls `action` after `delay`, whatever happens to the nodes.
   virtual void after(Time delay, std::function<void()> action) = 0;
   // Counts the start of a write that a client node makes on its own; the result is for reply().
@@ -101,6 +103,7 @@ class World {
   }
   [[nodiscard]] virtual bool is_narrating() const = 0;
   virtual void narrate(Id id, std::string sentence) = 0;
+  virtual void narrate_detail(Id id, std::string sentence) = 0;
 
   // What Node's functions of the same names call.
   [[nodiscard]] virtual Time clock(Id id) const = 0;
@@ -147,6 +150,13 @@ class Node {
   void say(fmt::format_string<Arguments...> format, Arguments&&... arguments) const {
     if (world_.is_narrating()) {
       world_.narrate(id_, fmt::vformat(format, fmt::make_format_args(arguments...)));
+    }
+  }
+  // Like say(), for routine events that a long story leaves out.
+  template <class... Arguments>
+  void say_detail(fmt::format_string<Arguments...> format, Arguments&&... arguments) const {
+    if (world_.is_narrating()) {
+      world_.narrate_detail(id_, fmt::vformat(format, fmt::make_format_args(arguments...)));
     }
   }
 

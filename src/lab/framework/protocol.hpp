@@ -89,7 +89,8 @@ struct Parameter {
 // A scenario command of one protocol.
 struct Command {
   std::string name;
-  std::string arguments;  // "NODE [VALUE]": words in brackets are optional, and "..." allows any number of further ones.
+  std::string
+      arguments;  // "NODE [VALUE]": words in brackets are optional, and "..." allows any number of further ones.
   std::string summary;
 };
 
@@ -116,7 +117,8 @@ struct Protocol {
   Faults survives;
   bool has_fifo_links = false;  // Messages on a link never overtake each other, though they may be lost.
   RandomRun random_run;
-  // The world has no nodes yet: keep the reference, and use it from boot() on. Fails if the parameters do not fit together.
+  // The world has no nodes yet: keep the reference, and use it from boot() on. Fails if the parameters do not fit
+  // together.
   Result<std::unique_ptr<Cluster>> (*create)(World& world, const Setup& setup) = nullptr;
 };
 

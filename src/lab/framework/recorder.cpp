@@ -15,7 +15,8 @@ void Recorder::trace(Id node, std::string_view event, const Fields& fields) cons
 }
 
 void Recorder::tell(StoryLine::Kind kind, Id node, std::string text) {
-  static constexpr std::array<std::string_view, 5> kinds = {"event", "fault", "narration", "picture", "violation"};
+  static constexpr std::array<std::string_view, 6> kinds = {"event",     "detail",  "fault",
+                                                            "narration", "picture", "violation"};
   if (is_tracing()) {
     trace(node, "story", Fields().add("kind", kinds.at(std::to_underlying(kind))).add("words", text));
   }

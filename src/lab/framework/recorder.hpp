@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "lab/framework/node.hpp"
@@ -25,6 +26,7 @@ struct Listeners {
 struct StoryLine {
   enum class Kind : std::uint8_t {
     event,      // Told by a node or by the protocol's checkers.
+    detail,     // A routine event.
     fault,      // A fault, a repair or another command.
     narration,  // A scenario's `say`.
     picture,    // One row of a scenario's `show`.

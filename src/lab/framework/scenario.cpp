@@ -85,10 +85,8 @@ std::string format_scenario(const Scenario& scenario) {
   return text;
 }
 
-Scenario random_scenario(const Protocol& protocol) {
-  const RandomRun& run = protocol.random_run;
+Scenario random_scenario(const RandomRun& run) {
   Scenario scenario;
-  scenario.protocol = protocol.name;
   scenario.add("faults random");
   if (run.request_interval > 0) {
     scenario.add("workload " + format_duration(run.request_interval));

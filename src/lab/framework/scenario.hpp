@@ -32,7 +32,7 @@ struct Scenario {
 [[nodiscard]] Result<Scenario> parse_scenario(std::string_view text);
 // The text that parse_scenario() reads back.
 [[nodiscard]] std::string format_scenario(const Scenario& scenario);
-// The protocol's run without a scenario: its workload under random faults, then recovery and the liveness check.
-[[nodiscard]] Scenario random_scenario(const Protocol& protocol);
+// A run without a scenario file: the workload under random faults, then recovery and the liveness check.
+[[nodiscard]] Scenario random_scenario(const RandomRun& run);
 
 }  // namespace quorate::lab

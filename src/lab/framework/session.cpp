@@ -109,7 +109,8 @@ Result<void> Session::act(std::string_view command) {
   if (!parsed || parsed->lines.size() != 1 || command.contains('\n')) {
     return invalid("an action is one line of text with one command");
   }
-  Action action{.position = position(), .time = now(), .was_drained = run_->is_drained, .words = parsed->lines[0].words};
+  Action action{
+      .position = position(), .time = now(), .was_drained = run_->is_drained, .words = parsed->lines[0].words};
   if (auto done = run_action(action.words); !done) {
     return done;
   }

@@ -1,6 +1,7 @@
 #pragma once
 
-// A run that can be stepped, inspected, given faults, rewound and saved: what `quorate lab run` and the playground drive.
+// A run that can be stepped, inspected, given faults, rewound and saved: what `quorate lab run` and the playground
+// drive.
 //
 // A step is one scenario command that takes no time, one event of the simulation, or one action of the user. Events are
 // closures and cannot be copied, so going back means replaying the scenario and the recorded actions from the start.
@@ -39,13 +40,13 @@ class Session {
   Result<bool> step(Time limit = time_max);
   // Takes all steps up to this time.
   Result<void> advance_to(Time time);
-  // Goes to the state after this many steps, backwards or forwards. Going back sends the trace again from its first line.
-  // Recorded actions stay, and happen again when their step is reached.
+  // Goes to the state after this many steps, backwards or forwards. Going back sends the trace again from its first
+  // line. Recorded actions stay, and happen again when their step is reached.
   Result<void> seek(std::uint64_t position);
 
-  // Runs a command that takes no time, such as "crash 2" or "drop message 17", as the next step, and records it. Actions
-  // that were recorded for later steps are forgotten. From here on the scenario's expectations are ignored, and its
-  // commands are skipped if they no longer apply. A command that fails changes nothing.
+  // Runs a command that takes no time, such as "crash 2" or "drop message 17", as the next step, and records it.
+  // Actions that were recorded for later steps are forgotten. From here on the scenario's expectations are ignored, and
+  // its commands are skipped if they no longer apply. A command that fails changes nothing.
   Result<void> act(std::string_view command);
   // A scenario file that repeats everything up to now exactly.
   [[nodiscard]] std::string save() const;

@@ -136,12 +136,29 @@ void Simulation::trace_state(Id id) {
 }
 
 void Simulation::crash(Id id) {
-  Host& crashed = host(id);
-  if (!crashed.is_up) {
-    return;
+  if (is_up(id)) {
+    recorder_.note_fault();
+    recorder_.trace(id, "crash");
+    take_down(id);
+    end_step(id);
   }
-  recorder_.note_fault();
-  recorder_.trace(id, "crash");
+}
+
+void Simulation::restart(Id id) {
+  if (!is_up(id)) {
+    recorder_.trace(id, "start");
+    bring_up(id);
+  }
+}
+
+void Simulation::reload(Id id) {
+  const bool was_up = is_up(id);
+  take_down(id);
+  was_up ? bring_up(id) : end_step(id);
+}
+
+void Simulation::take_down(Id id) {
+  Host& crashed = host(id);
   crashed.is_up = false;
   crashed.is_paused = false;
   ++crashed.life;
@@ -152,15 +169,10 @@ void Simulation::crash(Id id) {
   }
   crashed.node.reset();
   crashed.node = cluster_->boot(id);
-  end_step(id);
 }
 
-void Simulation::restart(Id id) {
+void Simulation::bring_up(Id id) {
   Host& started = host(id);
-  if (started.is_up) {
-    return;
-  }
-  recorder_.trace(id, "start");
   started.node.reset();
   started.node = cluster_->boot(id);
   started.is_up = true;
@@ -365,6 +377,10 @@ void Simulation::count(std::string_view counter, std::int64_t amount) {
 
 void Simulation::narrate(Id id, std::string sentence) {
   recorder_.tell(StoryLine::Kind::event, id, std::move(sentence));
+}
+
+void Simulation::narrate_detail(Id id, std::string sentence) {
+  recorder_.tell(StoryLine::Kind::detail, id, std::move(sentence));
 }
 
 Result<Id> Simulation::parse_node(std::string_view word) const {

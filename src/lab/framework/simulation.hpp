@@ -81,11 +81,13 @@ class Simulation final : public World {
   void violate(std::string_view invariant, std::string details) override;
   void count(std::string_view counter, std::int64_t amount) override;
   Result<void> execute(std::string_view command) override { return executor_(command); }
+  void reload(Id id) override;
   void after(Time delay, std::function<void()> action) override;
   std::uint64_t begin_operation() override { return recorder_.begin_request(false); }
   void reply(Id id, std::uint64_t request, bool is_ok, std::string_view result) override;
   [[nodiscard]] bool is_narrating() const override { return recorder_.is_narrating(); }
   void narrate(Id id, std::string sentence) override;
+  void narrate_detail(Id id, std::string sentence) override;
   [[nodiscard]] Time clock(Id id) const override { return now() + host(id).clock_offset; }
   void send(Id from, Id to, std::shared_ptr<const Payload> payload) override;
   void set_timer(Id id, std::string_view name, std::uint64_t key, Time delay) override;
@@ -126,6 +128,8 @@ class Simulation final : public World {
   // Runs an event of this node now, or after its pause and the events that came before.
   void dispatch(Id id, std::function<void()> event);
   void catch_up(Id id);
+  void take_down(Id id);
+  void bring_up(Id id);
   void end_step(Id id);
   void schedule_timer(Id id, const Timer& timer);
   void run_timer(Id id, std::uint64_t ticket);

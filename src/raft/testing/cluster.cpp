@@ -1,13 +1,13 @@
 #include "raft/testing/cluster.hpp"
 
 #include <algorithm>
-#include <gtest/gtest.h>
 #include <iterator>
 #include <ranges>
 
 #include "base/checksum.hpp"
 #include "base/ensure.hpp"
 #include "raft/describe.hpp"
+#include "raft/testing/failure.hpp"
 
 namespace quorate::raft::testing {
 namespace {
@@ -74,6 +74,12 @@ std::uint64_t extended(std::uint64_t hash, const Entry& entry) {
   const std::string text = std::to_string(raw(entry.term)) + "/" + std::to_string(raw(entry.index)) + "/" +
                            std::to_string(static_cast<int>(entry.kind)) + "/" + std::string(entry.command.view());
   return checksum(text, hash);
+}
+
+void expect(bool holds, const char* what) {
+  if (!holds) {
+    report_failure(what);
+  }
 }
 
 }  // namespace
@@ -199,8 +205,8 @@ void Cluster::settle() {
     }
     if (!network_.empty()) {
       if (step > 99'970) {
-        ADD_FAILURE() << raw(network_.front().from) << " -> " << raw(network_.front().to) << ": "
-                      << describe(network_.front().message);
+        report_failure(std::to_string(raw(network_.front().from)) + " -> " + std::to_string(raw(network_.front().to)) +
+                       ": " + describe(network_.front().message));
       }
       deliver(0, false);
       has_moved = true;
@@ -209,7 +215,7 @@ void Cluster::settle() {
       return;
     }
   }
-  FAIL() << "the cluster never comes to rest";
+  report_failure("the cluster never comes to rest");
 }
 
 void Cluster::run(std::int64_t microseconds) {
@@ -229,7 +235,7 @@ unsigned Cluster::elect(std::int64_t limit_us) {
       return id;
     }
   }
-  ADD_FAILURE() << "nobody leads after " << limit_us << " us";
+  report_failure("nobody leads after " + std::to_string(limit_us) + " us");
   return 0;
 }
 
@@ -313,7 +319,9 @@ void Cluster::deliver(std::size_t packet, bool is_repeated) {
     return;
   }
   const Result<void> taken = to->second.core->step(chosen.from, std::move(chosen.message));
-  EXPECT_TRUE(taken.has_value()) << taken.error().message;
+  if (!taken) {
+    report_failure(taken.error().message);
+  }
   collect(to->second);
 }
 
@@ -391,7 +399,7 @@ void Cluster::collect(Server& server) {
       server.reads.erase(read);
     }
     for (const std::uint64_t id : output.refused_reads) {
-      EXPECT_EQ(server.reads.erase(id), 1U);
+      expect(server.reads.erase(id) == 1, "a read is refused that was not waiting");
     }
     for (const LogRead& read : output.log_reads) {
       serve_log(server, read);
@@ -417,7 +425,7 @@ void Cluster::claim(bool holds, const std::string& what) {
   if (tolerates_violations_) {
     tell("VIOLATED: " + what);
   } else {
-    GTEST_FAIL() << what;
+    report_failure(what);
   }
 }
 
@@ -454,12 +462,12 @@ void Cluster::tell(const Server& server, const Output& output) {
 }
 
 void Cluster::apply(Server& server, const Entry& entry) {
-  ASSERT_EQ(entry.index, next(server.state.index)) << "each index once, in order (I-110)";
+  expect(entry.index == next(server.state.index), "each index once, in order (I-110)");
   server.state = State{.index = entry.index, .hash = extended(server.state.hash, entry)};
   const auto [known, is_new] = canon_.try_emplace(entry.index, entry.term, server.state.hash);
   claim(known->second == std::pair(entry.term, server.state.hash), "two servers applied different entries (I-109)");
   const auto on_disk = std::ranges::find(server.disk.entries, entry.index, &Entry::index);
-  ASSERT_TRUE(on_disk != server.disk.entries.end() && *on_disk == entry) << "applied and not durable (I-110)";
+  expect(on_disk != server.disk.entries.end() && *on_disk == entry, "applied and not durable (I-110)");
   committed_ = std::max(committed_, entry.index);
   const auto proposed = proposed_.find(std::string(entry.command.view()));
   if (proposed != proposed_.end() && proposed->second == std::pair(server.id, server.lives)) {
@@ -495,18 +503,18 @@ void Cluster::judge_message(const Server& server, const Envelope& envelope) {
   const auto* vote = std::get_if<VoteReply>(&message);
   const bool proposes =
       (request != nullptr && request->is_pre) || (vote != nullptr && vote->is_pre && vote->is_granted);
-  ASSERT_TRUE(proposes || term_of(message) <= durable_term) << "a message above the durable term (R-103)";
+  expect(proposes || term_of(message) <= durable_term, "a message above the durable term (R-103)");
   if (const auto* reply = std::get_if<AppendReply>(&message); reply != nullptr && reply->is_accepted) {
-    ASSERT_LE(reply->match, durable) << "an acknowledgement that is not durable (R-102, R-105)";
+    expect(reply->match <= durable, "an acknowledgement that is not durable (R-102, R-105)");
   }
   if (vote != nullptr && !vote->is_pre && vote->is_granted) {
     const auto [known, is_new] = votes_.try_emplace({server.id, vote->term}, envelope.to);
-    ASSERT_EQ(known->second, envelope.to) << "two votes in one term (I-102)";
-    ASSERT_TRUE(disk.hard_state.term > vote->term || disk.hard_state.vote == envelope.to) << "a vote on air (R-102)";
+    expect(known->second == envelope.to, "two votes in one term (I-102)");
+    expect(disk.hard_state.term > vote->term || disk.hard_state.vote == envelope.to, "a vote on air (R-102)");
   }
   if (request != nullptr && !request->is_pre) {
-    ASSERT_TRUE(disk.hard_state.term > request->term || disk.hard_state.vote == server.id) << "(R-102)";
-    ASSERT_LE(request->last.index, durable) << "a candidate claims what it may lose (R-102)";
+    expect(disk.hard_state.term > request->term || disk.hard_state.vote == server.id, "(R-102)");
+    expect(request->last.index <= durable, "a candidate claims what it may lose (R-102)");
   }
 }
 
@@ -553,13 +561,14 @@ void Cluster::stage_snapshot(Server& server, const SnapshotWrite& write) {
   if (write.offset == 0) {
     server.staging.emplace(write.id, std::string());
   }
-  ASSERT_TRUE(server.staging && server.staging->first == write.id && server.staging->second.size() == write.offset);
+  ensure(server.staging && server.staging->first == write.id && server.staging->second.size() == write.offset,
+         "the parts of a snapshot come in order");
   server.staging->second += write.bytes.view();
   server.core->snapshot_stored(write.id, server.staging->second.size());
 }
 
 void Cluster::install_snapshot(Server& server, const SnapshotId& id) {
-  ASSERT_TRUE(server.staging && server.staging->first == id);
+  ensure(server.staging && server.staging->first == id, "the snapshot that is installed was staged");
   const std::string whole = server.staging->second;
   const std::size_t first = whole.find(';');
   const std::size_t second = whole.find(';', first + 1);
@@ -572,7 +581,7 @@ void Cluster::install_snapshot(Server& server, const SnapshotId& id) {
   server.disk.entries.clear();
   server.state = State{.index = id.point.index, .hash = snapshot.hash};
   const auto known = canon_.find(id.point.index);
-  ASSERT_TRUE(known != canon_.end() && known->second == std::pair(id.point.term, snapshot.hash)) << "(I-112)";
+  expect(known != canon_.end() && known->second == std::pair(id.point.term, snapshot.hash), "(I-112)");
   ++snapshots_installed_;
   server.staging.reset();
   server.core->snapshot_installed(id, snapshot.configuration.configuration, snapshot.time);

@@ -1,7 +1,6 @@
 #include "raft/testing/scenario.hpp"
 
 #include <algorithm>
-#include <gtest/gtest.h>
 #include <iterator>
 #include <map>
 #include <memory>
@@ -10,6 +9,7 @@
 
 #include "raft/describe.hpp"
 #include "raft/testing/cluster.hpp"
+#include "raft/testing/failure.hpp"
 #include "raft/testing/notation.hpp"
 
 namespace quorate::raft::testing {
@@ -73,7 +73,7 @@ class Player {
     };
     const auto command = commands.find(words.front());
     if (command == commands.end()) {
-      ADD_FAILURE() << "no command '" << words.front() << "'";
+      report_failure("no command '" + words.front() + "'");
       return;
     }
     (this->*command->second)(words);
@@ -105,7 +105,7 @@ class Player {
     } else if (limits.contains(name)) {
       *limits.at(name) = figure(value);
     } else {
-      ADD_FAILURE() << "no option '" << name << "'";
+      report_failure("no option '" + name + "'");
     }
   }
   void option(const Words& words) { choose(config_, words.at(1), words.at(2)); }
@@ -271,7 +271,7 @@ class Player {
     const Words text(words.begin() + 3, words.end());
     Result<Message> message = message_of(text, cluster_->core(to));
     if (!message) {
-      ADD_FAILURE() << message.error().message;
+      report_failure(message.error().message);
       return;
     }
     report(words.at(2), cluster_->forge(figure(words.at(1)), to, std::move(*message)));

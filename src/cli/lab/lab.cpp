@@ -1,0 +1,96 @@
+// quorate lab: the subcommands and their flags.
+
+#include "cli/lab/lab.hpp"
+
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <memory>
+
+#include "cli/lab/catalog.hpp"
+#include "cli/lab/run.hpp"
+#include "lab/protocols.hpp"
+#include "server/process/exit_codes.hpp"
+
+namespace quorate::cli {
+namespace {
+
+int report_lab_error(const Error& error) {
+  std::fprintf(stderr, "quorate lab: %s\n", error.message.c_str());
+  return static_cast<int>(server::ExitCode::invalid_config);
+}
+
+void add_lab_run(CLI::App& parent, int& exit_code) {
+  CLI::App* command = parent.add_subcommand("run",
+                                            "Run a protocol and tell what happens. Exit 0: the invariants held; 1: one "
+                                            "was violated, or the scenario's expectations were not met");
+  const auto options = std::make_shared<LabRunOptions>();
+  const auto value = [command](const char* flag, std::optional<std::string>& target, const char* type,
+                               const char* help) {
+    return command->add_option_function<std::string>(
+                      flag, [&target](const std::string& text) { target = text; }, help)
+        ->type_name(type);
+  };
+  const auto values = [command](const char* flag, std::vector<std::string>& target, const char* type,
+                                const char* help) {
+    command->add_option(flag, target, help)->type_name(type)->allow_extra_args(false);
+  };
+  command->add_option("protocol", options->protocol, "A protocol from `quorate lab list`")->required();
+  auto* scenario = value("--scenario", options->scenario, "NAME|FILE", "A built-in scenario, or a scenario file");
+  auto* seed = value("--seed", options->seed, "S", "The seed, which determines the whole run; default 1");
+  auto* seeds =
+      value("--seeds", options->seeds, "A..B", "Run these seeds, and stop at the first violation")->excludes(seed);
+  value("--servers", options->servers, "N", "The number of servers");
+  value("--variant", options->variant, "NAME", "A wrong variant of the protocol, or none");
+  values("--set", options->parameters, "NAME=VALUE", "A parameter from `quorate lab explain`");
+  value("--faults", options->faults, "random|none",
+        "Faults chosen by the seed; default random, unless a flag asks for a fault")
+      ->check(CLI::IsMember({"random", "none"}).description(""))
+      ->excludes(scenario);
+  value("--duration", options->duration, "TIME", "How long the workload and the faults last, such as 30s")
+      ->excludes(scenario);
+  value("--loss", options->loss, "P", "Lose this share of the messages, such as 0.2");
+  value("--duplicate", options->duplicate, "P", "Duplicate this share of the messages");
+  value("--delay", options->delay, "P", "Delay this share of the messages by up to 30 times the latency");
+  value("--latency", options->latency, "LOW..HIGH", "The one-way latency of all links; default 4ms..6ms");
+  values("--partition", options->partitions, "SIDES@TIME", "Split the network, such as 1,2/3,4,5@2s..6s");
+  values("--cut", options->cuts, "FROM/TO@TIME", "Cut a link in one direction, such as 1/2@2s..6s");
+  values("--crash", options->crashes, "NODES@TIME", "Crash nodes, such as leader@3s, or 1@3s..5s with a restart");
+  values("--pause", options->pauses, "NODES@TIME", "Pause nodes, such as 1@3s..5s");
+  values("--clock", options->clocks, "NODES:JUMP@TIME", "Make clocks jump, such as 1:+5s@3s");
+  value("--trace", options->trace, "FILE", "Write every event to this file, as JSON lines")->excludes(seeds);
+  value("--save", options->save, "FILE", "Write the run as a scenario file, to edit and run again")->excludes(seeds);
+  command->add_flag("--verbose", options->is_verbose, "Tell the whole story, with every message")->excludes(seeds);
+  command->add_flag("--json", options->is_json, "Print the final state and the result as JSON");
+  command->callback([options, &exit_code] {
+    const Result<bool> has_held = run_lab(*options);
+    exit_code = !has_held ? report_lab_error(has_held.error()) : *has_held ? 0 : 1;
+  });
+}
+
+}  // namespace
+
+void add_lab(CLI::App& app, int& exit_code) {
+  CLI::App* lab = app.add_subcommand("lab", "Run, study and break distributed protocols in a simulated network");
+  lab->require_subcommand(1);
+
+  CLI::App* list = lab->add_subcommand("list", "List the protocols with their scenarios and wrong variants");
+  const auto is_json = std::make_shared<bool>(false);
+  list->add_flag("--json", *is_json, "Print JSON");
+  list->callback(
+      [is_json] { std::fputs((*is_json ? list_lab_protocols_as_json() : list_lab_protocols()).c_str(), stdout); });
+
+  add_lab_run(*lab, exit_code);
+
+  CLI::App* explain = lab->add_subcommand("explain", "Say what a protocol promises and what it does not");
+  const auto name = std::make_shared<std::string>();
+  explain->add_option("protocol", *name, "A protocol from `quorate lab list`")->required();
+  explain->callback([name, &exit_code] {
+    if (const auto protocol = lab::find_protocol(*name)) {
+      std::fputs(explain_lab_protocol(**protocol).c_str(), stdout);
+    } else {
+      exit_code = report_lab_error(protocol.error());
+    }
+  });
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,209 @@
+#include "cli/lab/run.hpp"
+
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <memory>
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "cli/lab/story.hpp"
+#include "lab/built_in.hpp"
+#include "lab/framework/session.hpp"
+#include "lab/protocols.hpp"
+#include "lab/raft/scripts.hpp"
+
+namespace quorate::cli {
+namespace {
+
+constexpr std::uint64_t lab_seeds_max = 10'000'000;
+constexpr std::size_t random_story_lines = 24;
+constexpr std::size_t scenario_story_lines = 60;
+
+std::string lab_running;  // The command that repeats the present run, for a failed assertion.
+
+// A file that is created with its first line, so that a run which cannot start overwrites nothing.
+class LabOutputFile {
+ public:
+  explicit LabOutputFile(std::string path) : path_(std::move(path)) {}
+
+  void write(std::string_view text) {
+    if (file_ == nullptr && error_ == 0) {
+      file_.reset(std::fopen(path_.c_str(), "wb"));
+    }
+    if (error_ == 0 && (file_ == nullptr || std::fwrite(text.data(), 1, text.size(), file_.get()) != text.size())) {
+      error_ = errno;
+    }
+  }
+  Result<void> close() {
+    if (file_ != nullptr && std::fclose(file_.release()) != 0 && error_ == 0) {
+      error_ = errno;
+    }
+    return error_ == 0 ? Result<void>()
+                       : lab::invalid(fmt::format("cannot write {}: {}", path_, std::strerror(error_)));
+  }
+
+ private:
+  struct Close {
+    void operator()(std::FILE* file) const { std::fclose(file); }
+  };
+
+  std::string path_;
+  std::unique_ptr<std::FILE, Close> file_;
+  int error_ = 0;
+};
+
+Result<std::unique_ptr<lab::Session>> play_lab_run(const lab::Protocol& protocol, const lab::Scenario& scenario,
+                                                   const LabRunOptions& options, lab::Listeners listeners) {
+  lab_running = lab_replay_command(options, scenario.setup.seed);
+  set_failure_context([] { return "Replay: " + lab_running; });
+  auto session = lab::Session::open(protocol, scenario, std::move(listeners));
+  const Result<void> played = session ? (*session)->finish() : std::unexpected(session.error());
+  if (!played) {
+    const std::string& message = played.error().message;
+    return lab::invalid(message.starts_with("line ") ? options.scenario.value_or("") + ": " + message : message);
+  }
+  return session;
+}
+
+std::string lab_verdict(const lab::Session& session, bool is_unchanged) {
+  std::string text;
+  for (const std::string& failure : session.failures()) {
+    text +=
+        fmt::format("{}: {}\n", is_unchanged ? "EXPECTATION FAILED" : "Differs from the scenario as written", failure);
+  }
+  if (session.failures().empty() && session.is_finished() && session.expectations_met() > 0) {
+    text += "The run went as the scenario expects.\n";
+  }
+  for (const lab::Violation& violation : session.violations()) {
+    text += fmt::format("VIOLATED {} at {}: {}\n", violation.invariant, lab::format_duration(violation.time),
+                        violation.details);
+  }
+  return text + (session.violations().empty() ? "All invariants held.\n" : "Replay: " + lab_running + "\n");
+}
+
+lab::Fields lab_result_fields(const lab::Session& session) {
+  const lab::Scenario& scenario = session.scenario();
+  lab::Fields fields;
+  fields.add("protocol", scenario.protocol).add("seed", scenario.setup.seed).add("variant", scenario.setup.variant);
+  fields.add("replay", lab_running).add("expectations_met", session.expectations_met());
+  return fields.add("expectations_failed", session.failures()).append(session.snapshot());
+}
+
+Result<bool> run_one_lab_seed(const lab::Protocol& protocol, const LabPlan& plan, const LabRunOptions& options) {
+  LabOutputFile trace(options.trace.value_or(""));
+  lab::Listeners listeners{.wants_story = true, .wants_messages = options.is_verbose, .trace = nullptr};
+  if (options.trace) {
+    listeners.trace = [&trace](std::string_view line) {
+      trace.write(line);
+      trace.write("\n");
+    };
+  }
+  const auto played = play_lab_run(protocol, plan.scenario, options, std::move(listeners));
+  if (!played) {
+    return std::unexpected(played.error());
+  }
+  const lab::Session& session = **played;
+  LabOutputFile saved(options.save.value_or(""));
+  if (options.save) {
+    saved.write(session.save());
+  }
+  for (LabOutputFile* file : {&trace, &saved}) {
+    if (const auto closed = file->close(); !closed) {
+      return std::unexpected(closed.error());
+    }
+  }
+  const std::size_t lines_max = options.is_verbose ? lab::Recorder::story_lines_max + 1
+                                : options.scenario ? scenario_story_lines
+                                                   : random_story_lines;
+  const std::string text = options.is_json
+                               ? lab_result_fields(session).json() + "\n"
+                               : format_lab_story(session, lines_max) + lab_verdict(session, plan.is_unchanged);
+  std::fputs(text.c_str(), stdout);
+  return session.violations().empty() && (session.failures().empty() || !plan.is_unchanged);
+}
+
+Result<bool> run_lab_seeds(const lab::Protocol& protocol, lab::Scenario scenario, const LabRunOptions& options) {
+  const std::string range = options.seeds.value_or("");
+  const std::size_t dots = range.find("..");
+  const auto first = lab::parse_seed(range.substr(0, dots));
+  const auto last = dots == std::string::npos ? first : lab::parse_seed(range.substr(dots + 2));
+  if (!first || !last || *first > *last || *last - *first >= lab_seeds_max) {
+    return lab::invalid(
+        fmt::format("--seeds: '{}' is not a range A..B of at most {} seeds, such as 1..1000", range, lab_seeds_max));
+  }
+  const std::uint64_t count = *last - *first + 1;
+  std::uint64_t messages = 0;
+  std::uint64_t commits = 0;
+  for (std::uint64_t done = 0; done < count; ++done) {
+    scenario.setup.seed = *first + done;
+    const auto played = play_lab_run(protocol, scenario, options, {});
+    if (!played) {
+      return std::unexpected(played.error());
+    }
+    const lab::Session& session = **played;
+    if (!session.violations().empty()) {
+      const std::string text = options.is_json ? lab_result_fields(session).add("seeds", done + 1).json() + "\n"
+                                               : fmt::format("{}, seed {}\n{}", protocol.name, scenario.setup.seed,
+                                                             lab_verdict(session, false));
+      std::fputs(text.c_str(), stdout);
+      return false;
+    }
+    messages += session.counters().messages;
+    commits += session.counters().commits;
+  }
+  lab::Fields fields;
+  fields.add("protocol", protocol.name).add("seeds", count).add("violations", lab::Words());
+  fields.add("facts", lab::Fields().add("messages", messages).add("commits", commits));
+  std::puts((options.is_json ? fields.json()
+                             : fmt::format("{}, seeds {}..{}: {} messages, {} successful writes.\nAll invariants held.",
+                                           protocol.name, *first, *last, messages, commits))
+                .c_str());
+  return true;
+}
+
+Result<bool> run_raft_script(const lab::BuiltInFile& script, const LabRunOptions& options) {
+  LabRunOptions plain;
+  plain.protocol = options.protocol;
+  plain.scenario = options.scenario;
+  if (lab_replay_command(options, 0) != lab_replay_command(plain, 0) || options.seed || options.seeds ||
+      options.trace || options.save || options.is_json) {
+    return lab::invalid(fmt::format("{} is a script of the Raft core's tests, and takes no other flags", script.name));
+  }
+  const lab::ScriptResult result = lab::play_raft_script(script.text);
+  std::puts(result.transcript.c_str());
+  for (const std::string& failure : result.failures) {
+    std::printf("EXPECTATION FAILED: %s\n", failure.c_str());
+  }
+  if (result.failures.empty()) {
+    std::puts("The run went as the script expects.");
+  }
+  // Some scripts switch a safeguard off to show what it prevents.
+  const bool is_violated = result.transcript.contains("\nVIOLATED: ");
+  if (is_violated) {
+    std::printf("Replay: quorate lab run raft --scenario %s\n", std::string(script.name).c_str());
+  }
+  return result.failures.empty() && !is_violated;
+}
+
+}  // namespace
+
+Result<bool> run_lab(const LabRunOptions& options) {
+  const auto protocol = lab::find_protocol(options.protocol);
+  if (!protocol) {
+    return std::unexpected(protocol.error());
+  }
+  for (const lab::BuiltInFile& script : lab::built_in_raft_scripts()) {
+    if (options.protocol == "raft" && options.scenario == script.name) {
+      return run_raft_script(script, options);
+    }
+  }
+  const auto plan = plan_lab_run(**protocol, options);
+  if (!plan) {
+    return std::unexpected(plan.error());
+  }
+  return options.seeds ? run_lab_seeds(**protocol, plan->scenario, options)
+                       : run_one_lab_seed(**protocol, *plan, options);
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,260 @@
+#include "cli/lab/run_options.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <utility>
+
+#include "lab/protocols.hpp"
+
+namespace quorate::cli {
+namespace {
+
+using lab::invalid;
+using lab::Time;
+using lab::Words;
+
+// The faults that flags ask for, as scenario commands.
+struct AskedFaults {
+  Words commands;
+  Time last = 0;            // When the last one begins or ends.
+  bool is_lasting = false;  // One of them never ends.
+};
+
+struct TimedFlag {
+  std::string_view name;
+  const std::vector<std::string>& values;
+  std::string_view example;
+};
+
+std::vector<TimedFlag> timed_flags(const LabRunOptions& options) {
+  return {{"partition", options.partitions, "1,2/3,4,5@2s..6s"},
+          {"cut", options.cuts, "1/2@2s..6s"},
+          {"crash", options.crashes, "1@3s or 1@3s..5s"},
+          {"pause", options.pauses, "1@3s..5s"},
+          {"clock", options.clocks, "1:+5s@3s"}};
+}
+
+std::vector<std::pair<std::string_view, std::optional<std::string>>> network_flags(const LabRunOptions& options) {
+  return {
+      {"loss", options.loss}, {"duplicate", options.duplicate}, {"delay", options.delay}, {"latency", options.latency}};
+}
+
+// The commands that begin and end a fault; none if `what` does not fit the flag.
+std::pair<std::string, Words> fault_commands(std::string_view flag, const std::string& what) {
+  const Words parts = lab::split_at(what, flag == "clock" ? ':' : '/');
+  if (flag == "crash" || flag == "pause") {
+    return {fmt::format("{} {}", flag, what), {(flag == "crash" ? "start " : "resume ") + what}};
+  }
+  if (parts.size() < 2 || (flag != "partition" && parts.size() > 2) || std::ranges::count(parts, "") > 0) {
+    return {};
+  }
+  if (flag == "clock") {
+    return {"clock " + lab::join(parts), {}};
+  }
+  Words repairs;
+  for (std::size_t side = 1; side < parts.size(); ++side) {
+    repairs.push_back(fmt::format("heal {} {}", parts[side - 1], lab::join(parts, side, ",")));
+  }
+  return {flag == "cut" ? fmt::format("cut {} > {}", parts[0], parts[1]) : "partition " + what, repairs};
+}
+
+Result<void> add_timed_fault(const TimedFlag& flag, const std::string& value, AskedFaults& faults) {
+  const std::size_t at = std::min(value.find('@'), value.size());
+  const std::string times = at == value.size() ? "0" : value.substr(at + 1);
+  const std::size_t dots = times.find("..");
+  const bool has_end = dots != std::string::npos;
+  const auto begin = lab::parse_duration(times.substr(0, dots));
+  const auto end = has_end ? lab::parse_duration(times.substr(dots + 2)) : begin;
+  const auto [command, repairs] = fault_commands(flag.name, value.substr(0, at));
+  if (!begin || !end || at == 0 || command.empty() || lab::split_words(value).size() != 1 ||
+      (has_end && repairs.empty())) {
+    return invalid(fmt::format("--{} {}: write it like {}", flag.name, value, flag.example));
+  }
+  if (has_end && *end <= *begin) {
+    return invalid(fmt::format("--{} {}: the end is not after the beginning", flag.name, value));
+  }
+  faults.commands.push_back(fmt::format("at {} {}", lab::format_duration(*begin), command));
+  for (const std::string& repair : has_end ? repairs : Words()) {
+    faults.commands.push_back(fmt::format("at {} {}", lab::format_duration(*end), repair));
+  }
+  faults.last = std::max(faults.last, *end);
+  // By the end, "leader" may mean another node.
+  faults.is_lasting = faults.is_lasting || !has_end || value.contains("leader");
+  if (has_end && value.contains("leader")) {
+    const bool is_link = flag.name == "partition" || flag.name == "cut";
+    faults.commands.resize(faults.commands.size() - repairs.size());
+    faults.commands.push_back(fmt::format("at {} {}", lab::format_duration(*end),
+                                          is_link                ? "heal"
+                                          : flag.name == "crash" ? "start all"
+                                                                 : "resume all"));
+  }
+  return {};
+}
+
+Result<AskedFaults> asked_faults(const LabRunOptions& options) {
+  AskedFaults faults;
+  for (const auto& [name, value] : network_flags(options)) {
+    if (value) {
+      faults.commands.push_back(fmt::format("{} {}", name, *value));
+      faults.is_lasting = true;
+    }
+  }
+  for (const TimedFlag& flag : timed_flags(options)) {
+    for (const std::string& value : flag.values) {
+      if (const auto added = add_timed_fault(flag, value, faults); !added) {
+        return std::unexpected(added.error());
+      }
+    }
+  }
+  return faults;
+}
+
+Result<lab::Scenario> load_lab_scenario(const lab::Protocol& protocol, const std::string& name) {
+  Words names;
+  for (lab::BuiltInScenario& built_in : lab::scenarios_of(protocol)) {
+    if (built_in.name == name) {
+      return std::move(built_in.scenario);
+    }
+    names.push_back(built_in.name);
+  }
+  std::FILE* file = std::fopen(name.c_str(), "rb");
+  if (file == nullptr) {
+    return invalid(
+        fmt::format("'{}' is not a scenario of {}, and cannot be opened as a file: {}. The scenarios are: {}", name,
+                    protocol.name, std::strerror(errno), lab::join(names, 0, ", ")));
+  }
+  std::string text(lab::scenario_bytes_max + 1, '\0');
+  text.resize(std::fread(text.data(), 1, text.size(), file));
+  const int error = std::ferror(file) != 0 ? errno : 0;
+  std::fclose(file);
+  if (error != 0) {
+    return invalid(fmt::format("cannot read {}: {}", name, std::strerror(error)));
+  }
+  if (text.contains("\n----\n")) {
+    return invalid(fmt::format(
+        "{} is a script of the Raft core's tests. Those run by name only, such as --scenario replication/figure_8",
+        name));
+  }
+  auto scenario = lab::parse_scenario(text);
+  if (!scenario || scenario->lines.empty()) {
+    return invalid(fmt::format("{}: {}", name, scenario ? "the scenario has no commands" : scenario.error().message));
+  }
+  return scenario;
+}
+
+Result<lab::Scenario> make_lab_scenario(const lab::Protocol& protocol, const LabRunOptions& options,
+                                        const AskedFaults& faults) {
+  lab::RandomRun run = protocol.random_run;
+  run.busy = std::max(run.busy, faults.last + lab::seconds(1));
+  if (options.duration) {
+    const auto duration = lab::parse_duration(*options.duration);
+    if (!duration || *duration < faults.last) {
+      return invalid("--duration: " +
+                     (duration ? "the run would end before the last fault" : duration.error().message));
+    }
+    run.busy = *duration;
+  }
+  const bool is_random = options.faults ? options.faults == "random" : faults.commands.empty();
+  lab::Scenario scenario = lab::random_scenario(run);
+  if (!is_random) {
+    // Only the faults that were asked for, which last as long as was asked.
+    std::erase_if(scenario.lines, [&faults](const lab::Scenario::Line& line) {
+      const std::string& name = line.words[0];
+      return name == "faults" || name == "recover" || (name == "check-liveness" && faults.is_lasting);
+    });
+  }
+  return scenario;
+}
+
+Result<void> apply_setup_flags(const LabRunOptions& options, lab::Setup& setup) {
+  if (options.seed) {
+    const auto seed = lab::parse_seed(*options.seed);
+    if (!seed) {
+      return invalid("--seed: " + seed.error().message);
+    }
+    setup.seed = *seed;
+  }
+  if (options.servers) {
+    const auto servers = lab::parse_number(*options.servers, 1, 100'000);
+    if (!servers) {
+      return invalid(fmt::format("--servers: '{}' is not a number of servers", *options.servers));
+    }
+    setup.servers = static_cast<lab::Id>(*servers);
+  }
+  if (options.variant) {
+    setup.variant = *options.variant == "none" ? "" : *options.variant;
+  }
+  for (const std::string& parameter : options.parameters) {
+    const std::size_t equals = parameter.find('=');
+    if (equals == std::string::npos) {
+      return invalid(fmt::format("--set {}: write it as NAME=VALUE", parameter));
+    }
+    setup.parameters[parameter.substr(0, equals)] = parameter.substr(equals + 1);
+  }
+  return {};
+}
+
+std::string lab_shell_word(const std::string& word) {
+  constexpr std::string_view plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=.,:/@";
+  if (!word.empty() && word.find_first_not_of(plain) == std::string::npos) {
+    return word;
+  }
+  return "'" + lab::join(lab::split_at(word, '\''), 0, "'\\''") + "'";
+}
+
+}  // namespace
+
+Result<LabPlan> plan_lab_run(const lab::Protocol& protocol, const LabRunOptions& options) {
+  const auto faults = asked_faults(options);
+  if (!faults) {
+    return std::unexpected(faults.error());
+  }
+  auto scenario =
+      options.scenario ? load_lab_scenario(protocol, *options.scenario) : make_lab_scenario(protocol, options, *faults);
+  if (!scenario) {
+    return std::unexpected(scenario.error());
+  }
+  const lab::Setup written = scenario->setup;
+  if (const auto applied = apply_setup_flags(options, scenario->setup); !applied) {
+    return std::unexpected(applied.error());
+  }
+  const lab::Setup& setup = scenario->setup;
+  const bool is_unchanged = faults->commands.empty() && !options.seeds && setup.seed == written.seed &&
+                            setup.servers == written.servers && setup.variant == written.variant &&
+                            setup.parameters == written.parameters;
+  const std::vector<lab::Scenario::Line> lines = std::exchange(scenario->lines, {});
+  for (const std::string& command : faults->commands) {
+    scenario->add(command);
+  }
+  scenario->lines.insert(scenario->lines.end(), lines.begin(), lines.end());
+  return LabPlan{.scenario = std::move(*scenario), .is_unchanged = is_unchanged};
+}
+
+std::string lab_replay_command(const LabRunOptions& options, std::uint64_t seed) {
+  std::string command = "quorate lab run " + options.protocol;
+  const auto add = [&command](std::string_view flag, const std::optional<std::string>& value) {
+    command += value ? fmt::format(" --{} {}", flag, lab_shell_word(*value)) : "";
+  };
+  add("scenario", options.scenario);
+  add("seed", std::to_string(seed));
+  add("servers", options.servers);
+  add("variant", options.variant);
+  add("faults", options.faults);
+  add("duration", options.duration);
+  for (const std::string& parameter : options.parameters) {
+    add("set", parameter);
+  }
+  for (const auto& [name, value] : network_flags(options)) {
+    add(name, value);
+  }
+  for (const TimedFlag& flag : timed_flags(options)) {
+    for (const std::string& value : flag.values) {
+      add(flag.name, value);
+    }
+  }
+  return command;
+}
+
+}  // namespace quorate::cli

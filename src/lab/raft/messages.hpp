@@ -1,0 +1,23 @@
+#pragma once
+
+#include <cstddef>
+#include <string_view>
+#include <utility>
+
+#include "lab/framework/node.hpp"
+#include "raft/messages.hpp"
+
+namespace quorate::lab::raft_lab {
+
+// A message of the production core on the lab's network.
+struct RaftPayload final : Payload {
+  explicit RaftPayload(raft::Message content) : message(std::move(content)) {}
+
+  [[nodiscard]] std::string_view type() const override;
+  [[nodiscard]] std::size_t bytes() const override;
+  void describe(Fields& fields) const override;
+
+  raft::Message message;
+};
+
+}  // namespace quorate::lab::raft_lab

@@ -1,0 +1,254 @@
+// The lab's protocol `raft`: a cluster of production cores, with its commands and its description.
+
+#include "lab/framework/protocol.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "lab/framework/commands.hpp"
+#include "lab/raft/server.hpp"
+#include "raft/testing/cluster.hpp"
+
+namespace quorate::lab {
+namespace raft_lab {
+namespace {
+
+// In the order of enum Variant, after `none`.
+std::vector<Named> wrong_variants() {
+  return {
+      {"forget-vote", "A server does not remember its vote after a restart."},
+      {"ack-before-sync", "A server votes and acknowledges entries before they are on its disk."},
+      {"vote-by-index", "A voter compares only the lengths of the logs, not the terms of their last entries."},
+      {"commit-old-terms",
+       "A leader commits an entry of an earlier term once a majority stores it (figure 8). It sends one entry a "
+       "message."},
+      {"local-reads", "A server answers reads from its own state, without asking a majority."},
+  };
+}
+
+Variant variant_of(const Setup& setup) {
+  const std::vector<Named> variants = wrong_variants();
+  const auto found = std::ranges::find(variants, setup.variant, &Named::name);
+  return found == variants.end() ? Variant::none : static_cast<Variant>(found - variants.begin() + 1);
+}
+
+class RaftCluster final : public Cluster {
+ public:
+  RaftCluster(World& world, const Setup& setup)
+      : world_(world), variant_(variant_of(setup)), checker_(world), disks_(setup.servers) {
+    config_.timing.heartbeat_us = setup.number("heartbeat");
+    config_.timing.election_us = setup.number("election");
+    config_.has_pre_vote = setup.is_on("pre-vote");
+    config_.has_check_quorum = setup.is_on("check-quorum");
+    config_.has_stickiness = setup.is_on("stickiness");
+    // With larger messages an old entry rarely travels without the new leader's no-op, which hides that mistake.
+    config_.limits.message_entries_max =
+        variant_ == Variant::commit_old_terms ? 1 : static_cast<std::size_t>(setup.number("batch"));
+    config_.limits.tail_entries_max = SIZE_MAX;
+    config_.limits.tail_bytes_max = SIZE_MAX;
+    config_.codec = raft::testing::test_codec();
+    std::vector<Id> voters;
+    for (Id id = 1; id <= setup.servers - setup.number("spares"); ++id) {
+      voters.push_back(id);
+    }
+    for (const Id id : voters) {
+      disks_[id - 1].initial.members = raft::testing::voters(voters);
+    }
+  }
+
+  [[nodiscard]] std::vector<NodeInfo> nodes() const override { return std::vector<NodeInfo>(disks_.size()); }
+
+  [[nodiscard]] std::unique_ptr<Node> boot(Id id) override {
+    config_.self = node_id(id);
+    return std::make_unique<Server>(world_, id, config_, variant_, disks_[id - 1], checker_);
+  }
+
+  void check(Id id) override {
+    if (world_.is_up(id)) {
+      checker_.observe(id, server(id).core(), server(id).commit());
+    } else {
+      checker_.observe_crash(id, server(id).core());
+    }
+  }
+
+  void check_liveness() override {
+    if (leader() == 0) {
+      world_.violate("liveness", "there is no leader");
+      return;
+    }
+    const raft::Core& core = server(leader()).core();
+    for (const raft::Member& member : core.configuration().members) {
+      const Index commit = server(static_cast<Id>(raw(member.id))).commit();
+      if (commit != core.log().last().index) {
+        world_.violate("liveness", fmt::format("{} has committed {} of the leader's {} entries", raw(member.id),
+                                               raw(commit), raw(core.log().last().index)));
+      }
+    }
+  }
+
+  [[nodiscard]] Id leader() const override {
+    Id newest = 0;
+    for (Id id = 1; id <= disks_.size(); ++id) {
+      const raft::Core& core = server(id).core();
+      if (world_.is_up(id) && core.role() == raft::Role::leader &&
+          (newest == 0 || core.term() > server(newest).core().term())) {
+        newest = id;
+      }
+    }
+    return newest;
+  }
+
+  // Reads come from random_fault(), so that a run without faults has writes only.
+  [[nodiscard]] std::string random_fault(Prng& random) override {
+    const auto one = random.between(1, world_.size());
+    const auto other = random.between(1, world_.size());
+    switch (random.below(4)) {
+      case 0:
+        return fmt::format("transfer leader {}", one);
+      case 1:
+        return fmt::format("campaign {},{}", one, other);
+      default:
+        return fmt::format("read {}", one);
+    }
+  }
+
+  Result<void> command(const Words& words) override {
+    if (words[0] == "campaign") {
+      return campaign(words[1]);
+    }
+    const auto id = world_.parse_node(words[1]);
+    if (!id) {
+      return std::unexpected(id.error());
+    }
+    if (words[0] == "disk") {
+      return set_disk(*id, words);
+    }
+    const auto targets = parse_nodes(world_, words[2]);
+    if (!targets || (words[0] == "transfer" && targets->size() != 1)) {
+      return targets ? invalid("leadership goes to one server") : std::unexpected(targets.error());
+    }
+    if (!world_.is_up(*id) || world_.is_paused(*id) || checker_.is_broken()) {
+      return invalid(fmt::format("server {} is not running", *id));
+    }
+    words[0] == "transfer" ? server(*id).transfer_leadership(targets->front()) : server(*id).change_members(*targets);
+    check(*id);
+    return {};
+  }
+
+ private:
+  [[nodiscard]] Server& server(Id id) const { return static_cast<Server&>(world_.node(id)); }
+
+  Result<void> campaign(const std::string& word) {
+    const auto ids = parse_nodes(world_, word);
+    if (!ids) {
+      return std::unexpected(ids.error());
+    }
+    for (const Id id : *ids) {
+      if (world_.is_up(id) && server(id).core().role() != raft::Role::leader && !checker_.is_broken()) {
+        world_.say("The election timer of {} runs out.", id);
+        std::ignore = world_.execute(fmt::format("timeout {}", id));
+      }
+    }
+    return {};
+  }
+
+  Result<void> set_disk(Id id, const Words& words) {
+    const auto is_fresh = [this](Id one) { return server(one).core().role() == raft::Role::follower; };
+    for (Id one = 1; one <= disks_.size(); ++one) {
+      if (world_.now() > 0 || !is_fresh(one)) {
+        return invalid("disks are set at the start, before any time has passed and before any election");
+      }
+    }
+    constexpr std::int64_t term_max = 1'000'000;
+    const auto term = parse_number(words[2], 0, term_max);
+    if (!term) {
+      return std::unexpected(term.error());
+    }
+    std::vector<raft::Entry> entries;
+    for (const std::string& word : words.size() > 3 ? split_at(words[3], ',') : Words()) {
+      const auto low = static_cast<std::int64_t>(entries.empty() ? 1 : raw(entries.back().term));
+      const auto entry_term = parse_number(word, low, *term);
+      if (!entry_term) {
+        return invalid(entry_term.error().message + ": terms rise along the log, up to the server's term");
+      }
+      raft::Entry& entry = entries.emplace_back();
+      entry.term = Term{static_cast<std::uint64_t>(*entry_term)};
+      entry.index = Index{entries.size()};
+    }
+    disks_[id - 1].hard_state = raft::HardState{.term = Term{static_cast<std::uint64_t>(*term)}, .vote = {}};
+    disks_[id - 1].entries = std::move(entries);
+    world_.reload(id);
+    return {};
+  }
+
+  World& world_;
+  Variant variant_;
+  Checker checker_;
+  raft::Config config_;
+  std::vector<Disk> disks_;
+};
+
+Result<std::unique_ptr<Cluster>> create_raft_cluster(World& world, const Setup& setup) {
+  if (setup.number("election") < 2 * setup.number("heartbeat")) {
+    return invalid("the parameter election must be at least twice the parameter heartbeat");
+  }
+  if (setup.number("spares") >= setup.servers) {
+    return invalid("the parameter spares must be less than the number of servers");
+  }
+  return std::make_unique<RaftCluster>(world, setup);
+}
+
+}  // namespace
+}  // namespace raft_lab
+
+Protocol raft_protocol() {
+  Protocol protocol;
+  protocol.name = "raft";
+  protocol.summary = "Raft: the consensus core that Quorate's servers run";
+  protocol.promises = {
+      "All servers apply the same writes in the same order, and an acknowledged write is never lost.",
+      "Reads are linearizable at any server: the leader confirms each with a majority (ReadIndex).",
+      "Safety does not depend on timing, or on how many servers are down.",
+      "Writes succeed while a majority is up and can exchange messages well within the election timeout.",
+  };
+  protocol.limits = {
+      "A minority cannot commit anything, so its clients wait or fail.",
+      "Two servers can both believe that they lead, in different terms. Only the newer one can commit.",
+      "A write that was not acknowledged may still be committed. A client that retries needs deduplication.",
+      "It does not survive servers that lie, or disks that lose synced data.",
+  };
+  protocol.invariants = {
+      {"election-safety", "At most one leader is elected in a term."},
+      {"one-vote-per-term", "A server votes for at most one candidate in a term."},
+      {"log-matching", "Logs that have an entry with the same index and term are identical up to that entry."},
+      {"leader-completeness", "A leader has every entry that was committed in an earlier term."},
+      {"state-machine-safety", "No two servers commit different entries at the same index."},
+      {"durability", "An entry that a server has acknowledged survives its crash."},
+      {"linearizable-reads", "A read sees every write that was committed before the read began."},
+      {"liveness", "After the faults end, there is a leader and every member commits its whole log."},
+  };
+  protocol.variants = raft_lab::wrong_variants();
+  protocol.parameters = {
+      {"heartbeat", "50ms", "1ms..10s", "The interval between heartbeats."},
+      {"election", "300ms", "2ms..60s", "Election timeouts are drawn from this duration to twice as much."},
+      {"batch", "64", "1..16384", "The most entries in one append message."},
+      {"pre-vote", "on", "on|off", "A server asks whether it could win before it starts an election."},
+      {"check-quorum", "on", "on|off", "A leader steps down when it has not heard from a majority."},
+      {"stickiness", "on", "on|off", "A server ignores candidates while it hears from a leader."},
+      {"spares", "0", "0..8", "The last servers that start outside the configuration."},
+  };
+  protocol.commands = {
+      {"campaign", "NODES", "The election timers of these servers run out now."},
+      {"members", "NODE VOTERS", "Asks this server to change the set of voters."},
+      {"transfer", "NODE TARGET", "Asks this server to transfer its leadership."},
+      {"disk", "NODE TERM [TERMS]", "At the start: sets a server's term and the terms of its log, such as 1,1,4."},
+  };
+  protocol.servers = 5;
+  protocol.survives = {
+      .loss = true, .duplication = true, .delay = true, .partition = true, .crash = true, .pause = true};
+  protocol.create = raft_lab::create_raft_cluster;
+  return protocol;
+}
+
+}  // namespace quorate::lab

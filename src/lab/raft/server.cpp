@@ -1,0 +1,317 @@
+#include "lab/raft/server.hpp"
+
+#include <memory>
+#include <variant>
+
+#include "base/ensure.hpp"
+#include "lab/raft/messages.hpp"
+#include "raft/describe.hpp"
+
+namespace quorate::lab::raft_lab {
+namespace {
+
+raft::Recovered recover(const Disk& disk, Variant variant) {
+  raft::Recovered recovered;
+  recovered.hard_state = disk.hard_state;
+  recovered.configuration = disk.initial;
+  recovered.entries = disk.entries;
+  if (variant == Variant::forget_vote) {
+    recovered.hard_state.vote = NodeId{};
+  }
+  return recovered;
+}
+
+// "1,2,3", or "1,2,3+3,4,5" in joint consensus: the old voters and the new ones.
+std::string voters_of(const raft::Configuration& configuration) {
+  Words old_voters;
+  Words new_voters;
+  for (const NodeId id : configuration.outgoing) {
+    old_voters.push_back(std::to_string(raw(id)));
+  }
+  for (const raft::Member& member : configuration.members) {
+    if (member.role == raft::MemberRole::voter) {
+      new_voters.push_back(std::to_string(raw(member.id)));
+    }
+  }
+  return join(old_voters, 0, ",") + (old_voters.empty() ? "" : "+") + join(new_voters, 0, ",");
+}
+
+std::vector<Id> learners_of(const raft::Configuration& configuration) {
+  std::vector<Id> learners;
+  for (const raft::Member& member : configuration.members) {
+    if (member.role == raft::MemberRole::learner) {
+      learners.push_back(static_cast<Id>(raw(member.id)));
+    }
+  }
+  return learners;
+}
+
+}  // namespace
+
+Server::Server(World& world, Id id, const raft::Config& config, Variant variant, Disk& disk, Checker& checker)
+    : Node(world, id),
+      variant_(variant),
+      disk_(disk),
+      checker_(checker),
+      core_(config, recover(disk, variant), Blob(), Prng(world.random().next_u64())) {
+  told_.term = disk.hard_state.term;
+  told_.configuration = core_.configuration_id();
+  told_.last = Index{disk.entries.size()};
+}
+
+void Server::start() {
+  clock_read_ = world().now();
+  core_.tick(clock_);
+  run_core();
+}
+
+// In small ticks, as the server's event loop makes them: the core takes a long gap between ticks for a pause.
+void Server::advance_clock(bool is_timeout) {
+  const MonoTime passed = after_us(clock_, world().now() - std::exchange(clock_read_, world().now()));
+  const MonoTime end = is_timeout ? wake_up_ : std::min(passed, after_us(wake_up_, -1));
+  while (clock_ < end) {
+    clock_ = std::min(end, after_us(clock_, core_.config().timing.election_us / 2));
+    core_.tick(clock_);
+  }
+}
+
+void Server::set_wake_up() {
+  const raft::RoleState& role = core_.role_state();
+  const auto* leader = std::get_if<raft::Leader>(&role);
+  const auto* candidate = std::get_if<raft::Candidate>(&role);
+  MonoTime due = leader != nullptr      ? leader->next_heartbeat
+                 : candidate != nullptr ? candidate->deadline
+                                        : std::get<raft::Follower>(role).deadline;
+  if (due <= clock_) {  // A candidate is waiting for a slow disk.
+    due = wake_up_ > clock_ ? wake_up_ : after_us(clock_, core_.config().timing.heartbeat_us);
+  }
+  const std::string_view name = leader != nullptr ? "heartbeat" : "election";
+  if (due != wake_up_ || name != timer_) {
+    cancel_timer(std::exchange(timer_, name));
+    wake_up_ = due;
+    set_timer(name, elapsed_us(clock_, due));
+  }
+}
+
+void Server::on_timer(std::string_view /*name*/, std::uint64_t /*key*/) {
+  if (!checker_.is_broken()) {
+    advance_clock(true);
+    run_core();
+  }
+}
+
+void Server::on_payload(Id from, const Payload& payload) {
+  if (checker_.is_broken()) {
+    return;
+  }
+  advance_clock(false);
+  raft::Message message = static_cast<const RaftPayload&>(payload).message;
+  auto* request = std::get_if<raft::VoteRequest>(&message);
+  if (request != nullptr && variant_ == Variant::vote_by_index) {
+    request->last.term = core_.log().last().term;  // With equal terms, only the index decides.
+  }
+  if (const Result<void> taken = core_.step(node_id(from), std::move(message)); !taken) {
+    say("{} refuses a message from {}: {}.", id(), from, taken.error().message);
+  }
+  core_.tick(clock_);  // The core notes the time of a leader's message at the next tick.
+  run_core();
+}
+
+void Server::on_request(const Request& request) {
+  if (checker_.is_broken()) {
+    return;
+  }
+  advance_clock(false);
+  const Blob command = Blob::copy(request.value);
+  if (request.is_read) {
+    reads_[request.id] = checker_.committed();
+    variant_ == Variant::local_reads ? answer_read(request.id) : core_.read_index(request.id, clock_);
+  } else if (const Result<Index> index = core_.propose({&command, 1}, WallTime{})) {
+    writes_[*index] = {core_.term(), request.id};
+  } else {
+    reply(request.id, false, index.error().message);
+  }
+  run_core();
+}
+
+void Server::change_members(const std::vector<Id>& voters) {
+  std::vector<raft::Member> members;
+  members.reserve(voters.size());
+  for (const Id voter : voters) {
+    members.push_back(raft::Member{.id = node_id(voter), .incarnation_low = 1});
+  }
+  advance_clock(false);
+  say("An operator asks {} to change the voters to {}.", id(), fmt::format("{}", fmt::join(voters, ",")));
+  if (const Result<void> begun = core_.change_members(std::move(members)); !begun) {
+    say("{} refuses the change: {}.", id(), begun.error().message);
+  }
+  run_core();
+}
+
+void Server::transfer_leadership(Id target) {
+  advance_clock(false);
+  say("An operator asks {} to transfer leadership to {}.", id(), target);
+  if (const Result<void> begun = core_.transfer_leadership(node_id(target)); !begun) {
+    say("{} refuses the transfer: {}.", id(), begun.error().message);
+  }
+  run_core();
+}
+
+void Server::run_core() {
+  raft::Output output;
+  commit_by_counting();
+  tell_changes();
+  while (core_.has_output()) {
+    core_.take_output(output);
+    ensure(output.log_reads.empty() && output.snapshot_reads.empty(), "the whole log stays in memory");
+    send_all(output.send);
+    if (output.token) {
+      write(output);
+    }
+    for (const raft::Entries& entries : output.apply) {
+      for (const raft::Entry& entry : entries) {
+        apply(entry);
+      }
+      core_.applied(entries.back().index);
+    }
+    for (const std::uint64_t request : output.reads) {
+      answer_read(request);
+    }
+    for (const std::uint64_t request : output.refused_reads) {
+      reads_.erase(request);
+      reply(request, false, "no leader has confirmed the read");
+    }
+    if (output.change) {
+      say("{} reports that the membership change {}{}.", id(),
+          output.change->done ? "is complete" : "failed: ", output.change->reason);
+    }
+    tell_changes();
+  }
+  set_wake_up();
+}
+
+void Server::send_all(const std::vector<raft::Envelope>& envelopes) {
+  for (const raft::Envelope& envelope : envelopes) {
+    const auto to = static_cast<Id>(raw(envelope.to));
+    if (const auto* vote = std::get_if<raft::VoteReply>(&envelope.message); vote != nullptr && !vote->is_pre) {
+      say_detail("{} {} {} in term {}.", id(), vote->is_granted ? "votes for" : "refuses to vote for", to,
+                 raw(vote->term));
+    }
+    checker_.observe_message(id(), to, envelope.message);
+    world().send(id(), to, std::make_shared<const RaftPayload>(envelope.message));
+  }
+}
+
+void Server::write(raft::Output& output) {
+  if (!output.append.empty()) {
+    if (const Index first = output.append.front().index; first <= told_.last) {
+      say("{} deletes its entries from index {} on, which conflict with the leader's.", id(), raw(first));
+    }
+    told_.last = output.append.back().index;
+  }
+  const raft::PersistToken token = output.token.value_or(raft::PersistToken{});
+  if (variant_ == Variant::ack_before_sync) {
+    send_all(std::exchange(output.send_after_sync, {}));
+    core_.persisted(token);
+  }
+  persist([this, token, hard_state = output.hard_state, entries = output.append,
+           promises = std::move(output.send_after_sync)] {
+    disk_.hard_state = hard_state.value_or(disk_.hard_state);
+    if (!entries.empty()) {
+      disk_.entries.resize(raw(entries.front().index) - 1);
+      disk_.entries.insert(disk_.entries.end(), entries.begin(), entries.end());
+    }
+    if (variant_ != Variant::ack_before_sync && !checker_.is_broken()) {
+      advance_clock(false);
+      send_all(promises);
+      core_.persisted(token);
+      run_core();
+    }
+  });
+}
+
+void Server::apply(const raft::Entry& entry) {
+  if (entry.kind == raft::EntryKind::command) {
+    value_ = entry.command.view();
+  }
+  if (const auto waiting = writes_.extract(entry.index)) {
+    const auto [term, request] = waiting.mapped();
+    reply(request, term == entry.term, term == entry.term ? "" : "a later leader has replaced its entry");
+  }
+}
+
+void Server::answer_read(std::uint64_t request) {
+  reply(request, true, value_.empty() ? "nothing is written yet" : value_);
+  checker_.observe_read(id(), reads_.extract(request).mapped(), core_.applied_index());
+}
+
+// The mistake of figure 8: whatever a majority stores counts as committed, even if it is from an earlier term.
+void Server::commit_by_counting() {
+  if (variant_ != Variant::commit_old_terms || core_.role() != raft::Role::leader) {
+    return;
+  }
+  const Index stored = raft::Electorate(core_.configuration()).quorum_value<Index>([this](NodeId voter) {
+    const auto peer = std::ranges::find(core_.peers(), voter, &raft::Progress::id);
+    return peer == core_.peers().end() ? core_.durable_index() : peer->match();
+  });
+  early_commit_ = std::max(early_commit_, stored);
+}
+
+void Server::tell_changes() {
+  if (!world().is_narrating()) {
+    return;
+  }
+  const auto* candidate = std::get_if<raft::Candidate>(&core_.role_state());
+  const bool is_pre_candidate = candidate != nullptr && candidate->is_pre;
+  const raft::Role role = is_pre_candidate ? raft::Role::follower : core_.role();
+  if (role != told_.role || core_.term() != told_.term) {
+    if (role == raft::Role::leader) {
+      say("{} becomes leader of term {}.", id(), raw(core_.term()));
+    } else if (role == raft::Role::candidate) {
+      say_detail("{} starts an election for term {}.", id(), raw(core_.term()));
+    } else if (told_.role == raft::Role::leader && core_.term() > told_.term) {
+      say("{} learns of term {} and steps down.", id(), raw(core_.term()));
+    } else if (told_.role == raft::Role::leader) {
+      say("{} steps down as leader of term {}.", id(), raw(core_.term()));
+    }
+  }
+  if (role == raft::Role::leader && commit() > told_.commit) {
+    say_detail("{} commits the log up to index {}.", id(), raw(commit()));
+  }
+  if (const raft::Configuration& now = core_.configuration();
+      role == raft::Role::leader && core_.configuration_id() != told_.configuration) {
+    const std::vector<Id> learners = learners_of(now);
+    say("{} appends {} configuration: voters {}{}{}.", id(), raft::is_joint(now) ? "the joint" : "the", voters_of(now),
+        learners.empty() ? "" : ", learners ", fmt::format("{}", fmt::join(learners, ",")));
+  }
+  told_ = Told{.role = role,
+               .term = core_.term(),
+               .commit = commit(),
+               .configuration = core_.configuration_id(),
+               .last = told_.last};
+}
+
+void Server::describe(NodeState& state) const {
+  const raft::Configuration& configuration = core_.configuration();
+  const auto* candidate = std::get_if<raft::Candidate>(&core_.role_state());
+  state.role = candidate != nullptr && candidate->is_pre ? "pre-candidate" : raft::describe(core_.role());
+  if (core_.role() == raft::Role::follower && !raft::is_voter(configuration, core_.self())) {
+    state.role = raft::find_member(configuration, core_.self()) != nullptr ? "learner" : "spare";
+  }
+  state.term = raw(core_.term());
+  state.commit = raw(commit());
+  std::vector<LogEntry> log;
+  for (Index index{1}; index <= core_.log().last().index; index = next(index)) {
+    const raft::Entry& entry = core_.log().at(index);
+    const bool is_configuration = entry.kind == raft::EntryKind::configuration;
+    log.push_back(
+        LogEntry{.term = raw(entry.term), .value = is_configuration ? "config" : std::string(entry.command.view())});
+  }
+  state.log = std::move(log);
+  state.fields.add("vote", raw(core_.hard_state().vote));
+  if (core_.configuration_id() != raft::LogId{} || configuration.members.size() != world().size()) {
+    state.fields.add("voters", voters_of(configuration));
+  }
+}
+
+}  // namespace quorate::lab::raft_lab
