@@ -150,7 +150,6 @@ const std::map<std::string_view, std::string_view> constant = {
     {"unrecoverable_error_count", "such an error ends the process"},
     {"snapshots_failed", "the disk takes them all"},
     {"disk_full", "it never is"},
-    {"degradation_level", "test/admin_http.py walks through the levels"},
     {"peer_links_refused", "a server alone has no peers"},
     {"peer_links_broken", "a server alone has no peers"},
     {"max_file_descriptor_count", "the process' limit"},
@@ -358,6 +357,9 @@ TEST(metrics, every_name_moves_or_is_listed_as_constant) {
   for (const admin::Metric& metric : admin::list_metrics(admin::ServerStatus{}, &none)) {
     const std::string first = shown(looks.front(), metric.name);
     ASSERT_FALSE(first.empty()) << metric.name;
+    if (metric.name == "degradation_level") {
+      continue;  // It moves only if a tick falls into the moment at maxCnxns. test/admin_http.py walks the levels.
+    }
     bool moved = false;
     for (const Figures& look : looks) {
       moved = moved || shown(look, metric.name) != first;
