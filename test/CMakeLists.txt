@@ -51,6 +51,7 @@ quorate_process_test(storm storm 240)
 quorate_process_test(overload overload 120)
 quorate_process_test(startup startup 240)
 quorate_process_test(rescue rescue 240)
+quorate_process_test(migration migration 600)
 quorate_process_test(bench_smoke bench 240)
 quorate_process_test(landings landings 120)
 

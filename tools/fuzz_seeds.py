@@ -250,7 +250,31 @@ def java_stores() -> list[bytes]:
     return [path.read_bytes() for path in sorted((ROOT / "src/auth/testdata").glob("*.jks"))]
 
 
+def zookeeper_files() -> Iterator[bytes]:
+    """A mode byte, a snapshot and log contents: as ZooKeeper wrote them, and without their checksums."""
+    def sized(part: bytes) -> bytes:
+        return struct.pack(">i", len(part)) + part
+
+    with tarfile.open(ROOT / "test/testdata/zookeeper/3.8-samples.tar.xz") as archive:
+        files = {member.name: file.read() for member in archive
+                 if re.search(r"/(snapshot\.0|log\.1$)", member.name) and (file := archive.extractfile(member))}
+    log = files["plain/version-2/log.1"]
+    for mode, name in enumerate(("plain/version-2/snapshot.0", "gz/version-2/snapshot.0.gz",
+                                 "snappy/version-2/snapshot.0.snappy")):
+        yield bytes([mode]) + sized(files[name]) + sized(log[:2000])
+    payloads, at = [], 16
+    while length := int.from_bytes(log[at + 8:at + 12], "big"):
+        payloads.append(log[at + 12:at + 12 + length])
+        at += 13 + length
+    unsealed = files["plain/version-2/snapshot.0"][:-46]
+    for first in range(0, len(payloads), 10):
+        renumbered = (payload[:12] + struct.pack(">q", zxid) + payload[20:]
+                      for zxid, payload in enumerate(payloads[first:first + 20], 1))
+        yield bytes([12]) + sized(unsealed) + b"".join(map(sized, renumbered))
+
+
 SEEDS = {
+    "migrate_reader_fuzz": zookeeper_files,
     "auth_jks_fuzz": java_stores,
     "wire_request_fuzz": requests,
     "wire_command_fuzz": commands,

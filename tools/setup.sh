@@ -7,6 +7,7 @@ set -euo pipefail
 
 run_packages=(g++ cmake make ninja-build pkg-config ccache
   libfmt-dev libspdlog-dev libcli11-dev libssl-dev libzstd-dev libxxhash-dev libedit-dev
+  zlib1g-dev libsnappy-dev
   nlohmann-json3-dev libgtest-dev libgmock-dev libbenchmark-dev)
 quick_packages=(python3 python3-kazoo python3-cryptography gcc git procps util-linux e2fsprogs)
 strict_packages=(clang-19 clang-tidy-22 clang-format-19 libclang-rt-19-dev lld-19 llvm-19

@@ -27,6 +27,7 @@ CHECKED_PAGES = [
     "docs/recipes.md",
     "docs/differences.md",
     "docs/exit-codes.md",
+    "docs/migration.md",
     "docs/monitoring.md",
     "docs/operations.md",
     "docs/performance.md",
@@ -35,6 +36,8 @@ CHECKED_PAGES = [
     "docs/settings.md",
     "docs/internals/architecture.md",
     "docs/internals/cost-model.md",
+    "docs/internals/import.md",
+    "docs/internals/formats/import.md",
 ]
 
 # A pattern of whole words, and the term to use instead. A space also matches a line break.

@@ -15,6 +15,8 @@ void add_bench(CLI::App& app, int& exit_code);
 void add_verify(CLI::App& app, int& exit_code);
 void add_repair(CLI::App& app, int& exit_code);
 void add_rescue(CLI::App& app, int& exit_code);
+void add_import(CLI::App& app, int& exit_code);
+void add_export(CLI::App& app, int& exit_code);
 void add_sim(CLI::App& app, int& exit_code);
 void add_up(CLI::App& app, int& exit_code);
 void add_members(CLI::App& app, int& exit_code);

@@ -61,6 +61,8 @@ int run(int count, char** arguments) {
   quorate::cli::add_verify(app, exit_code);
   quorate::cli::add_repair(app, exit_code);
   quorate::cli::add_rescue(app, exit_code);
+  quorate::cli::add_import(app, exit_code);
+  quorate::cli::add_export(app, exit_code);
   quorate::cli::add_sim(app, exit_code);
   quorate::cli::add_lab(app, exit_code);
   quorate::cli::add_generate(app, exit_code);

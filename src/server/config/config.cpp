@@ -417,6 +417,9 @@ class Reader {
       report(Severity::warning, values_.origin_of("skipACL"), "skipACL=yes: ACLs are not checked");
     }
     config.enforce_quota = values_.is_true("enforceQuota");
+    config.imports_zookeeper_data = values_.is_true("importZooKeeperData");
+    config.trusts_empty_snapshot = values_.is_true("snapshot.trust.empty");
+    config.has_353_ttls = values_.is_true("emulate353TTLNodes");
     config.extended_types = values_.is_true("extendedTypesEnabled");
     config.reconfig_enabled = values_.is_true("reconfigEnabled");
     config.has_leases = values_.is_true("leaseReads");

@@ -28,6 +28,9 @@ struct Config {
   std::string data_directory = "data";
   std::string log_directory = "data";
   bool create_directories = true;
+  bool imports_zookeeper_data = false;
+  bool trusts_empty_snapshot = false;  // This and the next concern only ZooKeeper's files.
+  bool has_353_ttls = false;
   NodeId node{1};
   bool is_node_free = false;  // No server line names it: a directory that was begun as another one goes on as that.
   ClusterConfig cluster;

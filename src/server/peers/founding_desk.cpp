@@ -4,6 +4,7 @@
 #include <iterator>
 #include <string>
 
+#include "migrate/record.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/true_random.hpp"
 #include "storage/founding_file.hpp"
@@ -23,10 +24,11 @@ paxos::Incarnation incarnation_of(const storage::Identity& identity) {
 }
 
 // Who has set data aside belonged to a cluster, and must not help to found another one: it is as one that is
-// not listed, which can only join.
-paxos::FoundingConfig founding_config(const Config& config, const storage::DataDirectory& directory) {
+// not listed, which can only join. So is a server whose cluster starts from an import.
+paxos::FoundingConfig founding_config(const Config& config, const storage::DataDirectory& directory,
+                                      bool has_imported) {
   const storage::Identity& identity = directory.identity();
-  const bool may_found = !storage::has_set_aside(directory);
+  const bool may_found = !storage::has_set_aside(directory) && !has_imported;
   paxos::FoundingConfig made;
   made.self = identity.node;
   made.incarnation = incarnation_of(identity);
@@ -42,10 +44,36 @@ paxos::FoundingConfig founding_config(const Config& config, const storage::DataD
   return made;
 }
 
+Blob import_decision_of(const storage::DataDirectory& directory) {
+  const auto record = migrate::read_record(directory.disk(), directory.paths().data).value_or(std::nullopt);
+  const std::optional<migrate::Copy> origin = record ? record->origin() : std::nullopt;
+  return origin ? migrate::encode_note({.kind = migrate::Note::Kind::decision, .copy = *origin}) : Blob();
+}
+
 }  // namespace
 
 FoundingDesk::FoundingDesk(const Config& config, storage::DataDirectory& directory, paxos::FoundingState state)
-    : directory_(directory), founding_(founding_config(config, directory), std::move(state), Prng(true_random())) {}
+    : directory_(directory),
+      import_decision_(import_decision_of(directory)),
+      founding_(founding_config(config, directory, import_decision_.size() > 0), std::move(state),
+                Prng(true_random())) {}
+
+void FoundingDesk::receive(NodeId from, const paxos::FoundingMessage& message) {
+  founding_.step(from, message);
+  const auto* note = std::get_if<paxos::ImportNote>(&message.content);
+  const auto* ask = std::get_if<paxos::Ask>(&message.content);
+  const std::optional<migrate::Note> said = note != nullptr ? migrate::decode_note(note->bytes.view()) : std::nullopt;
+  const bool is_offer = said && said->kind == migrate::Note::Kind::offer;
+  // An empty server must not obey --found while the one that has the chosen copy is down.
+  const bool may_found = ask != nullptr && !ask->cluster && cluster() == nullptr;
+  const bool has_imported = import_decision_.size() > 0;
+  if (has_imported ? is_offer || may_found : is_offer && cluster() != nullptr) {
+    const Blob bytes = has_imported ? import_decision_ : migrate::encode_note({.kind = migrate::Note::Kind::member});
+    outgoing_.push_back(
+        {.to = from,
+         .message = {.sender = incarnation_of(directory_.identity()), .content = paxos::ImportNote{bytes}}});
+  }
+}
 
 Result<void> FoundingDesk::turn(MonoTime now) {
   founding_.tick(now);

@@ -21,7 +21,8 @@ class FoundingDesk {
   // `state`: what this directory says. Its start has begun; it outlives the desk.
   FoundingDesk(const Config& config, storage::DataDirectory& directory, paxos::FoundingState state);
 
-  void receive(NodeId from, const paxos::FoundingMessage& message) { founding_.step(from, message); }
+  // Also answers a server that has imported ZooKeeper's data (docs/internals/import.md).
+  void receive(NodeId from, const paxos::FoundingMessage& message);
   // Moves time on, and writes what has to be durable before it is said. An error is final, but for no_space.
   Result<void> turn(MonoTime now);
   // What may leave now; replaces `into`.
@@ -36,6 +37,8 @@ class FoundingDesk {
 
  private:
   storage::DataDirectory& directory_;
+  Blob
+      import_decision_;  // The note that names the imported copy that the cluster starts from; empty without an import.
   paxos::Founding founding_;
   paxos::FoundingOutput output_;
   std::vector<paxos::FoundingEnvelope> outgoing_;

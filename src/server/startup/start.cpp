@@ -19,6 +19,8 @@
 #include "server/process/worker.hpp"
 #include "server/startup/divergence_mark.hpp"
 #include "server/startup/founding_stage.hpp"
+#include "server/startup/import.hpp"
+#include "server/startup/import_stage.hpp"
 #include "server/startup/rejoin_stage.hpp"
 #include "server/startup/stored_state.hpp"
 #include "storage/posix_disk.hpp"
@@ -39,33 +41,6 @@ std::unexpected<StartFailure> failed(const Error& error) {
     code = ExitCode::newer_format;
   }
   return std::unexpected(StartFailure{.code = code, .message = error.message});
-}
-
-// Provisioning tools create an empty version-2. One that cannot be listed may hold anything.
-bool holds_zookeepers_data(storage::Disk& disk, const std::string& directory) {
-  if (!disk.exists(directory).value_or(false)) {
-    return false;
-  }
-  const Result<std::vector<std::string>> names = disk.list(directory);
-  return !names || std::ranges::any_of(*names, [](const std::string& name) {
-    return name.starts_with("snapshot.") || name.starts_with("log.");
-  });
-}
-
-// A zoo.cfg that served ZooKeeper until now names ZooKeeper's directories. Starting empty there would look like the
-// loss of everything, so it has to be said in so many words that nothing of it is read.
-std::optional<Error> refuse_zookeepers_directory(const Config& config, storage::Disk& disk) {
-  for (const std::string* path : {&config.data_directory, &config.log_directory}) {
-    const Result<bool> ours = disk.exists(config.data_directory + "/identity");
-    if (ours && !*ours && holds_zookeepers_data(disk, *path + "/version-2")) {
-      return Error{
-          ErrorCode::invalid,
-          fmt::format(
-              "{} holds ZooKeeper data (version-2), which Quorate cannot import: set dataDir to a separate directory",
-              *path)};
-    }
-  }
-  return std::nullopt;
 }
 
 // A server that runs alone is its own cluster from the first moment on; others found one, or join one.
@@ -106,13 +81,10 @@ std::optional<Error> refuse_place(const Config& config, storage::Disk& disk) {
                  fmt::format("{} holds the servers of quorate up; run quorate up, or choose another data directory",
                              config.data_directory)};
   }
-  return refuse_zookeepers_directory(config, disk);
+  return refuse_import_state(config, disk);
 }
 
 Started<std::unique_ptr<storage::DataDirectory>> open_directory(const Config& config, storage::Disk& disk) {
-  if (const std::optional<Error> refusal = refuse_place(config, disk)) {
-    return failed(*refusal);
-  }
   Result<storage::DataDirectory> directory =
       storage::DataDirectory::open(disk, paths_of(config), fresh_identity(config), config.is_node_free);
   if (!directory) {
@@ -253,7 +225,7 @@ std::string verify_command(const Config& config) {
 std::optional<StartFailure> refuse(const Config& config, const storage::DataDirectory& directory, const Voters& voters,
                                    const storage::Recovery& recovery) {
   report_damage(recovery);
-  if (!recovery.may_start()) {
+  if (!recovery.may_start() || (!recovery.snapshot && is_import_origin(directory))) {
     std::string message = fmt::format("the data in {} is damaged (see above), and acknowledged writes may be missing",
                                       config.data_directory);
     if (config.cluster.is_alone()) {
@@ -377,12 +349,14 @@ Started<OpenedData> read_back(const Config& config, std::unique_ptr<storage::Dat
   const StartFigures figures = figures_of(*recovery, start, snapshot_read);
   KnownSnapshots snapshots = known_snapshots(*directory, *recovery);
   replica::Restored restored = assemble(*directory, *cluster, *recovery, std::move(tree));
+  const std::size_t needed = voters_needed(config, *directory);
   return OpenedData{.directory = std::move(directory),
                     .wal = std::move(*wal),
                     .restored = std::move(restored),
                     .cluster = std::move(*cluster),
                     .snapshots = std::move(snapshots),
-                    .figures = figures};
+                    .figures = figures,
+                    .voters_needed = needed};
 }
 
 // What to do about damage where there are others: they may have everything, and fill this server anew. A
@@ -457,6 +431,12 @@ Started<OpenedData> open_data(const Config& config, storage::Disk& disk, std::ve
                               Signals* signals, Doorkeeper* door) {
   if (std::optional<std::string> words = find_divergence(disk, config.data_directory)) {
     return std::unexpected(StartFailure{.code = ExitCode::diverged, .message = std::move(*words)});
+  }
+  if (const std::optional<Error> refusal = refuse_place(config, disk)) {
+    return failed(*refusal);
+  }
+  if (const Started<void> imported = finish_import(config, disk, peers, signals, door); !imported) {
+    return std::unexpected(imported.error());
   }
   Started<std::unique_ptr<storage::DataDirectory>> directory = open_directory(config, disk);
   if (!directory) {

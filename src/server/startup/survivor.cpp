@@ -104,6 +104,15 @@ Result<std::size_t> Survivor::end_sessions() {
   return sessions.size();
 }
 
+std::vector<tree::SnapshotItem> Survivor::items() {
+  std::vector<tree::SnapshotItem> items;
+  items.reserve(tree().znode_count() + tree().sessions().size() + tree().acls().size() + 2);
+  replica_.begin_snapshot([&items](const tree::SnapshotItem& item) { items.push_back(item); });
+  while (!replica_.step_snapshot(entries_a_step)) {
+  }
+  return items;
+}
+
 Result<void> Survivor::write(storage::DataDirectory& directory) {
   wire::SnapshotHeader header = replica_.snapshot_header();
   header.cluster_high = directory.identity().cluster_high;

@@ -3,6 +3,7 @@
 // What is left of a lost cluster, carried out to its end: for `quorate rescue`.
 
 #include <cstddef>
+#include <vector>
 
 #include "base/result.hpp"
 #include "replica/replica.hpp"
@@ -22,6 +23,8 @@ class Survivor {
   Result<std::size_t> end_sessions();
   // The state as the first snapshot of the cluster that `directory` belongs to, whose only voter is that server.
   Result<void> write(storage::DataDirectory& directory);
+  // The state as the items of a snapshot. They view the tree, so they are valid until it changes.
+  [[nodiscard]] std::vector<tree::SnapshotItem> items();
 
   [[nodiscard]] const tree::Tree& tree() const { return replica_.tree(); }
 

@@ -1,0 +1,72 @@
+#pragma once
+
+// One server's part in agreeing on the imported copy that the cluster starts from (docs/internals/import.md).
+//
+// Any copy that compare() names is correct, but servers that hear from different majorities may name different ones.
+// One Paxos decree among ZooKeeper's voters therefore picks a single copy. The class is pure: time and messages are
+// passed in, and it returns what to store and to send.
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/prng.hpp"
+#include "migrate/copy.hpp"
+#include "migrate/record.hpp"
+#include "paxos/decree.hpp"
+#include "paxos/founding.hpp"
+
+namespace quorate::migrate {
+
+class Agreement {
+ public:
+  struct Output {
+    bool must_persist = false;  // record() has changed, and must be durable before anything is sent.
+    std::vector<paxos::FoundingEnvelope> send;
+  };
+
+  // `record` is what the disk holds, without a decision yet. `peers` are all other listed servers.
+  Agreement(ImportRecord record, std::vector<NodeId> peers, Prng prng);
+
+  void receive(NodeId from, const paxos::FoundingMessage& message, MonoTime now);
+  // The caller carries out the output before it calls again, or calls nothing more if that fails.
+  [[nodiscard]] Output turn(MonoTime now);
+
+  // The agreement is over when its origin() is set and durable.
+  [[nodiscard]] const ImportRecord& record() const { return record_; }
+  // Set if this server's data must not be given up for what the others have chosen. That is final.
+  [[nodiscard]] const std::optional<std::string>& objection() const { return objection_; }
+  // What the comparison says at present. Its `origin` is not set.
+  [[nodiscard]] const Verdict& verdict() const { return verdict_; }
+
+ private:
+  struct Offer {
+    Copy copy;
+    MonoTime heard{};
+  };
+
+  void receive_note(NodeId from, ByteView bytes, MonoTime now);
+  void deliberate(NodeId from, const paxos::Message& message);
+  [[nodiscard]] bool accepts(const Blob& value);
+  void decide(const Blob& value);
+  void compare_offers(MonoTime now);
+  void drain_decree();
+  void send_note(NodeId to);
+
+  ImportRecord record_;
+  std::vector<NodeId> peers_;
+  std::optional<paxos::Decree> decree_;             // Only where the own copy counts.
+  std::optional<paxos::PersistToken> written_;      // Of the newest write in output_.
+  std::optional<paxos::PersistToken> unconfirmed_;  // Of the newest write in the previous output.
+  std::map<NodeId, Offer> offers_;
+  std::map<NodeId, MonoTime> members_;  // Servers that answered as members without an import, and when.
+  MonoTime next_offer_{};
+  std::optional<MonoTime> propose_at_;
+  Verdict verdict_;
+  std::optional<std::string> objection_;
+  Output output_;
+};
+
+}  // namespace quorate::migrate

@@ -1,0 +1,41 @@
+#pragma once
+
+// From ZooKeeper's state to Quorate's.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "base/ids.hpp"
+#include "base/result.hpp"
+#include "migrate/data_tree.hpp"
+#include "migrate/loader.hpp"
+#include "tree/snapshot.hpp"
+
+namespace quorate::migrate {
+
+// Does what ZooKeeper does after loading (removes the ephemerals of ended sessions and recounts quotas), and checks
+// what Quorate requires of a tree. Errors: corrupt; refused for data that Quorate cannot hold.
+Result<void> normalize(Loaded& loaded, const LoadOptions& options);
+
+// The password that ZooKeeper derives from a session's id (zookeeper-files.md 5.8).
+[[nodiscard]] tree::Password derived_password(std::int64_t session);
+
+// The zxid base of the imported state: the start of an epoch that ZooKeeper has not used.
+[[nodiscard]] Zxid zxid_base_after(const Loaded& loaded, std::uint32_t accepted_epoch);
+
+struct Conversion {
+  Zxid zxid{};  // Of the resulting state; above every zxid in the tree.
+  WallTime time{};
+  std::uint64_t hash_secret = 0;
+  NodeId server{};  // Owns the sessions until they are resumed.
+};
+// Yields the items of a Quorate snapshot of a normalized tree, until `take` returns false.
+void convert(const DataTree& tree, const Conversion& conversion,
+             const std::function<bool(const tree::SnapshotItem&)>& take);
+
+// A path or other text from ZooKeeper's files, shortened and without control characters, for a message.
+[[nodiscard]] std::string printable(std::string_view text);
+
+}  // namespace quorate::migrate

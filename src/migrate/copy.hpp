@@ -1,0 +1,62 @@
+#pragma once
+
+// The comparison of the copies that an ensemble's servers have imported (docs/internals/import.md). Pure functions.
+//
+// ZooKeeper acknowledges a write once a majority of its voters has logged it, and elects the server with the highest
+// (currentEpoch, last zxid) among a majority. The same choice among imported copies keeps every acknowledged write.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "migrate/loader.hpp"
+#include "paxos/cluster.hpp"
+
+namespace quorate::migrate {
+
+inline constexpr std::size_t marks_max = 256;
+
+// What the other servers need to know about one server's imported data.
+struct Copy {
+  NodeId server{};
+  paxos::ClusterId cluster;  // Drawn by the import: the cluster gets this id if it starts from this copy.
+  std::uint32_t current_epoch = 0;
+  std::int64_t last_zxid = 0;
+  std::vector<NodeId> voters;           // By the server lines, ascending; empty for a standalone server.
+  std::vector<NodeId> recorded_voters;  // By /zookeeper/config, ascending; empty if that names none.
+  std::vector<Stamp> marks;             // A sample of its transactions, ascending; at most marks_max.
+  bool has_loss = false;                // It was imported in spite of damage.
+};
+
+// Chooses transactions that other copies of the same ensemble are likely to know too.
+[[nodiscard]] std::vector<Stamp> sample_history(const Loaded& loaded);
+// The participants that /zookeeper/config names, ascending.
+[[nodiscard]] std::vector<NodeId> recorded_voters(const DataTree& tree);
+
+// False for an observer, for a server that never held data, and for a copy with losses: none of them can vouch that it
+// has every write it acknowledged as a voter.
+[[nodiscard]] bool counts(const Copy& copy);
+
+// Why the two copies cannot be of one ensemble; nullopt if they can.
+[[nodiscard]] std::optional<std::string> find_conflict(const Copy& one, const Copy& other);
+
+// Why the server that holds `own` must not give it up for a cluster that starts from `origin`; nullopt if it may.
+[[nodiscard]] std::optional<std::string> find_objection(const Copy& own, const Copy& origin);
+
+struct Verdict {
+  enum class Kind : std::uint8_t { wait, refuse, start };
+  Kind kind = Kind::wait;
+  const Copy* origin = nullptr;  // For `start`: the copy that has every acknowledged write.
+  std::string reason;            // For the operator.
+};
+// Decides among `copies`, at most one for each server, for the ensemble whose server lines list `voters`.
+[[nodiscard]] Verdict compare(std::span<const NodeId> voters, std::span<const Copy> copies);
+
+// "server 2 (epoch 4, zxid 0x40000011a)"
+[[nodiscard]] std::string describe(const Copy& copy);
+
+}  // namespace quorate::migrate

@@ -1,0 +1,130 @@
+#pragma once
+
+// ZooKeeper's replicated state as its files describe it: znodes with their stored stats, ACLs and sessions. The
+// changes are the idempotent ones with which a log is replayed over a fuzzy snapshot (zookeeper-files.md 5.3).
+
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/result.hpp"
+#include "tree/acl.hpp"
+#include "wire/jute.hpp"
+
+namespace quorate::migrate {
+
+// StatPersisted (zookeeper-files.md 1).
+struct StoredStat {
+  std::int64_t czxid = 0;
+  std::int64_t mzxid = 0;
+  std::int64_t ctime = 0;
+  std::int64_t mtime = 0;
+  std::int32_t version = 0;
+  std::int32_t cversion = 0;  // Counts creations of children only.
+  std::int32_t aversion = 0;
+  std::int64_t owner = 0;
+  std::int64_t pzxid = 0;
+};
+
+// The CRC-32 that a znode adds to ZooKeeper's tree digest (zookeeper-files.md 6). The root's path is empty.
+[[nodiscard]] std::uint32_t znode_digest(std::string_view path, ByteView data, const StoredStat& stat);
+
+// The ACL of a znode whose id is missing from its snapshot's table (zookeeper-files.md 5.4).
+inline constexpr tree::AclId unknown_acl{UINT32_MAX};
+
+struct Znode {
+  std::string_view path;  // Empty for the root.
+  ByteView data;
+  StoredStat stat;
+  tree::AclId acl{};
+  std::uint32_t parent = 0;  // Its position in DataTree::znodes(), which is lower than its children's.
+  bool is_deleted = false;
+};
+
+// When a transaction happened.
+struct Stamp {
+  std::int64_t zxid = 0;
+  std::int64_t time = 0;
+};
+
+// Znodes view the bytes of their snapshot instead of copying them, and a deleted znode keeps its position, so that
+// loading allocates nothing per znode.
+class DataTree {
+ public:
+  // `secret` keys the hash of names. The tree has no znode yet, not even the root.
+  explicit DataTree(std::uint64_t secret) : secret_(secret) {}
+
+  // Takes over the bytes that added znodes will view.
+  ByteView adopt(std::string&& bytes);
+  // Reads a vector<ACL>. A list that is too large for Quorate fails the reader.
+  tree::AclId read_acl(wire::Reader& reader);
+
+  // Adds a znode of a snapshot, whose views must outlive the tree. Parents come first. Errors: corrupt.
+  Result<void> add(std::string_view path, ByteView data, tree::AclId acl, const StoredStat& stat);
+  // Adds those of /, /zookeeper, /zookeeper/quota and /zookeeper/config that are missing.
+  void add_system_znodes();
+
+  // Transactions. Their arguments are copied. `parent_cversion` is -1 where the log does not have it.
+  void create(std::string_view path, ByteView data, tree::AclId acl, std::int64_t owner, std::int32_t parent_cversion,
+              Stamp stamp);
+  void remove(std::string_view path, std::int64_t zxid);
+  void set_data(std::string_view path, ByteView data, std::int32_t version, Stamp stamp);
+  void set_acl(std::string_view path, tree::AclId acl, std::int32_t aversion);
+  void open_session(std::int64_t id, std::int32_t timeout_ms) { sessions_[id] = timeout_ms; }
+  void close_session(std::int64_t id, std::int64_t zxid);
+
+  // Marks the descendants of deleted znodes as deleted too. Call it after the last change, before reading znodes().
+  void prune();
+  // Null if there is no such znode. Both "" and "/" name the root.
+  [[nodiscard]] Znode* find(std::string_view path);
+  [[nodiscard]] std::optional<std::uint32_t> position_of(std::string_view path) const;
+  // A copy that lives as long as the tree.
+  ByteView keep(ByteView bytes);
+
+  [[nodiscard]] std::deque<Znode>& znodes() { return znodes_; }
+  [[nodiscard]] const std::deque<Znode>& znodes() const { return znodes_; }
+  [[nodiscard]] tree::AclTable& acls() { return acls_; }
+  [[nodiscard]] const tree::AclTable& acls() const { return acls_; }
+  [[nodiscard]] const std::map<std::int64_t, std::int32_t>& sessions() const { return sessions_; }  // Timeouts by id.
+  // Paths under which a create was skipped because they were missing, and which no later transaction deleted. A
+  // complete log leaves none.
+  [[nodiscard]] const std::set<std::string, std::less<>>& missing_parents() const { return missing_parents_; }
+  // ZooKeeper's tree digest, version 2.
+  [[nodiscard]] std::uint64_t digest() const;
+
+ private:
+  struct Child {
+    std::string_view name;
+    std::uint32_t parent = 0;
+    std::uint64_t hash = 0;  // Kept, so that growing the index reads no names.
+
+    friend bool operator==(const Child&, const Child&) = default;
+  };
+  struct ChildHash {
+    std::size_t operator()(const Child& child) const { return child.hash; }
+  };
+
+  [[nodiscard]] Child child(std::uint32_t parent, std::string_view name) const;
+  bool append(const Znode& znode);
+
+  std::uint64_t secret_;
+  std::deque<std::string> storage_;
+  std::string* chunk_ = nullptr;  // The element of storage_ that keep() appends to.
+  std::deque<Znode> znodes_;
+  boost::unordered_flat_map<Child, std::uint32_t, ChildHash> children_;
+  tree::AclTable acls_;
+  std::vector<tree::AclEntry> acl_scratch_;
+  std::map<std::int64_t, std::int32_t> sessions_;
+  std::map<std::int64_t, std::vector<std::uint32_t>> owned_;  // Positions by owner, deleted znodes included.
+  std::set<std::string, std::less<>> missing_parents_;
+};
+
+}  // namespace quorate::migrate

@@ -1,0 +1,305 @@
+#include "migrate/loader.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <optional>
+#include <ranges>
+#include <span>
+#include <utility>
+
+#include "migrate/compression.hpp"
+#include "migrate/conversion.hpp"
+#include "migrate/log_file.hpp"
+#include "migrate/snapshot_file.hpp"
+#include "tree/tree.hpp"
+
+namespace quorate::migrate {
+
+namespace {
+
+constexpr std::uint32_t counter_of(std::int64_t zxid) {
+  return static_cast<std::uint32_t>(zxid);
+}
+
+// zookeeper-files.md 5.1.
+constexpr bool follows(std::int64_t zxid, std::int64_t previous) {
+  return zxid > previous && (zxid - 1 == previous || (epoch_of(zxid) > epoch_of(previous) && counter_of(zxid) == 1));
+}
+
+class Loader {
+ public:
+  Loader(const DataFiles& files, const LoadOptions& options) : files_(files), options_(options) {}
+
+  Result<Loaded> run() {
+    for (const auto step : {&Loader::load_snapshot, &Loader::replay_logs, &Loader::check_digest,
+                            &Loader::check_skipped_snapshots, &Loader::check_completeness}) {
+      if (const Result<void> done = (this->*step)(); !done) {
+        return std::unexpected(done.error());
+      }
+    }
+    if (const Result<void> done = normalize(loaded_, options_); !done) {
+      return std::unexpected(done.error());
+    }
+    return std::move(loaded_);
+  }
+
+ private:
+  void progress(const std::string& line) const {
+    if (options_.progress) {
+      options_.progress(line);
+    }
+  }
+
+  // Each attempt gets a fresh tree, so that nothing of a damaged snapshot survives.
+  Result<void> try_snapshot(const DataFile& file, std::string bytes) {
+    Result<std::string> plain = decompress(file.path, std::move(bytes), options_.bytes_max);
+    if (!plain) {
+      return std::unexpected(plain.error());
+    }
+    auto tree = std::make_unique<DataTree>(options_.secret);
+    const Result<std::optional<RecordedDigest>> recorded = read_snapshot(tree->adopt(std::move(*plain)), *tree);
+    if (!recorded) {
+      return std::unexpected(recorded.error());
+    }
+    loaded_.tree = std::move(tree);
+    loaded_.snapshot = file.path;
+    loaded_.last_zxid = start_ = file.zxid;
+    if (*recorded && (*recorded)->zxid >= start_) {
+      snapshot_digest_ = *recorded;
+      digest_ = (*recorded)->zxid == start_ ? *recorded : std::nullopt;
+    }
+    return {};
+  }
+
+  Result<void> load_snapshot() {
+    std::string damage;
+    for (const DataFile& file : files_.snapshots | std::views::reverse) {
+      progress("reading " + file.path);
+      Result<std::string> bytes = files_.read(file.path);
+      if (!bytes) {
+        return std::unexpected(bytes.error());
+      }
+      const Result<void> tried = try_snapshot(file, std::move(*bytes));
+      if (tried) {
+        count_unknown_acls();
+        return {};
+      }
+      const std::string what = fmt::format("{}: {}", file.path, tried.error().message);
+      if (tried.error().code != ErrorCode::corrupt) {
+        return failure(tried.error().code, what);
+      }
+      skipped_.push_back(file);
+      loaded_.warnings.push_back(what + "; an older snapshot and the logs are used instead");
+      damage += what + "; ";
+    }
+    return start_without_snapshot(damage);
+  }
+
+  // ZooKeeper 3.4 writes no snapshot until its log has grown.
+  Result<void> start_without_snapshot(const std::string& damage) {
+    const std::int64_t first = files_.logs.empty() ? 0 : files_.logs.front().zxid;
+    if (counter_of(first) != 1 || (epoch_of(first) > 1 && !options_.trusts_empty)) {
+      return failure(
+          ErrorCode::corrupt,
+          fmt::format("{}there is no usable snapshot and the logs do not begin with the first transaction, "
+                      "so all earlier data would be lost{}",
+                      damage, counter_of(first) == 1 ? "; set snapshot.trust.empty=true if there was none" : ""));
+    }
+    loaded_.tree = std::make_unique<DataTree>(options_.secret);
+    loaded_.tree->add_system_znodes();
+    loaded_.warnings.emplace_back("there is no usable snapshot; the logs are replayed from the first transaction");
+    return {};
+  }
+
+  void count_unknown_acls() {
+    if (const auto count = std::ranges::count(loaded_.tree->znodes(), unknown_acl, &Znode::acl); count > 0) {
+      loaded_.warnings.push_back(
+          fmt::format("{}: the ACLs of {} znodes are missing from its table and are taken from "
+                      "the log",
+                      loaded_.snapshot, count));
+    }
+  }
+
+  Result<void> replay_logs() {
+    auto file = std::ranges::upper_bound(files_.logs, start_, {}, &DataFile::zxid);
+    file -= file == files_.logs.begin() ? 0 : 1;
+    if (files_.logs.empty() && start_ > 0) {
+      loaded_.warnings.emplace_back(
+          "there is no transaction log; if ZooKeeper had a dataLogDir, set it and import again");
+    }
+    for (; file != files_.logs.end() && !loaded_.has_loss; ++file) {
+      progress("replaying " + file->path);
+      const Result<std::string> bytes = files_.read(file->path);
+      if (!bytes) {
+        return std::unexpected(bytes.error());
+      }
+      if (Result<void> replayed = replay_log(*file, *bytes); !replayed) {
+        return replayed;
+      }
+    }
+    loaded_.tree->prune();
+    return {};
+  }
+
+  Result<void> replay_log(const DataFile& file, ByteView bytes) {
+    LogFile log(bytes);
+    if (file.zxid > loaded_.last_zxid && !follows(file.zxid, loaded_.last_zxid)) {
+      return cut(file, log, 0, fmt::format("the transactions before 0x{:x} are missing", file.zxid));
+    }
+    while (const std::optional<LogRecord> record = log.next()) {
+      if (const Result<void> replayed = replay(*record); !replayed) {
+        return cut(file, log, record->offset, replayed.error().message);
+      }
+    }
+    const LogEnd end = log.end();
+    if (end == LogEnd::torn) {
+      loaded_.warnings.push_back(
+          fmt::format("{}: offset {}: the last write is incomplete and is ignored; ZooKeeper had not acknowledged it",
+                      file.path, log.offset()));
+    }
+    return end == LogEnd::damaged ? cut(file, log, log.offset(), "a record is damaged") : Result<void>{};
+  }
+
+  // The replay cannot go on beyond `offset`.
+  Result<void> cut(const DataFile& file, const LogFile& log, std::size_t offset, const std::string& why) {
+    std::int64_t newest = std::max(files_.logs.back().zxid, log.last_zxid_ahead());
+    if (file.path != files_.logs.back().path) {
+      newest = std::max(newest, LogFile(files_.read(files_.logs.back().path).value_or("")).last_zxid_ahead());
+    }
+    const std::string extent = newest > loaded_.last_zxid ? fmt::format(", up to at least 0x{:x},", newest) : "";
+    return loaded_.lose(options_, fmt::format("{}: offset {}: {}; all transactions after 0x{:x}{} would be lost",
+                                              file.path, offset, why, loaded_.last_zxid, extent));
+  }
+
+  Result<void> replay(const LogRecord& record) {
+    const std::int64_t zxid = record.stamp.zxid;
+    if (zxid <= start_ && zxid > 0) {
+      remember(record);
+      return {};
+    }
+    if (is_repetition(record)) {
+      return {};
+    }
+    if (!follows(zxid, loaded_.last_zxid)) {
+      return failure(ErrorCode::corrupt,
+                     fmt::format("the next transaction is 0x{:x}", static_cast<std::uint64_t>(zxid)));
+    }
+    const Result<Applied> applied = apply_transaction(record, *loaded_.tree);
+    if (!applied) {
+      return std::unexpected(applied.error());
+    }
+    remember(record);
+    loaded_.last_zxid = zxid;
+    ++loaded_.transactions;
+    if (applied->digest) {
+      digest_ = RecordedDigest{.zxid = zxid, .digest = *applied->digest};
+    } else if (snapshot_digest_ && snapshot_digest_->zxid == zxid) {
+      digest_ = snapshot_digest_;
+    } else if (applied->may_change_tree) {
+      digest_.reset();
+    }
+    return {};
+  }
+
+  void remember(const LogRecord& record) {
+    if (loaded_.history.empty() || loaded_.history.back().zxid < record.stamp.zxid) {
+      loaded_.history.push_back(record.stamp);
+      checksums_.push_back(record.checksum);
+    }
+  }
+
+  // A follower may log a transaction again when it resynchronizes with its leader.
+  [[nodiscard]] bool is_repetition(const LogRecord& record) const {
+    if (record.stamp.zxid > loaded_.last_zxid) {
+      return false;
+    }
+    const auto known = std::ranges::lower_bound(loaded_.history, record.stamp.zxid, {}, &Stamp::zxid);
+    return known != loaded_.history.end() && known->zxid == record.stamp.zxid &&
+           checksums_[static_cast<std::size_t>(known - loaded_.history.begin())] == record.checksum;
+  }
+
+  // The digest covers the whole tree, so the last one vouches for every transaction before it.
+  Result<void> check_digest() {
+    if (!digest_ || (snapshot_digest_ && digest_->zxid < snapshot_digest_->zxid)) {
+      return {};
+    }
+    progress("checking ZooKeeper's digest");
+    const std::uint64_t found = loaded_.tree->digest();
+    loaded_.digest = found == digest_->digest ? DigestCheck::matches : DigestCheck::differs;
+    if (loaded_.digest == DigestCheck::matches) {
+      return {};
+    }
+    const std::string what = fmt::format(
+        "the tree has digest {}, but ZooKeeper recorded {} at zxid 0x{:x}: transactions are missing, or this server's "
+        "data had diverged from its leader's",
+        found, digest_->digest, digest_->zxid);
+    if (options_.ignores_digest) {
+      loaded_.warnings.push_back(what);
+      return {};
+    }
+    return loaded_.lose(options_, what + " (--ignore-digest skips this check)");
+  }
+
+  // A follower that was sent a snapshot has no log of what that contains, so an older snapshot is not always enough.
+  Result<void> check_skipped_snapshots() {
+    for (const DataFile& file : skipped_) {
+      const bool is_covered = file.zxid <= start_ ||
+                              std::ranges::binary_search(loaded_.history, file.zxid, {}, &Stamp::zxid) ||
+                              (loaded_.digest == DigestCheck::matches && digest_ && digest_->zxid > file.zxid);
+      if (!is_covered) {
+        return loaded_.lose(options_, fmt::format("{} is damaged and the logs do not contain its last transaction: "
+                                                  "writes between 0x{:x} and 0x{:x} would be lost",
+                                                  file.path, start_, file.zxid));
+      }
+    }
+    return {};
+  }
+
+  Result<void> check_completeness() {
+    // The stat of /zookeeper/config holds the configuration's version, which need not be a transaction's zxid.
+    std::int64_t newest = snapshot_digest_ ? snapshot_digest_->zxid : 0;
+    for (const Znode& znode : loaded_.tree->znodes()) {
+      if (!znode.is_deleted && znode.path != tree::members_path) {
+        newest = std::max({newest, znode.stat.czxid, znode.stat.mzxid, znode.stat.pzxid});
+      }
+    }
+    if (const std::int64_t last = loaded_.last_zxid; newest > last) {
+      loaded_.last_zxid = newest;
+      return loaded_.lose(options_, fmt::format("{} contains writes up to 0x{:x}, but the logs end at 0x{:x}: the "
+                                                "transactions in between would be partly lost",
+                                                loaded_.snapshot, newest, last));
+    }
+    if (const auto& missing = loaded_.tree->missing_parents(); !missing.empty()) {
+      return loaded_.lose(options_, fmt::format("the logs create children of {}, which {} does not contain: that znode "
+                                                "and its children would be lost",
+                                                printable(*missing.begin()), loaded_.snapshot));
+    }
+    return {};
+  }
+
+  const DataFiles& files_;
+  const LoadOptions& options_;
+  Loaded loaded_;
+  std::int64_t start_ = 0;                // The zxid in the name of the snapshot that was loaded.
+  std::vector<DataFile> skipped_;         // Newer snapshots, which are damaged.
+  std::vector<std::uint32_t> checksums_;  // One for each element of Loaded::history.
+  std::optional<RecordedDigest> snapshot_digest_;
+  std::optional<RecordedDigest> digest_;  // The newest one, if the tree has not changed since.
+};
+
+}  // namespace
+
+Result<void> Loaded::lose(const LoadOptions& options, const std::string& what) {
+  if (!options.accepts_loss) {
+    return failure(ErrorCode::corrupt, what);
+  }
+  has_loss = true;
+  warnings.push_back(what);
+  return {};
+}
+
+Result<Loaded> load(const DataFiles& files, const LoadOptions& options) {
+  return Loader(files, options).run();
+}
+
+}  // namespace quorate::migrate

@@ -1,0 +1,65 @@
+#pragma once
+
+// Restores ZooKeeper's state from its snapshots and logs (zookeeper-files.md 5), and refuses any damage that may have
+// cost an acknowledged write. It does no I/O of its own.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.hpp"
+#include "migrate/data_tree.hpp"
+
+namespace quorate::migrate {
+
+[[nodiscard]] constexpr std::uint32_t epoch_of(std::int64_t zxid) {
+  return static_cast<std::uint32_t>(static_cast<std::uint64_t>(zxid) >> 32U);
+}
+
+struct DataFile {
+  std::string path;
+  std::int64_t zxid = 0;  // The one in its name; not negative.
+};
+
+struct DataFiles {
+  std::vector<DataFile> snapshots;  // Ascending by zxid.
+  std::vector<DataFile> logs;       // Ascending by zxid.
+  std::function<Result<std::string>(const std::string& path)> read;
+};
+
+struct LoadOptions {
+  std::uint64_t secret = 0;          // Keys the hash of names.
+  std::size_t bytes_max = SIZE_MAX;  // Of a snapshot after decompression.
+  bool accepts_loss = false;         // Damage that may have cost writes is only a warning.
+  bool ignores_digest = false;       // A digest mismatch is only a warning.
+  bool trusts_empty = false;         // snapshot.trust.empty
+  bool has_353_ttls = false;         // emulate353TTLNodes
+  std::function<void(const std::string&)> progress = {};
+};
+
+enum class DigestCheck : std::uint8_t { none_recorded, matches, differs };
+
+// ZooKeeper's state after its last transaction. It satisfies everything that Quorate requires of a tree.
+struct Loaded {
+  std::unique_ptr<DataTree> tree;
+  std::int64_t last_zxid = 0;
+  std::string snapshot;  // The path of the one that was used; empty if none was.
+  std::size_t transactions = 0;
+  std::vector<Stamp> history;  // Of all transactions that were read, ascending.
+  DigestCheck digest = DigestCheck::none_recorded;
+  bool has_loss = false;  // Damage was accepted.
+  std::vector<std::string> warnings;
+
+  // Reports damage that may have cost writes: an error (corrupt), or a warning if `options` accept the loss.
+  Result<void> lose(const LoadOptions& options, const std::string& what);
+};
+
+// Errors: corrupt, with the file, the offset and what would be lost; refused for data that Quorate cannot hold; those
+// of `files.read`.
+Result<Loaded> load(const DataFiles& files, const LoadOptions& options);
+
+}  // namespace quorate::migrate

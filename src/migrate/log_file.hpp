@@ -1,0 +1,57 @@
+#pragma once
+
+// ZooKeeper's transaction log (zookeeper-files.md 4): the records of a file, and what each does to the tree.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.hpp"
+#include "base/result.hpp"
+#include "migrate/data_tree.hpp"
+
+namespace quorate::migrate {
+
+// A record whose checksum matches. `body` views the file's bytes.
+struct LogRecord {
+  std::size_t offset = 0;
+  std::uint32_t checksum = 0;
+  std::int64_t session = 0;
+  Stamp stamp;
+  std::int32_t type = 0;
+  ByteView body;
+};
+
+// Why a file yields no further record.
+enum class LogEnd : std::uint8_t {
+  clean,    // Nothing but padding follows.
+  torn,     // The last write is incomplete, so ZooKeeper never acknowledged it.
+  damaged,  // A complete record has a wrong checksum, or valid records follow a broken one.
+};
+
+// Reads the records of one log file in order.
+class LogFile {
+ public:
+  explicit LogFile(ByteView bytes);
+
+  // nullopt at the end of what can be read; end() and offset() then say why and where.
+  std::optional<LogRecord> next();
+  [[nodiscard]] LogEnd end() const;
+  [[nodiscard]] std::size_t offset() const { return offset_; }
+  // The highest zxid of the valid records from offset() on, skipping damage; 0 if there is none.
+  [[nodiscard]] std::int64_t last_zxid_ahead() const;
+
+ private:
+  ByteView bytes_;
+  bool has_header_ = false;
+  std::size_t offset_ = 0;
+};
+
+struct Applied {
+  std::optional<std::uint64_t> digest;  // ZooKeeper's tree digest after the transaction, if the record has one.
+  bool may_change_tree = true;
+};
+// Replays a transaction. Errors: corrupt if the body does not decode; the tree is then unchanged.
+Result<Applied> apply_transaction(const LogRecord& record, DataTree& tree);
+
+}  // namespace quorate::migrate

@@ -1,0 +1,54 @@
+#pragma once
+
+// The file `imported` in a data directory, and the note that servers exchange about their imports
+// (docs/internals/formats/import.md).
+
+#include <optional>
+#include <string>
+
+#include "base/bytes.hpp"
+#include "base/result.hpp"
+#include "migrate/copy.hpp"
+#include "migrate/source.hpp"
+#include "paxos/cluster.hpp"
+#include "paxos/decree.hpp"
+#include "storage/disk.hpp"
+
+namespace quorate::migrate {
+
+inline constexpr const char* record_name = "imported";
+
+struct ImportRecord {
+  Copy copy;
+  paxos::Incarnation incarnation;  // The only voter in the imported snapshot's configuration.
+  Fingerprint source;
+  paxos::Durable decree;  // Its value is the encoded copy that the cluster starts from.
+
+  // The copy that the cluster starts from, once that is decided.
+  [[nodiscard]] std::optional<Copy> origin() const;
+  // Whether that is this server's own.
+  [[nodiscard]] bool is_origin() const;
+};
+
+// nullopt: nothing was imported into `data_directory`. Errors: corrupt, unsupported, io.
+Result<std::optional<ImportRecord>> read_record(storage::Disk& disk, const std::string& data_directory);
+// Durable when it returns.
+Result<void> write_record(storage::Disk& disk, const std::string& data_directory, const ImportRecord& record);
+
+[[nodiscard]] Blob encode_copy(const Copy& copy);
+[[nodiscard]] std::optional<Copy> decode_copy(ByteView bytes);
+
+// What a server tells the others about the import.
+struct Note {
+  enum class Kind : std::uint8_t {
+    offer = 1,     // The sender has imported `copy` and knows of no decision.
+    decision = 2,  // The cluster starts from `copy`.
+    member = 3,    // The sender belongs to a cluster and has no record of an import.
+  };
+  Kind kind = Kind::offer;
+  Copy copy = {};
+};
+[[nodiscard]] Blob encode_note(const Note& note);
+[[nodiscard]] std::optional<Note> decode_note(ByteView bytes);
+
+}  // namespace quorate::migrate

@@ -1,0 +1,266 @@
+#include "migrate/snapshot_file.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <map>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/ensure.hpp"
+#include "migrate/compression.hpp"
+#include "wire/jute.hpp"
+
+namespace quorate::migrate {
+
+namespace {
+
+constexpr std::int32_t snapshot_magic = 0x5a4b534e;
+constexpr std::int32_t snapshot_version = 2;
+constexpr std::int64_t open_acl_id = -1;
+constexpr std::size_t table_row_bytes_min = 12;  // Of a session, and of an ACL.
+constexpr std::size_t last_zxid_section_bytes = 21;
+
+class SnapshotReader {
+ public:
+  SnapshotReader(ByteView bytes, DataTree& tree) : bytes_(bytes), reader_(bytes), tree_(tree) {}
+
+  Result<std::optional<RecordedDigest>> read() {
+    if (reader_.read_int() != snapshot_magic || reader_.read_int() != snapshot_version) {
+      return damage(0, "it does not begin like a ZooKeeper snapshot");
+    }
+    (void)reader_.read_long();
+    read_tables();
+    if (Result<void> znodes = read_znodes(); !znodes) {
+      return std::unexpected(znodes.error());
+    }
+    std::optional<RecordedDigest> recorded;
+    bool is_sealed = read_seal();
+    if (is_sealed && reader_.remaining() > last_zxid_section_bytes) {
+      recorded = read_digest();
+      is_sealed = read_seal();
+    }
+    if (is_sealed && reader_.remaining() > 0) {
+      (void)reader_.read_long();  // The last zxid, which ZooKeeper itself takes from the file's name.
+      is_sealed = read_seal();
+    }
+    if (!is_sealed || reader_.remaining() > 0) {
+      return damage(reader_.position(), is_sealed ? "unknown bytes follow its end" : "the checksum does not match");
+    }
+    return recorded;
+  }
+
+ private:
+  [[nodiscard]] std::unexpected<Error> damage(std::size_t offset, std::string_view what) const {
+    return failure(ErrorCode::corrupt,
+                   fmt::format("offset {}: {}", offset, reader_.ok() ? what : "it is incomplete or a length is wrong"));
+  }
+
+  void read_tables() {
+    for (std::int32_t left = reader_.read_count(table_row_bytes_min); left > 0; --left) {
+      const std::int64_t id = reader_.read_long();
+      tree_.open_session(id, reader_.read_int());
+    }
+    for (std::int32_t left = reader_.read_count(table_row_bytes_min); left > 0 && reader_.ok(); --left) {
+      const std::int64_t id = reader_.read_long();
+      acls_[id] = tree_.read_acl(reader_);
+    }
+    acls_[open_acl_id] = tree::open_acl;
+  }
+
+  Result<void> read_znodes() {
+    for (;;) {
+      const std::size_t offset = reader_.position();
+      const std::string_view path = reader_.read_string();
+      if (path == "/") {
+        return tree_.znodes().empty() ? damage(offset, "it has no root") : Result<void>{};
+      }
+      const ByteView data = reader_.read_buffer();
+      const auto acl = acls_.find(reader_.read_long());
+      const StoredStat stat{.czxid = reader_.read_long(),
+                            .mzxid = reader_.read_long(),
+                            .ctime = reader_.read_long(),
+                            .mtime = reader_.read_long(),
+                            .version = reader_.read_int(),
+                            .cversion = reader_.read_int(),
+                            .aversion = reader_.read_int(),
+                            .owner = reader_.read_long(),
+                            .pzxid = reader_.read_long()};
+      if (!reader_.ok()) {
+        return damage(offset, "");
+      }
+      if (const Result<void> added = tree_.add(path, data, acl == acls_.end() ? unknown_acl : acl->second, stat);
+          !added) {
+        return damage(offset, added.error().message);
+      }
+    }
+  }
+
+  std::optional<RecordedDigest> read_digest() {
+    const std::int64_t zxid = reader_.read_long();
+    const std::int32_t version = reader_.read_int();
+    if (version < digest_version) {
+      (void)reader_.read_string();
+      return std::nullopt;
+    }
+    const auto digest = static_cast<std::uint64_t>(reader_.read_long());
+    return version == digest_version && zxid != 0 ? std::optional(RecordedDigest{zxid, digest}) : std::nullopt;
+  }
+
+  bool read_seal() {
+    sum_ = adler(bytes_.substr(summed_, reader_.position() - summed_), sum_);
+    summed_ = reader_.position();
+    return reader_.read_long() == std::int64_t{sum_} && reader_.read_string() == "/";
+  }
+
+  ByteView bytes_;
+  wire::Reader reader_;
+  DataTree& tree_;
+  std::map<std::int64_t, tree::AclId> acls_;
+  std::uint32_t sum_ = 1;
+  std::size_t summed_ = 0;
+};
+
+class SnapshotExport {
+ public:
+  SnapshotExport(std::span<const tree::SnapshotItem> items, const std::function<Result<void>(ByteView)>& write)
+      : write_(write) {
+    for (const tree::SnapshotItem& item : items) {
+      if (const auto* znode = std::get_if<tree::ZnodeImage>(&item)) {
+        if (znode->slot == znode->parent) {
+          root_ = znode;
+        } else {
+          children_.push_back(znode);
+        }
+      } else if (const auto* session = std::get_if<tree::SessionImage>(&item)) {
+        sessions_.push_back(session);
+      } else if (const auto* state = std::get_if<tree::StateImage>(&item)) {
+        zxid_ = raw(state->last_zxid);
+      } else if (std::get<tree::AclImage>(item).id != tree::open_acl) {
+        acls_.push_back(&std::get<tree::AclImage>(item));
+      }
+    }
+    ensure(root_ != nullptr, "every tree has a root");
+    std::ranges::sort(children_, {},
+                      [](const tree::ZnodeImage* znode) { return std::pair(znode->parent, znode->slot); });
+  }
+
+  Result<void> run() {
+    out_.write_int(snapshot_magic);
+    out_.write_int(snapshot_version);
+    out_.write_long(-1);
+    write_tables();
+    write_znodes();
+    out_.write_string("/");
+    seal();
+    out_.write_long(zxid_);
+    out_.write_int(digest_version);
+    out_.write_long(static_cast<std::int64_t>(digest_));
+    seal();
+    flush();
+    return outcome_;
+  }
+
+ private:
+  void write_tables() {
+    out_.write_int(static_cast<std::int32_t>(sessions_.size()));
+    for (const tree::SessionImage* session : sessions_) {
+      out_.write_long(raw(session->id));
+      out_.write_int(session->timeout_ms);
+    }
+    out_.write_int(static_cast<std::int32_t>(acls_.size()));
+    for (const tree::AclImage* acl : acls_) {
+      out_.write_long(std::to_underlying(acl->id));
+      out_.write_int(static_cast<std::int32_t>(acl->acl.size()));
+      for (const tree::AclEntry& entry : acl->acl) {
+        out_.write_int(entry.permissions);
+        out_.write_buffer(entry.identity.scheme);
+        out_.write_buffer(entry.identity.id);
+      }
+    }
+  }
+
+  // Depth first, without recursion: a tree may be half a million levels deep.
+  void write_znodes() {
+    constexpr std::size_t piece_bytes = 1U << 20;
+    std::string path;
+    std::vector<std::pair<const tree::ZnodeImage*, std::size_t>> pending{{root_, 0}};  // With the parent path's length.
+    while (!pending.empty() && outcome_) {
+      const auto [znode, parent_length] = pending.back();
+      pending.pop_back();
+      path.resize(parent_length);
+      path.append(znode == root_ ? "" : "/").append(znode->name);
+      write_znode(path, *znode);
+      for (const auto* child : std::ranges::equal_range(children_, znode->slot, {}, &tree::ZnodeImage::parent)) {
+        pending.emplace_back(child, path.size());
+      }
+      if (buffer_.size() >= piece_bytes) {
+        flush();
+      }
+    }
+  }
+
+  void write_znode(std::string_view path, const tree::ZnodeImage& znode) {
+    const StoredStat stat{.czxid = raw(znode.czxid),
+                          .mzxid = raw(znode.mzxid),
+                          .ctime = raw(znode.ctime),
+                          .mtime = raw(znode.mtime),
+                          .version = znode.version,
+                          .cversion = znode.create_counter,
+                          .aversion = znode.aversion,
+                          .owner = znode.owner,
+                          .pzxid = raw(znode.pzxid)};
+    digest_ += znode_digest(path, znode.data, stat);
+    out_.write_string(path);
+    out_.write_buffer(znode.data);
+    out_.write_long(znode.acl == tree::open_acl ? open_acl_id : std::int64_t{std::to_underlying(znode.acl)});
+    for (const std::int64_t field : {stat.czxid, stat.mzxid, stat.ctime, stat.mtime}) {
+      out_.write_long(field);
+    }
+    for (const std::int32_t field : {stat.version, stat.cversion, stat.aversion}) {
+      out_.write_int(field);
+    }
+    out_.write_long(stat.owner);
+    out_.write_long(stat.pzxid);
+  }
+
+  void seal() {
+    flush();
+    out_.write_long(sum_);
+    out_.write_string("/");
+  }
+
+  void flush() {
+    sum_ = adler(buffer_, sum_);
+    if (outcome_) {
+      outcome_ = write_(buffer_);
+    }
+    buffer_.clear();
+  }
+
+  const std::function<Result<void>(ByteView)>& write_;
+  const tree::ZnodeImage* root_ = nullptr;
+  std::vector<const tree::ZnodeImage*> children_;  // Ordered by parent.
+  std::vector<const tree::SessionImage*> sessions_;
+  std::vector<const tree::AclImage*> acls_;
+  std::int64_t zxid_ = 0;
+  std::uint64_t digest_ = 0;
+  std::string buffer_;
+  wire::Writer out_{buffer_};
+  std::uint32_t sum_ = 1;
+  Result<void> outcome_;
+};
+
+}  // namespace
+
+Result<std::optional<RecordedDigest>> read_snapshot(ByteView bytes, DataTree& tree) {
+  return SnapshotReader(bytes, tree).read();
+}
+
+Result<void> write_snapshot(std::span<const tree::SnapshotItem> items,
+                            const std::function<Result<void>(ByteView)>& write) {
+  return SnapshotExport(items, write).run();
+}
+
+}  // namespace quorate::migrate

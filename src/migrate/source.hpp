@@ -1,0 +1,42 @@
+#pragma once
+
+// ZooKeeper's version-2 directories on disk (zookeeper-files.md 2). They are only ever read.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/result.hpp"
+#include "migrate/loader.hpp"
+
+namespace quorate::migrate {
+
+// Changes whenever ZooKeeper has written to its directories, but not when they are copied or old files are purged.
+// Each part is 0 if there is no such file.
+struct Fingerprint {
+  std::uint64_t snapshots = 0;  // Of the newest snapshot's name, and the epochs.
+  std::uint64_t logs = 0;       // Of the newest log's name and contents.
+
+  // Removing a directory's files altogether does not count as a change.
+  [[nodiscard]] bool has_changed_since(const Fingerprint& before) const {
+    return (snapshots != 0 && snapshots != before.snapshots) || (logs != 0 && logs != before.logs);
+  }
+  friend bool operator==(const Fingerprint&, const Fingerprint&) = default;
+};
+
+struct Source {
+  DataFiles files;
+  std::optional<std::uint32_t> current_epoch;  // Only members of an ensemble have the epoch files.
+  std::uint32_t accepted_epoch = 0;
+  Fingerprint fingerprint;
+
+  [[nodiscard]] bool is_empty() const { return files.snapshots.empty() && files.logs.empty(); }
+};
+
+// Lists version-2 in `data_directory` (dataDir) and `log_directory` (dataLogDir, or the same string); either may be
+// missing. A file above `bytes_max` is refused when it is read. Errors: io; corrupt for an epoch file; invalid if the
+// files lie in the wrong one of two directories.
+Result<Source> open_source(const std::string& data_directory, const std::string& log_directory, std::size_t bytes_max);
+
+}  // namespace quorate::migrate

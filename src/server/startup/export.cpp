@@ -1,0 +1,100 @@
+#include "server/startup/export.hpp"
+
+#include <fmt/format.h>
+#include <utility>
+#include <vector>
+
+#include "migrate/snapshot_file.hpp"
+#include "server/startup/stored_state.hpp"
+#include "server/startup/survivor.hpp"
+#include "storage/verify.hpp"
+#include "storage/whole_file.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+Result<void> refuse_to_export(const storage::DataDirectory& directory, const storage::Recovery& recovery) {
+  if (storage::lacks_whole_log(directory, recovery)) {
+    return failure(ErrorCode::refused, fmt::format("{} holds no log, but this server had one: pass its directory "
+                                                   "(dataLogDir) with --log-dir",
+                                                   directory.paths().log));
+  }
+  if (!recovery.may_start()) {
+    return failure(ErrorCode::corrupt, storage::describe(directory, recovery) +
+                                           "export another server's data, or run quorate rescue and export its result");
+  }
+  if (!recovery.snapshot && recovery.log.recovered.entries.empty()) {
+    return failure(ErrorCode::refused, directory.paths().data + " holds no data to export");
+  }
+  return {};
+}
+
+// The file gets its name only when it is whole.
+Result<void> write_zookeeper_snapshot(storage::Disk& disk, const std::string& to, const std::string& name,
+                                      const std::vector<tree::SnapshotItem>& items) {
+  const std::string unfinished = to + "/export.tmp";
+  const auto file = disk.open(unfinished, storage::Disk::Open::create_or_open);
+  if (!file) {
+    return std::unexpected(file.error());
+  }
+  std::uint64_t offset = 0;
+  const auto append = [&](ByteView bytes) {
+    return (*file)->write(std::exchange(offset, offset + bytes.size()), bytes);
+  };
+  Result<void> done = (*file)->truncate(0);
+  done = done ? migrate::write_snapshot(items, append) : done;
+  done = done ? (*file)->sync() : done;
+  done = done ? disk.make_directory(to + "/version-2") : done;
+  done = done ? disk.rename(unfinished, to + "/version-2/" + name) : done;
+  if (!done) {
+    (void)disk.remove(unfinished);
+  }
+  return done ? disk.sync_directory(to + "/version-2") : done;
+}
+
+}  // namespace
+
+Result<std::string> export_for_zookeeper(storage::Disk& disk, const storage::Paths& from, const std::string& to) {
+  if (const auto names = disk.list(to + "/version-2"); names && !names->empty()) {
+    return failure(ErrorCode::refused, to + "/version-2 is not empty: move it away, or choose another directory");
+  }
+  auto directory = storage::DataDirectory::inspect(disk, from);
+  if (!directory) {
+    return std::unexpected(directory.error());
+  }
+  StopWatch stop(nullptr);
+  tree::Tree tree = tree::Tree::for_loading();
+  MonoTime snapshot_read{};
+  auto recovery = read_state(*directory, stop, tree, snapshot_read);
+  if (const Result<void> usable =
+          recovery ? refuse_to_export(*directory, *recovery) : std::unexpected(recovery.error());
+      !usable) {
+    return std::unexpected(usable.error());
+  }
+  const raft::Recovered& log = recovery->log.recovered;
+  const raft::LogId last = log.entries.empty()
+                               ? log.snapshot
+                               : raft::LogId{.term = log.entries.back().term, .index = log.entries.back().index};
+  Survivor state(assemble(*directory, paxos::Cluster{}, *recovery, std::move(tree)));
+  const std::string name = fmt::format("snapshot.{:x}", raw(state.tree().last_zxid()));
+  Result<void> done = disk.make_directory(to);
+  done = done ? write_zookeeper_snapshot(disk, to, name, state.items()) : done;
+  if (done && !disk.exists(to + "/myid").value_or(true)) {
+    const auto written =
+        storage::write_whole_file(disk, to, "myid", fmt::format("{}\n", raw(directory->identity().node)));
+    done = written ? done : std::unexpected(written.error());
+  }
+  if (!done) {
+    return std::unexpected(done.error());
+  }
+  return fmt::format(
+      "exported: {} znodes and {} sessions, as of entry {} of term {}, to {}/version-2/{}\n"
+      "next: make ZooKeeper's user the owner of {}, and start ZooKeeper with it as dataDir and with an empty "
+      "dataLogDir\n"
+      "      for an ensemble, give every server the export with the highest term and, among those, the highest entry\n"
+      "      set extendedTypesEnabled=true if there are TTL znodes; ZooKeeper deletes them otherwise\n",
+      state.tree().znode_count(), state.tree().sessions().size(), raw(last.index), raw(last.term), to, name, to);
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,356 @@
+#include "server/startup/import.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <fmt/format.h>
+#include <memory>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "migrate/conversion.hpp"
+#include "migrate/source.hpp"
+#include "net/clock.hpp"
+#include "server/process/process_facts.hpp"
+#include "server/process/true_random.hpp"
+#include "server/startup/import_report.hpp"
+#include "storage/posix_disk.hpp"
+#include "storage/snapshots.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+constexpr const char* staging_name = "/import-staging";
+// The imported state is that after entry 1 of term 1.
+constexpr raft::LogId imported_point{.term = Term{1}, .index = Index{1}};
+constexpr const char* imported_snapshot = "/snapshots/00000000000000000001.snapshot";
+
+storage::Paths import_paths(const Config& config) {
+  const bool is_one = storage::is_same_directory(config.data_directory, config.log_directory);
+  return {.data = config.data_directory, .log = is_one ? config.data_directory : config.log_directory};
+}
+
+Result<migrate::Source> open_zookeeper_source(const Config& config) {
+  const storage::Paths paths = import_paths(config);
+  return migrate::open_source(paths.data, paths.log, usable_memory());
+}
+
+std::vector<NodeId> voter_ids(const Config& config) {
+  std::vector<NodeId> voters;
+  for (const wire::ServerLine& line : config.cluster.servers) {
+    if (!line.observer) {
+      voters.push_back(node_id(line.id));
+    }
+  }
+  return voters;
+}
+
+// Provisioning tools create an empty version-2. One that cannot be listed may hold anything.
+bool holds_zookeepers_data(storage::Disk& disk, const std::string& directory) {
+  if (!disk.exists(directory).value_or(false)) {
+    return false;
+  }
+  const Result<std::vector<std::string>> names = disk.list(directory);
+  return !names || std::ranges::any_of(*names, [](const std::string& name) {
+    return name.starts_with("snapshot.") || name.starts_with("log.");
+  });
+}
+
+bool has_identity(const Config& config, storage::Disk& disk) {
+  return disk.exists(config.data_directory + "/identity").value_or(true);
+}
+
+Result<void> remove_staging(storage::Disk& disk, const std::string& data_directory) {
+  std::error_code error;
+  std::filesystem::remove_all(data_directory + staging_name, error);
+  if (error) {
+    return failure(ErrorCode::io, fmt::format("cannot remove {}{}: {}", data_directory, staging_name, error.message()));
+  }
+  return disk.sync_directory(data_directory);
+}
+
+Result<void> move_if_present(storage::Disk& disk, const std::string& directory, const std::string& aside,
+                             const std::string& name) {
+  const Result<bool> exists = disk.exists(directory + "/" + name);
+  if (!exists || !*exists) {
+    return exists ? Result<void>{} : std::unexpected(exists.error());
+  }
+  Result<void> done = disk.make_directory(directory + aside);
+  done = done ? disk.rename(directory + "/" + name, directory + aside + "/" + name) : done;
+  done = done ? disk.sync_directory(directory + aside) : done;
+  return done ? disk.sync_directory(directory) : done;
+}
+
+// The identity goes first: without it, no server starts on what a crash leaves behind.
+Result<void> set_quorate_data_aside(const Config& config, storage::Disk& disk, const ImportOptions& options) {
+  const storage::Paths paths = import_paths(config);
+  std::string aside = "/replaced-1";
+  for (int number = 2;
+       disk.exists(paths.data + aside).value_or(false) || disk.exists(paths.log + aside).value_or(false); ++number) {
+    aside = fmt::format("/replaced-{}", number);
+  }
+  for (const std::string name : {"identity", "log", "snapshots", "founding", "diverged", migrate::record_name}) {
+    if (Result<void> moved = move_if_present(disk, name == "log" ? paths.log : paths.data, aside, name); !moved) {
+      return moved;
+    }
+  }
+  if (disk.exists(paths.data + aside).value_or(false)) {
+    options.warn("the previous Quorate data is kept in " + paths.data + aside);
+  }
+  return {};
+}
+
+Result<void> write_staged_snapshot(const Config& config, storage::Disk& disk, const migrate::ImportRecord& record,
+                                   const migrate::Loaded& loaded, Zxid zxid_base) {
+  const storage::Identity identity{.cluster_high = record.copy.cluster.high,
+                                   .cluster_low = record.copy.cluster.low,
+                                   .node = record.copy.server,
+                                   .incarnation_high = record.incarnation.high,
+                                   .incarnation_low = record.incarnation.low};
+  auto staging =
+      storage::DataDirectory::open(disk, {.data = config.data_directory + staging_name, .log = {}}, identity);
+  if (!staging) {
+    return std::unexpected(staging.error());
+  }
+  wire::SnapshotHeader header;
+  header.cluster_high = identity.cluster_high;
+  header.cluster_low = identity.cluster_low;
+  header.point = imported_point;
+  header.zxid_base = zxid_base;
+  header.configuration.members.push_back({.id = identity.node,
+                                          .incarnation_high = identity.incarnation_high,
+                                          .incarnation_low = identity.incarnation_low,
+                                          .role = raft::MemberRole::voter});
+  storage::SnapshotWriter writer(*staging, header);
+  Result<bool> more = true;
+  const migrate::Conversion conversion{
+      .zxid = Zxid{raw(zxid_base) + 1}, .time = net::wall_now(), .hash_secret = true_random(), .server = identity.node};
+  migrate::convert(*loaded.tree, conversion, [&](const tree::SnapshotItem& item) {
+    writer.add(item);
+    more = writer.has_work() ? writer.work() : more;
+    return more.has_value();
+  });
+  if (more) {
+    writer.end();
+  }
+  while (more && *more) {
+    more = writer.work();
+  }
+  return more ? Result<void>{} : std::unexpected(more.error());
+}
+
+class Importer {
+ public:
+  Importer(const Config& config, storage::Disk& disk, const ImportOptions& options, migrate::Source source)
+      : config_(config), disk_(disk), options_(options), source_(std::move(source)) {}
+
+  Result<std::string> run() {
+    if (options_.is_dry_run) {
+      const Result<void> loaded = load();
+      return loaded ? Result<std::string>(summary_ + "dry run: nothing was written\n")
+                    : std::unexpected(loaded.error());
+    }
+    Result<void> done = stage();
+    if (done && config_.cluster.is_alone() && is_import_staged(config_, disk_).value_or(true)) {
+      Result<storage::DataDirectory> directory = open_for_import(config_, disk_, record_);
+      done = directory ? conclude_import(*directory, record_) : std::unexpected(directory.error());
+    }
+    return done ? Result<std::string>(summary_ + describe_next_step(record_.copy)) : std::unexpected(done.error());
+  }
+
+ private:
+  Result<void> stage() {
+    const auto lock = disk_.lock(config_.data_directory + "/quorate.lock");
+    if (!lock) {
+      return std::unexpected(lock.error());
+    }
+    const auto former = migrate::read_record(disk_, config_.data_directory);
+    if (!options_.replaces) {
+      if (!former) {
+        return std::unexpected(former.error());
+      }
+      if (*former && is_current(**former)) {
+        record_ = **former;
+        summary_ = fmt::format("{} has already been imported, up to zxid 0x{:x}\n", config_.data_directory,
+                               record_.copy.last_zxid);
+        return {};
+      }
+      if (has_identity(config_, disk_) || (*former && (*former)->decree != paxos::Durable{})) {
+        return failure(ErrorCode::refused, config_.data_directory +
+                                               " already holds Quorate data; --replace sets it aside, with all writes "
+                                               "made since, and imports ZooKeeper's data again");
+      }
+    }
+    const Result<void> loaded = load();
+    return loaded ? write() : loaded;
+  }
+
+  // Whether importing again would give the same.
+  [[nodiscard]] bool is_current(const migrate::ImportRecord& former) const {
+    return former.source == source_.fingerprint && former.copy.voters == voter_ids(config_) &&
+           former.copy.server == config_.node &&
+           (!options_.trusts_server_lines || former.copy.recorded_voters.empty()) &&
+           !refuse_import_state(config_, disk_);
+  }
+
+  Result<void> load() {
+    Result<migrate::Loaded> loaded = migrate::load(source_.files, {.secret = true_random(),
+                                                                   .bytes_max = usable_memory(),
+                                                                   .accepts_loss = options_.accepts_loss,
+                                                                   .ignores_digest = options_.ignores_digest,
+                                                                   .trusts_empty = config_.trusts_empty_snapshot,
+                                                                   .has_353_ttls = config_.has_353_ttls,
+                                                                   .progress = options_.progress});
+    if (!loaded) {
+      return std::unexpected(loaded.error());
+    }
+    loaded_ = std::move(*loaded);
+    record_.copy = {.server = config_.node,
+                    .cluster = {.high = true_random(), .low = true_random()},
+                    .current_epoch = std::max(source_.current_epoch.value_or(0), migrate::epoch_of(loaded_.last_zxid)),
+                    .last_zxid = loaded_.last_zxid,
+                    .voters = voter_ids(config_),
+                    .recorded_voters = {},
+                    .marks = migrate::sample_history(loaded_),
+                    .has_loss = loaded_.has_loss};
+    if (!options_.trusts_server_lines) {
+      record_.copy.recorded_voters = migrate::recorded_voters(*loaded_.tree);
+    }
+    record_.incarnation = {.high = true_random(), .low = true_random()};
+    record_.source = source_.fingerprint;
+    if (config_.cluster.is_alone()) {
+      record_.decree.chosen = migrate::encode_copy(record_.copy);
+    }
+    const ImportReport report = report_import(config_, source_, loaded_, record_.copy);
+    std::ranges::for_each(report.warnings, options_.warn);
+    summary_ = report.summary;
+    return {};
+  }
+
+  Result<void> write() {
+    const Result<migrate::Source> now = open_zookeeper_source(config_);
+    if (!now || now->fingerprint != source_.fingerprint) {
+      return failure(ErrorCode::busy, "ZooKeeper's files changed during the import: stop ZooKeeper and import again");
+    }
+    options_.progress("writing Quorate's snapshot");
+    const std::string record_path = config_.data_directory + "/" + migrate::record_name;
+    Result<void> done = options_.replaces ? set_quorate_data_aside(config_, disk_, options_) : Result<void>{};
+    done = done && disk_.exists(record_path).value_or(true) ? disk_.remove(record_path) : done;
+    done = done ? remove_staging(disk_, config_.data_directory) : done;
+    const Zxid base = migrate::zxid_base_after(loaded_, source_.accepted_epoch);
+    done = done ? write_staged_snapshot(config_, disk_, record_, loaded_, base) : done;
+    return done ? migrate::write_record(disk_, config_.data_directory, record_) : done;
+  }
+
+  const Config& config_;
+  storage::Disk& disk_;
+  const ImportOptions& options_;
+  migrate::Source source_;
+  migrate::Loaded loaded_;
+  migrate::ImportRecord record_;
+  std::string summary_;
+};
+
+std::optional<Error> refuse_record(const Config& config, storage::Disk& disk, const migrate::ImportRecord& record) {
+  const auto refusal = [&config](std::string_view why) {
+    return Error{ErrorCode::refused, fmt::format("{} {}", config.data_directory, why)};
+  };
+  const Result<migrate::Source> source = open_zookeeper_source(config);
+  const Result<bool> is_staged = is_import_staged(config, disk);
+  if (!source || !is_staged) {
+    return source ? is_staged.error() : source.error();
+  }
+  if (source->fingerprint.has_changed_since(record.source)) {
+    return refusal(
+        "holds ZooKeeper data (version-2) that has changed since it was imported. To start from it, run "
+        "quorate import --replace; to keep Quorate's data instead, move version-2 away");
+  }
+  if (*is_staged && (record.copy.voters.empty() != config.cluster.is_alone() || record.copy.server != config.node)) {
+    return refusal("was imported with another myid or other server lines: restore them, or run quorate import again");
+  }
+  if (!*is_staged && (!record.decree.chosen || (config.cluster.is_alone() && !has_identity(config, disk)))) {
+    return refusal("has lost the data that was imported into it: run quorate import --replace");
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Result<std::string> import_zookeeper_data(const Config& config, storage::Disk& disk, const ImportOptions& options) {
+  Result<migrate::Source> source = open_zookeeper_source(config);
+  if (!source) {
+    return std::unexpected(source.error());
+  }
+  if (source->is_empty()) {
+    return failure(ErrorCode::not_found, fmt::format("{}/version-2 holds no ZooKeeper snapshot or log: check dataDir "
+                                                     "and dataLogDir. A server without data needs no import",
+                                                     config.data_directory));
+  }
+  return Importer(config, disk, options, std::move(*source)).run();
+}
+
+bool needs_import(const Config& config, storage::Disk& disk) {
+  return !has_identity(config, disk) &&
+         !disk.exists(config.data_directory + "/" + migrate::record_name).value_or(true) &&
+         (holds_zookeepers_data(disk, config.data_directory + "/version-2") ||
+          holds_zookeepers_data(disk, config.log_directory + "/version-2"));
+}
+
+std::optional<Error> refuse_import_state(const Config& config, storage::Disk& disk) {
+  if (needs_import(config, disk) && !config.imports_zookeeper_data) {
+    const bool is_in_data = holds_zookeepers_data(disk, config.data_directory + "/version-2");
+    return Error{
+        ErrorCode::invalid,
+        fmt::format("{} holds ZooKeeper data (version-2): stop ZooKeeper and run quorate import --config FILE, "
+                    "or set importZooKeeperData=true",
+                    is_in_data ? config.data_directory : config.log_directory)};
+  }
+  if (!disk.exists(config.data_directory + "/" + migrate::record_name).value_or(false)) {
+    return std::nullopt;  // Opening the directory reports what keeps it from being read.
+  }
+  const auto record = migrate::read_record(disk, config.data_directory);
+  if (!record) {
+    return record.error();
+  }
+  return *record ? refuse_record(config, disk, **record) : std::nullopt;
+}
+
+Result<bool> is_import_staged(const Config& config, storage::Disk& disk) {
+  return disk.exists(config.data_directory + staging_name + imported_snapshot);
+}
+
+Result<storage::DataDirectory> open_for_import(const Config& config, storage::Disk& disk,
+                                               const migrate::ImportRecord& record) {
+  const storage::Identity fresh{.node = record.copy.server,
+                                .incarnation_high = record.incarnation.high,
+                                .incarnation_low = record.incarnation.low};
+  Result<storage::DataDirectory> directory = storage::DataDirectory::open(disk, import_paths(config), fresh);
+  if (!directory) {
+    return directory;
+  }
+  if (directory->identity().incarnation_high != fresh.incarnation_high) {
+    return failure(ErrorCode::refused,
+                   config.data_directory + " holds other Quorate data beside an import: run quorate import --replace");
+  }
+  const auto clock = static_cast<std::uint64_t>(std::max<std::int64_t>(raw(net::wall_now()), 1));
+  if (const Result<void> begun = directory->begin_start(0, config.cluster.is_alone() ? 0 : clock); !begun) {
+    return std::unexpected(begun.error());
+  }
+  return directory;
+}
+
+// The snapshot leaves the staging directory last, so a crash repeats the steps before.
+Result<void> conclude_import(storage::DataDirectory& directory, const migrate::ImportRecord& record) {
+  storage::Disk& disk = directory.disk();
+  const std::string& data = directory.paths().data;
+  Result<void> done;
+  if (record.is_origin()) {
+    done = directory.join_cluster(record.copy.cluster.high, record.copy.cluster.low);
+    done = done ? disk.rename(data + staging_name + imported_snapshot, data + imported_snapshot) : done;
+    done = done ? disk.sync_directory(directory.snapshot_directory()) : done;
+  }
+  return done ? remove_staging(disk, data) : done;
+}
+
+}  // namespace quorate::server

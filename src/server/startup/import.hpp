@@ -1,0 +1,51 @@
+#pragma once
+
+// Imports ZooKeeper's data into the data directory that holds it (docs/internals/import.md).
+//
+// The converted snapshot is written to a staging directory, and the file `imported` then makes the import count. The
+// snapshot stays there until it is known whether the cluster starts from it; a standalone server knows that at once.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "base/result.hpp"
+#include "migrate/record.hpp"
+#include "server/config/config.hpp"
+#include "storage/data_directory.hpp"
+#include "storage/disk.hpp"
+
+namespace quorate::server {
+
+struct ImportOptions {
+  bool is_dry_run = false;
+  bool replaces = false;  // Quorate data that is already there is set aside.
+  bool accepts_loss = false;
+  bool ignores_digest = false;
+  bool trusts_server_lines = false;  // The voters that /zookeeper/config names are ignored.
+  std::function<void(const std::string&)> progress;
+  std::function<void(const std::string&)> warn;
+};
+
+// Returns a summary of several lines. It can be repeated after any failure or crash. Errors: corrupt for damage in
+// ZooKeeper's files; refused if the directory holds other Quorate data; not_found if there is nothing to import; busy;
+// io.
+Result<std::string> import_zookeeper_data(const Config& config, storage::Disk& disk, const ImportOptions& options);
+
+// Why a server must not start in this directory, as far as ZooKeeper's data and the import are concerned.
+[[nodiscard]] std::optional<Error> refuse_import_state(const Config& config, storage::Disk& disk);
+
+// Whether the directory holds ZooKeeper's data and none of Quorate's.
+[[nodiscard]] bool needs_import(const Config& config, storage::Disk& disk);
+// Whether an imported snapshot is still in the staging directory.
+Result<bool> is_import_staged(const Config& config, storage::Disk& disk);
+
+// Opens or creates the data directory of a staged import, and begins a start in it.
+Result<storage::DataDirectory> open_for_import(const Config& config, storage::Disk& disk,
+                                               const migrate::ImportRecord& record);
+// Carries out the durable decision in `record`: the staged snapshot becomes the first one of a cluster with this server
+// as its only voter, or it is discarded.
+Result<void> conclude_import(storage::DataDirectory& directory, const migrate::ImportRecord& record);
+
+}  // namespace quorate::server

@@ -1,0 +1,160 @@
+#include "server/startup/import_stage.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <ranges>
+#include <string>
+#include <utility>
+
+#include "migrate/agreement.hpp"
+#include "net/clock.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/true_random.hpp"
+#include "server/startup/founding_lane.hpp"
+#include "server/startup/import.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+std::unexpected<StartFailure> import_failed(const Error& error) {
+  const ExitCode code = error.code == ErrorCode::corrupt ? ExitCode::damaged_data : ExitCode::data_directory;
+  return std::unexpected(StartFailure{.code = code, .message = "import: " + error.message});
+}
+
+Result<void> import_at_start(const Config& config, storage::Disk& disk) {
+  const auto say = [](const std::string& line) { log_info("import: " + line); };
+  ImportOptions options;
+  options.progress = say;
+  options.warn = [](const std::string& line) { log_warning("import: " + line); };
+  const Result<std::string> summary = import_zookeeper_data(config, disk, options);
+  if (!summary) {
+    return std::unexpected(summary.error());
+  }
+  for (const auto piece : *summary | std::views::split('\n')) {
+    if (const std::string line(piece.begin(), piece.end()); !line.empty() && !line.starts_with("next:")) {
+      say(line);
+    }
+  }
+  return {};
+}
+
+// Logs the state of the comparison when it changes, and every 30 s.
+class VerdictLines {
+ public:
+  void tell(const migrate::Verdict& verdict, MonoTime now) {
+    constexpr std::int64_t repeat_ms = 30'000;
+    if (verdict.reason.empty() || (verdict.reason == said_ && now < repeat_)) {
+      return;
+    }
+    said_ = verdict.reason;
+    repeat_ = after_ms(now, repeat_ms);
+    verdict.kind == migrate::Verdict::Kind::refuse ? log_error("import refused: " + said_)
+                                                   : log_info("import: " + said_);
+  }
+
+ private:
+  std::string said_;
+  MonoTime repeat_{};
+};
+
+// Returns when `record` holds the decision, durably.
+Started<void> agree_on_origin(const Config& config, storage::DataDirectory& directory, migrate::ImportRecord& record,
+                              FoundingLane& lane) {
+  std::vector<NodeId> peers;
+  for (const wire::ServerLine& line : config.cluster.servers) {
+    if (node_id(line.id) != config.node) {
+      peers.push_back(node_id(line.id));
+    }
+  }
+  migrate::Agreement agreement(record, std::move(peers), Prng(true_random()));
+  VerdictLines lines;
+  std::vector<PeerPort::FoundingReceived> received;
+  while (!record.decree.chosen) {
+    if (!lane.wait(received)) {
+      return std::unexpected(
+          StartFailure{.code = ExitCode::stopped, .message = "stopped before the imported data was compared"});
+    }
+    const MonoTime now = net::monotonic_now();
+    for (const auto& [from, message] : received) {
+      agreement.receive(from, message, now);
+    }
+    const migrate::Agreement::Output output = agreement.turn(now);
+    if (const std::optional<std::string>& objection = agreement.objection()) {
+      return import_failed(
+          {ErrorCode::refused, *objection + ". The other servers chose data that this server cannot follow. Stop all "
+                                            "servers, check their dataDir, and run quorate import --replace on each"});
+    }
+    if (output.must_persist) {
+      record = agreement.record();
+      if (const Result<void> written = migrate::write_record(directory.disk(), config.data_directory, record);
+          !written) {
+        return import_failed(written.error());
+      }
+    }
+    lane.send(output.send);
+    lines.tell(agreement.verdict(), now);
+  }
+  return {};
+}
+
+std::optional<migrate::ImportRecord> import_record_of(const storage::DataDirectory& directory) {
+  return migrate::read_record(directory.disk(), directory.paths().data).value_or(std::nullopt);
+}
+
+}  // namespace
+
+Started<void> finish_import(const Config& config, storage::Disk& disk, std::vector<net::Listener>& listeners,
+                            Signals* signals, Doorkeeper* door) {
+  if (config.imports_zookeeper_data && needs_import(config, disk)) {
+    if (const Result<void> imported = import_at_start(config, disk); !imported) {
+      return import_failed(imported.error());
+    }
+  }
+  if (!disk.exists(config.data_directory + "/" + migrate::record_name).value_or(false)) {
+    return {};
+  }
+  auto record = migrate::read_record(disk, config.data_directory);
+  const Result<bool> is_staged = is_import_staged(config, disk);
+  if (!record || !is_staged) {
+    return import_failed(record ? is_staged.error() : record.error());
+  }
+  if (!*record || !*is_staged) {
+    return {};
+  }
+  Result<storage::DataDirectory> directory = open_for_import(config, disk, **record);
+  if (!directory) {
+    return import_failed(directory.error());
+  }
+  if (!(*record)->decree.chosen) {
+    FoundingLane lane(config, directory->identity(), std::move(listeners), signals, door);
+    if (Started<void> agreed = agree_on_origin(config, *directory, **record, lane); !agreed) {
+      return agreed;
+    }
+    listeners = lane.take_listeners();
+  }
+  log_info(fmt::format("import: the cluster starts from the data of {}; {}",
+                       migrate::describe((*record)->origin().value_or(migrate::Copy{})),
+                       (*record)->is_origin() ? "clients are served once a majority of the voters has it"
+                                              : "this server resyncs from the leader"));
+  const Result<void> concluded = conclude_import(*directory, **record);
+  return concluded ? Started<void>{} : import_failed(concluded.error());
+}
+
+bool is_import_origin(const storage::DataDirectory& directory) {
+  const std::optional<migrate::ImportRecord> record = import_record_of(directory);
+  return record && record->is_origin() && record->incarnation.high == directory.identity().incarnation_high;
+}
+
+std::size_t voters_needed(const Config& config, const storage::DataDirectory& directory) {
+  const std::optional<migrate::ImportRecord> record = import_record_of(directory);
+  const std::optional<migrate::Copy> origin = record ? record->origin() : std::nullopt;
+  const paxos::ClusterId own{.high = directory.identity().cluster_high, .low = directory.identity().cluster_low};
+  if (!origin || origin->cluster != own) {
+    return 0;
+  }
+  const auto listed = std::ranges::count(config.cluster.servers, false, &wire::ServerLine::observer);
+  return std::min(origin->voters.size(), static_cast<std::size_t>(listed)) / 2 + 1;
+}
+
+}  // namespace quorate::server

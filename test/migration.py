@@ -1,0 +1,385 @@
+#!/usr/bin/python3
+"""`quorate import` and `quorate export` (docs/migration.md), with files that ZooKeeper wrote and with ZooKeeper itself.
+
+The cases whose names begin with "zookeeper" start JVMs; --only files and --only cluster select the others.
+"""
+
+import hashlib
+import json
+import logging
+import re
+import shutil
+import struct
+import subprocess
+import tarfile
+import threading
+import zlib
+
+from kazoo.client import KazooClient, KazooState
+
+from harness import cases, protocol, servers, waiting
+from harness.cases import check, same
+from harness.cluster import Cluster, role, synced
+from harness.programs import Programs
+from harness.protocol import buffer, integer, long
+
+SAMPLES = servers.ROOT / "test/testdata/zookeeper"
+EXPECTED = json.loads((SAMPLES / "3.8-samples.json").read_text())
+JARS = ":".join(f"/usr/share/java/{name}.jar"
+                for name in ("curator-client", "curator-framework", "curator-recipes", "slf4j-nop"))
+TIMEOUT_MS = 600_000
+# No container, TTL znode or session ends while a case looks at it.
+SETTINGS = {"znode.container.checkIntervalMs": "3600000", "maxSessionTimeout": str(TIMEOUT_MS), "preAllocSize": "1024"}
+UNUSABLE, DAMAGED = 3, 21  # docs/exit-codes.md
+
+
+def run(options, *words, code=0):
+    done = subprocess.run([options.quorate, *map(str, words)], capture_output=True, text=True, timeout=300)
+    same(done.returncode, code, f"exit code of {words}: {done.stdout}{done.stderr}")
+    return done.stdout + done.stderr
+
+
+def imported(options, server, *flags, code=0):
+    server.config_path.write_text("".join(f"{key}={value}\n" for key, value in server.settings.items()))
+    return run(options, "import", "--config", server.config_path, *flags, code=code)
+
+
+def says(text, *phrases):
+    check(all(phrase in text for phrase in phrases), f"not all of {phrases} in: {text}")
+
+
+def logs(server, phrase):
+    waiting.until(lambda: phrase in server.log_tail(1000), 60, f"{phrase!r} in the log of port {server.port}")
+
+
+def refuses_to_start(server, code, *phrases):
+    same(server.launch().process.wait(120), code, f"exit code of serve: {server.log_tail()}")
+    says(server.log_tail(), *phrases)
+
+
+def contents(folder):
+    return {str(path.relative_to(folder)): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+
+
+def derived_password(session):
+    """zookeeper-files.md 5.8"""
+    seed, password = session ^ 0xB3415C00 ^ 0x5DEECE66D, b""
+    for _ in range(4):
+        seed = (seed * 0x5DEECE66D + 0xB) % 2**48
+        password += struct.pack("<I", seed >> 16)
+    return password
+
+
+def listing(client):
+    """Path, data, ACL and stat of every znode, sorted."""
+    client.auth("digest", "super:secret")
+    rows, pending = [], ["/"]
+    while pending:
+        batch, pending = pending[:100], pending[100:]
+        for path in batch:
+            client.send(4, protocol.path_and_flag(path, False))
+            client.send(6, buffer(path))
+            client.send(8, protocol.path_and_flag(path, False))
+        for path in batch:
+            (data, stat), (acl, _), (names,) = (client.receive_reply(opcode).body for opcode in (4, 6, 8))
+            rows.append([path, None if data is None else data.hex(), [list(entry) for entry in acl], list(stat)])
+            pending += [f"{path.rstrip('/')}/{name}" for name in names]
+    return sorted(rows)
+
+
+def with_sample(options, name, settings=None):
+    server = servers.tested(options, {**SETTINGS, **(settings or {})})
+    shutil.copytree(options.samples / name / "version-2", server.data / "version-2")
+    return server
+
+
+def sample(options, name):
+    expected = EXPECTED[name]
+    server = with_sample(options, name)
+    report = imported(options, server)
+    says(report, "znodes: {} ({} ephemeral, {} container, {} TTL)".format(expected["znodes"], *expected["kinds"]),
+         f"last zxid: {expected['lastZxid']} ", f"sessions: {len(expected['sessions'])}\n", "digest: matches")
+    is_blemished = name in ("torn-tail", "corrupt-newest-snapshot", "fuzzy-missing-acl", "ensemble-member")
+    same("warning:" in report, is_blemished, f"a warning in {report}")
+    # The digest covers what clients do not see: stored counters, TTLs and the kinds of znodes.
+    run(options, "export", server.data, server.home / "out")
+    (snapshot,) = (server.home / "out/version-2").iterdir()
+    same(int.from_bytes(snapshot.read_bytes()[-21:-13], "big"), expected["treeDigest"], "the digest of an export")
+    server.start()
+    last = int(expected["lastZxid"], 16)
+    for session in (int(text, 16) for text in expected["sessions"]):
+        client = protocol.opened(server.port, TIMEOUT_MS, session=session, password=derived_password(session),
+                                 last_zxid=last)
+        same(client.session.id, session, "a resumed session")
+        client.close()
+    client = protocol.opened(server.port)
+    check(client.session.password != derived_password(client.session.id), "a new password can be derived")
+    same(hashlib.sha256(json.dumps(listing(client)).encode()).hexdigest(), expected["listingSha256"], "the tree")
+    check(client.create("/new").zxid >> 32 > last >> 32, "a zxid is not above ZooKeeper's epochs")
+    same(contents(server.data / "version-2"), contents(options.samples / name / "version-2"), "ZooKeeper's files")
+    server.destroy()
+
+
+def life_cycle(options):
+    server = with_sample(options, "plain")
+    server.settings["dataLogDir"] = str(server.home / "logs")
+    says(imported(options, server, code=UNUSABLE), "wrong directory")
+    log_files = server.home / "logs/version-2"
+    log_files.mkdir(parents=True)
+    for path in server.data.glob("version-2/log.*"):
+        path.rename(log_files / path.name)
+    refuses_to_start(server, UNUSABLE, "quorate import")
+    says(imported(options, server, "--dry-run"), "znodes: 351", "nothing was written")
+    same([path.name for path in server.data.iterdir()], ["version-2"], "the directory after a dry run")
+    server.settings["importZooKeeperData"] = "true"
+    same(protocol.opened(server.start().port).create("/since").error, 0, "a create")
+    says(imported(options, server, code=UNUSABLE), "quorate.lock")
+    server.kill()
+    says(imported(options, server), "already been imported")
+    same(protocol.opened(server.start().port).exists("/since").error, 0, "a write after the import")
+    server.stop()
+    shutil.copy(options.samples / "torn-tail/version-2/log.15f", log_files)
+    refuses_to_start(server, UNUSABLE, "has changed since it was imported")
+    says(imported(options, server, code=1), "--replace")
+    says(imported(options, server, "--replace"), "replaced-1")
+    run(options, "verify", server.data / "replaced-1", "--log-dir", server.home / "logs/replaced-1")
+    for folder in (log_files, server.data / "version-2"):
+        shutil.rmtree(folder)
+    (snapshot,) = server.data.glob("snapshots/*")
+    snapshot.rename(server.home / "snapshot")
+    refuses_to_start(server, DAMAGED, "damaged")
+    (server.home / "snapshot").rename(snapshot)
+    client = protocol.opened(server.start().port)
+    same((client.exists("/acl").error, client.exists("/since").error), (0, -101), "the second import")
+    server.destroy()
+
+
+def interrupted(options):
+    """The import is ended by SIGXFSZ in the middle of a file, and then just before its last step."""
+    server = with_sample(options, "fuzzy")
+    imported(options, server, "--dry-run")
+    done = subprocess.run(["prlimit", "--fsize=20000", "--core=0", options.quorate, "import", server.config_path],
+                          capture_output=True, timeout=300)
+    check(done.returncode != 0, "the import was not interrupted")
+    refuses_to_start(server, UNUSABLE, "quorate import")
+    says(imported(options, server), "znodes: 2249")
+    (snapshot,) = server.data.glob("snapshots/*")
+    (server.data / "import-staging/snapshots").mkdir(parents=True)
+    snapshot.rename(server.data / "import-staging/snapshots" / snapshot.name)
+    same(protocol.opened(server.start().port).exists("/acl").error, 0, "an imported znode")
+    check(not (server.data / "import-staging").exists(), "the staging directory is left")
+    server.destroy()
+
+
+def damage(options):
+    server = with_sample(options, "fuzzy")
+    (server.data / "version-2/log.b60").unlink()
+    says(imported(options, server, code=DAMAGED), "log.d5c: offset 0", "after 0xb5f, up to at least 0x", "be lost")
+    refuses_to_start(server, UNUSABLE, "quorate import")
+    says(imported(options, server, "--accept-loss"), "last zxid: 0xb5f")
+    server.destroy()
+
+
+def write_copy(member, writes, epoch=1, clock=0):
+    """An ensemble member's files in the form of ZooKeeper 3.4, with the znodes /w1 to /w`writes`."""
+    shutil.rmtree(member.data / "version-2", ignore_errors=True)
+    (member.data / "version-2").mkdir()
+    log = b"ZKLG" + integer(2) + long(0)
+    for number in range(1, writes + 1):
+        payload = long(7) + integer(number) + long(epoch << 32 | number) + long(clock + number) + integer(1)
+        payload += buffer(f"/w{number}") + buffer(b"") + protocol.acl_list(protocol.OPEN_ACL) + b"\0" + integer(number)
+        log += long(zlib.adler32(payload)) + buffer(payload) + b"B"
+    (member.data / f"version-2/log.{epoch << 32 | 1:x}").write_bytes(log)
+    for name in ("currentEpoch", "acceptedEpoch"):
+        (member.data / "version-2" / name).write_text(str(epoch))
+
+
+def importing_cluster(options, count=3, **more):
+    settings = {**SETTINGS, "importZooKeeperData": "true", "snapshot.trust.empty": "true"}
+    options.cluster = Cluster(options, count, settings, **more)
+    return options.cluster
+
+
+def writes_at(member):
+    member.wait_until_serving()
+    return sum(name.startswith("w") for name in synced(member).children("/").body[0])
+
+
+def majority(options):
+    """Neither an observer nor an empty server with --found makes a majority. Late servers follow, or refuse."""
+    cluster = importing_cluster(options, 4, observers=(4,))
+    one, two, three, observer = cluster
+    for member, writes in ((one, 5), (observer, 6)):
+        write_copy(member, writes)
+        member.launch()
+    command = three.command()
+    three.command = lambda: [*command, "--found"]
+    logs(one, "server 4 does not count")
+    three.launch()
+    logs(three, "--found is refused: another listed server has imported")
+    same([role(member) for member in cluster], [None] * 4, "the roles without a majority")
+    write_copy(two, 7)
+    two.launch()
+    same([writes_at(member) for member in cluster], [7] * 4, "the writes at each server")
+    for copy, phrase in (({"clock": 1}, "not from the same ensemble"), ({"epoch": 2}, "ZooKeeper has run since")):
+        three.kill()
+        cluster.wipe(three)
+        write_copy(three, 8, **copy)
+        refuses_to_start(three, UNUSABLE, phrase)
+    write_copy(three, 8)  # It logged a write that no majority had.
+    imported(options, three, "--replace")
+    same(writes_at(three.launch()), 7, "the writes at a late server")
+    cluster.destroy()
+
+
+def foreign(options):
+    """Also: the server with the chosen copy serves nobody while it is the only voter."""
+    cluster = importing_cluster(options)
+    one, two, three = cluster
+    write_copy(one, 5)
+    write_copy(two, 9, clock=1)
+    write_copy(three, 4)
+    for member in (one.launch(), two.launch()):
+        logs(member, "not from the same ensemble")
+    two.kill()
+    # Server 3 takes part in the decision, but cannot store a log.
+    three.wrapper = ("prlimit", "--fsize=100000", "--core=0")
+    three.launch()
+    waiting.until(lambda: "serving after" in one.log_tail(1000), 60, "server 1 leads")
+    check(not one.answers_handshakes(), "a single voter serves clients")
+    three.kill()
+    three.wrapper = ()
+    three.launch()
+    same([writes_at(one), writes_at(three)], [5, 5], "the writes")
+    cluster.destroy()
+
+
+def round_trip(options):
+    """From Quorate to ZooKeeper, which writes more and is killed, and back."""
+    first = with_sample(options, "plain", {"importZooKeeperData": "true"}).start()
+    for session in (int(text, 16) for text in EXPECTED["plain"]["sessions"]):
+        protocol.opened(first.port, TIMEOUT_MS, session=session, password=derived_password(session)).close()
+    client = protocol.opened(first.port, TIMEOUT_MS)
+    for path, flags in (("/native", 0), ("/native/s", 2), ("/native/e", 1)):
+        same(client.create(path, b"x", flags).error, 0, f"create {path}")
+    before = listing(client)
+    says(run(options, "export", first.data, first.home / "out", code=UNUSABLE), "quorate.lock")
+    first.kill()
+    says(run(options, "export", first.data, first.data, code=1), "not empty")
+    run(options, "export", first.data, first.home / "out")
+    providers = {f"authProvider.{name}": f"org.apache.zookeeper.server.auth.{name}AuthenticationProvider"
+                 for name in ("SASL", "X509")}
+    settings = {**SETTINGS, **providers, "snapshot.compression.method": "gz", "snapCount": "10"}
+    zookeeper = servers.ZooKeeper(settings, first.home / "out").launch()
+    waiting.until(lambda: role(zookeeper), 120, "ZooKeeper serves")
+    client = protocol.opened(zookeeper.port, TIMEOUT_MS)
+    same(listing(client), before, "ZooKeeper's tree")
+    same(client.create("/native/s", b"", 2).body, ("/native/s0000000002",), "the next sequential name")
+    for number in range(30):
+        acl = [(31, "sasl", f"user{number}"), (1, "x509", f"CN=host{number}")]
+        same(client.create(f"/guarded{number}", b"", 0, acl).error, 0, "a create with sasl and x509 entries")
+    says(zookeeper.four_letter_word("mntr").decode(), "zk_digest_mismatches_count\t0")
+    before = listing(client)
+    zookeeper.kill()
+    second = servers.tested(options, SETTINGS, zookeeper.data)
+    says(imported(options, second), "digest: matches")
+    resumed = protocol.opened(second.start().port, session=client.session.id, password=client.session.password)
+    same(listing(resumed), before, "the tree after the round trip")
+    for server in (second, zookeeper, first):
+        server.destroy()
+
+
+def write_until_closed(member, acknowledged):
+    try:
+        client = protocol.opened(member.port, TIMEOUT_MS)
+        for _ in range(20_000):
+            for _ in range(4):
+                client.send(1, protocol.create_body("/load/n", b"x" * 100, flags=2))
+            for _ in range(4):
+                acknowledged.extend(client.receive_reply(1).body)
+    except (OSError, protocol.Closed, protocol.Timeout):
+        pass
+
+
+def import_or_resync(options, member):
+    """A follower may be killed while its snapshot is ahead of its own log; docs/migration.md says what to do then."""
+    try:
+        return re.search(r"last zxid: (\w+)", imported(options, member))[1]
+    except cases.Failure as failure:
+        check(re.search("but the logs end at|the logs do not contain its last", str(failure)), str(failure))
+        (member.data / "version-2").rename(member.home / "version-2")
+        return "none"
+
+
+def live(options):
+    """Three ZooKeeper servers are killed under load while kazoo and Curator hold locks."""
+    cluster = options.cluster = Cluster(options, 3, {**SETTINGS, "snapCount": "400", "syncLimit": "30"})
+    ensemble = [servers.ZooKeeper(member.settings, member.data) for member in cluster]
+    for zookeeper, member in zip(ensemble, cluster):
+        zookeeper.port = member.port
+        zookeeper.launch()
+    with Programs(cluster.hosts()) as programs:
+        classes = programs.folder()
+        subprocess.run(["javac", "-J-XX:TieredStopAtLevel=1", "-cp", JARS, "-d", classes,
+                        servers.ROOT / "test/scenarios/Migrant.java"], check=True)
+        waiting.until(lambda: all(map(role, ensemble)), 120, "the ensemble serves")
+        curator = programs.start("java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", f"{classes}:{JARS}",
+                                 "Migrant", cluster.hosts(), "/curator")
+        kazoo = KazooClient(cluster.hosts(), timeout=TIMEOUT_MS / 10_000,
+                            connection_retry={"max_tries": -1, "max_delay": 0.2})
+        states = []
+        kazoo.add_listener(states.append)
+        kazoo.start(120)
+        programs.callback(kazoo.stop)
+        kazoo.create("/load")
+        lock = kazoo.Lock("/kazoo")
+        check(lock.acquire(timeout=120), "kazoo has no lock")
+        holders = {"/kazoo": kazoo.client_id[0], "/curator": int(curator.line("holds ", 120))}
+        acknowledged = []
+        writers = [threading.Thread(target=write_until_closed, args=(each, acknowledged)) for each in cluster]
+        for writer in writers:
+            writer.start()
+        waiting.until(lambda: len(acknowledged) > 1500, 120, "ZooKeeper takes writes")
+        for zookeeper in ensemble:
+            zookeeper.kill()
+        for writer in writers:
+            writer.join()
+        zxids = [import_or_resync(options, member) for member in cluster]
+        cluster.start()
+        for member in cluster:
+            client = synced(member)
+            missing = set(acknowledged) - {f"/load/{name}" for name in client.children("/load").body[0]}
+            same(missing, set(), f"acknowledged writes that server {member.number} lacks")
+        waiting.until(lambda: states[-2:] == [KazooState.SUSPENDED, KazooState.CONNECTED], 120, "kazoo reconnects")
+        same((KazooState.LOST in states, kazoo.client_id[0]), (False, holders["/kazoo"]), "kazoo's session")
+        same(int(curator.line("RECONNECTED ", 120)), holders["/curator"], "Curator's session")
+        for path, session in holders.items():
+            owners = [client.exists(f"{path}/{name}").body[0].ephemeral_owner for name in client.children(path).body[0]]
+            same(owners, [session], f"the holders of {path}")
+        lock.release()
+        curator.finish()
+        check(not any(line.startswith("LOST") for line in curator.lines()), curator.said())
+        same([synced(member).children(path).body[0] for path in holders], [[], []], "the locks after their release")
+    cluster.destroy()
+    return "last zxids " + ", ".join(zxids)
+
+
+def main():
+    options = servers.arguments(__doc__).parse_args()
+    logging.getLogger("kazoo").setLevel(logging.ERROR)
+    report = cases.Report(options.only)
+    with servers.quick_disk() as options.samples:
+        with tarfile.open(SAMPLES / "3.8-samples.tar.xz") as archive:
+            archive.extractall(options.samples)
+        for name in EXPECTED:
+            report.run(f"files: sample {name}", sample, options, name)
+        for case in (life_cycle, interrupted, damage):
+            report.run(f"files: {case.__name__}", case, options)
+        report.run("zookeeper: round_trip", round_trip, options)
+        for name, case in (("cluster: majority", majority), ("cluster: foreign", foreign), ("zookeeper: live", live)):
+            report.run(name, case, options, before_failure=lambda: options.cluster.log_tails())
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()
