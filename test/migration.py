@@ -364,6 +364,47 @@ def live(options):
     return "last zxids " + ", ".join(zxids)
 
 
+def reconfigured(options):
+    """ZooKeeper has removed a server by reconfig, and has rewritten its configuration to name a dynamic file."""
+    cluster = options.cluster = Cluster(options, 3, {**SETTINGS, "reconfigEnabled": "true", "skipACL": "yes"})
+    ensemble = {}
+    for member in cluster:
+        zookeeper = ensemble[member] = servers.ZooKeeper(member.settings, member.data)
+        for other in cluster:
+            zookeeper.settings[f"server.{other.number}"] += f";127.0.0.1:{other.port}"
+        del zookeeper.settings["clientPort"], zookeeper.settings["clientPortAddress"]
+        zookeeper.port = member.port
+        zookeeper.launch()
+    waiting.until(lambda: all(map(role, ensemble.values())), 120, "the ensemble serves")
+    leader, removed, follower = sorted(cluster, key=lambda member: role(ensemble[member]) != "leader")
+    client = protocol.opened(leader.port)
+    same(client.call(16, buffer(None) + buffer(str(removed.number)) + buffer(None) + long(-1)).error, 0, "reconfig")
+    same(client.create("/w1").error, 0, "a create")
+    waiting.until(lambda: synced(follower).exists("/w1").error == 0, 120, "the follower has applied the reconfig")
+    for zookeeper in ensemble.values():
+        zookeeper.kill()
+    for member in (leader, follower):
+        config = ensemble[member].config_path
+        says(config.read_text(), "dynamicConfigFile=")
+        says(run(options, "import", "--config", config), "2 of the 2 voters")
+        member.command = lambda config=config, binary=member.binary: [binary, "serve", "--config", config]
+        member.launch()
+    same([writes_at(leader), writes_at(follower)], [1, 1], "the writes")
+    members = re.findall(rb"server\.(\d)", synced(leader).get("/zookeeper/config").body[0])
+    same(set(map(int, members)), {leader.number, follower.number}, "the members")
+    cluster.destroy()
+
+
+def first_format(options):
+    """A staged import of a one-voter ensemble, with version 1 of the file `imported`, keeps opening."""
+    (member,) = importing_cluster(options, 1)
+    member.settings["standaloneEnabled"] = "false"
+    with tarfile.open(SAMPLES / "imported-1.tar.gz") as archive:
+        archive.extractall(member.data)
+    same(writes_at(member.launch()), 3, "the writes")
+    member.destroy()
+
+
 def main():
     options = servers.arguments(__doc__).parse_args()
     logging.getLogger("kazoo").setLevel(logging.ERROR)
@@ -373,10 +414,11 @@ def main():
             archive.extractall(options.samples)
         for name in EXPECTED:
             report.run(f"files: sample {name}", sample, options, name)
-        for case in (life_cycle, interrupted, damage):
+        for case in (life_cycle, interrupted, damage, first_format):
             report.run(f"files: {case.__name__}", case, options)
         report.run("zookeeper: round_trip", round_trip, options)
-        for name, case in (("cluster: majority", majority), ("cluster: foreign", foreign), ("zookeeper: live", live)):
+        for name, case in (("cluster: majority", majority), ("cluster: foreign", foreign), ("zookeeper: live", live),
+                           ("zookeeper: reconfigured", reconfigured)):
             report.run(name, case, options, before_failure=lambda: options.cluster.log_tails())
     report.finish()
 
