@@ -43,7 +43,7 @@ list(TRANSFORM QUORATE_ALONE APPEND .cpp)
 
 # These tests spend their time in their own code, and take many times as long without optimization.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" OR QUORATE_SANITIZE)
-  set(busy_tests paxos/decree_search_test raft/testing/cluster raft/reference_test)
+  set(busy_tests raft/testing/cluster raft/reference_test)
   list(TRANSFORM busy_tests REPLACE ".+" "${CMAKE_SOURCE_DIR}/src/\\0.cpp")
   set_source_files_properties(${busy_tests} PROPERTIES COMPILE_OPTIONS -O1 SKIP_PRECOMPILE_HEADERS ON)
 endif()
