@@ -2,6 +2,9 @@
 set(lab_protocols
   # Consensus
   raft
+  paxos
+  multi_paxos
+  zab
 
   # Membership, transactions, replication and locks
 )

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "cli/lab/catalog.hpp"
+#include "cli/lab/explore.hpp"
 #include "cli/lab/run.hpp"
 #include "lab/protocols.hpp"
 #include "server/process/exit_codes.hpp"
@@ -67,6 +68,15 @@ void add_lab_run(CLI::App& parent, int& exit_code) {
   });
 }
 
+void add_lab_explore(CLI::App& parent, int& exit_code) {
+  CLI::App* command = parent.add_subcommand("explore", "Check every state of Basic Paxos with three servers");
+  const auto ballots = std::make_shared<unsigned>(2);
+  command->add_option("--ballots", *ballots, "The ballots of each of the two proposers, 1 or 2; default 2")
+      ->type_name("N")
+      ->check(CLI::Range(1, 2).description(""));
+  command->callback([ballots, &exit_code] { exit_code = explore_paxos(*ballots) ? 0 : 1; });
+}
+
 }  // namespace
 
 void add_lab(CLI::App& app, int& exit_code) {
@@ -80,6 +90,7 @@ void add_lab(CLI::App& app, int& exit_code) {
       [is_json] { std::fputs((*is_json ? list_lab_protocols_as_json() : list_lab_protocols()).c_str(), stdout); });
 
   add_lab_run(*lab, exit_code);
+  add_lab_explore(*lab, exit_code);
 
   CLI::App* explain = lab->add_subcommand("explain", "Say what a protocol promises and what it does not");
   const auto name = std::make_shared<std::string>();
