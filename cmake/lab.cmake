@@ -7,6 +7,13 @@ set(lab_protocols
   zab
 
   # Membership, transactions, replication and locks
+  gossip
+  two_phase_commit
+  tcc
+  reliable_message
+  best_effort
+  primary_backup
+  redlock
 )
 
 # Sets `variable` to the C++ initializers of a table of BuiltInFile. `name` is a regular expression for the end of a path.

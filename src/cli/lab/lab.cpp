@@ -8,7 +8,9 @@
 
 #include "cli/lab/catalog.hpp"
 #include "cli/lab/explore.hpp"
+#include "cli/lab/history.hpp"
 #include "cli/lab/run.hpp"
+#include "cli/lab/spread.hpp"
 #include "lab/protocols.hpp"
 #include "server/process/exit_codes.hpp"
 
@@ -77,6 +79,33 @@ void add_lab_explore(CLI::App& parent, int& exit_code) {
   command->callback([ballots, &exit_code] { exit_code = explore_paxos(*ballots) ? 0 : 1; });
 }
 
+void add_lab_spread(CLI::App& parent, int& exit_code) {
+  CLI::App* command = parent.add_subcommand(
+      "spread", "Draw how many periods gossip needs to spread a write. Exit 1: more than its bound allows");
+  const auto options = std::make_shared<LabSpreadOptions>();
+  command->add_option("--servers", options->servers, "The number of members, 2 to 512; default 64")->type_name("N");
+  command->add_option("--seeds", options->seeds, "One run for each seed; default 1..100")->type_name("A..B");
+  command->add_option("--loss", options->loss, "Lose this share of the messages, such as 0.1")->type_name("P");
+  command->callback([options, &exit_code] {
+    const Result<bool> is_within = show_lab_spread(*options);
+    exit_code = !is_within ? report_lab_error(is_within.error()) : *is_within ? 0 : 1;
+  });
+}
+
+void add_lab_history(CLI::App& parent, int& exit_code) {
+  CLI::App* command =
+      parent.add_subcommand("history", "Say whether a client history is linearizable, sequential or causal");
+  const auto name = std::make_shared<std::string>();
+  command->add_option("history", *name, "A built-in history or a file; without one, list the built-in histories");
+  command->callback([name, &exit_code] {
+    if (const Result<std::string> text = name->empty() ? list_lab_histories() : explain_lab_history(*name)) {
+      std::fputs(text->c_str(), stdout);
+    } else {
+      exit_code = report_lab_error(text.error());
+    }
+  });
+}
+
 }  // namespace
 
 void add_lab(CLI::App& app, int& exit_code) {
@@ -91,6 +120,8 @@ void add_lab(CLI::App& app, int& exit_code) {
 
   add_lab_run(*lab, exit_code);
   add_lab_explore(*lab, exit_code);
+  add_lab_spread(*lab, exit_code);
+  add_lab_history(*lab, exit_code);
 
   CLI::App* explain = lab->add_subcommand("explain", "Say what a protocol promises and what it does not");
   const auto name = std::make_shared<std::string>();

@@ -1,0 +1,16 @@
+#pragma once
+
+// quorate lab history: which consistency models allow a client history.
+
+#include <string>
+
+#include "base/result.hpp"
+
+namespace quorate::cli {
+
+// A table of the built-in histories and the models that allow them.
+[[nodiscard]] std::string list_lab_histories();
+// The verdicts on a built-in history or a file, with their reasons. Fails if there is neither, or on a syntax error.
+[[nodiscard]] Result<std::string> explain_lab_history(const std::string& name_or_file);
+
+}  // namespace quorate::cli

@@ -1,0 +1,143 @@
+#pragma once
+
+// RedLock, the lock on N independent stores that Redis documents, beside a lock with fencing tokens. Under the lock, a
+// client reads a counter from a resource, works for a while, and writes the counter plus one.
+
+#include <map>
+#include <optional>
+#include <set>
+#include <variant>
+
+#include "lab/framework/node.hpp"
+
+namespace quorate::lab::redlock {
+
+// Every message belongs to one attempt to hold the lock.
+struct About {
+  std::uint64_t owner = 0;  // A random value that identifies the attempt.
+  std::uint64_t token = 0;  // The fencing token; RedLock has none.
+  void describe(Fields& fields) const { fields.add("owner", fmt::format("{:x}", owner)).add("token", token); }
+};
+struct Lock : About {
+  static constexpr std::string_view type = "lock";
+};
+struct Granted : About {
+  static constexpr std::string_view type = "granted";
+};
+struct Taken : About {
+  static constexpr std::string_view type = "taken";
+};
+struct Unlock : About {
+  static constexpr std::string_view type = "unlock";
+};
+struct Read : About {
+  static constexpr std::string_view type = "read";
+};
+struct Value : About {
+  static constexpr std::string_view type = "value";
+  std::uint64_t counter = 0;
+};
+struct Write : About {
+  static constexpr std::string_view type = "write";
+  std::uint64_t counter = 0;
+};
+struct Written : About {
+  static constexpr std::string_view type = "written";
+};
+struct Refused : About {
+  static constexpr std::string_view type = "refused";
+};
+using Message = std::variant<Lock, Granted, Taken, Unlock, Read, Value, Write, Written, Refused>;
+
+struct Options {
+  Id stores = 0;  // They are the nodes 1 to `stores`.
+  Id resource = 0;
+  Time ttl = 0;
+  Time work = 0;
+  bool is_fenced = false;
+  std::string variant;
+};
+
+struct Lease {
+  std::uint64_t owner = 0;
+  Time expires = 0;  // By the store's clock.
+  std::uint64_t token = 0;
+};
+
+// A store of RedLock keeps its lease in memory. The fenced lock's only store stands for a replicated service such as
+// Quorate: its lease is durable, and each one has a greater token than the one before.
+class Store final : public TypedNode<Message> {
+ public:
+  Store(World& world, Id id, const Options& options, Lease& disk, bool has_restarted)
+      : TypedNode(world, id),
+        options_(options),
+        lease_(options.is_fenced ? disk : memory_),
+        is_waiting_(has_restarted) {}
+
+  void start() override;
+  void on_message(Id from, const Message& message) override;
+  void on_timer(std::string_view /*name*/, std::uint64_t /*key*/) override { is_waiting_ = false; }
+  void describe(NodeState& state) const override;
+
+ private:
+  void handle(Id from, const Message& message);
+  [[nodiscard]] bool is_locked() const { return lease_.owner != 0 && now() < lease_.expires; }
+
+  const Options& options_;
+  Lease memory_;
+  Lease& lease_;
+  bool is_waiting_;
+};
+
+class Client final : public TypedNode<Message> {
+ public:
+  Client(World& world, Id id, const Options& options) : TypedNode(world, id), options_(options) {}
+
+  void on_request(const Request& request) override;
+  void on_message(Id from, const Message& message) override;
+  void on_timer(std::string_view name, std::uint64_t key) override;
+  void describe(NodeState& state) const override;
+
+  [[nodiscard]] bool is_idle() const { return stage_ == Stage::idle; }
+  // What the client believes.
+  [[nodiscard]] bool is_holder() const { return stage_ >= Stage::reading; }
+
+ private:
+  enum class Stage : std::uint8_t { idle, waiting, locking, reading, working, writing };
+
+  void begin_attempt();
+  void end_attempt();
+  void call_resource();
+  void unlock();
+  void finish(bool is_ok, std::string_view result);
+  [[nodiscard]] const std::string& name() const { return world().name(id()); }
+
+  const Options& options_;
+  Stage stage_ = Stage::idle;
+  std::uint64_t request_ = 0;
+  About attempt_;
+  Time began_ = 0;
+  Time valid_until_ = 0;
+  std::map<Id, bool> answers_;  // Whether each store granted the lock.
+  std::uint64_t counter_ = 0;
+};
+
+// The resource's durable state.
+struct Register {
+  std::uint64_t counter = 0;
+  std::uint64_t highest_token = 0;
+  std::set<std::uint64_t> writers;  // The owner values of the writes that it accepted.
+};
+
+class Resource final : public TypedNode<Message> {
+ public:
+  Resource(World& world, Id id, Register& disk) : TypedNode(world, id), disk_(disk) {}
+
+  void on_message(Id from, const Message& message) override;
+  void describe(NodeState& state) const override;
+
+ private:
+  Register& disk_;
+};
+
+}  // namespace quorate::lab::redlock
