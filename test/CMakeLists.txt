@@ -54,6 +54,7 @@ quorate_process_test(rescue rescue 240)
 quorate_process_test(migration migration 600)
 quorate_process_test(bench_smoke bench 240)
 quorate_process_test(landings landings 120)
+quorate_process_test(lab lab 400)
 
 # The client library as it is installed, against Quorate and against ZooKeeper.
 quorate_process_test(client client 400 --tests $<TARGET_FILE:client_live_test>)
@@ -74,7 +75,7 @@ if(TARGET quorate)
 endif()
 
 # The quick tier (./check) runs these. They need kazoo and a C compiler, but neither a JVM nor ZooKeeper's C library.
-set(quick commands golden golden_cluster deviations landings backups leader_dies members reconfig startup up simulate upgrade cluster)
+set(quick lab commands golden golden_cluster deviations landings backups leader_dies members reconfig startup up simulate upgrade cluster)
 foreach(label IN LISTS quick)
   set_property(TEST process_${label} APPEND PROPERTY LABELS quick)
 endforeach()

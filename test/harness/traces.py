@@ -1,0 +1,33 @@
+"""Reads the traces of `quorate lab run` and `quorate sim`, and checks what docs/internals/formats/trace.md promises."""
+
+import json
+
+from harness.cases import check, same
+
+
+def parse(text):
+    """Returns the events, after checking the rules that a player relies on."""
+    events = [json.loads(line) for line in text.splitlines()]
+    same((events[0]["event"], events[0]["version"]), ("plan", 1), "the first line")
+    for key in ("us", "step"):
+        values = [event[key] for event in events]
+        check(values == sorted(values), f"{key} goes backwards")
+    sent = {}
+    for event in events:
+        if event["event"] == "send":
+            check(event["id"] not in sent, f"an id is used twice: {event}")
+            check(event["type"] and isinstance(event["fields"], dict), event)
+            sent[event["id"]] = (event["server"], event["to"], event["message"])
+        elif event["event"] == "receive":
+            same(sent.get(event["id"]), (event["from"], event["server"], event["message"]), f"the send of {event}")
+        elif event["event"] == "lost" and "id" in event:
+            same(sent.get(event["id"]), (event["server"], event["to"], event["message"]), f"the send of {event}")
+        elif event["event"] == "state":
+            check(event["state"]["status"] in ("up", "down", "paused"), event)
+    check(sent, "no message was sent")
+    return events
+
+
+def last_states(events):
+    """The final state of each node, by its id."""
+    return dict(sorted({event["server"]: event["state"] for event in events if event["event"] == "state"}.items()))

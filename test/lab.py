@@ -1,0 +1,254 @@
+#!/usr/bin/python3
+"""`quorate lab`: every protocol that it lists, every command in docs/lab/, the fault flags, and bad input."""
+
+import argparse
+import concurrent.futures
+import functools
+import glob
+import json
+import os
+import re
+import shlex
+import subprocess
+import tempfile
+
+from harness import cases, traces
+from harness.cases import check, same
+
+ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+# Arguments of `quorate lab`, and what the message has to name.
+REFUSED = [
+    ("run rafts", "rafts"),
+    ("explain rafts", "rafts"),
+    ("run raft --scenario nothing", "election"),
+    ("run raft --scenario .", "cannot read"),
+    ("run raft --variant nothing", "nothing"),
+    ("run raft --seed 1x", "--seed"),
+    ("run raft --seed 1 --seeds 1..2", "--seeds"),
+    ("run raft --seeds 2..1", "--seeds"),
+    ("run raft --servers 0", "--servers"),
+    ("run raft --servers 1000", "1000"),
+    ("run raft --set nothing=1", "nothing"),
+    ("run raft --set election=60ms", "heartbeat"),
+    ("run raft --loss 2", "2"),
+    ("run raft --partition 1,2", "--partition"),
+    ("run raft --partition 1/2@3s..2s", "--partition"),
+    ("run raft --crash 1@soon", "--crash"),
+    ("run raft --crash 9@1s", "9"),
+    ("run raft --seeds 1..2 --trace trace.jsonl", "--trace"),
+    ("run raft --scenario election --trace missing/trace.jsonl", "missing/trace.jsonl"),
+    ("run raft --scenario replication/figure_8 --seed 2", "replication/figure_8"),
+]
+# Scenario files, and what the message has to name.
+BAD_SCENARIOS = [
+    (b"", "mine.txt"),
+    (b"\xff\x00\xfe", "mine.txt"),
+    (b"protocol raft\nrun 1s\njump 1\n", "line 3"),
+    (b"protocol raft\nrun soon\n", "line 2"),
+    (b"protocol raft\nrun 1s\ncrash 9\n", "line 3"),
+    (b"protocol raft\nrun 1s\nservers 3\n", "line 3"),
+    (b"protocol zab\nrun 1s\n", "zab"),
+]
+
+
+class Lab:
+    """Runs `quorate lab` in a folder of its own."""
+
+    def __init__(self, binary, folder):
+        self.binary = binary
+        self.folder = folder
+
+    def run(self, *arguments, codes=(0,)):
+        done = subprocess.run([self.binary, "lab", *arguments], cwd=self.folder, capture_output=True, text=True,
+                              errors="replace", timeout=240, check=False)
+        return self.checked(done, codes)
+
+    @functools.cache
+    def run_once(self, *arguments):
+        """For commands that both the docs and a case run."""
+        return self.run(*arguments, codes=(0, 1))
+
+    @staticmethod
+    def checked(done, codes):
+        check(done.returncode in codes, f"{shlex.join(done.args)}: exit {done.returncode}\n{done.stdout}{done.stderr}")
+        return done
+
+    def result(self, *arguments, codes=(0,)):
+        return json.loads(self.run("run", *arguments, "--json", codes=codes).stdout)
+
+    def write(self, name, content):
+        with open(os.path.join(self.folder, name), "wb") as file:
+            file.write(content)
+
+    def trace(self, name, *arguments):
+        output = self.run("run", *arguments, "--trace", name).stdout
+        with open(os.path.join(self.folder, name)) as file:
+            return output, file.read()
+
+
+def each(function, items):
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        return list(pool.map(function, items))
+
+
+def replay_of(output):
+    found = re.search(r"^Replay: quorate lab (.*)$", output, re.MULTILINE)
+    check(found, f"no replay command in {output}")
+    return shlex.split(found[1])
+
+
+def scenarios(lab, protocol):
+    def play(name):
+        done = lab.run_once("run", protocol["name"], "--scenario", name)
+        check("The run went as the scenario expects." in done.stdout, f"{name}: {done.stdout}")
+        same(done.returncode, 0 if "All invariants held." in done.stdout else 1, f"the exit code of {name}")
+
+    check(protocol["scenarios"], "no scenarios")
+    each(play, protocol["scenarios"])
+    explained = lab.run("explain", protocol["name"]).stdout
+    for name in ["What it promises", "What it does not promise", *protocol["scenarios"], *protocol["variants"]]:
+        check(name in explained, f"explain does not mention {name}")
+
+
+def seeds(lab, protocol):
+    def play(span):
+        result = lab.result(protocol["name"], "--seeds", span)
+        same((result["seeds"], result["violations"]), (10, []), span)
+        check(result["facts"]["messages"] > 0, result)
+
+    each(play, ["1..10", "11..20"])
+
+
+def repeats(lab, protocol):
+    name = protocol["name"]
+    first, second = each(lambda file: lab.trace(file, name, "--seed", "7", "--duration", "2s"), ["a.jsonl", "b.jsonl"])
+    check(first == second, "the same seed gave another story or trace")
+    events = traces.parse(first[1])
+    same((events[0]["protocol"], events[0]["seed"]), (name, 7), "the plan")
+    result = lab.result(name, "--seed", "7", "--duration", "2s", "--save", "saved.txt")
+    same(traces.last_states(events), {node["id"]: node["state"] for node in result["nodes"]}, "the last states")
+    same(lab.result(name, "--scenario", "saved.txt")["nodes"], result["nodes"], "the saved run")
+    check(lab.result(name, "--seed", "8", "--duration", "2s")["facts"] != result["facts"], "the seed has no effect")
+
+
+def variants(lab, protocol):
+    def catch(variant):
+        found = lab.checked(lab.run_once("run", protocol["name"], "--variant", variant, "--seeds", "1..1000"), (1,))
+        violation = re.search(r"^VIOLATED (\S+) at .*$", found.stdout, re.MULTILINE)
+        check(violation and violation[1] in protocol["invariants"], found.stdout)
+        replayed = lab.run(*replay_of(found.stdout), codes=(1,)).stdout
+        check(violation[0] in replayed, f"{violation[0]} is not in the replay: {replayed}")
+
+    each(catch, protocol["variants"])
+
+
+def commands_of(text):
+    """Yields each command of a page with its allowed exit codes, and the lines that it must print."""
+    def codes(command):
+        return (1,) if command.endswith("# exit 1") else (0,)
+
+    blocks = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+    for language, block in blocks.findall(text):
+        if language == "console":
+            for part in re.split(r"^\$ ", block, flags=re.MULTILINE)[1:]:
+                command, *shown = part.splitlines()
+                yield command, codes(command), [line.strip() for line in shown if line.strip() not in ("", "...")]
+        elif language == "sh":
+            yield from ((line, codes(line), []) for line in block.splitlines() if line.startswith("quorate "))
+    for command in re.findall(r"`(quorate\s+lab\s[^`]*)`", blocks.sub("", text)):
+        if not re.search(r"\s[A-Z]+\b", command):
+            yield command, (0, 1), []
+
+
+def page(lab, path):
+    def play(item):
+        command, codes, shown = item
+        words = shlex.split(command, comments=True)
+        same(words[:2], ["quorate", "lab"], "the command")
+        output = lab.checked(lab.run_once(*words[2:]), codes).stdout
+        check("EXPECTATION FAILED" not in output, f"{command}: {output}")
+        lines = iter(output.splitlines())
+        for line in shown:
+            check(any(line in real for real in lines), f"{command} does not print, in this order: {line}\n{output}")
+
+    with open(path) as file:
+        text = file.read()
+    # A block that follows "`NAME.txt`:" is a file that the page's commands read.
+    for name, content in re.findall(r"`([\w-]+\.txt)`:\n\n```\w*\n(.*?)^```$", text, re.MULTILINE | re.DOTALL):
+        lab.write(name, content.encode())
+    check(each(play, commands_of(text)), "the page has no commands")
+
+
+def scripts(lab, raft):
+    check("replication/figure_8" in raft["scripts"], raft["scripts"])
+    for name in ["replication/figure_8", *raft["scripts"][::10]]:
+        output = lab.run("run", "raft", "--scenario", name, codes=(0, 1)).stdout
+        check("The run went as the script expects." in output, f"{name}: {output}")
+
+
+def fault_flags(lab):
+    def trace(*flags):
+        return traces.parse(lab.trace("flags.jsonl", "raft", *flags)[1])
+
+    facts = lab.result("raft", "--loss", "0.2")["facts"]
+    check(0.15 < facts["lost"] / facts["messages"] < 0.25 and facts["commits"] > 0, facts)
+    same(lab.result("raft", "--faults", "none")["facts"]["lost"], 0, "messages lost without faults")
+
+    events = trace("--partition", "1,2/3,4,5@2s..6s")
+    crossings = [event["us"] for event in events
+                 if event["event"] == "receive" and (event["from"] <= 2) != (event["server"] <= 2)]
+    same([us for us in crossings if 2_000_000 < us < 6_000_000], [], "messages that crossed the partition")
+    check(crossings[0] < 2_000_000 and crossings[-1] > 6_000_000, "the partition lasted too long")
+    same(len({state["commit"] for state in traces.last_states(events).values()}), 1, "commit indexes at the end")
+
+    events = trace("--crash", "1@3s")
+    same([(event["server"], event["us"]) for event in events if event["event"] == "crash"], [(1, 3_000_000)], "crashes")
+    same([state["status"] for state in traces.last_states(events).values()], ["down"] + 4 * ["up"], "the servers")
+    same([node["state"]["status"] for node in lab.result("raft", "--servers", "3", "--crash", "1@1s..2s")["nodes"]],
+         3 * ["up"], "the servers after a restart")
+
+
+def replay_keeps_the_flags(lab):
+    found = lab.run("run", "raft", "--variant", "ack-before-sync", "--servers", "3", "--set", "batch=2", "--loss",
+                    "0.05", "--faults", "random", "--seeds", "1..1000", codes=(1,)).stdout
+    check(lab.run(*replay_of(found), codes=(1,)).stdout.endswith(found.split("\n", 1)[1]), found)
+
+
+def unmet_expectation(lab):
+    lab.write("mine.txt", b"protocol raft\nrun 2s\nexpect leader term=99\n")
+    output = lab.run("run", "raft", "--scenario", "mine.txt", codes=(1,)).stdout
+    check("EXPECTATION FAILED: line 3" in output, output)
+
+
+def bad_input(lab):
+    for arguments, named in REFUSED:
+        message = lab.run(*arguments.split(), codes=(2,)).stderr
+        check(named in message, f"{arguments}: {message}")
+    for content, named in BAD_SCENARIOS:
+        lab.write("mine.txt", content)
+        message = lab.run("run", "raft", "--scenario", "mine.txt", codes=(2,)).stderr
+        check(named in message, f"{content}: {message}")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--quorate", default=os.path.join(ROOT, "build/release/quorate"))
+    parser.add_argument("--only", help="cases whose names contain this")
+    options = parser.parse_args()
+    report = cases.Report(options.only)
+    with tempfile.TemporaryDirectory() as folder:
+        lab = Lab(os.path.abspath(options.quorate), folder)
+        protocols = {protocol["name"]: protocol for protocol in json.loads(lab.run("list", "--json").stdout)}
+        for name, protocol in protocols.items():
+            for case in (scenarios, seeds, repeats, variants):
+                report.run(f"{case.__name__} of {name}", case, lab, protocol)
+        for path in sorted(glob.glob(os.path.join(ROOT, "docs/lab/*.md"))):
+            report.run(f"page {os.path.basename(path)}", page, lab, path)
+        report.run("scripts of the Raft core", scripts, lab, protocols["raft"])
+        for case in (fault_flags, replay_keeps_the_flags, unmet_expectation, bad_input):
+            report.run("command: " + case.__name__.replace("_", " "), case, lab)
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()
