@@ -412,7 +412,8 @@ TEST(server, a_stop_that_is_asked_for_while_the_log_is_carried_out_ends_the_star
   };
   std::unique_ptr<Loop> loop = start();
   loop->ask_to_stop();
-  EXPECT_EQ(loop->run(), ExitCode::stopped);
+  LoopLink link;
+  EXPECT_EQ(loop->run(link), ExitCode::stopped);
   EXPECT_LT(raw(loop->applied()), writes) << "it stopped on the way";
   loop.reset();
   running.start();
