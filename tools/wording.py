@@ -41,6 +41,7 @@ CHECKED_PAGES = [
     "docs/reads.md",
     "docs/security.md",
     "docs/settings.md",
+    "docs/lab/comparison.md",
     "docs/lab/multi-paxos.md",
     "docs/lab/paxos.md",
     "docs/lab/zab.md",

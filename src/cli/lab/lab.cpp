@@ -7,10 +7,12 @@
 #include <memory>
 
 #include "cli/lab/catalog.hpp"
+#include "cli/lab/compare.hpp"
 #include "cli/lab/explore.hpp"
 #include "cli/lab/history.hpp"
 #include "cli/lab/run.hpp"
 #include "cli/lab/spread.hpp"
+#include "lab/compare/comparison.hpp"
 #include "lab/protocols.hpp"
 #include "server/process/exit_codes.hpp"
 
@@ -70,6 +72,23 @@ void add_lab_run(CLI::App& parent, int& exit_code) {
   });
 }
 
+void add_lab_compare(CLI::App& parent, int& exit_code) {
+  CLI::App* command = parent.add_subcommand("compare", "Run one workload on Raft, Multi-Paxos, Zab and Basic Paxos");
+  const auto options = std::make_shared<LabCompareOptions>();
+  command->add_option("--runs", options->seeds, "Average over the seeds 1 to N, at most 1000; default 5")
+      ->type_name("N")
+      ->check(CLI::Range(1, static_cast<int>(lab::compare::seeds_max)).description(""));
+  command->add_flag("--json", options->is_json, "Print JSON");
+  command
+      ->add_option_function<std::string>(
+          "--svg", [options](const std::string& path) { options->svg = path; }, "Also write plots to this file")
+      ->type_name("FILE");
+  command->callback([options, &exit_code] {
+    const Result<bool> has_held = compare_lab_protocols(*options);
+    exit_code = !has_held ? report_lab_error(has_held.error()) : *has_held ? 0 : 1;
+  });
+}
+
 void add_lab_explore(CLI::App& parent, int& exit_code) {
   CLI::App* command = parent.add_subcommand("explore", "Check every state of Basic Paxos with three servers");
   const auto ballots = std::make_shared<unsigned>(2);
@@ -119,6 +138,7 @@ void add_lab(CLI::App& app, int& exit_code) {
       [is_json] { std::fputs((*is_json ? list_lab_protocols_as_json() : list_lab_protocols()).c_str(), stdout); });
 
   add_lab_run(*lab, exit_code);
+  add_lab_compare(*lab, exit_code);
   add_lab_explore(*lab, exit_code);
   add_lab_spread(*lab, exit_code);
   add_lab_history(*lab, exit_code);

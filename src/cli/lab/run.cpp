@@ -1,12 +1,11 @@
 #include "cli/lab/run.hpp"
 
-#include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <memory>
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "cli/lab/output_file.hpp"
 #include "cli/lab/story.hpp"
 #include "lab/built_in.hpp"
 #include "lab/framework/session.hpp"
@@ -21,37 +20,6 @@ constexpr std::size_t random_story_lines = 24;
 constexpr std::size_t scenario_story_lines = 60;
 
 std::string lab_running;  // The command that repeats the present run, for a failed assertion.
-
-// A file that is created with its first line, so that a run which cannot start overwrites nothing.
-class LabOutputFile {
- public:
-  explicit LabOutputFile(std::string path) : path_(std::move(path)) {}
-
-  void write(std::string_view text) {
-    if (file_ == nullptr && error_ == 0) {
-      file_.reset(std::fopen(path_.c_str(), "wb"));
-    }
-    if (error_ == 0 && (file_ == nullptr || std::fwrite(text.data(), 1, text.size(), file_.get()) != text.size())) {
-      error_ = errno;
-    }
-  }
-  Result<void> close() {
-    if (file_ != nullptr && std::fclose(file_.release()) != 0 && error_ == 0) {
-      error_ = errno;
-    }
-    return error_ == 0 ? Result<void>()
-                       : lab::invalid(fmt::format("cannot write {}: {}", path_, std::strerror(error_)));
-  }
-
- private:
-  struct Close {
-    void operator()(std::FILE* file) const { std::fclose(file); }
-  };
-
-  std::string path_;
-  std::unique_ptr<std::FILE, Close> file_;
-  int error_ = 0;
-};
 
 Result<std::unique_ptr<lab::Session>> play_lab_run(const lab::Protocol& protocol, const lab::Scenario& scenario,
                                                    const LabRunOptions& options, lab::Listeners listeners) {

@@ -51,6 +51,7 @@ bool Recorder::end_request(std::uint64_t id, bool is_ok) {
   }
   Operation& operation = operations_[id - 1];
   operation.has_ended = true;
+  counters_.refusals += is_ok ? 0 : 1;
   if (is_ok && operation.is_read) {
     ++counters_.reads;
   } else if (is_ok) {

@@ -51,8 +51,9 @@ struct Counters {
   std::map<std::string_view, std::uint64_t> by_type;
   std::uint64_t disk_writes = 0;
   std::uint64_t requests = 0;
-  std::uint64_t commits = 0;  // Writes that were acknowledged to their clients.
-  std::uint64_t reads = 0;    // Reads that were answered.
+  std::uint64_t commits = 0;   // Writes that were acknowledged to their clients.
+  std::uint64_t reads = 0;     // Reads that were answered.
+  std::uint64_t refusals = 0;  // Requests that failed.
   std::vector<Time> commit_latencies;
   // From each crash, pause or partition to the first commit of a write that began after it.
   std::vector<Time> recoveries;

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/result.hpp"
+
+namespace quorate::cli {
+
+// A file that is created with its first line, so that a run which cannot start overwrites nothing.
+class LabOutputFile {
+ public:
+  explicit LabOutputFile(std::string path) : path_(std::move(path)) {}
+
+  void write(std::string_view text);
+  // Reports the first error of any write.
+  Result<void> close();
+
+ private:
+  struct Close {
+    void operator()(std::FILE* file) const;
+  };
+
+  std::string path_;
+  std::unique_ptr<std::FILE, Close> file_;
+  int error_ = 0;
+};
+
+}  // namespace quorate::cli

@@ -1,0 +1,199 @@
+#include "lab/compare/comparison.hpp"
+
+#include <algorithm>
+
+#include "lab/compare/experiment.hpp"
+#include "lab/gossip/spread.hpp"
+
+namespace quorate::lab::compare {
+namespace {
+
+// The same timeouts and batches for all. Nobody takes snapshots, so all recover from their logs.
+std::string header_of(const std::string& protocol) {
+  std::string header = fmt::format("protocol {}\nservers {}\n", protocol, servers);
+  if (protocol == "paxos") {
+    return header + "set retry 300ms\n";
+  }
+  header += "set heartbeat 50ms\nset election 300ms\nset batch 64\n";
+  return header + (protocol == "zab" ? "set diff-limit 1000\n" : protocol == "raft" ? "" : "set checkpoint 1000\n");
+}
+
+double in_ms(Time time) {
+  return static_cast<double>(time) / 1000;
+}
+
+// Makes the server with the highest id the leader, as Zab does by itself, and commits a first value.
+void warm_up(Experiment& run, const std::string& protocol) {
+  if (protocol == "raft" || protocol == "multi-paxos") {
+    run.act(fmt::format("timeout {} election", servers));
+  }
+  run.write();
+  run.run(ms(500));
+}
+
+// Adds one seed's share of each mean to `row` and `window`.
+Result<void> measure_costs(Consensus& row, Window& window, std::uint64_t seed, double share) {
+  Experiment run(header_of(row.protocol), seed);
+  warm_up(run, row.protocol);
+  Traffic before = run.traffic();
+  run.run(seconds(1));
+  row.idle_messages_per_second += share * run.traffic().since(before).heartbeats;
+
+  before = run.traffic();
+  for (unsigned count = 0; count < steady_writes; ++count) {
+    row.commit_ms += share * in_ms(run.write()) / steady_writes;
+  }
+  run.run(ms(100));
+  row.messages_per_commit += share * run.traffic().since(before).messages / steady_writes;
+  row.disk_writes_per_commit += share * run.traffic().since(before).disk_writes / steady_writes;
+
+  const std::int64_t last = run.commit_index(servers) + 1;
+  run.write();
+  Id behind = 1;
+  const auto all_have_it = [&] {
+    while (behind <= servers && run.commit_index(behind) >= last) {
+      ++behind;
+    }
+    return behind > servers;
+  };
+  window.ms += share * in_ms(run.run_until(all_have_it, 250));
+
+  run.run(ms(100));
+  run.act(fmt::format("crash {}", run.coordinator()));
+  before = run.traffic();
+  row.failover_ms += share * in_ms(run.write());
+  row.failover_messages += share * run.traffic().since(before).messages;
+  return run.result();
+}
+
+// With exact link delays and disks that take no time, a commit's latency is a whole number of round trips.
+Result<void> measure_round_trips(Consensus& row, std::uint64_t seed, double share) {
+  Experiment run(header_of(row.protocol), seed);
+  run.act("latency 5ms");
+  run.act("disk-latency 1us");
+  warm_up(run, row.protocol);
+  row.round_trips_per_commit += share * in_ms(run.write()) / 10;
+  return run.result();
+}
+
+Result<void> measure_recovery(Consensus& row, std::uint64_t seed, double share) {
+  Experiment run(header_of(row.protocol), seed);
+  warm_up(run, row.protocol);
+  run.act("crash 1");
+  for (unsigned count = 0; count < missed_writes; ++count) {
+    run.write();
+  }
+  run.run(ms(100));
+  const Traffic before = run.traffic();
+  const std::int64_t last = run.commit_index(servers);
+  run.act("restart 1");
+  // Basic Paxos has nobody who notices a lagging server, so that server must ask for each instance.
+  for (std::int64_t instance = run.commit_index(1) + 1; !run.has_leaders() && instance <= last; ++instance) {
+    run.act(fmt::format("ask 1 {}", instance));
+  }
+  run.run_until([&] { return run.commit_index(1) >= last; }, ms(10));
+  row.recovery_messages += share * run.traffic().since(before).messages;
+  row.recovery_bytes += share * run.traffic().since(before).bytes;
+  return run.result();
+}
+
+// Site A has the servers 4 and 5, site B has 2 and 3, and site C has 1.
+constexpr std::array<std::string_view, 3> site_members{"4,5", "2,3", "1"};
+constexpr std::array<Id, 3> site_server{5, 3, 1};
+constexpr std::array<std::array<Time, 3>, 3> site_delay{
+    {{500, ms(20), ms(40)}, {ms(20), 500, ms(30)}, {ms(40), ms(30), 500}}};
+
+// The client's own round trip to the site of the server that takes its write is added to that server's latency.
+double latency_from(Experiment& run, std::size_t site) {
+  run.prefer(site_server[site]);
+  run.run(ms(200));
+  const Id server = run.coordinator();
+  const std::size_t home = server >= 4 ? 0 : server >= 2 ? 1 : 2;
+  return in_ms(run.write() + 2 * site_delay[site][home]);
+}
+
+Result<void> measure_sites(Consensus& row, std::uint64_t seed, double share) {
+  Experiment run(header_of(row.protocol) + (row.protocol == "zab" ? "set finalize 100ms\n" : ""), seed);
+  for (std::size_t from = 0; from < site_members.size(); ++from) {
+    for (std::size_t to = from; to < site_members.size(); ++to) {
+      run.act(
+          fmt::format("latency {} {} {}", format_duration(site_delay[from][to]), site_members[from], site_members[to]));
+    }
+  }
+  warm_up(run, row.protocol);
+  for (std::size_t site = 0; site < site_members.size(); ++site) {
+    row.site_ms[site] += share * latency_from(run, site);
+  }
+  run.act(fmt::format("crash {}", site_members[0]));
+  run.run(ms(200));
+  run.write();
+  for (std::size_t site = 1; site < site_members.size(); ++site) {
+    row.site_ms_after_loss[site] += share * latency_from(run, site);
+  }
+  return run.result();
+}
+
+// For the protocols that measure their window themselves.
+Result<Window> measure_window(const std::string& style, const std::string& header, std::uint64_t seeds) {
+  Window window{.style = style};
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    Experiment run(header, seed);
+    run.run(ms(200));
+    run.act("write 1 x");
+    run.run_until([&] { return run.fact("window_us") >= 0; }, ms(50));
+    if (const Result<void> result = run.result(); !result) {
+      return std::unexpected(result.error());
+    }
+    window.ms += in_ms(run.fact("window_us")) / static_cast<double>(seeds);
+  }
+  return window;
+}
+
+Result<void> add_consensus(Comparison& comparison, const std::string& protocol) {
+  Consensus& row = comparison.consensus.emplace_back(Consensus{.protocol = protocol});
+  Window& window = comparison.windows.emplace_back(Window{.style = protocol});
+  const double share = 1 / static_cast<double>(comparison.seeds);
+  for (std::uint64_t seed = 1; seed <= comparison.seeds; ++seed) {
+    for (const Result<void>& result : {measure_costs(row, window, seed, share), measure_round_trips(row, seed, share),
+                                       measure_recovery(row, seed, share), measure_sites(row, seed, share)}) {
+      if (!result) {
+        return result;
+      }
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<Comparison> measure(std::uint64_t seeds) {
+  Comparison comparison{.seeds = seeds, .consensus = {}, .windows = {}, .gossip = {}};
+  for (const char* protocol : {"raft", "multi-paxos", "zab", "paxos"}) {
+    if (const Result<void> added = add_consensus(comparison, protocol); !added) {
+      return std::unexpected(added.error());
+    }
+  }
+  for (const auto& [style, header] : {std::pair("synchronous backup", "protocol primary-backup\nset mode sync\n"),
+                                      std::pair("asynchronous backup", "protocol primary-backup\nset mode async\n"),
+                                      std::pair("gossip", "protocol gossip\nservers 8\nset period 50ms\n")}) {
+    const Result<Window> window = measure_window(style, header, seeds);
+    if (!window) {
+      return std::unexpected(window.error());
+    }
+    comparison.windows.push_back(*window);
+  }
+  std::ranges::sort(comparison.windows, {}, &Window::ms);
+  for (unsigned members = 8; members <= gossip::members_max; members *= 2) {
+    // Large groups cost more and vary less, so they get fewer seeds.
+    const std::uint64_t last_seed = std::clamp<std::uint64_t>(seeds * 128 / members, 1, seeds);
+    const auto plain = gossip::measure_spread({.members = members, .loss_percent = 0, .last_seed = last_seed});
+    const auto lossy = gossip::measure_spread({.members = members, .loss_percent = 10, .last_seed = last_seed});
+    if (!plain || !lossy) {
+      return std::unexpected(plain ? lossy.error() : plain.error());
+    }
+    comparison.gossip.push_back({members, plain->mean_rounds, lossy->mean_rounds});
+  }
+  return comparison;
+}
+
+}  // namespace quorate::lab::compare

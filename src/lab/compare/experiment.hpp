@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "lab/framework/session.hpp"
+
+namespace quorate::lab::compare {
+
+// What has been sent and written since a run began.
+struct Traffic {
+  double messages = 0;  // Without heartbeats and their replies, which flow whether or not anything happens.
+  double heartbeats = 0;
+  double bytes = 0;  // Without heartbeats too.
+  double disk_writes = 0;
+
+  [[nodiscard]] Traffic since(const Traffic& before) const;
+};
+
+// One run with one client, which treats every protocol alike. After the first error, nothing has an effect any more and
+// result() reports that error.
+class Experiment {
+ public:
+  // `header` is the header of a scenario.
+  Experiment(const std::string& header, std::uint64_t seed);
+
+  void act(const std::string& command);
+  void run(Time duration);
+  // Returns the time that passed. It is an error if the condition does not hold within a minute.
+  Time run_until(const std::function<bool()>& condition, Time resolution);
+  // Writes one value, and waits until it is acknowledged. While there is no leader or it refuses, the client tries
+  // again every millisecond. Returns the time that passed.
+  Time write();
+
+  // The leader; without leaders, the running server with the highest id. 0 if there is none.
+  [[nodiscard]] Id coordinator() const;
+  // From now on, a protocol without leaders gets the writes at this server.
+  void prefer(Id server) { preferred_ = server; }
+  // The index up to which a server knows its log to be committed.
+  [[nodiscard]] std::int64_t commit_index(Id server) const;
+  // A number among Session::facts(); -1 if it is not there.
+  [[nodiscard]] std::int64_t fact(std::string_view key) const;
+  [[nodiscard]] Traffic traffic() const;
+  [[nodiscard]] bool has_leaders() const { return protocol_ != "paxos"; }
+  // Also fails if an invariant was violated.
+  [[nodiscard]] Result<void> result() const;
+
+ private:
+  void note(const Result<void>& outcome);
+
+  std::string protocol_;
+  std::uint64_t seed_;
+  std::unique_ptr<Session> session_;
+  std::optional<Error> error_;
+  Id preferred_ = 0;
+  std::uint64_t writes_ = 0;
+};
+
+}  // namespace quorate::lab::compare
