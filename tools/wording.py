@@ -26,6 +26,8 @@ CHECKED_PAGES = [
     "docs/install.md",
     "docs/lab/2pc.md",
     "docs/lab/best-effort.md",
+    "docs/lab/common-errors.md",
+    "docs/lab/consistency.md",
     "docs/lab/gossip.md",
     "docs/lab/primary-backup.md",
     "docs/lab/redlock.md",
