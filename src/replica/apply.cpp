@@ -125,7 +125,7 @@ void Replica::State::execute(const wire::Command& command, const raft::Entry& en
       execute_resume_session(command, origin);
       break;
     case wire::CommandKind::expire_session:
-      execute_expire_session(command, entry);
+      execute_expire_session(command, entry, origin);
       break;
     case wire::CommandKind::delete_container:
       if (tree.delete_container(context, command.request) == tree::Status::ok) {
@@ -153,6 +153,9 @@ void Replica::State::execute_request(const wire::Command& command, const Origin*
     return;
   }
   if (command.opcode == wire::Opcode::close_session) {
+    if (origin != nullptr && config.audit) {
+      audit_session_end(config.audit, audit_event_of(command.session, command.credentials), tree);
+    }
     // Never refused for session reasons (protocol 3.22).
     tree.close_session(context, command.session);
     post_events();
@@ -166,6 +169,9 @@ void Replica::State::execute_request(const wire::Command& command, const Origin*
   }
   // whatever a session sends after its end has expired with it, on every replica alike.
   const tree::Status status = session == nullptr ? tree::Status::session_expired : execute_operation(command);
+  if (origin != nullptr && session != nullptr && config.audit) {
+    audit_operation(command);
+  }
   if (origin == nullptr && status == tree::Status::ok) {
     stats.newest_foreign_write = applied.index;
   }
@@ -214,6 +220,13 @@ tree::Status Replica::State::execute_operation(const wire::Command& command) {
   return result.status;
 }
 
+// Of the write that was executed last. This server's front has decoded it before, so `request` holds it.
+void Replica::State::audit_operation(const wire::Command& command) {
+  const bool is_multi = std::holds_alternative<wire::MultiRequest>(request);
+  audit_write(config.audit, audit_event_of(command.session, command.credentials), request,
+              is_multi ? std::span(results) : std::span(&result, 1));
+}
+
 void Replica::State::execute_create_session(const wire::Command& command, const Origin* origin) {
   const Result<wire::SessionRequest> wanted = wire::decode_session_request(command.request);
   ensure(wanted.has_value(), "a session request in the log is of this program's making");
@@ -254,7 +267,7 @@ void Replica::State::execute_resume_session(const wire::Command& command, const 
 }
 
 // the entry names the deciding term and is void in any other; a resume before it in the log makes it void too.
-void Replica::State::execute_expire_session(const wire::Command& command, const raft::Entry& entry) {
+void Replica::State::execute_expire_session(const wire::Command& command, const raft::Entry& entry, const Origin* origin) {
   const Result<Term> decided = wire::decode_term(command.request);
   ensure(decided.has_value(), "an expiry in the log is of this program's making");
   const tree::Session* session = tree.sessions().find(command.session);
@@ -270,6 +283,9 @@ void Replica::State::execute_expire_session(const wire::Command& command, const 
   ++stats.sessions_expired;
   stats.last_expired = command.session;
   stats.last_expired_timeout_ms = session->timeout_ms;
+  if (origin != nullptr && config.audit) {
+    audit_session_end(config.audit, {.session = command.session}, tree);
+  }
   tree.close_session(context, command.session);
   post_events();
   end_session(command.session);

@@ -94,6 +94,9 @@ void Replica::State::execute_reconfig(const wire::Command& command, const Origin
   Reconfiguration change;
   const tree::Status status = judge_reconfig(command, change);
   if (status != tree::Status::ok) {
+    if (origin != nullptr) {
+      audit_reconfig(audit_event_of(command.session, command.credentials), status);
+    }
     post_reply(command, status, origin);
     return;
   }
@@ -114,7 +117,7 @@ void Replica::State::execute_reconfig(const wire::Command& command, const Origin
   }
   change_caller.reset();
   if (origin != nullptr) {
-    change_caller = ChangeCaller{.origin = *origin, .xid = command.xid};
+    change_caller = ChangeCaller{.origin = *origin, .xid = command.xid, .who = audit_event_of(command.session, command.credentials)};
   }
 }
 
@@ -189,6 +192,7 @@ void Replica::State::end_change(tree::Status status, ByteView text, const tree::
   if (!caller || caller->origin.front == Origin::nobody) {
     return;
   }
+  audit_reconfig(caller->who, status);
   std::string& bytes = fronts[caller->origin.front].mailbox->bytes;
   const std::size_t offset = bytes.size();
   const wire::ReplyHeader header{.xid = caller->xid, .zxid = context.zxid, .status = status};
@@ -198,6 +202,15 @@ void Replica::State::end_change(tree::Status status, ByteView text, const tree::
     wire::encode_header_only(bytes, header);
   }
   post(caller->origin, MailItem::Kind::reply, offset);
+}
+
+void Replica::State::audit_reconfig(AuditEvent event, tree::Status status) const {
+  if (config.audit) {
+    event.operation = "reconfig";
+    event.znode = tree::members_path;
+    event.result = status == tree::Status::ok ? "success" : "failure";
+    config.audit(event);
+  }
 }
 
 // ---- What the leader does.

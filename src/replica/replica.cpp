@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "replica/common/entry_credentials.hpp"
 #include "base/limits.hpp"
 #include "replica/growth.hpp"
 #include "replica/replica_state.hpp"
@@ -163,9 +164,11 @@ bool Replica::submit(std::uint32_t front, const Submission& submission) {
                         .xid = submission.xid,
                         .opcode = submission.opcode,
                         .request = submission.request};
+  std::vector<tree::Identity> with_schemes;
+  command.credentials = with_scheme_permits(submission, state_->config.acl_schemes, state_->feature_level, with_schemes);
   std::vector<tree::Identity> with_permit;
   if (submission.opcode == wire::Opcode::reconfig && state_->allows_single_voter) {
-    with_permit.assign(submission.credentials.begin(), submission.credentials.end());
+    with_permit.assign(command.credentials.begin(), command.credentials.end());
     with_permit.push_back(single_voter_permit);
     if (wire::credentials_bytes(with_permit) <= limits::credentials_bytes_max) {
       command.credentials = with_permit;

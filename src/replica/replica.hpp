@@ -22,6 +22,7 @@
 #include "base/result.hpp"
 #include "raft/core.hpp"
 #include "raft/types.hpp"
+#include "replica/common/audit.hpp"
 #include "replica/common/mailbox.hpp"
 #include "replica/common/submission.hpp"
 #include "replica/expiry.hpp"
@@ -50,6 +51,9 @@ struct ReplicaConfig {
   std::size_t tree_bytes_max =
       0;  // treeMemoryLimitInMb: what would take Tree::live_bytes() over it is refused; 0: off.
   std::uint64_t memory_bytes = 0;  // Of the machine or the process' group; 0: enough.
+  std::vector<std::string> acl_schemes = {};  // Which of sasl and x509 this server's clients may name in ACLs.
+  // Gets the writes of this start's own clients as they are applied, and the expiries that it decided. May be empty.
+  AuditSink audit = {};
 };
 
 // The state as storage restored it.

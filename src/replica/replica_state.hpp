@@ -152,9 +152,11 @@ struct Replica::State {
   void execute(const wire::Command& command, const raft::Entry& entry, const Origin* origin);
   void execute_request(const wire::Command& command, const Origin* origin);
   tree::Status execute_operation(const wire::Command& command);
+  void audit_operation(const wire::Command& command);
+  void audit_reconfig(AuditEvent event, tree::Status status) const;
   void execute_create_session(const wire::Command& command, const Origin* origin);
   void execute_resume_session(const wire::Command& command, const Origin* origin);
-  void execute_expire_session(const wire::Command& command, const raft::Entry& entry);
+  void execute_expire_session(const wire::Command& command, const raft::Entry& entry, const Origin* origin);
   void execute_raise_level(const wire::Command& command);
   void end_session(SessionId session);
   void post_events();
@@ -189,6 +191,7 @@ struct Replica::State {
   struct ChangeCaller {
     Origin origin;
     std::int32_t xid = 0;
+    AuditEvent who;
   };
   std::optional<ChangeCaller> change_caller;
   // Whom the pending change names as leaving. For the leader alone, and no part of the state: a start from a snapshot

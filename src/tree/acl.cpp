@@ -11,6 +11,7 @@
 #include "base/checksum.hpp"
 #include "base/ensure.hpp"
 #include "tree/address.hpp"
+#include "tree/scheme_ids.hpp"
 
 namespace quorate::tree {
 namespace {
@@ -110,11 +111,9 @@ bool matches(const Identity& acl_identity, const Identity& credential) {
   if (scheme != credential.scheme) {
     return false;
   }
-  if (scheme == "digest" || scheme == "x509") {
+  // Unlike in ZooKeeper, a SASL user named `super` is a user like any other.
+  if (is_authenticated(credential)) {
     return acl_identity.id == credential.id;
-  }
-  if (scheme == "sasl") {
-    return acl_identity.id == credential.id || credential.id == "super";
   }
   if (scheme == "ip") {
     const std::optional<AddressPrefix> prefix = parse_address_prefix(acl_identity.id);
@@ -163,10 +162,15 @@ Status AclTable::normalise(AclView acl, CredentialsView credentials, std::vector
       }
       continue;
     }
-    if (is_null(id) && looks_at_id(scheme)) {
+    const bool is_permitted =
+        needs_permit(scheme) && std::ranges::find(credentials, scheme_permit(scheme)) != credentials.end();
+    if (is_null(id) && (is_permitted || looks_at_id(scheme))) {
       return Status::marshalling_error;
     }
-    if (!is_valid_acl_id(scheme, id)) {
+    const bool is_valid = !is_permitted      ? is_valid_acl_id(scheme, id)
+                          : scheme == "sasl" ? is_principal_name(id)
+                                             : is_distinguished_name(id);
+    if (!is_valid) {
       return Status::invalid_acl;
     }
     into.push_back(entry);

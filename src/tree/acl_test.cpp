@@ -74,7 +74,7 @@ TEST(acl, credentials_match_by_the_rule_of_their_scheme) {
            {{"ip", "::1"}, {"ip", "127.0.0.1"}, false},
            {{"ip", "garbage"}, {"ip", "garbage"}, false},
            {{"sasl", "ann"}, {"sasl", "ann"}, true},
-           {{"sasl", "ann"}, {"sasl", "super"}, true},
+           {{"sasl", "ann"}, {"sasl", "super"}, false},
            {{"sasl", "super"}, {"sasl", "ann"}, false},
            {{"x509", "CN=a"}, {"x509", "CN=a"}, true},
            {{"x509", "CN=a"}, {"x509", "CN=b"}, false},

@@ -15,9 +15,15 @@ inline constexpr std::uint32_t first_feature_level = 1;
 // Servers with id 0 or above 254 may be added to the cluster.
 inline constexpr std::uint32_t extended_ids_level = 2;
 
+// ACL entries may name the schemes sasl and x509 (tree/scheme_ids.hpp).
+inline constexpr std::uint32_t acl_schemes_level = 3;
+
 // The level that a cluster is raised to when all its members read `common`. A raise ends the way back to the previous
-// version, so level 2 is left out by clusters that have no use for it.
-constexpr std::uint32_t level_to_use(std::uint32_t common, bool may_get_extended_ids) {
+// version, so levels 2 and 3 are left out by clusters that have no use for them.
+constexpr std::uint32_t level_to_use(std::uint32_t common, bool may_get_extended_ids, bool has_acl_schemes = false) {
+  if (common == acl_schemes_level && !has_acl_schemes) {
+    common = extended_ids_level;
+  }
   return common == extended_ids_level && !may_get_extended_ids ? first_feature_level : common;
 }
 

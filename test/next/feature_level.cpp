@@ -5,7 +5,7 @@
 namespace quorate::wire {
 
 std::uint32_t known_feature_level() {
-  return extended_ids_level + 1;
+  return acl_schemes_level + 1;
 }
 
 }  // namespace quorate::wire

@@ -23,8 +23,6 @@ namespace {
 constexpr std::size_t connection_credentials_bytes_max = 8U << 10;
 static_assert(connection_credentials_bytes_max <= limits::credentials_bytes_max);
 
-constexpr std::uint32_t sasl_requests_max = 10;  // Of one connection.
-
 }  // namespace
 
 void Front::State::handle_auth(Connection& connection, std::int32_t xid, ByteView body) {
@@ -44,8 +42,9 @@ void Front::State::handle_auth(Connection& connection, std::int32_t xid, ByteVie
     connection.covered_until = 0;  // By a barrier of the former level.
   }
   const bool is_digest = wanted.scheme == "digest" && config.digest_enabled && !is_null(wanted.auth);
-  // The address is a credential from the start.
-  const bool is_known = is_digest || level.has_value() || wanted.scheme == "ip";
+  // The address and the certificate are credentials from the start.
+  const bool is_known = is_digest || level.has_value() || wanted.scheme == "ip" ||
+                        (wanted.scheme == "x509" && connection.credentials.has_scheme("x509"));
   // Clients take -115 for final (gotcha 33), and so it is: the same credentials will not fit the next time either.
   const bool fits = !is_digest || add_digest(connection, wanted.auth);
   const bool is_accepted = is_known && fits;
@@ -78,11 +77,17 @@ void Front::State::wish_for_leader(Connection& connection, std::int32_t xid, Byt
 
 // False: no further credential fits.
 bool Front::State::add_digest(Connection& connection, ByteView secret) {
-  Credentials extended = connection.credentials;
   std::string storage;
   const std::string id = digest_id(as_utf8(secret, storage), config.digest_algorithm);  // Protocol 6.3.
-  extended.add("digest", id);
-  if (!config.super_digest.empty() && id == config.super_digest) {
+  const bool is_super = !config.super_digest.empty() && id == config.super_digest;
+  return add_credential(connection, {.scheme = "digest", .id = id, .is_super = is_super});
+}
+
+// False: it does not fit.
+bool Front::State::add_credential(Connection& connection, const VerifiedIdentity& identity) {
+  Credentials extended = connection.credentials;
+  extended.add(identity.scheme, identity.id);
+  if (identity.is_super) {
     extended.add("super", "");
   }
   const std::size_t bytes = wire::credentials_bytes(extended.view());
@@ -91,7 +96,9 @@ bool Front::State::add_digest(Connection& connection, ByteView secret) {
   }
   connection.credentials = extended;
   connection.credentials_bytes = bytes;
-  credentials_changed(connection);
+  if (connection.phase == Phase::serving) {  // Otherwise its session begins with them.
+    credentials_changed(connection);
+  }
   return true;
 }
 
@@ -103,20 +110,17 @@ void Front::State::credentials_changed(Connection& connection) {
       });
 }
 
-// No SASL here: any token gets a null one back, and the exchange is over (protocol 6.7). Clients that do not see that
-// (kazoo) would ask for ever.
-void Front::State::handle_sasl(Connection& connection, std::int32_t xid, ByteView body) {
-  if (wire::decode_request(wire::Opcode::sasl, body, decode_scratch, request) != tree::Status::ok) {
-    malformed(connection, CloseReason::malformed_request);
-    return;
+bool Front::add_identity(ConnectionRef ref, const VerifiedIdentity& identity) {
+  Connection* connection = state_->find(ref);
+  if (connection == nullptr || connection->phase == Phase::closing) {
+    return false;
   }
-  const std::size_t before = connection.output.bytes().size();
-  wire::encode_sasl_reply(connection.output.bytes(), {.xid = xid}, null_bytes);
-  queued_output(connection, before);
-  if (++connection.sasl_requests == sasl_requests_max) {
-    ++stats.auth_failed;
-    begin_close(connection, CloseReason::auth_failed);
+  const bool fits = state_->add_credential(*connection, identity);
+  if (!fits) {
+    ++state_->stats.auth_failed;
+    state_->begin_close(*connection, CloseReason::too_many_credentials);
   }
+  return fits;
 }
 
 }  // namespace quorate::replica

@@ -25,6 +25,7 @@ enum class CloseReason : std::uint8_t {
   auth_failed,           // Protocol 6.5.
   too_many_credentials,  // More than the entries of a connection may carry.
   not_authenticated,     // enforce.auth.enabled (protocol 2.5 step 4).
+  auth_limit,            // A SASL exchange was too large or too slow, or its address fails too often.
   too_many_watches,      // In a setWatches (S-202).
   slow_reader,           // Its replies and events are not read (S-203).
   large_requests,        // largeRequestMaxBytes (protocol 14.4).
@@ -35,7 +36,7 @@ enum class CloseReason : std::uint8_t {
   degraded,              // The degradation level does not admit it.
   state_replaced,        // By a peer's snapshot: the client looks again at what it watches.
 };
-inline constexpr std::size_t close_reasons = 25;
+inline constexpr std::size_t close_reasons = 26;
 
 // "its session expired": ends the sentence "connection closed: ".
 [[nodiscard]] std::string_view describe(CloseReason reason);

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -132,6 +133,14 @@ struct WatchesBeingSet {
   bool does_not_fit = false;
 };
 
+// How far a connection has come with SASL.
+struct SaslProgress {
+  std::uint32_t requests = 0;
+  std::int32_t xid = 0;              // Of the newest request.
+  bool awaits_answer = false;        // From the shell. Nothing else of the connection is served meanwhile.
+  std::optional<MonoTime> deadline;  // Set while an exchange is under way.
+};
+
 struct Connection {
   // Where a receive ended, and when it was: only kept while waits are limited (protocol 14.3).
   struct Arrival {
@@ -179,7 +188,7 @@ struct Connection {
   std::string session_request;  // Of the create or resume under way.
   Credentials credentials;
   std::size_t credentials_bytes = 0;  // In each entry (wire::credentials_bytes).
-  std::uint32_t sasl_requests = 0;
+  SaslProgress sasl;
   std::unique_ptr<WatchesBeingSet> watches_being_set;
 
   std::int32_t refused_length = 0;  // Of the frame that was too large.

@@ -1,11 +1,13 @@
 // enableEagerACLCheck (protocol 14.9): writes that the ACLs of this server's tree refuse are answered without an entry
 // in the log. A speed-up for who is refused a lot, never a verdict: what passes is judged again when it is applied.
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
 #include <variant>
 
 #include "replica/front/front_state.hpp"
+#include "tree/scheme_ids.hpp"
 
 namespace quorate::replica {
 namespace {
@@ -26,6 +28,9 @@ tree::Status Front::State::judge_early(const Connection& connection) {
     return !znode || tree->allows(znode->acl, wanted, credentials) ? tree::Status::ok : tree::Status::no_auth;
   };
   const auto judge_list = [&](tree::AclView acl) {
+    if (std::ranges::any_of(acl, [](const tree::AclEntry& one) { return tree::needs_permit(one.identity.scheme); })) {
+      return tree::Status::ok;  // The replica knows whether the scheme may be used.
+    }
     return tree::AclTable::normalise(acl, credentials, acl_scratch) == tree::Status::invalid_acl
                ? tree::Status::invalid_acl
                : tree::Status::ok;

@@ -193,9 +193,14 @@ struct Front::State {
   // auth.cpp
   void handle_auth(Connection& connection, std::int32_t xid, ByteView body);
   void wish_for_leader(Connection& connection, std::int32_t xid, ByteView number);
-  void handle_sasl(Connection& connection, std::int32_t xid, ByteView body);
+  bool add_credential(Connection& connection, const VerifiedIdentity& identity);
   bool add_digest(Connection& connection, ByteView secret);
   void credentials_changed(Connection& connection);
+
+  // sasl.cpp
+  void handle_sasl(Connection& connection, std::int32_t xid, ByteView body);
+  void reply_to_sasl(Connection& connection, tree::Status status, ByteView token);
+  void drop_late_sasl_exchanges();
 
   FrontConfig config;
   tree::Tree* tree;
@@ -252,6 +257,8 @@ struct Front::State {
     MonoTime deadline{};
   };
   Ring<Fresh> fresh;  // In the order of their deadlines.
+  Ring<Fresh> sasl_deadlines;
+  std::vector<SaslToken> sasl_tokens;
 
   std::vector<std::uint32_t> touched;
   // Of connections that have closed since: a closeSession that was still unserved, or that nobody waits for the rest.

@@ -180,6 +180,9 @@ bool Front::State::may_go_on(Connection& connection) {
       connection.output.size() > config.outgoing_bytes_pause) {
     return false;
   }
+  if (connection.sasl.awaits_answer) {
+    return false;
+  }
   // What leaves of its output makes it ready again; with nothing waiting it goes on, however much the others have.
   if (queued_bytes > config.queued_bytes_max && !connection.output.empty()) {
     return false;

@@ -1,0 +1,28 @@
+#include "replica/common/entry_credentials.hpp"
+
+#include "tree/scheme_ids.hpp"
+#include "wire/feature_level.hpp"
+
+namespace quorate::replica {
+
+tree::CredentialsView with_scheme_permits(const Submission& write, std::span<const std::string> schemes,
+                                          std::uint32_t feature_level, std::vector<tree::Identity>& storage) {
+  if (schemes.empty() || write.kind != wire::CommandKind::client_request) {
+    return write.credentials;
+  }
+  storage.assign(write.credentials.begin(), write.credentials.end());
+  if (feature_level < wire::acl_schemes_level) {
+    // An older member lets this user pass every sasl entry, and would apply a write that the others refuse.
+    std::erase(storage, tree::Identity{.scheme = "sasl", .id = "super"});
+    return storage;
+  }
+  for (const std::string& scheme : schemes) {
+    // A request that names the scheme contains its name; a needless permit costs a few bytes and nothing else.
+    if (write.opcode != wire::Opcode::set_data && write.request.contains(scheme)) {
+      storage.push_back(tree::scheme_permit(scheme));
+    }
+  }
+  return storage;
+}
+
+}  // namespace quorate::replica
