@@ -8,12 +8,13 @@ set -euo pipefail
 run_packages=(g++ cmake make ninja-build pkg-config ccache
   libfmt-dev libspdlog-dev libcli11-dev libssl-dev libzstd-dev libxxhash-dev libedit-dev
   zlib1g-dev libsnappy-dev
+  libsasl2-dev libsasl2-modules libsasl2-modules-gssapi-mit libkrb5-dev
   nlohmann-json3-dev libgtest-dev libgmock-dev libbenchmark-dev)
 quick_packages=(python3 python3-kazoo python3-cryptography gcc git procps util-linux e2fsprogs)
 strict_packages=(clang-19 clang-tidy-22 clang-format-19 libclang-rt-19-dev lld-19 llvm-19
   flake8 mypy shellcheck zookeeper zookeeper-bin libzookeeper-mt-dev
   default-jdk-headless libcurator-client-java libcurator-framework-java libcurator-recipes-java
-  curl libservlet-api-java prometheus
+  curl libservlet-api-java prometheus krb5-kdc python3-pure-sasl python3-kerberos
   dpkg-dev lintian mount systemd zsh chromium)
 
 case "${1:-run}" in

@@ -283,6 +283,21 @@ Result<JaasFile> parse_jaas(std::string_view text, const JaasProperties& propert
   return JaasParser(text, properties).parse();
 }
 
+JaasProperties environment_properties() {
+  JaasProperties properties;
+  for (const auto& [name, variable] : {std::pair("user.home", "HOME"), std::pair("user.name", "USER")}) {
+    if (const char* value = std::getenv(variable)) {
+      properties.emplace(name, value);
+    }
+  }
+  return properties;
+}
+
+std::string path_of_url(std::string_view path_or_url) {
+  const std::size_t prefix = path_or_url.starts_with("file:///") ? 7 : path_or_url.starts_with("file:") ? 5 : 0;
+  return std::string(path_or_url.substr(prefix));
+}
+
 Result<JaasFile> load_jaas(const std::string& path) {
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rbe"), &std::fclose);
   std::string text(file ? jaas_bytes_max + 1 : 0, '\0');
@@ -294,13 +309,7 @@ Result<JaasFile> load_jaas(const std::string& path) {
     return failure(error == ENOENT ? ErrorCode::not_found : ErrorCode::io,
                    "cannot read the JAAS file " + path + ": " + std::generic_category().message(error));
   }
-  JaasProperties properties;
-  for (const auto& [name, variable] : {std::pair("user.home", "HOME"), std::pair("user.name", "USER")}) {
-    if (const char* value = std::getenv(variable)) {
-      properties.emplace(name, value);
-    }
-  }
-  Result<JaasFile> parsed = parse_jaas(text, properties);
+  Result<JaasFile> parsed = parse_jaas(text, environment_properties());
   if (!parsed) {
     return failure(ErrorCode::invalid, "JAAS file " + path + ", " + parsed.error().message);
   }

@@ -61,7 +61,13 @@ using JaasProperties = std::map<std::string, std::string, std::less<>>;
 // Errors: invalid, with a message such as "line 3: expected ';'".
 [[nodiscard]] Result<JaasFile> parse_jaas(std::string_view text, const JaasProperties& properties = {});
 
-// Reads and parses a file; `user.home` and `user.name` come from the environment. Errors: not_found, io or invalid,
+// `user.home` and `user.name`, from the environment.
+[[nodiscard]] JaasProperties environment_properties();
+
+// Java takes a file: URL wherever it takes the path of a JAAS file or a keytab.
+[[nodiscard]] std::string path_of_url(std::string_view path_or_url);
+
+// Reads and parses a file with environment_properties(). Errors: not_found, io or invalid,
 // with the path in the message.
 [[nodiscard]] Result<JaasFile> load_jaas(const std::string& path);
 

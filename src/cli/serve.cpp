@@ -13,6 +13,7 @@
 #include "server/admin_routes.hpp"
 #include "server/config/config.hpp"
 #include "server/http/admin_server.hpp"
+#include "server/process/audit_log.hpp"
 #include "server/process/exit_codes.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/service_manager.hpp"
@@ -91,6 +92,9 @@ server::ExitCode serve_with(const server::ConfigReading& reading, storage::Disk&
     }
     if (is_first) {
       say_how_to_use(config, (*server)->port());
+      if (config.audit) {
+        config.audit->note_start();
+      }
       server::notify_service_manager("READY=1");
     }
     const server::ExitCode code = (*server)->run();
@@ -108,17 +112,35 @@ server::ExitCode serve_with(const server::ConfigReading& reading, storage::Disk&
   }
 }
 
+// An audit log that cannot be opened is an error of the configuration.
+void open_audit_log(server::ConfigReading& reading, server::LogFormat format) {
+  if (!reading.is_usable() || !reading.config.audit_file) {
+    return;
+  }
+  auto opened = server::AuditLog::open(*reading.config.audit_file, format);
+  if (!opened) {
+    reading.findings.push_back(
+        {.severity = server::Finding::Severity::error, .origin = "audit.file", .text = opened.error().message});
+    return;
+  }
+  reading.config.audit = *std::move(opened);
+}
+
 [[noreturn]] void serve(const ServeArguments& arguments) {
   storage::PosixDisk disk;  // As long as any thread.
   server::Signals signals;  // Before the log's thread, which must not be the one that a signal finds.
-  server::start_logging(level_named(arguments.log_level),
-                        arguments.log_format == "json" ? server::LogFormat::json : server::LogFormat::text);
+  const auto format = arguments.log_format == "json" ? server::LogFormat::json : server::LogFormat::text;
+  server::start_logging(level_named(arguments.log_level), format);
   server::ConfigReading reading = read_configuration(*arguments.config);
   reading.config.cluster.is_told_to_found = arguments.founds;
+  open_audit_log(reading, format);
   log_findings(reading);
   server::ExitCode code = server::ExitCode::invalid_config;
   if (reading.is_usable()) {
     code = serve_with(reading, disk, signals);
+    if (reading.config.audit) {
+      reading.config.audit->note_stop(code == server::ExitCode::stopped);
+    }
     if (code == server::ExitCode::stopped) {
       server::log_info("stopped");
     }

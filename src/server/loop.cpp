@@ -51,6 +51,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                                                            descriptors_a_loop * client_loops(config) +
                                                            http_descriptors(config)}),
       port_(limits_, poller_, front_),
+      sasl_(config.sasl, std::make_shared<FailedLogins>(), front_, [this](Task task) { inbox_.post(std::move(task)); }),
       client_loops_(config_, client_loops(config_), replica_.tree(), limits_,
                     [this](std::uint32_t front, std::unique_ptr<Handover> handover) {
                       inbox_.post([this, front, handover = std::move(handover)] { take(front, *handover); });
@@ -105,7 +106,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                                                                  .worker = *threads_->catch_up,
                                                                  .inbox = inbox_});
   } else {
-    replica_.set_common_level(wire::level_to_use(wire::known_feature_level(), false));
+    replica_.set_common_level(wire::level_to_use(wire::known_feature_level(), false, config_.sasl_scheme || config_.x509_scheme));
   }
 }
 
@@ -141,6 +142,7 @@ void Loop::turn() {
   }
   apply();
   look_after_snapshot();
+  sasl_.forward();
   port_.obey();
   work_left_ = work_left_ || front_.has_ready();
   keep_time();

@@ -20,6 +20,7 @@
 #include "server/clients/client_door.hpp"
 #include "server/clients/client_loops.hpp"
 #include "server/clients/client_port.hpp"
+#include "server/clients/sasl_verifier.hpp"
 #include "server/config/config.hpp"
 #include "server/disk/catch_up_desk.hpp"
 #include "server/disk/log_writer.hpp"
@@ -112,6 +113,7 @@ class Loop {
   replica::Mailbox mail_;
   ClientLimits limits_;
   ClientPort port_;
+  SaslVerifier sasl_;
   ClientLoops client_loops_;
   ClientDoor door_;
 

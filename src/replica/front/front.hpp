@@ -185,8 +185,8 @@ class Front {
   };
   void take_touches(std::vector<Touch>& into);
 
-  // Adds an identity that the shell has verified, before or after the handshake. Submissions must have been cleared.
-  // False: the connection is gone, or is being closed because no further identity fits.
+  // Adds an identity that the shell has verified, before or after the handshake. Submissions must have been cleared,
+  // and after the handshake it needs the tree's lock as serve() does. False: the connection is gone, or is being closed because no further identity fits.
   bool add_identity(ConnectionRef connection, const VerifiedIdentity& identity);
   // The SASL tokens that arrived since the last take. Each gets one answer, at any later time; an exchange that lasts
   // longer than handshake_timeout_ms closes its connection.

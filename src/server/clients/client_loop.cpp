@@ -28,7 +28,13 @@ void move_to(std::vector<T>& into, std::vector<T>& from) {
 }  // namespace
 
 ClientLoop::ClientLoop(const replica::FrontConfig& config, const Surroundings& around)
-    : around_(around), front_(config, around.tree, Prng(true_random())), port_(around.limits, poller_, front_) {
+    : around_(around), front_(config, around.tree, Prng(true_random())), port_(around.limits, poller_, front_),
+      sasl_(around.sasl, around.failed_logins, front_, [this](Task task) {
+        inbox_.post([this, task = std::move(task)]() mutable {
+          const TreeLock::Reading reading(around_.lock);  // A new identity changes the watch table.
+          task();
+        });
+      }) {
   ensure(poller_.add(inbox_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
          "the inbox is watched before anything else");
   if (around_.disconnect_cause != nullptr) {
@@ -133,6 +139,7 @@ void ClientLoop::turn() {
   port_.read(now_);
   serve();
   hand_over();
+  sasl_.forward();
   port_.obey();
   keep_time();
 }

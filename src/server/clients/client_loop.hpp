@@ -22,6 +22,7 @@
 #include "replica/front/front.hpp"
 #include "server/clients/client_port.hpp"
 #include "server/clients/handover.hpp"
+#include "server/clients/sasl_verifier.hpp"
 #include "server/clients/tree_lock.hpp"
 #include "server/process/worker.hpp"
 
@@ -37,6 +38,8 @@ class ClientLoop {
     std::function<void(std::unique_ptr<Handover>)> to_replica;  // Any thread.
     const std::atomic<MonoTime>* flushing_contact = nullptr;    // Needed with leader_contact.
     const DisconnectCause* disconnect_cause = nullptr;
+    std::shared_ptr<const SaslConfig> sasl = nullptr;
+    std::shared_ptr<FailedLogins> failed_logins = nullptr;  // Needed with sasl; shared by all loops.
   };
   ClientLoop(const replica::FrontConfig& config, const Surroundings& around);
   ~ClientLoop();  // Without ceremony: finish() comes before, if the server ends as it should.
@@ -107,6 +110,7 @@ class ClientLoop {
   Inbox inbox_;
   replica::Front front_;
   ClientPort port_;
+  SaslVerifier sasl_;
   std::mutex turn_;
   std::atomic<bool> is_to_pause_{false};  // A mutex alone is not fair: a busy loop would take it again at once.
   std::atomic<std::size_t> clients_{0};

@@ -10,6 +10,7 @@
 #include "base/ensure.hpp"
 #include "base/limits.hpp"
 #include "replica/front/digest.hpp"
+#include "server/config/auth_config.hpp"
 #include "server/config/config_servers.hpp"
 #include "server/config/config_values.hpp"
 #include "server/config/properties.hpp"
@@ -39,6 +40,7 @@ class Reader {
     const std::size_t of_lines = reading_.findings.size();
     read_servers(servers_, values_, input_, reading_);
     cap_findings(of_lines);
+    read_jaas(values_, input_, reading_);
     fill_config();
     list_effective();
     return std::move(reading_);
@@ -93,11 +95,11 @@ class Reader {
     } else if (is_numbered(key, "server")) {
       take_server(key, value, origin);
     } else if (is_numbered(key, "authProvider")) {
-      take_provider(value, origin);
+      auth_lines_.providers.push_back({.text = value, .origin = origin});
     } else if (is_numbered(key, "group") || is_numbered(key, "weight")) {
       take_share(key, value, origin);
     } else if (is_numbered(key, "superUser")) {
-      report(Severity::warning, origin, key + " has no effect: SASL is not supported");
+      auth_lines_.super_users.push_back({.text = value, .origin = origin});
     } else if (is_java_setting(key)) {
       report(Severity::warning, origin, key + " does not apply: it configures ZooKeeper's threads, JVM or libraries");
     } else {
@@ -227,20 +229,6 @@ class Reader {
       return;
     }
     servers_.insert_or_assign(line->id, GivenServer{.line = *line, .origin = origin});
-  }
-
-  // Classes are recognised by their last part (operations 1.9); an unknown one would leave ACLs that nobody can match.
-  void take_provider(const std::string& value, const std::string& origin) {
-    const std::string name = value.substr(value.rfind('.') + 1);
-    if (name == "DigestAuthenticationProvider" || name == "IPAuthenticationProvider") {
-      report(Severity::note, origin, name + " is built in");
-    } else if (name == "SASLAuthenticationProvider" || name == "X509AuthenticationProvider" ||
-               name == "EnsembleAuthenticationProvider" || name == "KeyAuthenticationProvider") {
-      report(Severity::warning, origin, name + " has no effect in this version: it is not supported");
-    } else {
-      report(Severity::error, origin,
-             "the authentication provider \"" + value + "\" is not known; Java classes cannot be loaded");
-    }
   }
 
   void read_dynamic_file() {
@@ -449,24 +437,7 @@ class Reader {
              "TLS between servers is not supported; remove sslQuorum if unencrypted traffic is acceptable on their "
              "network");
     }
-    if (values_.is_true("sessionRequireClientSASLAuth")) {
-      report(Severity::error, values_.origin_of("sessionRequireClientSASLAuth"),
-             "SASL is not supported, so sessionRequireClientSASLAuth would reject every client; remove it");
-    }
-    if (!values_.is_true("enforce.auth.enabled")) {
-      return;
-    }
-    config.enforced_schemes = split_list(values_.text("enforce.auth.schemes"));
-    if (config.enforced_schemes.empty()) {
-      report(Severity::error, values_.origin_of("enforce.auth.enabled"),
-             "enforce.auth.schemes is missing; write digest or ip");
-    }
-    for (const std::string& scheme : config.enforced_schemes) {
-      if (scheme != "digest" && scheme != "ip") {
-        report(Severity::error, values_.origin_of("enforce.auth.schemes"),
-               "there is no provider for the scheme \"" + scheme + "\"; use digest or ip");
-      }
-    }
+    read_auth_config(values_, auth_lines_, reading_);
   }
 
   void fill_four_letter_words() {
@@ -533,6 +504,7 @@ class Reader {
   std::size_t unknown_keys_ = 0;
   bool has_group_ = false;
   GivenServers servers_;
+  AuthLines auth_lines_;
 };
 
 }  // namespace

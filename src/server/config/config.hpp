@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,7 +19,14 @@
 #include "server/config/cluster_config.hpp"
 #include "server/config/settings.hpp"
 
+namespace quorate::auth {
+struct JaasFile;
+}  // namespace quorate::auth
+
 namespace quorate::server {
+
+class AuditLog;
+struct SaslConfig;
 
 // What the server obeys, in its own units. The defaults are those of the settings table without a file.
 struct Config {
@@ -76,6 +84,13 @@ struct Config {
   std::string digest_algorithm = "SHA1";
   bool digest_enabled = true;
   std::vector<std::string> enforced_schemes;
+  std::shared_ptr<const auth::JaasFile> jaas;  // Null without java.security.auth.login.config.
+  std::shared_ptr<const SaslConfig> sasl;      // Null if clients cannot log in with SASL.
+  bool sasl_scheme = false;                    // ACLs may name it.
+  bool x509_scheme = false;
+  bool has_x509_provider = false;         // An authProvider line names it.
+  std::optional<std::string> audit_file;  // Set by audit.enable; empty: standard error.
+  std::shared_ptr<AuditLog> audit;        // The open audit log, or null; not a setting.
   std::vector<std::string> four_letter_words{"srvr"};  // "*": all.
 };
 

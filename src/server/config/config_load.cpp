@@ -5,6 +5,7 @@
 #include <system_error>
 #include <utility>
 
+#include "server/config/auth_config.hpp"
 #include "server/config/config.hpp"
 
 namespace quorate::server {
@@ -45,7 +46,9 @@ ConfigReading load_config(const std::string& path, std::vector<FlagValue> flags)
     }
     input.file_text = std::move(*text);
   }
-  return read_config(input);
+  ConfigReading reading = read_config(input);
+  check_auth(reading);
+  return reading;
 }
 
 }  // namespace quorate::server

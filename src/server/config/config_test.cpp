@@ -295,7 +295,7 @@ TEST(config, warnings_name_line_and_suggestion_and_do_not_stop_the_start) {
       {"skipACL=yes", "ACLs are not checked"},
       {"extendedTypesEnabled=yes", "read as false, as ZooKeeper does"},
       {"secureClientPort=2281", "TLS is not supported: this port is not opened"},
-      {"authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "is not supported"},
+      {"authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "no client can log in with SASL"},
       {"server.1=a:1:2", "only one server line: running standalone"},
       {"4lw.commands.whitelist=ruok, mtnr", "zoo.cfg:3: warning: there is no four-letter word \"mtnr\""},
       {"clientPort=2182", "zoo.cfg:3: warning: clientPort was already set at zoo.cfg:2; the last one wins"},
@@ -403,8 +403,7 @@ TEST(config, a_setting_that_has_no_meaning_here_is_named) {
 
 // Operations 1.8, 1.9: every key has its own line in the table, so that a slip is not taken for a setting.
 TEST(config, what_comes_later_says_so_by_name) {
-  for (const char* line : {"quorum.auth.kerberos.servicePrincipal=x", "kerberos.removeHostFromPrincipal=true",
-                           "security.auth_to_local=x", "quorum.auth.learner.saslLoginContext=x"}) {
+  for (const char* line : {"quorum.auth.kerberos.servicePrincipal=x", "quorum.auth.learner.saslLoginContext=x"}) {
     EXPECT_NE(join(complaints(read_more(line))).find("has no effect in this version: "), std::string::npos) << line;
   }
 }

@@ -4,6 +4,8 @@
 #include <cstdint>
 
 #include "admin/four_letter_words.hpp"
+#include "server/config/auth_config.hpp"
+#include "server/process/audit_log.hpp"
 #include "server/process/process_facts.hpp"
 #include "server/process/true_random.hpp"
 
@@ -76,6 +78,10 @@ replica::ReplicaConfig replica_config(const Config& config, const storage::Ident
                                             .reconfig_enabled = config.reconfig_enabled,
                                             .leases = config.has_leases};
   made.term_start.hash_secret = true_random();
+  made.acl_schemes = acl_schemes(config);
+  if (config.audit) {
+    made.audit = [log = config.audit](const replica::AuditEvent& event) { log->write(event); };
+  }
   made.tick_ms = config.tick_ms;
   made.container_check_ms = config.container_check_ms;
   made.container_never_used_ms = config.container_never_used_ms;
@@ -113,6 +119,8 @@ replica::FrontConfig front_config(const Config& config, std::size_t fronts) {
   made.digest_enabled = config.digest_enabled;
   made.digest_algorithm = config.digest_algorithm;
   made.enforced_schemes = config.enforced_schemes;
+  made.has_sasl = config.sasl != nullptr;
+  made.keeps_failed_sasl_clients = config.sasl && config.sasl->keeps_failed_clients;
   made.throttled_op_wait_ms = config.throttled_op_wait_ms;
   made.large_request_threshold = config.large_request_threshold;
   made.large_request_bytes_max = config.large_request_bytes_max;

@@ -186,7 +186,7 @@ std::string settings_as_markdown() {
       "- `group.N` and `weight.N`: every voter has one vote. A weight other than 1, or more than one group, prevents "
       "startup.\n"
       "- `authProvider.N`: ZooKeeper's own providers are recognised. An unknown provider prevents startup.\n"
-      "- `superUser.N` is not supported.\n\n"
+      "- `superUser.N` names a further SASL identity with all rights.\n\n"
       "## Java settings\n\n"
       "These settings configure ZooKeeper's JVM, threads and libraries. Quorate ignores them with a warning:\n\n";
   for (const std::string_view name : java_settings()) {

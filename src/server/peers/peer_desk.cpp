@@ -259,7 +259,7 @@ std::uint32_t PeerDesk::common_level() const {
   const bool lists_extended = std::ranges::any_of(
       config_.cluster.servers, [](const wire::ServerLine& line) { return is_extended(node_id(line.id)); });
   return wire::level_to_use(
-      level, lists_extended || config_.reconfig_enabled || wire::has_extended_ids(replica_.core().configuration()));
+      level, lists_extended || config_.reconfig_enabled || wire::has_extended_ids(replica_.core().configuration()), config_.sasl_scheme || config_.x509_scheme);
 }
 
 MonoTime PeerDesk::deadline(MonoTime now) const {

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.hpp"
+
+namespace quorate::auth {
+
+// Turns a Kerberos principal into a SASL identity as ZooKeeper does: the first auth_to_local rule that applies gives a
+// short name, and host and realm are appended unless they are to be removed. A principal that no rule applies to keeps
+// its full name, so a user of a foreign realm never becomes the local user of the same name.
+class PrincipalNames {
+ public:
+  struct Removed {
+    bool host = false;
+    bool realm = false;
+  };
+
+  // `rules` is a blank-separated list of DEFAULT and RULE:[n:format](regex)s/from/to/g, where the last two parts are
+  // optional. Errors: invalid, also for Java's extensions of POSIX regular expressions.
+  [[nodiscard]] static Result<PrincipalNames> create(std::string_view rules, Removed removed);
+
+  [[nodiscard]] std::string identity_of(std::string_view principal, std::string_view default_realm) const;
+
+ private:
+  struct Rule;
+  std::vector<std::shared_ptr<const Rule>> rules_;
+  Removed removed_;
+};
+
+}  // namespace quorate::auth

@@ -1,0 +1,120 @@
+#include "server/clients/sasl_verifier.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <fmt/format.h>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "auth/sasl.hpp"
+#include "net/clock.hpp"
+#include "server/config/auth_config.hpp"
+#include "server/process/line_limit.hpp"
+#include "server/process/logging.hpp"
+
+namespace quorate::server {
+
+class SaslVerifier::Checker {
+ public:
+  Checker(std::shared_ptr<const SaslConfig> config, std::shared_ptr<FailedLogins> failures,
+          std::function<void(Task)> to_loop)
+      : config_(std::move(config)), failures_(std::move(failures)), to_loop_(std::move(to_loop)) {}
+
+  // False: too many tokens are waiting.
+  bool post(replica::Front& front, replica::SaslToken token) {
+    if (waiting_ >= waiting_max) {
+      return false;
+    }
+    ++waiting_;
+    worker_.post([this, &front, token = std::move(token)] {
+      replica::SaslAnswer answer = check(token);
+      if (answer.kind != Kind::challenge) {
+        exchanges_.erase(token.connection.slot);
+      }
+      --waiting_;
+      to_loop_([&front, connection = token.connection, answer = std::move(answer)] {
+        front.answer_sasl(connection, answer);
+      });
+    });
+    return true;
+  }
+
+ private:
+  using Kind = replica::SaslAnswer::Kind;
+  static constexpr std::size_t waiting_max = 1024;
+
+  replica::SaslAnswer check(const replica::SaslToken& token) {
+    if (!failures_->admits(token.peer_ip, net::monotonic_now())) {
+      return {.kind = Kind::limited};
+    }
+    if (token.is_first) {
+      Result<auth::SaslExchange> begun = auth::SaslExchange::accept(config_->server);
+      if (!begun) {
+        // The fault is this server's, so the client should try another one rather than give up.
+        complain(token, begun.error().message);
+        return {.kind = Kind::limited};
+      }
+      exchanges_.insert_or_assign(token.connection.slot, *std::move(begun));
+    }
+    auth::SaslExchange& exchange = exchanges_.at(token.connection.slot);
+    Result<std::string> reply = exchange.step(token.bytes);
+    if (reply && !exchange.is_complete()) {
+      return {.kind = Kind::challenge, .token = *std::move(reply)};
+    }
+    const std::string id = reply ? identity_of(exchange.client_name()) : "";
+    if (id.empty()) {
+      failures_->note_failure(token.peer_ip, net::monotonic_now());
+      complain(token, reply ? "its identity is empty" : reply.error().message);
+      return {.kind = Kind::rejected};
+    }
+    log_debug(fmt::format("client {} logged in with SASL as {}", token.peer_ip, id));
+    return {.kind = Kind::accepted,
+            .token = *std::move(reply),
+            .identity = {.scheme = "sasl", .id = id, .is_super = std::ranges::count(config_->super_users, id) > 0}};
+  }
+
+  [[nodiscard]] std::string identity_of(const std::string& name) const {
+    return config_->server.kerberos ? config_->principal_names.identity_of(name, auth::default_realm()) : name;
+  }
+
+  void complain(const replica::SaslToken& token, const std::string& reason) {
+    if (const std::optional<std::uint64_t> unsaid = lines_.admit(net::monotonic_now())) {
+      log_warning(fmt::format("SASL login from {} failed: {}{}", token.peer_ip, reason,
+                              *unsaid > 0 ? fmt::format(" ({} more failures were not logged)", *unsaid) : ""));
+    }
+  }
+
+  std::shared_ptr<const SaslConfig> config_;
+  std::shared_ptr<FailedLogins> failures_;
+  std::function<void(Task)> to_loop_;
+  std::atomic<std::size_t> waiting_{0};
+  // By the front's slot, so an abandoned exchange is replaced by that of the slot's next connection.
+  std::map<std::uint32_t, auth::SaslExchange> exchanges_;
+  LineLimit lines_;
+  Worker worker_{"sasl", Worker::Priority::normal};  // Last: its tasks use the rest.
+};
+
+SaslVerifier::SaslVerifier(std::shared_ptr<const SaslConfig> config, std::shared_ptr<FailedLogins> failures,
+                           replica::Front& front, std::function<void(Task)> to_loop)
+    : front_(front),
+      checker_(config ? std::make_unique<Checker>(std::move(config), std::move(failures), std::move(to_loop))
+                      : nullptr) {}
+
+SaslVerifier::~SaslVerifier() = default;
+
+void SaslVerifier::forward() {
+  if (!checker_) {
+    return;
+  }
+  for (replica::SaslToken& token : front_.take_sasl_tokens()) {
+    const replica::ConnectionRef connection = token.connection;
+    if (!checker_->post(front_, std::move(token))) {
+      front_.answer_sasl(connection, {.kind = replica::SaslAnswer::Kind::limited});
+    }
+  }
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,218 @@
+#include "server/config/auth_config.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "auth/jaas.hpp"
+#include "server/process/audit_log.hpp"
+
+namespace quorate::server {
+namespace {
+
+constexpr const char* jaas_key = "java.security.auth.login.config";
+
+class AuthReader {
+ public:
+  AuthReader(const GivenValues& values, ConfigReading& reading)
+      : values_(values), reading_(reading), config_(reading.config) {}
+
+  void read(const AuthLines& lines) {
+    read_sasl(lines);
+    for (const GivenValue& provider : lines.providers) {
+      read_provider(provider);
+    }
+    config_.x509_scheme = config_.has_x509_provider || values_.find("secureClientPort") != nullptr ||
+                          values_.is_true("client.portUnification");
+    read_enforcement();
+    read_audit();
+  }
+
+ private:
+  void report(Finding::Severity severity, std::string origin, std::string text) {
+    reading_.findings.push_back(Finding{.severity = severity, .origin = std::move(origin), .text = std::move(text)});
+  }
+  void error(std::string_view key, std::string text) {
+    report(Finding::Severity::error, values_.origin_of(key), std::move(text));
+  }
+  void warn(std::string origin, std::string text) {
+    report(Finding::Severity::warning, std::move(origin), std::move(text));
+  }
+
+  [[nodiscard]] std::string how_to_enable_sasl() const {
+    return std::string("set ") + jaas_key + " to a JAAS file with a section " + values_.text("sasl.serverconfig");
+  }
+
+  void read_sasl(const AuthLines& lines) {
+    std::vector<GivenValue> super_users = lines.super_users;
+    if (const GivenValue* one = values_.find("superUser")) {
+      super_users.push_back(*one);
+    }
+    const std::string name = values_.text("sasl.serverconfig");
+    const auth::JaasSection* section = config_.jaas ? config_.jaas->find(name) : nullptr;
+    if (section == nullptr) {
+      for (const GivenValue& user : super_users) {
+        warn(user.origin, "superUser has no effect without SASL; " + how_to_enable_sasl());
+      }
+      if (config_.jaas && values_.find("sasl.serverconfig") != nullptr) {
+        error("sasl.serverconfig", "the JAAS file has no section " + name);
+      }
+      return;
+    }
+    auto sasl = std::make_shared<SaslConfig>();
+    sasl->origin = values_.origin_of(jaas_key);
+    sasl->keeps_failed_clients = values_.is_true("allowSaslFailedClients");
+    for (const GivenValue& user : super_users) {
+      sasl->super_users.push_back(user.text);
+    }
+    if (const auth::JaasModule* kerberos = section->kerberos()) {
+      sasl->server.kerberos = auth::kerberos_login_of(*kerberos);
+      read_principal_names(*sasl);
+    } else {
+      sasl->server.passwords = section->users();
+      judge_users(*sasl, name);
+    }
+    config_.sasl = std::move(sasl);
+    config_.sasl_scheme = true;
+  }
+
+  void judge_users(const SaslConfig& sasl, const std::string& section) {
+    if (sasl.server.passwords.empty()) {
+      warn(sasl.origin, "no client can log in with SASL: the JAAS section " + section +
+                            " has neither user_NAME options nor a Krb5LoginModule");
+    }
+    if (sasl.server.passwords.contains("super") && std::ranges::count(sasl.super_users, "super") == 0) {
+      warn(sasl.origin, "unlike in ZooKeeper, the SASL user super has no special rights; add superUser=super for them");
+    }
+  }
+
+  void read_principal_names(SaslConfig& sasl) {
+    Result<auth::PrincipalNames> names = auth::PrincipalNames::create(
+        values_.text("security.auth_to_local"), {.host = values_.is_true("kerberos.removeHostFromPrincipal"),
+                                                 .realm = values_.is_true("kerberos.removeRealmFromPrincipal")});
+    if (names) {
+      sasl.principal_names = *std::move(names);
+    } else {
+      error("security.auth_to_local", "security.auth_to_local: " + names.error().message);
+    }
+  }
+
+  // Classes are recognised by their last part (operations 1.9); an unknown one would leave ACLs that nobody can match.
+  void read_provider(const GivenValue& line) {
+    const std::string name = line.text.substr(line.text.rfind('.') + 1);
+    if (name == "DigestAuthenticationProvider" || name == "IPAuthenticationProvider") {
+      report(Finding::Severity::note, line.origin, name + " is built in");
+    } else if (name == "SASLAuthenticationProvider") {
+      config_.sasl_scheme = true;
+      if (!config_.sasl) {
+        warn(line.origin, "ACLs may use the scheme sasl, but no client can log in with SASL; " + how_to_enable_sasl());
+      }
+    } else if (name == "X509AuthenticationProvider") {
+      config_.has_x509_provider = true;
+    } else if (name == "EnsembleAuthenticationProvider" || name == "KeyAuthenticationProvider") {
+      warn(line.origin, name + " has no effect in this version: it is not supported");
+    } else {
+      report(Finding::Severity::error, line.origin,
+             "the authentication provider \"" + line.text + "\" is not known; Java classes cannot be loaded");
+    }
+  }
+
+  // As in ZooKeeper, sessionRequireClientSASLAuth replaces the list of enforce.auth.schemes.
+  void read_enforcement() {
+    if (values_.is_true("sessionRequireClientSASLAuth")) {
+      enforce("sessionRequireClientSASLAuth", {"sasl"});
+    } else if (values_.is_true("enforce.auth.enabled")) {
+      enforce("enforce.auth.schemes", split_list(values_.text("enforce.auth.schemes")));
+      if (config_.enforced_schemes.empty()) {
+        error("enforce.auth.enabled", "enforce.auth.schemes is missing; write sasl, x509, digest or ip");
+      }
+    } else if (const std::string schemes = values_.text("requireClientAuthScheme"); !schemes.empty()) {
+      enforce("requireClientAuthScheme", split_list(schemes));
+      warn(values_.origin_of("requireClientAuthScheme"),
+           "requireClientAuthScheme is enforced here although ZooKeeper ignores it; remove it if clients without "
+           "this authentication must be served");
+    }
+  }
+
+  void enforce(const std::string& key, std::vector<std::string> schemes) {
+    config_.enforced_schemes = std::move(schemes);
+    for (const std::string& scheme : config_.enforced_schemes) {
+      if (scheme == "sasl" && !config_.sasl) {
+        error(key, key + " asks for SASL, which is not set up and would reject every client; " + how_to_enable_sasl());
+      } else if (scheme == "x509" && !config_.x509_scheme) {
+        error(key, key + " asks for client certificates, but TLS is off; set secureClientPort");
+      } else if (scheme != "sasl" && scheme != "x509" && scheme != "digest" && scheme != "ip") {
+        error(key, "there is no provider for the scheme \"" + scheme + "\"; use sasl, x509, digest or ip");
+      }
+    }
+  }
+
+  void read_audit() {
+    if (!values_.is_true("audit.enable")) {
+      if (const GivenValue* file = values_.find("audit.file")) {
+        warn(file->origin, "audit.file has no effect without audit.enable=true");
+      }
+      return;
+    }
+    config_.audit_file = values_.text("audit.file");
+    if (std::exchange(config_.checks_acls_early, false)) {
+      warn(values_.origin_of("enableEagerACLCheck"),
+           "enableEagerACLCheck is turned off by audit.enable: the writes that it rejects would not be audited");
+    }
+  }
+
+  const GivenValues& values_;
+  ConfigReading& reading_;
+  Config& config_;
+};
+
+}  // namespace
+
+void read_jaas(const GivenValues& values, const ConfigInput& input, ConfigReading& reading) {
+  const GivenValue* named = values.find(jaas_key);
+  if (named == nullptr || named->text.empty()) {
+    return;
+  }
+  const std::string path = auth::path_of_url(named->text);
+  const Result<std::string> text =
+      input.read_file ? input.read_file(path) : Result<std::string>(failure(ErrorCode::not_found, "cannot be read"));
+  Result<auth::JaasFile> file = text ? auth::parse_jaas(*text, auth::environment_properties())
+                                     : Result<auth::JaasFile>(std::unexpected(text.error()));
+  if (file) {
+    reading.config.jaas = std::make_shared<const auth::JaasFile>(*std::move(file));
+  } else {
+    reading.findings.push_back(Finding{.severity = Finding::Severity::error,
+                                       .origin = named->origin,
+                                       .text = "JAAS file " + path + ": " + file.error().message});
+  }
+}
+
+void read_auth_config(const GivenValues& values, const AuthLines& lines, ConfigReading& reading) {
+  AuthReader(values, reading).read(lines);
+}
+
+void check_auth(ConfigReading& reading) {
+  if (const Result<void> writable = check_audit_file(reading.config.audit_file.value_or("")); !writable) {
+    reading.findings.push_back(
+        Finding{.severity = Finding::Severity::error, .origin = "audit.file", .text = writable.error().message});
+  }
+  if (!reading.config.sasl) {
+    return;
+  }
+  if (const Result<void> usable = auth::check_sasl_server(reading.config.sasl->server); !usable) {
+    reading.findings.push_back(Finding{
+        .severity = Finding::Severity::error, .origin = reading.config.sasl->origin, .text = usable.error().message});
+  }
+}
+
+std::vector<std::string> acl_schemes(const Config& config) {
+  std::vector<std::string> schemes;
+  if (config.sasl_scheme) {
+    schemes.emplace_back("sasl");
+  }
+  if (config.x509_scheme) {
+    schemes.emplace_back("x509");
+  }
+  return schemes;
+}
+
+}  // namespace quorate::server

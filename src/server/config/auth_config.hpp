@@ -1,0 +1,43 @@
+#pragma once
+
+// The settings that say how clients authenticate: providers, the JAAS file, SASL and enforce.auth (operations 9.5, 9.6).
+// A key that asks for protection is honoured or is an error.
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "auth/principal_names.hpp"
+#include "auth/sasl.hpp"
+#include "server/config/config.hpp"
+#include "server/config/config_values.hpp"
+
+namespace quorate::server {
+
+struct SaslConfig {
+  auth::SaslServerOptions server;
+  auth::PrincipalNames principal_names;
+  std::vector<std::string> super_users;
+  bool keeps_failed_clients = false;
+  std::string origin;  // Of the line that names the JAAS file.
+};
+
+// The lines of a configuration whose keys carry a number.
+struct AuthLines {
+  std::vector<GivenValue> providers;    // authProvider.N
+  std::vector<GivenValue> super_users;  // superUser.N
+};
+
+// Sets Config::jaas.
+void read_jaas(const GivenValues& values, const ConfigInput& input, ConfigReading& reading);
+
+// Sets Config::sasl, the ACL schemes, the enforced schemes and the audit settings.
+void read_auth_config(const GivenValues& values, const AuthLines& lines, ConfigReading& reading);
+
+// Reports what this machine lacks: the SASL mechanism's plugin, the key in the keytab, or a writable audit file.
+void check_auth(ConfigReading& reading);
+
+// Those of sasl and x509 that clients may name in ACLs.
+[[nodiscard]] std::vector<std::string> acl_schemes(const Config& config);
+
+}  // namespace quorate::server
