@@ -75,7 +75,7 @@ if(TARGET quorate)
 endif()
 
 # The quick tier (./check) runs these. They need kazoo and a C compiler, but neither a JVM nor ZooKeeper's C library.
-set(quick lab commands golden golden_cluster deviations landings backups leader_dies members reconfig startup up simulate upgrade cluster)
+set(quick lab commands golden golden_cluster deviations landings backups leader_dies members reconfig startup up simulate upgrade)
 foreach(label IN LISTS quick)
   set_property(TEST process_${label} APPEND PROPERTY LABELS quick)
 endforeach()
