@@ -15,7 +15,7 @@ namespace quorate::server {
 class FailedLogins {
  public:
   static constexpr std::int64_t burst = 50;
-  static constexpr std::int64_t interval_ms = 200;   // After the burst, one failure in so long.
+  static constexpr std::int64_t interval_ms = 200;    // After the burst, one failure in so long.
   static constexpr std::size_t addresses_max = 4096;  // Beyond it the address that has failed least is forgotten.
 
   [[nodiscard]] bool admits(const std::string& address, MonoTime now);

@@ -27,11 +27,14 @@ namespace quorate::server {
 
 class AuditLog;
 struct SaslConfig;
+struct ClientTlsConfig;
 
 // What the server obeys, in its own units. The defaults are those of the settings table without a file.
 struct Config {
   std::string listen_host = "127.0.0.1";  // Empty: all interfaces.
   std::uint16_t port = 2181;
+  bool has_plain_port = true;                         // False: clients can use only the secure port.
+  std::shared_ptr<const ClientTlsConfig> client_tls;  // Null without TLS for clients.
   int listen_backlog = -1;
   std::string data_directory = "data";
   std::string log_directory = "data";
@@ -88,9 +91,9 @@ struct Config {
   std::shared_ptr<const SaslConfig> sasl;      // Null if clients cannot log in with SASL.
   bool sasl_scheme = false;                    // ACLs may name it.
   bool x509_scheme = false;
-  bool has_x509_provider = false;         // An authProvider line names it.
-  std::optional<std::string> audit_file;  // Set by audit.enable; empty: standard error.
-  std::shared_ptr<AuditLog> audit;        // The open audit log, or null; not a setting.
+  bool has_x509_provider = false;                      // An authProvider line names it.
+  std::optional<std::string> audit_file;               // Set by audit.enable; empty: standard error.
+  std::shared_ptr<AuditLog> audit;                     // The open audit log, or null; not a setting.
   std::vector<std::string> four_letter_words{"srvr"};  // "*": all.
 };
 
