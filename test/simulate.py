@@ -11,6 +11,7 @@ import subprocess
 import tempfile
 
 from harness import cases, waiting
+from harness import traces as trace_format
 from harness.cases import check, same
 
 GREATEST = 2**64 - 1
@@ -77,6 +78,31 @@ def traces(binary):
             events = [json.loads(line) for line in lines]
     times = [event["us"] for event in events]
     check(len(times) > 1000 and times == sorted(times), f"{len(times)} events in order")
+
+
+def traces_for_a_player(binary):
+    def trace(*arguments):
+        with tempfile.TemporaryDirectory() as folder:
+            file = os.path.join(folder, "trace.jsonl")
+            run(binary, "--seed", "3", "--servers", "3", *arguments, "--trace", file, expected_code=0)
+            with open(file) as lines:
+                return trace_format.parse(lines.read())
+
+    for program in ("registers", "replica"):
+        events = trace("--program", program, "--profile", "partitions", "--seconds", "8")
+        check(any(event.get("reason") == "cut" for event in events), "no message was lost to a cut")
+        ended = {event["id"] for event in events if event["event"] in ("receive", "lost") and "id" in event}
+        early = [event for event in events if event["event"] == "send" and event["us"] < events[-1]["us"] // 2]
+        same([event for event in early if event["id"] not in ended], [], "messages that neither arrived nor were lost")
+        check(any(event["type"] == "append" and event["fields"]["entries"] for event in early), "no entries were sent")
+        commits = {event["server"]: event["index"] for event in events if event["event"] == "commit"}
+        states = trace_format.last_states(events)
+        same({server: states[server]["commit"] for server in commits}, commits, "the last commit indexes")
+        leader, = [state for state in states.values() if state["role"] == "leader"]
+        same((leader["log"][-1], leader["timers"][0]["name"]), (leader["term"], "heartbeat"), "the leader's state")
+        check(leader["log_start"] + len(leader["log"]) > leader["commit"], leader)
+    states = trace_format.last_states(trace("--program", "founding", "--seconds", "3"))
+    same([state["status"] for state in states.values()], 3 * ["up"], "the servers after a bootstrap")
 
 
 def histories(binary):
@@ -164,7 +190,8 @@ def a_death(binary):
             with open(file) as lines:
                 events = [json.loads(line) for line in lines]
         shown = events_of(output, "the last events")
-        last = [event for event in events if not event.get("message", "").startswith("heartbeat")][-1]
+        last = [event for event in events
+                if event["event"] != "state" and not event.get("message", "").startswith("heartbeat")][-1]
         same(len(shown), 40, "the last events")
         check(shown[-1].strip().startswith(f"{last['us'] // 1_000_000}.{last['us'] % 1_000_000:06} s"), f"{shown[-1]}: {last}")
 
@@ -177,7 +204,7 @@ def main():
     parser.add_argument("--only", help="cases whose names contain this")
     options = parser.parse_args()
     report = cases.Report(options.only)
-    for case in (wrong_arguments, edges_of_the_seeds, traces, histories, goals, a_death):
+    for case in (wrong_arguments, edges_of_the_seeds, traces, traces_for_a_player, histories, goals, a_death):
         report.run(case.__name__.replace("_", " "), case, options.quorate)
     report.run("a failure", a_failure, options.canary)
     report.finish()

@@ -70,6 +70,11 @@ bool is_heartbeat(std::string_view trace_line) {
   return trace_line.find(R"("message":"heartbeat)") != std::string_view::npos;
 }
 
+// These repeat what the other events say, for a player.
+bool is_state_line(std::string_view trace_line) {
+  return trace_line.find(R"("event":"state")") != std::string_view::npos;
+}
+
 class Command {
  public:
   explicit Command(const SimOptions& options) : options_(options) {}
@@ -113,7 +118,7 @@ class Command {
                                   },
                               .on_line =
                                   [&](std::string_view line) {
-                                    if (!is_heartbeat(line)) {
+                                    if (!is_heartbeat(line) && !is_state_line(line)) {
                                       seen.last.add(line);
                                     }
                                     on_line(line);

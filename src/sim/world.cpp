@@ -103,7 +103,7 @@ World::World(const Plan& plan, Trace::Sink sink)
     : plan_(plan),
       trace_(scheduler_, std::move(sink)),
       network_(
-          scheduler_, fork(plan.seed, 1),
+          scheduler_, trace_, fork(plan.seed, 1),
           Network::Ends{.deliver =
                             [this](Speaker from, NodeId to, wire::PeerMessage&& message) {
                               deliver(from, *servers_[raw(to) - 1], std::move(message));
@@ -133,6 +133,7 @@ void World::deliver(Speaker from, Server& to, wire::PeerMessage&& message) {
   if (to.is_another(from)) {
     servers_[raw(from.id) - 1]->meets_anew(to.id(), to.lives());
     if (to.was_damaged()) {
+      trace_.drop(from.id, to.id(), message, from.message_id, "down");
       return;
     }
   }
@@ -141,6 +142,11 @@ void World::deliver(Speaker from, Server& to, wire::PeerMessage&& message) {
 
 void World::run_until(MonoTime end) {
   while (!judges_.violation() && scheduler_.steps() < steps_max_ && scheduler_.step(end)) {
+    if (trace_.is_on()) {
+      for (const auto& server : servers_) {
+        states_.observe(*server, scheduler_.now());
+      }
+    }
   }
 }
 

@@ -11,6 +11,7 @@
 #include "raft/configuration.hpp"
 #include "sim/cluster/network.hpp"
 #include "sim/cluster/server.hpp"
+#include "sim/cluster/state_trace.hpp"
 #include "sim/cluster/trace.hpp"
 #include "sim/cluster/workload.hpp"
 #include "sim/judges/judges.hpp"
@@ -57,6 +58,7 @@ class World {
   Scheduler scheduler_;
   Judges judges_;
   Trace trace_;
+  StateTrace states_{trace_};
   Network network_;
   Surroundings around_;
   raft::Configuration founding_;

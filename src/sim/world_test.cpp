@@ -306,6 +306,9 @@ TEST(World, a_trace_tells_the_life_of_an_entry_in_its_order) {
       return std::string(line.substr(start, line.find_first_of(",}", start) - start));
     };
     const std::string event = field("\"event\":");
+    if (event == "\"send\"") {  // The fields of a message may name an index too.
+      return;
+    }
     if (entry.empty() && event == "\"propose\"") {
       entry = field("\"index\":");
     }
@@ -337,7 +340,7 @@ TEST(World, a_trace_tells_of_every_link_that_is_cut_and_of_the_members) {
     const bool is_one = line.find(R"("event":"cut")") != std::string_view::npos ||
                         line.find(R"("event":"mend")") != std::string_view::npos;
     if (is_one) {
-      lines.emplace_back(line);
+      lines.push_back(std::string(line.substr(0, line.find(R"(,"step":)"))) + "}");
     }
   });
   EXPECT_FALSE(report.violation);

@@ -13,18 +13,20 @@ def parse(text):
         values = [event[key] for event in events]
         check(values == sorted(values), f"{key} goes backwards")
     sent = {}
+    ids = set()
     for event in events:
         if event["event"] == "send":
-            check(event["id"] not in sent, f"an id is used twice: {event}")
+            check(event["id"] not in ids, f"an id is used twice: {event}")
+            ids.add(event["id"])
             check(event["type"] and isinstance(event["fields"], dict), event)
             sent[event["id"]] = (event["server"], event["to"], event["message"])
         elif event["event"] == "receive":
-            same(sent.get(event["id"]), (event["from"], event["server"], event["message"]), f"the send of {event}")
+            same(sent.pop(event["id"], None), (event["from"], event["server"], event["message"]), f"the send of {event}")
         elif event["event"] == "lost" and "id" in event:
-            same(sent.get(event["id"]), (event["server"], event["to"], event["message"]), f"the send of {event}")
+            same(sent.pop(event["id"], None), (event["server"], event["to"], event["message"]), f"the send of {event}")
         elif event["event"] == "state":
             check(event["state"]["status"] in ("up", "down", "paused"), event)
-    check(sent, "no message was sent")
+    check(ids, "no message was sent")
     return events
 
 

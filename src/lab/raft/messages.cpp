@@ -1,24 +1,13 @@
 #include "lab/raft/messages.hpp"
 
-#include <array>
 #include <variant>
+
+#include "sim/cluster/message_fields.hpp"
 
 namespace quorate::lab::raft_lab {
 
 std::string_view RaftPayload::type() const {
-  static constexpr std::array<std::string_view, std::variant_size_v<raft::Message>> types = {
-      "vote",     "vote-reply",     "append",      "append-reply", "heartbeat",       "heartbeat-reply",
-      "snapshot", "snapshot-reply", "timeout-now", "read-index",   "read-index-reply"};
-  if (const auto* request = std::get_if<raft::VoteRequest>(&message); request != nullptr && request->is_pre) {
-    return "pre-vote";
-  }
-  if (const auto* reply = std::get_if<raft::VoteReply>(&message); reply != nullptr && reply->is_pre) {
-    return "pre-vote-reply";
-  }
-  if (const auto* append = std::get_if<raft::AppendRequest>(&message); append != nullptr && append->sequence == 0) {
-    return "commit";  // It only announces the commit index, and gets no reply.
-  }
-  return types.at(message.index());
+  return sim::raft_message_type(message);
 }
 
 std::size_t RaftPayload::bytes() const {

@@ -61,8 +61,8 @@ void check_damaged(const wire::PeerMessage& message, Prng& prng) {
 
 }  // namespace
 
-Network::Network(Scheduler& scheduler, Prng prng, Ends ends)
-    : scheduler_(scheduler), prng_(prng), ends_(std::move(ends)) {}
+Network::Network(Scheduler& scheduler, Trace& trace, Prng prng, Ends ends)
+    : scheduler_(scheduler), trace_(trace), prng_(prng), ends_(std::move(ends)) {}
 
 std::size_t Network::link(NodeId from, NodeId to) {
   ensure(raw(from) < servers_max && raw(to) < servers_max, "a world has few servers");
@@ -178,25 +178,33 @@ void Network::lose(NodeId from, NodeId to) {
   scheduler_.after(notice_us, [this, from, to] { ends_.lost(from, to); });
 }
 
+void Network::trace_drop(Speaker from, NodeId to, const wire::PeerMessage& message, std::string_view reason) {
+  trace_.drop(from.id, to, message, from.message_id, reason);
+}
+
 void Network::send(Speaker from, NodeId to, wire::PeerMessage&& message) {
   ++sent_;
   if (is_cut(from.id, to) || (bulk_cuts_[link(from.id, to)] > 0 && !is_urgent(message))) {
+    trace_drop(from, to, message, "cut");
     lose(from.id, to);
     return;
   }
   // Of the core's alone: what else servers tell each other rests on links that break when something is lost.
   if (weather_.vanish_per_mille > 0 && std::holds_alternative<raft::Message>(message) &&
       prng_.chance(weather_.vanish_per_mille, 1000)) {
+    trace_drop(from, to, message, "loss");
     ++dropped_;
     return;
   }
   const std::uint64_t loss = std::max(weather_.loss_per_mille, roads_[link(from.id, to)].loss_per_mille);
   if (loss > 0 && prng_.chance(loss, 1000)) {
+    trace_drop(from, to, message, "loss");
     lose(from.id, to);
     return;
   }
   if (weather_.garble_per_mille > 0 && prng_.chance(weather_.garble_per_mille, 1000)) {
     check_damaged(message, prng_);
+    trace_drop(from, to, message, "corrupt");
     lose(from.id, to);
     return;
   }
@@ -210,13 +218,16 @@ void Network::send(Speaker from, NodeId to, wire::PeerMessage&& message) {
     const std::int64_t pace = has_own_lane ? 0 : std::max(pace_[raw(from.id)], pace_[raw(to)]);
     const std::int64_t room = std::max(room_[raw(from.id)], room_[raw(to)]);
     if (pace > 0 && newest > after_us(scheduler_.now(), room * pace)) {
+      trace_drop(from, to, message, "overflow");
       lose(from.id, to);
       return;
     }
     arrival = newest = std::max(arrival, after_us(newest, pace));
   }
   if (weather_.repeat_per_mille > 0 && prng_.chance(weather_.repeat_per_mille, 1000)) {
-    carry(from, to, wire::PeerMessage(message), after_us(arrival, prng_.between(0, weather_.repeat_us)));
+    Speaker copy = from;
+    copy.message_id = trace_.send(from.id, to, message, from.message_id);
+    carry(copy, to, wire::PeerMessage(message), after_us(arrival, prng_.between(0, weather_.repeat_us)));
   }
   if (weather_.stray_per_mille > 0 && prng_.chance(weather_.stray_per_mille, 1000)) {
     stray(from, to, message, arrival);
@@ -237,6 +248,7 @@ void Network::stray(Speaker from, NodeId to, const wire::PeerMessage& message, M
   }
   from.is_of_another_cluster = true;
   from.other_life = 0;
+  from.message_id = 0;
   carry(from, to, std::move(other), arrival);
 }
 
@@ -244,6 +256,7 @@ void Network::carry(Speaker from, NodeId to, wire::PeerMessage&& message, MonoTi
   last_arrival_ = std::max(last_arrival_, arrival);
   scheduler_.at(arrival, [this, from, to, message = std::move(message)]() mutable {
     if (is_cut(from.id, to)) {
+      trace_drop(from, to, message, "cut");
       ++dropped_;
       return;
     }

@@ -9,9 +9,11 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <string_view>
 
 #include "base/ids.hpp"
 #include "base/prng.hpp"
+#include "sim/cluster/trace.hpp"
 #include "sim/kernel/scheduler.hpp"
 #include "wire/peer_message.hpp"
 
@@ -43,6 +45,7 @@ struct Road {
 // Who speaks, and to whom it believes to speak: links check both.
 struct Speaker {
   NodeId id{};
+  std::uint32_t message_id = 0;  // In the trace; 0 if the message is not traced.
   std::uint64_t incarnation = 0;
   std::uint64_t expects = 0;  // 0: it does not know.
   // Starts: its own, and that of the process which its link was made with; 0: a new link.
@@ -64,7 +67,7 @@ class Network {
     std::function<void(NodeId from, NodeId to, bool is_cut)> changed;
   };
 
-  Network(Scheduler& scheduler, Prng prng, Ends ends);
+  Network(Scheduler& scheduler, Trace& trace, Prng prng, Ends ends);
 
   void send(Speaker from, NodeId to, wire::PeerMessage&& message);
 
@@ -109,6 +112,7 @@ class Network {
   static std::size_t link(NodeId from, NodeId to);
   [[nodiscard]] std::int64_t draw_delay(NodeId from, NodeId to);
   void lose(NodeId from, NodeId to);
+  void trace_drop(Speaker from, NodeId to, const wire::PeerMessage& message, std::string_view reason);
   void look_up(NodeId from, NodeId to, std::int64_t microseconds);
   void end_hush(NodeId from, NodeId to);
   void tell_changes(NodeId one, NodeId other);
@@ -116,6 +120,7 @@ class Network {
   void carry(Speaker from, NodeId to, wire::PeerMessage&& message, MonoTime arrival);
 
   Scheduler& scheduler_;
+  Trace& trace_;
   Prng prng_;
   Ends ends_;
   Weather weather_;

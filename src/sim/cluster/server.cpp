@@ -361,15 +361,16 @@ bool Server::lets_in(const Speaker& stranger) const {
 
 void Server::deliver(Speaker from, wire::PeerMessage&& message) {
   if (!is_serving()) {
-    return;
+    return around_.trace.drop(from.id, id_, message, from.message_id, "down");
   }
   if (is_paused()) {
     ++process_->unread;
     around_.scheduler.at(paused_until_, [this, life = lives_, from, message = std::move(message)]() mutable {
-      if (process_ != nullptr && lives_ == life) {
-        --process_->unread;
-        deliver(from, std::move(message));
+      if (process_ == nullptr || lives_ != life) {
+        return around_.trace.drop(from.id, id_, message, from.message_id, "down");
       }
+      --process_->unread;
+      deliver(from, std::move(message));
     });
     return;
   }
@@ -382,7 +383,7 @@ void Server::deliver(Speaker from, wire::PeerMessage&& message) {
       (from.expects != 0 && from.expects != incarnation_) || (is_answer(message) && known != from.incarnation);
   if (is_foreign) {
     ++counters_.foreign_messages;
-    return;
+    return around_.trace.drop(from.id, id_, message, from.message_id, "refused");
   }
   process_->heard[raw(from.id)] = from.incarnation;
   process_->spoke[raw(from.id)] = around_.scheduler.now();
@@ -395,7 +396,7 @@ void Server::deliver(Speaker from, wire::PeerMessage&& message) {
     ++counters_.messages[std::to_underlying(core().role())][known_message->index()];
     conduct_.hears(core(), from.id, *known_message, now());
   }
-  around_.trace.receive(from.id, id_, message);
+  around_.trace.receive(from.id, id_, message, from.message_id);
   const Result<void> taken = process_->program->step(from.id, std::move(message));
   if (known_message != nullptr) {
     conduct_.has_heard(core(), !taken);
@@ -551,7 +552,7 @@ void Server::speak() {
 }
 
 void Server::send(NodeId to, wire::PeerMessage&& message) {
-  around_.trace.send(id_, to, message);
+  const std::uint32_t message_id = around_.trace.send(id_, to, message);
   if (const auto* known = std::get_if<raft::Message>(&message)) {
     around_.judges.sent(id_, to, *known);
     conduct_.says(core(), to, *known);
@@ -559,6 +560,7 @@ void Server::send(NodeId to, wire::PeerMessage&& message) {
   // An answer goes back over the link that brought the request.
   const Speaker speaker{
       .id = id_,
+      .message_id = message_id,
       .incarnation = incarnation_,
       .expects = is_answer(message) ? process_->heard[raw(to)] : incarnation_of(core().configuration(), to),
       .life = lives_,

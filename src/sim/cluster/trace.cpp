@@ -5,6 +5,8 @@
 #include <variant>
 
 #include "raft/describe.hpp"
+#include "sim/cluster/message_fields.hpp"
+#include "sim/kernel/trace_version.hpp"
 #include "wire/configuration.hpp"
 
 namespace quorate::sim {
@@ -61,6 +63,20 @@ std::string describe(const wire::PeerMessage& message) {
   return fmt::format("digest {:016x} at {}", digest.digest, raw(digest.index));
 }
 
+std::string_view first_word(std::string_view message) {
+  return message.substr(0, message.find(' '));
+}
+
+// What `send`, `receive` and `lost` have in common.
+std::string message_keys(std::string_view direction, NodeId other, std::string_view message, std::uint32_t id,
+                         std::string_view type) {
+  return fmt::format(R"("{}":{},"message":{},"id":{},"type":"{}")", direction, raw(other), quoted(message), id, type);
+}
+
+std::string send_keys(std::uint32_t copy_of, std::string_view fields) {
+  return fmt::format(R"({},"fields":{{{}}})", copy_of == 0 ? "" : fmt::format(R"(,"copy_of":{})", copy_of), fields);
+}
+
 }  // namespace
 
 void Trace::line(NodeId server, std::string_view what, std::string_view fields) {
@@ -69,16 +85,21 @@ void Trace::line(NodeId server, std::string_view what, std::string_view fields) 
     text += ',';
     text += fields;
   }
-  text += '}';
+  fmt::format_to(std::back_inserter(text), R"(,"step":{}}})", scheduler_.steps());
   sink_(text);
 }
 
 void Trace::plan(std::uint64_t seed, std::string_view profile, std::string_view program, unsigned voters,
                  unsigned learners, unsigned spares) {
   if (is_on()) {
+    std::string nodes;
+    for (unsigned id = 1; id <= voters + learners + spares; ++id) {
+      nodes += fmt::format(R"({0}{{"id":{1},"name":"{1}","kind":"server"}})", id == 1 ? "" : ",", id);
+    }
     line(NodeId{}, "plan",
-         fmt::format(R"("seed":{},"profile":{},"program":{},"voters":{},"learners":{},"spares":{})", seed,
-                     quoted(profile), quoted(program), voters, learners, spares));
+         fmt::format(R"("seed":{},"profile":{},"program":{},"voters":{},"learners":{},"spares":{},)"
+                     R"("version":{},"source":"sim","nodes":[{}])",
+                     seed, quoted(profile), quoted(program), voters, learners, spares, trace_version, nodes));
   }
 }
 
@@ -136,36 +157,62 @@ void Trace::answer(NodeId server, raft::LogId entry) {
   }
 }
 
-void Trace::send(NodeId from, NodeId to, const wire::PeerMessage& message) {
+std::uint32_t Trace::send(NodeId from, NodeId to, const wire::PeerMessage& message, std::uint32_t copy_of) {
   if (is_on()) {
-    send(from, to, describe(message));
+    line(from, "send",
+         message_keys("to", to, describe(message), ++last_message_id_, peer_message_type(message)) +
+             send_keys(copy_of, peer_message_fields(message)));
+  }
+  return last_message_id_;
+}
+
+void Trace::receive(NodeId from, NodeId to, const wire::PeerMessage& message, std::uint32_t id) {
+  if (is_on()) {
+    line(to, "receive", message_keys("from", from, describe(message), id, peer_message_type(message)));
   }
 }
 
-void Trace::receive(NodeId from, NodeId to, const wire::PeerMessage& message) {
-  if (is_on()) {
-    receive(from, to, describe(message));
+void Trace::drop(NodeId from, NodeId to, const wire::PeerMessage& message, std::uint32_t id, std::string_view reason) {
+  if (id != 0) {
+    line(from, "lost",
+         message_keys("to", to, describe(message), id, peer_message_type(message)) + R"(,"reason":)" + quoted(reason));
   }
 }
 
-void Trace::send(NodeId from, NodeId to, std::string_view message) {
+std::uint32_t Trace::send(NodeId from, NodeId to, std::string_view message, std::uint32_t copy_of) {
   if (is_on()) {
-    line(from, "send", fmt::format(R"("to":{},"message":{})", raw(to), quoted(message)));
+    line(from, "send",
+         message_keys("to", to, message, ++last_message_id_, first_word(message)) + send_keys(copy_of, ""));
+  }
+  return last_message_id_;
+}
+
+void Trace::receive(NodeId from, NodeId to, std::string_view message, std::uint32_t id) {
+  if (is_on()) {
+    line(to, "receive", message_keys("from", from, message, id, first_word(message)));
   }
 }
 
-void Trace::receive(NodeId from, NodeId to, std::string_view message) {
-  if (is_on()) {
-    line(to, "receive", fmt::format(R"("from":{},"message":{})", raw(from), quoted(message)));
+void Trace::drop(NodeId from, NodeId to, std::string_view message, std::uint32_t id, std::string_view reason) {
+  if (id != 0) {
+    line(from, "lost", message_keys("to", to, message, id, first_word(message)) + R"(,"reason":)" + quoted(reason));
   }
 }
 
-void Trace::lose(NodeId from, NodeId to, std::string_view message) {
+void Trace::lose(NodeId from, NodeId to) {
   if (is_on()) {
-    line(
-        from, "lost",
-        fmt::format(R"("to":{})", raw(to)) + (message.empty() ? "" : fmt::format(R"(,"message":{})", quoted(message))));
+    line(from, "lost", fmt::format(R"("to":{})", raw(to)));
   }
+}
+
+void Trace::state(NodeId server, std::string_view fields) {
+  if (is_on()) {
+    line(server, "state", fmt::format(R"("state":{{{}}})", fields));
+  }
+}
+
+void Trace::bootstrap_state(NodeId server, bool is_up, std::string_view disk) {
+  state(server, fmt::format(R"("status":"{}","role":"","disk":{},"timers":[])", is_up ? "up" : "down", quoted(disk)));
 }
 
 void Trace::link(NodeId from, NodeId to, bool is_cut) {

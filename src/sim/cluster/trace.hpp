@@ -1,6 +1,6 @@
 #pragma once
 
-// What happened, one JSON object a line (docs/internals/simulator.md describes each). Equal seeds give equal bytes
+// What happened, one JSON object a line (docs/internals/formats/trace.md describes each). Equal seeds give equal bytes
 // (I-501). Nothing is put together unless somebody wants it.
 
 #include <cstdint>
@@ -36,13 +36,20 @@ class Trace {
   void commit(NodeId server, Index index);
   void apply(NodeId server, raft::LogId entry);
   void answer(NodeId server, raft::LogId entry);
-  void send(NodeId from, NodeId to, const wire::PeerMessage& message);
-  void receive(NodeId from, NodeId to, const wire::PeerMessage& message);
-  // Messages in their notation.
-  void send(NodeId from, NodeId to, std::string_view message);
-  void receive(NodeId from, NodeId to, std::string_view message);
-  // With the message, if the link goes on.
-  void lose(NodeId from, NodeId to, std::string_view message = {});
+  // Returns the message's id, or 0 if the trace is off. `copy_of` is the id of the message that the network duplicates.
+  std::uint32_t send(NodeId from, NodeId to, const wire::PeerMessage& message, std::uint32_t copy_of = 0);
+  void receive(NodeId from, NodeId to, const wire::PeerMessage& message, std::uint32_t id);
+  // The message never arrives. Does nothing for id 0.
+  void drop(NodeId from, NodeId to, const wire::PeerMessage& message, std::uint32_t id, std::string_view reason);
+  // The same for messages in their notation, whose first word is their type.
+  std::uint32_t send(NodeId from, NodeId to, std::string_view message, std::uint32_t copy_of = 0);
+  void receive(NodeId from, NodeId to, std::string_view message, std::uint32_t id);
+  void drop(NodeId from, NodeId to, std::string_view message, std::uint32_t id, std::string_view reason);
+  // The sender notices that its link broke.
+  void lose(NodeId from, NodeId to);
+  // `fields` are the members of a JSON object, without its braces.
+  void state(NodeId server, std::string_view fields);
+  void bootstrap_state(NodeId server, bool is_up, std::string_view disk);
   // Nothing gets from one to the other any more, or again.
   void link(NodeId from, NodeId to, bool is_cut);
   // crash, start, fault, heal, snapshot, client ...: in words.
@@ -53,6 +60,7 @@ class Trace {
 
   const Scheduler& scheduler_;
   Sink sink_;
+  std::uint32_t last_message_id_ = 0;
 };
 
 // The last lines of a run, bounded.

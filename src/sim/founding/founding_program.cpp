@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 #include <map>
 #include <string>
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include "paxos/describe.hpp"
 #include "sim/founding/decree_judge.hpp"
@@ -36,28 +38,34 @@ class FoundingTale {
     if (!trace_.is_on()) {
       return;
     }
-    (void)clock_.step(world_.now());
+    if (event.kind != Kind::send) {  // A message is sent in the step that causes it.
+      clock_.at(world_.now(), [] {});
+    }
+    while (clock_.step(world_.now())) {
+    }
     const NodeId id = event.server;
     switch (event.kind) {
       case Kind::start:
-        return trace_.event(id, "start", paxos::describe(world_.disk(id)));
+        trace_.event(id, "start", paxos::describe(world_.disk(id)));
+        return tell_state(id, true);
       case Kind::crash:
-        return trace_.event(id, "kill");
+        trace_.event(id, "kill");
+        return tell_state(id, false);
       case Kind::wipe:
-        return trace_.event(id, "wipe");
+        trace_.event(id, "wipe");
+        return tell_state(id, false);
       case Kind::cut:
       case Kind::mend:
         return tell_links(id, event.kind == Kind::cut);
       case Kind::store:
-        return trace_.event(id, "store", paxos::describe(world_.disk(id)));
+        trace_.event(id, "store", paxos::describe(world_.disk(id)));
+        return tell_state(id, world_.is_up(id));
       case Kind::admit:
         return trace_.event(id, "members", "admitted");
       case Kind::send:
-        return trace_.send(id, event.other, paxos::describe(*event.message));
       case Kind::receive:
-        return trace_.receive(event.other, id, paxos::describe(*event.message));
       case Kind::lose:
-        return trace_.lose(id, event.other, paxos::describe(*event.message));
+        return tell_message(event);
     }
   }
 
@@ -76,6 +84,33 @@ class FoundingTale {
   }
 
  private:
+  // The ids of equal messages on one link. They cannot be told apart, so the oldest counts as the one that arrives.
+  struct Sent {
+    std::vector<std::uint32_t> in_flight;
+    std::uint32_t last = 0;
+  };
+
+  void tell_state(NodeId id, bool is_up) { trace_.bootstrap_state(id, is_up, paxos::describe(world_.disk(id))); }
+
+  void tell_message(const paxos::FoundingEvent& event) {
+    using Kind = paxos::FoundingEvent::Kind;
+    const NodeId from = event.kind == Kind::receive ? event.other : event.server;
+    const NodeId to = event.kind == Kind::receive ? event.server : event.other;
+    const std::string message = paxos::describe(*event.message);
+    Sent& sent = sent_[{from, to, message}];
+    if (event.kind == Kind::send) {
+      sent.last = trace_.send(from, to, message);
+      sent.in_flight.push_back(sent.last);
+      return;
+    }
+    if (sent.in_flight.empty()) {  // The network has duplicated it.
+      sent.in_flight.push_back(trace_.send(from, to, message, sent.last));
+    }
+    const std::uint32_t id = sent.in_flight.front();
+    sent.in_flight.erase(sent.in_flight.begin());
+    event.kind == Kind::receive ? trace_.receive(from, to, message, id) : trace_.drop(from, to, message, id, "loss");
+  }
+
   // But for those between it and others who are cut off.
   void tell_links(NodeId id, bool is_cut) {
     for (const NodeId other : world_.ids()) {
@@ -90,6 +125,7 @@ class FoundingTale {
   Scheduler clock_;
   Trace trace_;
   std::map<NodeId, std::string> reports_;
+  std::map<std::tuple<NodeId, NodeId, std::string>, Sent> sent_;
 };
 
 std::map<std::string, std::uint64_t> goals_of(const paxos::FoundingWorld& world, const FoundingStorm& storm) {

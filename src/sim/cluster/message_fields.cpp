@@ -1,0 +1,91 @@
+#include "sim/cluster/message_fields.hpp"
+
+#include <array>
+#include <fmt/format.h>
+#include <variant>
+
+namespace quorate::sim {
+namespace {
+
+// All but the term.
+std::string raft_message_fields(const raft::Message& message) {
+  if (const auto* request = std::get_if<raft::VoteRequest>(&message)) {
+    return fmt::format(R"(,"last_index":{},"last_term":{})", raw(request->last.index), raw(request->last.term));
+  }
+  if (const auto* vote = std::get_if<raft::VoteReply>(&message)) {
+    return fmt::format(R"(,"granted":{})", vote->is_granted);
+  }
+  if (const auto* append = std::get_if<raft::AppendRequest>(&message)) {
+    std::string terms;
+    for (const raft::Entry& entry : append->entries) {
+      terms += (terms.empty() ? "" : ",") + std::to_string(raw(entry.term));
+    }
+    return fmt::format(R"(,"prev_index":{},"prev_term":{},"commit":{},"entries":[{}])", raw(append->previous.index),
+                       raw(append->previous.term), raw(append->commit), terms);
+  }
+  if (const auto* reply = std::get_if<raft::AppendReply>(&message)) {
+    return reply->is_accepted ? fmt::format(R"(,"accepted":true,"match":{})", raw(reply->match))
+                              : fmt::format(R"(,"accepted":false,"hint":{})", raw(reply->hint.index));
+  }
+  if (const auto* heartbeat = std::get_if<raft::Heartbeat>(&message)) {
+    return fmt::format(R"(,"commit":{})", raw(heartbeat->commit));
+  }
+  if (const auto* chunk = std::get_if<raft::SnapshotChunk>(&message)) {
+    return fmt::format(R"(,"last_index":{},"offset":{},"total":{})", raw(chunk->id.point.index), chunk->offset,
+                       chunk->total);
+  }
+  if (const auto* stored = std::get_if<raft::SnapshotReply>(&message)) {
+    return fmt::format(R"(,"refused":{},"offset":{})", stored->is_refused, stored->offset);
+  }
+  if (const auto* read = std::get_if<raft::ReadReply>(&message)) {
+    return fmt::format(R"(,"refused":{},"index":{})", read->is_refused, raw(read->index));
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string_view raft_message_type(const raft::Message& message) {
+  static constexpr std::array<std::string_view, std::variant_size_v<raft::Message>> types = {
+      "vote",     "vote-reply",     "append",      "append-reply", "heartbeat",       "heartbeat-reply",
+      "snapshot", "snapshot-reply", "timeout-now", "read-index",   "read-index-reply"};
+  if (const auto* request = std::get_if<raft::VoteRequest>(&message); request != nullptr && request->is_pre) {
+    return "pre-vote";
+  }
+  if (const auto* reply = std::get_if<raft::VoteReply>(&message); reply != nullptr && reply->is_pre) {
+    return "pre-vote-reply";
+  }
+  if (const auto* append = std::get_if<raft::AppendRequest>(&message); append != nullptr && append->sequence == 0) {
+    return "commit";  // It only announces the commit index, and gets no reply.
+  }
+  return types.at(message.index());
+}
+
+std::string_view peer_message_type(const wire::PeerMessage& message) {
+  if (const auto* known = std::get_if<raft::Message>(&message)) {
+    return raft_message_type(*known);
+  }
+  return std::holds_alternative<wire::StreamWrites>(message)     ? "writes"
+         : std::holds_alternative<wire::StreamExpected>(message) ? "expected"
+         : std::holds_alternative<wire::SessionTouches>(message) ? "touches"
+                                                                 : "digest";
+}
+
+std::string peer_message_fields(const wire::PeerMessage& message) {
+  if (const auto* known = std::get_if<raft::Message>(&message)) {
+    return fmt::format(R"("term":{}{})", raw(raft::term_of(*known)), raft_message_fields(*known));
+  }
+  if (const auto* writes = std::get_if<wire::StreamWrites>(&message)) {
+    return fmt::format(R"("term":{},"first":{},"count":{})", raw(writes->term), writes->first, writes->commands.size());
+  }
+  if (const auto* expected = std::get_if<wire::StreamExpected>(&message)) {
+    return fmt::format(R"("term":{},"next":{})", raw(expected->term), expected->number);
+  }
+  if (const auto* touches = std::get_if<wire::SessionTouches>(&message)) {
+    return fmt::format(R"("term":{},"count":{})", raw(touches->term), touches->sessions.size());
+  }
+  const auto& digest = std::get<wire::StateDigest>(message);
+  return fmt::format(R"("index":{},"digest":"{:016x}")", raw(digest.index), digest.digest);
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,18 @@
+#pragma once
+
+// The `type` and `fields` of a message in a trace (docs/internals/formats/trace.md).
+
+#include <string>
+#include <string_view>
+
+#include "raft/messages.hpp"
+#include "wire/peer_message.hpp"
+
+namespace quorate::sim {
+
+[[nodiscard]] std::string_view raft_message_type(const raft::Message& message);
+[[nodiscard]] std::string_view peer_message_type(const wire::PeerMessage& message);
+// The members of a JSON object, without its braces.
+[[nodiscard]] std::string peer_message_fields(const wire::PeerMessage& message);
+
+}  // namespace quorate::sim

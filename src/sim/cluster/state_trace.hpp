@@ -1,0 +1,49 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string_view>
+
+#include "base/ids.hpp"
+#include "raft/entry.hpp"
+#include "sim/cluster/trace.hpp"
+
+namespace quorate::sim {
+
+class Server;
+
+// Writes a server's `state` line to the trace whenever that state has changed.
+class StateTrace {
+ public:
+  explicit StateTrace(Trace& trace) : trace_(trace) {}
+
+  // Call it for each server after each step.
+  void observe(Server& server, MonoTime now);
+
+ private:
+  // It is compared after every step, so it holds no text of its own.
+  struct Summary {
+    std::string_view status;
+    std::string_view role;
+    Term term{};
+    NodeId vote{};
+    raft::LogId last;
+    Index commit{};
+    Index durable{};
+    MonoTime due{};  // On the server's own clock.
+
+    friend bool operator==(const Summary&, const Summary&) = default;
+  };
+  struct Traced {
+    Summary summary;
+    MonoTime timer_set{};
+    MonoTime timer_deadline{};
+  };
+
+  [[nodiscard]] static Summary summarize(const Server& server);
+
+  Trace& trace_;
+  std::map<NodeId, Traced> traced_;
+};
+
+}  // namespace quorate::sim
