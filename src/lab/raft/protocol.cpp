@@ -67,6 +67,7 @@ class RaftCluster final : public Cluster {
   void check(Id id) override {
     if (world_.is_up(id)) {
       checker_.observe(id, server(id).core(), server(id).commit());
+      watch_leader(id);
     } else {
       checker_.observe_crash(id, server(id).core());
     }
@@ -103,11 +104,13 @@ class RaftCluster final : public Cluster {
   [[nodiscard]] std::string random_fault(Prng& random) override {
     const auto one = random.between(1, world_.size());
     const auto other = random.between(1, world_.size());
-    switch (random.below(4)) {
+    switch (random.below(5)) {
       case 0:
         return fmt::format("transfer leader {}", one);
       case 1:
         return fmt::format("campaign {},{}", one, other);
+      case 2:
+        return "unseat";
       default:
         return fmt::format("read {}", one);
     }
@@ -116,6 +119,9 @@ class RaftCluster final : public Cluster {
   Result<void> command(const Words& words) override {
     if (words[0] == "campaign") {
       return campaign(words[1]);
+    }
+    if (words[0] == "unseat") {
+      return unseat();
     }
     const auto id = world_.parse_node(words[1]);
     if (!id) {
@@ -137,6 +143,14 @@ class RaftCluster final : public Cluster {
   }
 
  private:
+  // A series of short reigns leaves conflicting entries of several terms in the logs, as in figure 8. Faults at random
+  // moments almost never do that.
+  struct Unseating {
+    Time until = 0;
+    Term term{};  // Of the last leader that was cut off.
+    bool waits_for_commit = false;
+  };
+
   [[nodiscard]] Server& server(Id id) const { return static_cast<Server&>(world_.node(id)); }
 
   Result<void> campaign(const std::string& word) {
@@ -151,6 +165,37 @@ class RaftCluster final : public Cluster {
       }
     }
     return {};
+  }
+
+  Result<void> unseat() {
+    const Id id = leader();
+    if (id == 0 || world_.size() < 2 || checker_.is_broken()) {
+      return invalid("there is no leader with followers");
+    }
+    unseating_ = Unseating{.until = world_.now() + seconds(2), .term = {}, .waits_for_commit = false};
+    cut_off(id);
+    return world_.execute(fmt::format("write {} lonely", id));
+  }
+
+  // New leaders are cut off in turn at their election, and at their first commit.
+  void watch_leader(Id id) {
+    const raft::Core& core = server(id).core();
+    if (world_.now() >= unseating_.until || core.role() != raft::Role::leader || core.term() <= unseating_.term) {
+      return;
+    }
+    if (elected_.first != core.term()) {
+      elected_ = {core.term(), server(id).commit()};
+    }
+    if (!unseating_.waits_for_commit || server(id).commit() > elected_.second) {
+      unseating_.waits_for_commit = !unseating_.waits_for_commit;
+      cut_off(id);
+    }
+  }
+
+  void cut_off(Id id) {
+    unseating_.term = server(id).core().term();
+    world_.after(0, [this, id] { std::ignore = world_.execute(fmt::format("cut {} all", id)); });
+    world_.after(ms(500), [this, id] { std::ignore = world_.execute(fmt::format("heal {} all", id)); });
   }
 
   Result<void> set_disk(Id id, const Words& words) {
@@ -187,6 +232,8 @@ class RaftCluster final : public Cluster {
   Checker checker_;
   raft::Config config_;
   std::vector<Disk> disks_;
+  Unseating unseating_;
+  std::pair<Term, Index> elected_;  // The newest leader's term, and its commit index at its election.
 };
 
 Result<std::unique_ptr<Cluster>> create_raft_cluster(World& world, const Setup& setup) {
@@ -242,6 +289,7 @@ Protocol raft_protocol() {
       {"campaign", "NODES", "The election timers of these servers run out now."},
       {"members", "NODE VOTERS", "Asks this server to change the set of voters."},
       {"transfer", "NODE TARGET", "Asks this server to transfer its leadership."},
+      {"unseat", "", "Cuts off the leader with a new write, and each leader of the next 2 s, for 500 ms each."},
       {"disk", "NODE TERM [TERMS]", "At the start: sets a server's term and the terms of its log, such as 1,1,4."},
   };
   protocol.servers = 5;
