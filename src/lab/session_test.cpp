@@ -1,0 +1,138 @@
+// The interface that a player drives: stepping, inspecting, faults, going back and saving.
+
+#include "lab/framework/session.hpp"
+
+#include <gtest/gtest.h>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "lab/protocols.hpp"
+
+namespace quorate::lab {
+namespace {
+
+constexpr std::string_view three_raft_servers = "protocol raft\nservers 3\nrun 1s\nwrite leader a\nrun 1s\n";
+
+std::unique_ptr<Session> open_session(std::string_view text, Listeners listeners = {}) {
+  Scenario scenario = parse_scenario(text).value();
+  const Protocol& protocol = *find_protocol(scenario.protocol).value();
+  return Session::open(protocol, std::move(scenario), std::move(listeners)).value();
+}
+
+// The snapshot without the number of steps, which a saved scenario need not share.
+std::string world_of(const Session& session) {
+  const Fields snapshot = session.snapshot();
+  std::string world;
+  for (const Fields::Field& field : snapshot.all()) {
+    world += field.key == "step" || field.key == "finished" ? "" : field.json + "\n";
+  }
+  return world;
+}
+
+void expect_saved_run_is_equal(const Session& session) {
+  const auto replay = open_session(session.save());
+  ASSERT_TRUE(replay->finish());
+  EXPECT_EQ(replay->failures(), std::vector<std::string>());
+  EXPECT_EQ(world_of(*replay), world_of(session)) << session.save();
+}
+
+TEST(LabSession, single_steps_reach_the_state_of_a_whole_run) {
+  const auto whole = open_session(three_raft_servers);
+  ASSERT_TRUE(whole->finish());
+  const auto stepped = open_session(three_raft_servers);
+  std::uint64_t steps = 0;
+  while (stepped->step(seconds(2)).value()) {
+    ASSERT_EQ(stepped->position(), ++steps);
+  }
+  EXPECT_EQ(steps, whole->position());
+  EXPECT_EQ(world_of(*stepped), world_of(*whole));
+  EXPECT_EQ(stepped->state(1).find("values"), ",a");
+}
+
+TEST(LabSession, a_message_in_flight_can_be_inspected_and_dropped) {
+  const auto session = open_session(three_raft_servers);
+  while (session->counters().messages == 0) {
+    ASSERT_TRUE(session->step().value());
+  }
+  EXPECT_TRUE(session->snapshot().json().contains(R"("messages":[{"id":1,)"));
+  EXPECT_TRUE(session->snapshot().json().contains(R"("type":"pre-vote")"));
+  ASSERT_TRUE(session->act("drop message 1"));
+  EXPECT_TRUE(session->snapshot().json().contains(R"("messages":[{"id":2,)"));
+  EXPECT_EQ(session->counters().lost, 1U);
+}
+
+TEST(LabSession, a_crashed_leader_is_replaced) {
+  const auto session = open_session(three_raft_servers);
+  ASSERT_TRUE(session->finish());
+  const Id first = session->simulation().cluster().leader();
+  ASSERT_TRUE(session->act("crash leader"));
+  EXPECT_EQ(session->state(first).find("status"), "down");
+  ASSERT_TRUE(session->advance_to(seconds(5)));
+  EXPECT_EQ(session->now(), seconds(5));
+  const Id second = session->simulation().cluster().leader();
+  ASSERT_TRUE(second != 0 && second != first);
+  EXPECT_EQ(session->state(second).find("commit"), "3");
+}
+
+TEST(LabSession, a_refused_action_changes_nothing) {
+  const auto session = open_session(three_raft_servers);
+  ASSERT_TRUE(session->advance_to(ms(700)));
+  const std::string before = session->snapshot().json() + session->save();
+  for (const char* action : {"", "jump", "crash 4", "crash 1,4", "run 1s", "drop message 999", "crash 1\ncrash 2"}) {
+    EXPECT_FALSE(session->act(action)) << action;
+    EXPECT_EQ(session->snapshot().json() + session->save(), before) << action;
+  }
+}
+
+TEST(LabSession, going_back_repeats_states_actions_and_the_trace) {
+  std::string trace;
+  Listeners listeners;
+  listeners.trace = [&trace](std::string_view line) { trace += line; };
+  const auto session = open_session(three_raft_servers, listeners);
+  ASSERT_TRUE(session->seek(20));
+  const std::string early = session->snapshot().json();
+  ASSERT_TRUE(session->advance_to(ms(1200)));
+  ASSERT_TRUE(session->act("crash leader"));
+  const std::uint64_t end = session->position() + 50;
+  ASSERT_TRUE(session->seek(end));
+  const std::string late = session->snapshot().json();
+  const std::string first_trace = std::exchange(trace, "");
+
+  ASSERT_TRUE(session->seek(20));
+  EXPECT_EQ(session->snapshot().json(), early);
+  ASSERT_TRUE(session->seek(end));
+  EXPECT_EQ(session->snapshot().json(), late);
+  EXPECT_EQ(trace, first_trace);
+}
+
+TEST(LabSession, an_action_in_the_past_replaces_the_later_ones) {
+  const auto session = open_session(three_raft_servers);
+  ASSERT_TRUE(session->seek(40));
+  ASSERT_TRUE(session->act("crash 1"));
+  ASSERT_TRUE(session->seek(20));
+  ASSERT_TRUE(session->act("crash 2"));
+  ASSERT_TRUE(session->seek(60));
+  EXPECT_EQ(session->state(1).find("status"), "up");
+  EXPECT_EQ(session->state(2).find("status"), "down");
+}
+
+TEST(LabSession, a_saved_run_of_any_protocol_replays_to_the_same_state) {
+  for (const Protocol& protocol : protocols()) {
+    SCOPED_TRACE(protocol.name);
+    const auto session = open_session("protocol " + protocol.name + "\nseed 5\nworkload 50ms\nrun 10s\n");
+    ASSERT_TRUE(session->advance_to(ms(400)));
+    ASSERT_TRUE(session->act("loss 0.1"));
+    ASSERT_TRUE(session->seek(session->position() + 7));
+    ASSERT_TRUE(session->act("crash 2"));
+    expect_saved_run_is_equal(*session);
+    ASSERT_TRUE(session->advance_to(session->now() + ms(200)));
+    ASSERT_TRUE(session->act("restart 2"));
+    ASSERT_TRUE(session->seek(session->position() + 11));
+    expect_saved_run_is_equal(*session);
+  }
+}
+
+}  // namespace
+}  // namespace quorate::lab
