@@ -21,9 +21,9 @@ def parse(text):
             check(event["type"] and isinstance(event["fields"], dict), event)
             sent[event["id"]] = (event["server"], event["to"], event["message"])
         elif event["event"] == "receive":
-            same(sent.pop(event["id"], None), (event["from"], event["server"], event["message"]), f"the send of {event}")
+            same(sent.pop(event["id"], None), (event["from"], event["server"], event["message"]), event)
         elif event["event"] == "lost" and "id" in event:
-            same(sent.pop(event["id"], None), (event["server"], event["to"], event["message"]), f"the send of {event}")
+            same(sent.pop(event["id"], None), (event["server"], event["to"], event["message"]), event)
         elif event["event"] == "state":
             check(event["state"]["status"] in ("up", "down", "paused"), event)
     check(ids, "no message was sent")

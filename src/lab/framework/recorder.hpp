@@ -1,6 +1,6 @@
 #pragma once
 
-// What a run leaves behind: its story, its trace (docs/lab/trace.md), its counters and its violations.
+// What a run leaves behind: its story, its trace (docs/internals/formats/trace.md), its counters and its violations.
 
 #include <cstddef>
 #include <cstdint>

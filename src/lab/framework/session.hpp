@@ -60,7 +60,7 @@ class Session {
   [[nodiscard]] const Simulation& simulation() const { return run_->simulation; }
   [[nodiscard]] Fields state(Id id) const { return simulation().state(id); }
   [[nodiscard]] Fields facts() const { return simulation().facts(); }
-  // Everything that a player draws, as one object (docs/lab/trace.md).
+  // Everything that a player draws, as one object (docs/internals/formats/trace.md).
   [[nodiscard]] Fields snapshot() const;
   [[nodiscard]] const Counters& counters() const { return simulation().recorder().counters(); }
   [[nodiscard]] const std::vector<StoryLine>& story() const { return simulation().recorder().story(); }

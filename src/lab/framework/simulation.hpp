@@ -56,7 +56,7 @@ class Simulation final : public World {
   // Called after each step in which a node began a disk write, with the time until that write is finished.
   void on_write(std::function<void(Id, Time)> observer) { write_observer_ = std::move(observer); }
 
-  // The keys are listed in docs/lab/trace.md.
+  // The keys are listed in docs/internals/formats/trace.md.
   [[nodiscard]] Fields state(Id id) const;
   // The counters, and what the protocol says about the whole run.
   [[nodiscard]] Fields facts() const;
