@@ -207,6 +207,20 @@ def fault_flags(lab):
     same([node["state"]["status"] for node in lab.result("raft", "--servers", "3", "--crash", "1@1s..2s")["nodes"]],
          3 * ["up"], "the servers after a restart")
 
+    for flag, status in (("--crash", "down"), ("--pause", "paused")):
+        nodes = lab.result("zab", flag, "1@1s", flag, "leader@2s..3s")["nodes"]
+        same([node["state"]["status"] for node in nodes], [status, "up", "up"], f"the servers after {flag} leader")
+
+    for seed in range(1, 9):
+        story = lab.run("run", "2pc", "--loss", "0.5", "--faults", "random", "--seed", str(seed), "--duration", "1s",
+                        "--verbose").stdout
+        same(re.findall(r"The network loses (\d+) %", story)[-1], "50", f"the loss with random faults, seed {seed}")
+
+
+def reserved_value(lab):
+    lab.write("mine.txt", b"run 2s\nwrite leader no-op\nrun 1s\nexpect story the write of no-op fails\n")
+    lab.run("run", "multi-paxos", "--scenario", "mine.txt")
+
 
 def replay_keeps_the_flags(lab):
     found = lab.run("run", "raft", "--variant", "ack-before-sync", "--servers", "3", "--set", "batch=2", "--loss",
@@ -245,7 +259,7 @@ def main():
         for path in sorted(glob.glob(os.path.join(ROOT, "docs/lab/*.md"))):
             report.run(f"page {os.path.basename(path)}", page, lab, path)
         report.run("scripts of the Raft core", scripts, lab, protocols["raft"])
-        for case in (fault_flags, replay_keeps_the_flags, unmet_expectation, bad_input):
+        for case in (fault_flags, reserved_value, replay_keeps_the_flags, unmet_expectation, bad_input):
             report.run("command: " + case.__name__.replace("_", " "), case, lab)
     report.finish()
 

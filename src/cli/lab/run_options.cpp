@@ -75,21 +75,19 @@ Result<void> add_timed_fault(const TimedFlag& flag, const std::string& value, As
   if (has_end && *end <= *begin) {
     return invalid(fmt::format("--{} {}: the end is not after the beginning", flag.name, value));
   }
-  faults.commands.push_back(fmt::format("at {} {}", lab::format_duration(*begin), command));
-  for (const std::string& repair : has_end ? repairs : Words()) {
-    faults.commands.push_back(fmt::format("at {} {}", lab::format_duration(*end), repair));
+  // By the end, "leader" may mean another node, so the repair cannot name it.
+  const bool names_leader = value.contains("leader");
+  const bool is_link = flag.name == "partition" || flag.name == "cut";
+  const bool ends_by_itself = has_end && names_leader && !is_link;
+  faults.commands.push_back(fmt::format("at {} {}{}", lab::format_duration(*begin), command,
+                                        ends_by_itself ? " " + lab::format_duration(*end - *begin) : ""));
+  if (has_end && !ends_by_itself) {
+    for (const std::string& repair : names_leader ? Words{"heal"} : repairs) {
+      faults.commands.push_back(fmt::format("at {} {}", lab::format_duration(*end), repair));
+    }
   }
   faults.last = std::max(faults.last, *end);
-  // By the end, "leader" may mean another node.
-  faults.is_lasting = faults.is_lasting || !has_end || value.contains("leader");
-  if (has_end && value.contains("leader")) {
-    const bool is_link = flag.name == "partition" || flag.name == "cut";
-    faults.commands.resize(faults.commands.size() - repairs.size());
-    faults.commands.push_back(fmt::format("at {} {}", lab::format_duration(*end),
-                                          is_link                ? "heal"
-                                          : flag.name == "crash" ? "start all"
-                                                                 : "resume all"));
-  }
+  faults.is_lasting = faults.is_lasting || !has_end || names_leader;
   return {};
 }
 
@@ -224,7 +222,11 @@ Result<LabPlan> plan_lab_run(const lab::Protocol& protocol, const LabRunOptions&
   const bool is_unchanged = faults->commands.empty() && !options.seeds && setup.seed == written.seed &&
                             setup.servers == written.servers && setup.variant == written.variant &&
                             setup.parameters == written.parameters;
-  const std::vector<lab::Scenario::Line> lines = std::exchange(scenario->lines, {});
+  // `faults random` draws rates of its own, so the rates that were asked for come after it.
+  const bool begins_random = scenario->lines.front().words == Words{"faults", "random"};
+  const std::vector<lab::Scenario::Line> lines(scenario->lines.begin() + (begins_random ? 1 : 0),
+                                               scenario->lines.end());
+  scenario->lines.resize(begins_random ? 1 : 0);
   for (const std::string& command : faults->commands) {
     scenario->add(command);
   }

@@ -87,7 +87,7 @@ const Commands::Entry* Commands::find(std::string_view name) {
       {"write", "NODE VALUE", &Commands::request},
       {"read", "NODE", &Commands::request},
       {"workload", "INTERVAL|off", &Commands::workload},
-      {"crash", "NODES", &Commands::change_status},
+      {"crash", "NODES [DURATION]", &Commands::change_status},
       {"start", "NODES", &Commands::change_status},
       {"restart", "NODES", &Commands::change_status},
       {"pause", "NODES [DURATION]", &Commands::change_status},
@@ -311,8 +311,8 @@ Result<void> Commands::change_status(const Words& words) {
     apply("resume", &Simulation::resume, [this](Id id) { return simulation_.is_paused(id); });
   }
   if (words.size() > 2) {
-    simulation_.after(
-        *duration, [this, list = fmt::format("{}", fmt::join(*ids, ","))] { std::ignore = execute({"resume", list}); });
+    const Words repair = {verb == "crash" ? "start" : "resume", fmt::format("{}", fmt::join(*ids, ","))};
+    simulation_.after(*duration, [this, repair] { std::ignore = execute(repair); });
   }
   return {};
 }

@@ -114,6 +114,10 @@ void Server::complete(Instance instance) {
 
 // A read takes an instance too, so a deposed leader cannot answer it from old state (L-209).
 void Server::on_request(const Request& request) {
+  if (!request.is_read && request.value == no_op) {
+    reply(request.id, false, "that value is reserved for filling holes");
+    return;
+  }
   if (role_ != Role::leader || open_.size() >= options_.window) {
     reply(request.id, false, role_ == Role::leader ? "the window is full" : "not the leader");
     return;
