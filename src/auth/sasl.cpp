@@ -17,11 +17,12 @@ struct SaslExchange::State {
   bool is_kerberos = false;
   bool has_begun = false;
   bool is_complete = false;
-  std::string user;           // A client's own. At a server, the known user that the client claims to be.
-  std::vector<char> secret;   // A client's sasl_secret_t.
+  std::string user;          // A client's own. At a server, the known user that the client claims to be.
+  std::vector<char> secret;  // A client's sasl_secret_t.
   KerberosCredentials credentials;
   std::array<sasl_callback_t, 6> callbacks{};  // Zeros end the list.
-  std::unique_ptr<sasl_conn_t, void (*)(sasl_conn_t*)> connection{nullptr, [](sasl_conn_t* one) { sasl_dispose(&one); }};
+  std::unique_ptr<sasl_conn_t, void (*)(sasl_conn_t*)> connection{nullptr,
+                                                                  [](sasl_conn_t* one) { sasl_dispose(&one); }};
 
   [[nodiscard]] const char* mechanism() const { return is_kerberos ? "GSSAPI" : "DIGEST-MD5"; }
 };
@@ -121,7 +122,8 @@ int initialise_sasl(bool is_server) {
   std::optional<int>& outcome = outcomes[is_server ? 1 : 0];
   if (!outcome) {
     sasl_set_mutex([]() -> void* { return std::make_unique<std::mutex>().release(); }, lock_sasl_mutex,
-                   unlock_sasl_mutex, [](void* one) { std::default_delete<std::mutex>()(static_cast<std::mutex*>(one)); });
+                   unlock_sasl_mutex,
+                   [](void* one) { std::default_delete<std::mutex>()(static_cast<std::mutex*>(one)); });
     const int status = is_server ? sasl_server_init(callbacks.data(), "quorate") : sasl_client_init(nullptr);
     outcome = is_server && status == SASL_OK ? sasl_auxprop_add_plugin("quorate", describe_password_plugin) : status;
   }

@@ -136,7 +136,8 @@ Result<void> write_files(up::Layout& layout, const std::string& directory) {
   const std::optional<up::Access> former = up::read_access(directory);
   const up::Access access{.servers = up::connection_string(layout), .auth = former ? former->auth : up::new_auth()};
   layout.super_digest = replica::digest_id(access.auth, digest_algorithm_of(layout));
-  Result<void> written = up::write_files(layout);
+  Result<void> written = up::provide_secret(layout, directory);
+  written = written ? up::write_files(layout) : written;
   return written ? up::write_access(directory, access) : written;
 }
 

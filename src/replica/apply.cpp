@@ -267,7 +267,8 @@ void Replica::State::execute_resume_session(const wire::Command& command, const 
 }
 
 // the entry names the deciding term and is void in any other; a resume before it in the log makes it void too.
-void Replica::State::execute_expire_session(const wire::Command& command, const raft::Entry& entry, const Origin* origin) {
+void Replica::State::execute_expire_session(const wire::Command& command, const raft::Entry& entry,
+                                            const Origin* origin) {
   const Result<Term> decided = wire::decode_term(command.request);
   ensure(decided.has_value(), "an expiry in the log is of this program's making");
   const tree::Session* session = tree.sessions().find(command.session);

@@ -117,7 +117,8 @@ void Replica::State::execute_reconfig(const wire::Command& command, const Origin
   }
   change_caller.reset();
   if (origin != nullptr) {
-    change_caller = ChangeCaller{.origin = *origin, .xid = command.xid, .who = audit_event_of(command.session, command.credentials)};
+    change_caller = ChangeCaller{
+        .origin = *origin, .xid = command.xid, .who = audit_event_of(command.session, command.credentials)};
   }
 }
 

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "replica/common/entry_credentials.hpp"
 #include "base/limits.hpp"
+#include "replica/common/entry_credentials.hpp"
 #include "replica/growth.hpp"
 #include "replica/replica_state.hpp"
 #include "wire/configuration.hpp"
@@ -165,7 +165,8 @@ bool Replica::submit(std::uint32_t front, const Submission& submission) {
                         .opcode = submission.opcode,
                         .request = submission.request};
   std::vector<tree::Identity> with_schemes;
-  command.credentials = with_scheme_permits(submission, state_->config.acl_schemes, state_->feature_level, with_schemes);
+  command.credentials =
+      with_scheme_permits(submission, state_->config.acl_schemes, state_->feature_level, with_schemes);
   std::vector<tree::Identity> with_permit;
   if (submission.opcode == wire::Opcode::reconfig && state_->allows_single_voter) {
     with_permit.assign(command.credentials.begin(), command.credentials.end());

@@ -50,7 +50,7 @@ struct ReplicaConfig {
   std::uint64_t snapshot_log_bytes = 4ULL << 30;
   std::size_t tree_bytes_max =
       0;  // treeMemoryLimitInMb: what would take Tree::live_bytes() over it is refused; 0: off.
-  std::uint64_t memory_bytes = 0;  // Of the machine or the process' group; 0: enough.
+  std::uint64_t memory_bytes = 0;             // Of the machine or the process' group; 0: enough.
   std::vector<std::string> acl_schemes = {};  // Which of sasl and x509 this server's clients may name in ACLs.
   // Gets the writes of this start's own clients as they are applied, and the expiries that it decided. May be empty.
   AuditSink audit = {};

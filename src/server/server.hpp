@@ -22,7 +22,7 @@ class Server {
   // Takes the port, then opens and reads the data. Clients may connect when it returns; they are answered once run()
   // serves. `disk` and `signals` outlive the server; without signals only stop() ends it. `link`, if given, outlives
   // run(): through it the admin server follows the start and reaches the loop.
-  static Started<std::unique_ptr<Server>> start(const Config& config, storage::Disk& disk, Signals* signals = nullptr,
+  static Started<std::unique_ptr<Server>> start(Config config, storage::Disk& disk, Signals* signals = nullptr,
                                                 LoopLink* link = nullptr);
   ~Server();
 
@@ -34,7 +34,7 @@ class Server {
   // After run().
   [[nodiscard]] Sequel sequel() const;
 
-  [[nodiscard]] std::uint16_t port() const;  // The real one, where the configuration said 0. 0: it is TLS-only.
+  [[nodiscard]] std::uint16_t port() const;  // The real one, where the configuration said 0.
 
  private:
   Server(std::unique_ptr<Loop> loop, LoopLink* link);

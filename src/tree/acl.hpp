@@ -101,8 +101,8 @@ class AclTable {
 // prefix for `ip`).
 [[nodiscard]] bool matches(const Identity& acl_identity, const Identity& credential);
 
-// Whether `id` may stand in an ACL under `scheme` (protocol 6.3). Entries of sasl and x509 need a permit, and are judged
-// by scheme_ids.hpp.
+// Whether `id` may stand in an ACL under `scheme` (protocol 6.3). Entries of sasl and x509 need a permit, and are
+// judged by scheme_ids.hpp.
 [[nodiscard]] bool is_valid_acl_id(std::string_view scheme, std::string_view id);
 
 }  // namespace quorate::tree

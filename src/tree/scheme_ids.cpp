@@ -13,8 +13,9 @@ void skip_name_blanks(std::string_view& text) {
 
 bool is_attribute_type(std::string_view written) {
   constexpr auto known = std::to_array<std::string_view>(
-      {"CN", "C", "L", "S", "ST", "O", "OU", "T", "IP", "STREET", "DC", "DNQUALIFIER", "DNQ", "SURNAME", "GIVENNAME",
-       "INITIALS", "GENERATION", "EMAIL", "EMAILADDRESS", "UID", "SERIALNUMBER"});
+      {"CN",        "C",        "L",          "S",     "ST",           "O",   "OU",
+       "T",         "IP",       "STREET",     "DC",    "DNQUALIFIER",  "DNQ", "SURNAME",
+       "GIVENNAME", "INITIALS", "GENERATION", "EMAIL", "EMAILADDRESS", "UID", "SERIALNUMBER"});
   skip_name_blanks(written);
   std::string upper(written.substr(0, written.find_last_not_of(' ') + 1));
   for (char& c : upper) {

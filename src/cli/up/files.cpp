@@ -6,6 +6,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "server/process/true_random.hpp"
 #include "storage/posix_disk.hpp"
 #include "storage/whole_file.hpp"
 
@@ -105,6 +106,31 @@ int count_servers(const std::string& base) {
     count = std::filesystem::is_directory(directory_of(base, number), error) ? std::max(count, number) : count;
   }
   return count;
+}
+
+Result<void> provide_secret(Layout& layout, const std::string& base) {
+  const bool is_chosen_by_user = std::ranges::any_of(layout.settings, [](const std::string& setting) {
+    return setting.contains("clusterSecretFile=") || setting.contains("sslQuorum=");
+  });
+  if (layout.servers.size() == 1 || is_chosen_by_user) {
+    return {};
+  }
+  const std::string path = base + "/cluster-secret";
+  if (!says_something(path)) {
+    const bool had_one = std::ranges::any_of(layout.servers, [&path](const Place& place) {
+      return contents(place.directory + "/zoo.cfg").contains("clusterSecretFile=" + path);
+    });
+    if (count_servers(base) > 1 && !had_one) {
+      return {};
+    }
+    const std::string secret = fmt::format("{:016x}{:016x}{:016x}{:016x}\n", server::true_random(),
+                                           server::true_random(), server::true_random(), server::true_random());
+    if (Result<void> written = write(base, "cluster-secret", secret); !written) {
+      return written;
+    }
+  }
+  layout.secret_file = path;
+  return {};
 }
 
 Result<void> write_files(const Layout& layout) {

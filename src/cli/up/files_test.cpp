@@ -29,6 +29,28 @@ TEST(Files, tell_how_many_servers_there_were) {
   std::filesystem::remove_all(directory);
 }
 
+TEST(Files, a_new_cluster_gets_a_secret_and_an_old_one_stays_without) {
+  std::array<char, 64> name{"/tmp/quorate-up-test-XXXXXX"};
+  const std::string directory = ::mkdtemp(name.data());
+  const std::string secret = directory + "/cluster-secret";
+  const auto start = [&](bool provides, std::vector<std::string> settings = {}) {
+    Layout layout =
+        *plan_layout({.directory = directory, .servers = 3, .peer_port = {}, .settings = std::move(settings)}, 0);
+    EXPECT_TRUE((!provides || provide_secret(layout, directory)) && write_files(layout));
+    return config_text(layout, layout.servers[2]).contains("\nclusterSecretFile=" + secret + "\n");
+  };
+  EXPECT_TRUE(start(true));
+  EXPECT_EQ(std::filesystem::status(secret).permissions() & std::filesystem::perms::others_all,
+            std::filesystem::perms::none);
+  std::filesystem::remove(secret);
+  EXPECT_TRUE(start(true)) << "a lost secret is replaced";
+  EXPECT_FALSE(start(true, {"sslQuorum=true"}));
+  std::filesystem::remove(secret);
+  EXPECT_FALSE(start(false));  // As an earlier release has left it.
+  EXPECT_FALSE(start(true));
+  std::filesystem::remove_all(directory);
+}
+
 TEST(Files, server_1_stays_where_it_is) {
   std::array<char, 64> name{"/tmp/quorate-up-test-XXXXXX"};
   const std::string directory = ::mkdtemp(name.data());

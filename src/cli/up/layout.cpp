@@ -114,6 +114,7 @@ std::string config_text(const Layout& layout, const Place& place) {
     }
     // The ports are those of the command line, whatever the cluster agreed on when it had others.
     text += "reconfigEnabled=true\nreconfigMovesServers=false\n";
+    text += layout.secret_file.empty() ? "" : fmt::format("clusterSecretFile={}\n", layout.secret_file);
   }
   if (!layout.super_digest.empty()) {
     text += fmt::format("DigestAuthenticationProvider.superDigest={}\n", layout.super_digest);

@@ -28,6 +28,7 @@ struct Layout {
   std::vector<Place> servers;         // 1, 2, ...
   std::vector<std::string> settings;  // NAME=VALUE, for each of them.
   std::string super_digest;           // Of who may do everything; empty: nobody.
+  std::string secret_file = {};       // clusterSecretFile; empty: the servers use no cluster secret.
 };
 
 // Where server 1 has its data so far. It stays there. In a new directory each server of a cluster gets a subdirectory,

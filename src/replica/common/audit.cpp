@@ -33,9 +33,9 @@ std::string audited_acl(tree::AclView acl) {
 template <class Operations>
 void audit_operation(const AuditSink& sink, AuditEvent event, const Operations& operation,
                      const tree::OperationResult& result) {
-  constexpr auto modes = std::to_array<std::string_view>(
-      {"persistent", "ephemeral", "persistent_sequential", "ephemeral_sequential", "container", "persistent_with_ttl",
-       "persistent_sequential_with_ttl", "container"});
+  constexpr auto modes = std::to_array<std::string_view>({"persistent", "ephemeral", "persistent_sequential",
+                                                          "ephemeral_sequential", "container", "persistent_with_ttl",
+                                                          "persistent_sequential_with_ttl", "container"});
   const bool is_ok = result.status == tree::Status::ok;
   if (const auto* create = std::get_if<tree::Create>(&operation)) {
     const auto mode = static_cast<std::size_t>(std::to_underlying(create->mode));

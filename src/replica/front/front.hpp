@@ -68,9 +68,9 @@ struct FrontConfig {
   // Watches (S-202): a connection's, their paths' bytes, and the memory of all. Beyond: -1, no watch, no result; a
   // setWatches closes the connection, because clients take its failure for success.
   tree::WatchLimits watches;
-  bool has_sasl = false;                   // The shell answers take_sasl_tokens(). Otherwise every token gets a null one.
+  bool has_sasl = false;  // The shell answers take_sasl_tokens(). Otherwise every token gets a null one.
   bool keeps_failed_sasl_clients = false;  // allowSaslFailedClients
-  std::string super_digest;  // DigestAuthenticationProvider.superDigest; empty: none.
+  std::string super_digest;                // DigestAuthenticationProvider.superDigest; empty: none.
   bool digest_enabled = true;
   std::string digest_algorithm = "SHA1";  // DigestAuthenticationProvider.digestAlg; one that is there.
   std::string
@@ -186,7 +186,8 @@ class Front {
   void take_touches(std::vector<Touch>& into);
 
   // Adds an identity that the shell has verified, before or after the handshake. Submissions must have been cleared,
-  // and after the handshake it needs the tree's lock as serve() does. False: the connection is gone, or is being closed because no further identity fits.
+  // and after the handshake it needs the tree's lock as serve() does. False: the connection is gone, or is being closed
+  // because no further identity fits.
   bool add_identity(ConnectionRef connection, const VerifiedIdentity& identity);
   // The SASL tokens that arrived since the last take. Each gets one answer, at any later time; an exchange that lasts
   // longer than handshake_timeout_ms closes its connection.

@@ -28,7 +28,9 @@ void move_to(std::vector<T>& into, std::vector<T>& from) {
 }  // namespace
 
 ClientLoop::ClientLoop(const replica::FrontConfig& config, const Surroundings& around)
-    : around_(around), front_(config, around.tree, Prng(true_random())), port_(around.limits, poller_, front_),
+    : around_(around),
+      front_(config, around.tree, Prng(true_random())),
+      port_(around.limits, poller_, front_),
       sasl_(around.sasl, around.failed_logins, front_, [this](Task task) {
         inbox_.post([this, task = std::move(task)]() mutable {
           const TreeLock::Reading reading(around_.lock);  // A new identity changes the watch table.

@@ -47,7 +47,9 @@ ClientLoops::ClientLoops(const Config& config, std::size_t count, tree::Tree& tr
             .to_replica = [to_replica,
                            front](std::unique_ptr<Handover> handover) { to_replica(front, std::move(handover)); },
             .flushing_contact = &flushing_contact_,
-            .disconnect_cause = &disconnect_cause_, .sasl = config.sasl, .failed_logins = failed_logins}));
+            .disconnect_cause = &disconnect_cause_,
+            .sasl = config.sasl,
+            .failed_logins = failed_logins}));
   }
 }
 

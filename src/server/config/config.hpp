@@ -26,15 +26,14 @@ struct JaasFile;
 namespace quorate::server {
 
 class AuditLog;
+class PeerSecurity;
+struct PeerSecurityConfig;
 struct SaslConfig;
-struct ClientTlsConfig;
 
 // What the server obeys, in its own units. The defaults are those of the settings table without a file.
 struct Config {
   std::string listen_host = "127.0.0.1";  // Empty: all interfaces.
   std::uint16_t port = 2181;
-  bool has_plain_port = true;                         // False: clients can use only the secure port.
-  std::shared_ptr<const ClientTlsConfig> client_tls;  // Null without TLS for clients.
   int listen_backlog = -1;
   std::string data_directory = "data";
   std::string log_directory = "data";
@@ -45,6 +44,8 @@ struct Config {
   NodeId node{1};
   bool is_node_free = false;  // No server line names it: a directory that was begun as another one goes on as that.
   ClusterConfig cluster;
+  std::shared_ptr<const PeerSecurityConfig> peer_security_config;  // Null if the peer port is not protected.
+  std::shared_ptr<const PeerSecurity> peer_security;               // Opened from it by Server::start(); not a setting.
   AdminConfig admin;
   std::int32_t tick_ms = 3000;
   std::int32_t min_session_timeout_ms = 6000;

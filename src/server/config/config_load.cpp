@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "server/config/auth_config.hpp"
-#include "server/config/client_tls_config.hpp"
 #include "server/config/config.hpp"
+#include "server/config/peer_security_config.hpp"
 
 namespace quorate::server {
 
@@ -49,9 +49,7 @@ ConfigReading load_config(const std::string& path, std::vector<FlagValue> flags)
   }
   ConfigReading reading = read_config(input);
   check_auth(reading);
-  if (reading.is_usable() && reading.config.client_tls) {
-    check_tls_stores(reading.config.client_tls->tls, reading.findings);
-  }
+  check_peer_security(reading);
   return reading;
 }
 

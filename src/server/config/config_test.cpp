@@ -244,11 +244,9 @@ TEST(config, bad_values_are_errors_with_line_and_remedy) {
       {"maxSessionTimeout=100", "which exceeds maxSessionTimeout of 100 ms"},
       {"minSessionTimeout=0", "minSessionTimeout: 0 is not a valid session timeout; write at least 1, or -1"},
       {"minSessionTimeout=1\nmaxSessionTimeout=0", "maxSessionTimeout: 0 is not a valid session timeout"},
-      {"secureClientPort=2281", "secureClientPort needs a key and a certificate"},
-      {"client.portUnification=true", "client.portUnification needs a key and a certificate"},
       {"enforce.auth.enabled=true", "enforce.auth.schemes is missing"},
       {"sessionRequireClientSASLAuth=true", "reject every client"},
-      {"server.1=a:1:2;3\nserver.2=b:1:2;3\nsslQuorum=true", "TLS between servers is not supported"},
+      {"server.1=a:1:2;3\nserver.2=b:1:2;3\nsslQuorum=true", "sslQuorum needs a key and a certificate"},
       {"authProvider.1=com.example.Mine", "Java classes cannot be loaded"},
       {"server.1=a:1:2:observer", "only observers are listed"},
       {"server.1=a:1:2\nserver.2=b:1:2:observer", "observers cannot follow a standalone server"},
@@ -296,8 +294,8 @@ TEST(config, warnings_name_line_and_suggestion_and_do_not_stop_the_start) {
       {"forceSync=no", "zoo.cfg:3: warning: forceSync=no: writes are acknowledged before they are on disk"},
       {"skipACL=yes", "ACLs are not checked"},
       {"extendedTypesEnabled=yes", "read as false, as ZooKeeper does"},
+      {"secureClientPort=2281", "TLS is not supported: this port is not opened"},
       {"authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "no client can log in with SASL"},
-      {"ssl.keyStore.location=/k", "TLS for clients needs secureClientPort"},
       {"server.1=a:1:2", "only one server line: running standalone"},
       {"4lw.commands.whitelist=ruok, mtnr", "zoo.cfg:3: warning: there is no four-letter word \"mtnr\""},
       {"clientPort=2182", "zoo.cfg:3: warning: clientPort was already set at zoo.cfg:2; the last one wins"},
@@ -405,7 +403,7 @@ TEST(config, a_setting_that_has_no_meaning_here_is_named) {
 
 // Operations 1.8, 1.9: every key has its own line in the table, so that a slip is not taken for a setting.
 TEST(config, what_comes_later_says_so_by_name) {
-  for (const char* line : {"quorum.auth.kerberos.servicePrincipal=x", "quorum.auth.learner.saslLoginContext=x"}) {
+  for (const char* line : {"quorum.auth.kerberos.servicePrincipal=x", "oraclePath=x"}) {
     EXPECT_NE(join(complaints(read_more(line))).find("has no effect in this version: "), std::string::npos) << line;
   }
 }

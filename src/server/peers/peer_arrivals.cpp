@@ -4,9 +4,12 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "net/tls/session.hpp"
 #include "server/peers/peer_port.hpp"
+#include "server/peers/peer_security.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
+#include "wire/server_line.hpp"
 
 namespace quorate::server {
 
@@ -35,9 +38,17 @@ void PeerPort::accept(net::Listener& listener) {
       return;
     }
     make_room_for_arrivals();
-    if (Link* const link = add_link(std::move(accepted.stream), false, net::Interest::input_edge)) {
-      link->address = accepted.peer;
-      link->deadline = after_ms(now_, greeting_ms);
+    const bool is_protected = config_.security != nullptr;
+    Link* const link = add_link(std::move(accepted.stream), false,
+                                is_protected ? net::Interest::input_or_output : net::Interest::input_edge);
+    if (link == nullptr) {
+      continue;
+    }
+    link->address = accepted.peer;
+    link->deadline = after_ms(now_, greeting_ms);
+    if (is_protected) {
+      link->stage = Stage::securing;
+      link->handshake = std::make_unique<PeerHandshake>(*config_.security, handshake_limit_, accepted.peer);
     }
   }
 }
@@ -53,9 +64,47 @@ void PeerPort::report_arrivals(net::Interest interest) {
 void PeerPort::make_room_for_arrivals() {
   const auto is_unknown = [](const auto& each) { return !each.second.is_own && each.second.stage != Stage::open; };
   if (std::ranges::count_if(links_, is_unknown) >= greetings_max) {
-    close_link(std::ranges::find_if(links_, is_unknown)->second,
-               "too many connections have not completed the handshake");
+    refuse_arrival(std::ranges::find_if(links_, is_unknown)->second,
+                   "too many connections have not completed the handshake");
   }
+}
+
+void PeerPort::refuse_arrival(Link& link, std::string_view why) {
+  ++stats_.refused;
+  complain(NodeId{}, false,
+           fmt::format("a connection from {} to the peer port was refused: {}", link.address.host(), why));
+  close_link(link, why);
+}
+
+// S-302: a certificate must be valid for the host of the server that its holder claims to be. Names are never looked up
+// in reverse.
+Result<void> PeerPort::check_certificate(const Link& link, NodeId claimed) const {
+  const net::Stream& stream = link.pipe.stream();
+  if (!stream.is_encrypted() || !config_.security->config().certificates ||
+      !config_.security->config().certificates->verifies_client_host || !net::tls::established(stream).subject) {
+    return {};
+  }
+  const std::string source = link.address.host();
+  const auto is_valid_for = [&](const Neighbour& neighbour) {
+    const bool may_be_source =
+        wire::is_wildcard(neighbour.peer.host) ||
+        std::ranges::find(neighbour.addresses, source, &net::Address::host) != neighbour.addresses.end();
+    return !neighbour.peer.host.empty() && (net::tls::peer_matches_host(stream, neighbour.peer.host) ||
+                                            (may_be_source && net::tls::peer_matches_host(stream, source)));
+  };
+  const Neighbour* const known = find_neighbour(claimed);
+  if (known != nullptr && !known->peer.host.empty()) {
+    return is_valid_for(*known)
+               ? Result<void>()
+               : failure(ErrorCode::refused, fmt::format("its certificate is not valid for the host {} of server {}",
+                                                         known->peer.host, raw(claimed)));
+  }
+  // Whoever has the certificate of a known server, such as a wildcard certificate, is trusted with a new id too.
+  return std::ranges::any_of(neighbours_, [&](const auto& each) { return is_valid_for(each.second); })
+             ? Result<void>()
+             : failure(ErrorCode::refused,
+                       fmt::format("there is no line for server {} to verify the host of its certificate against",
+                                   raw(claimed)));
 }
 
 wire::Verdict PeerPort::judge_arrival(const wire::Hello& hello) {
@@ -106,13 +155,17 @@ bool PeerPort::take_hello(Link& link) {
   }
   const std::string from = link.address.host();
   if (!greeting) {
-    ++stats_.refused;
-    complain(NodeId{}, false,
-             fmt::format("a connection from {} to the peer port was refused: {}", from, greeting.error().message));
-    close_link(link, greeting.error().message);
+    constexpr char tls_handshake_record = 0x16;
+    const bool is_tls = link.pipe.greeting().front() == tls_handshake_record && !link.pipe.stream().is_encrypted();
+    refuse_arrival(link, is_tls ? "it uses TLS, but this server has neither clusterSecretFile nor sslQuorum"
+                                : greeting.error().message);
     return false;
   }
   const wire::Hello& hello = (*greeting)->value;
+  if (const Result<void> certified = check_certificate(link, hello.sender.server); !certified) {
+    refuse_arrival(link, certified.error().message);
+    return false;
+  }
   const wire::Verdict verdict = judge_arrival(hello);
   wire::encode_hello_answer(
       link.pipe.outgoing(),

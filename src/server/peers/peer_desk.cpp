@@ -81,7 +81,8 @@ PeerDesk::PeerDesk(const Config& config, storage::DataDirectory& directory, cons
                                       .is_copy = is_copy_},
                            .incumbent_of = [this](NodeId id) { return incumbent_of(id); },
                            .listed = config.reconfig_enabled ? std::vector<NodeId>()
-                                                             : replica::listed_ids(config.cluster.servers)},
+                                                             : replica::listed_ids(config.cluster.servers),
+                           .security = config.peer_security},
             poller, std::move(listeners)),
       founding_(config, directory, member_of(cluster)),
       joiners_(config_.cluster.servers, config_.cluster.election_ms),
@@ -259,7 +260,8 @@ std::uint32_t PeerDesk::common_level() const {
   const bool lists_extended = std::ranges::any_of(
       config_.cluster.servers, [](const wire::ServerLine& line) { return is_extended(node_id(line.id)); });
   return wire::level_to_use(
-      level, lists_extended || config_.reconfig_enabled || wire::has_extended_ids(replica_.core().configuration()), config_.sasl_scheme || config_.x509_scheme);
+      level, lists_extended || config_.reconfig_enabled || wire::has_extended_ids(replica_.core().configuration()),
+      config_.sasl_scheme || config_.x509_scheme);
 }
 
 MonoTime PeerDesk::deadline(MonoTime now) const {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/peers/peer_port.hpp"
+#include "server/peers/peer_security.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
 
@@ -179,6 +180,7 @@ void PeerPort::note_answer(Neighbour& neighbour, Result<std::vector<net::Address
 }
 
 void PeerPort::note_failure(Neighbour& neighbour, wire::Lane lane, const net::Address& address, const Error& error) {
+  neighbour.dialing[at(lane)].way = 0;  // The next process there may accept a better one.
   if (lane == wire::Lane::founding) {
     neighbour.waiting.clear();  // Whoever founds asks again, with newer words.
   }
@@ -205,16 +207,49 @@ void PeerPort::finish_connect(Link& link) {
     note_failure(*find_neighbour(peer), lane, address, outcome.error());
     return;
   }
-  link.stage = Stage::greeting;
   link.deadline = after_ms(now_, greeting_ms);
-  poller_.change(stream.number(), net::Interest::input_edge, make_tag(TagKind::peer_link, link.number));
+  if (config_.security == nullptr) {
+    begin_greeting(link);
+    flush_link(link);
+    return;
+  }
+  const Neighbour& neighbour = *find_neighbour(link.peer);
+  link.stage = Stage::securing;
+  link.handshake = std::make_unique<PeerHandshake>(*config_.security, neighbour.dialing[at(link.lane)].way,
+                                                   neighbour.peer.host, link.address);
+  enqueue(link);
+}
+
+// Closes a protected connection that did not get as far as the answer. The next attempt tries the next way.
+void PeerPort::fail_outbound(Link& link, const std::string& why) {
+  Neighbour& neighbour = *find_neighbour(link.peer);
+  Dialing& dialing = neighbour.dialing[at(link.lane)];
+  ++stats_.refused;
+  dialing.way = (dialing.way + 1) % config_.security->outbound_ways();
+  if (dialing.way == 0 && link.lane == wire::Lane::founding) {
+    neighbour.waiting.clear();
+  }
+  // Only the first way is reported, so that a lasting failure has one text and is logged once a minute.
+  if (dialing.way == 1 % config_.security->outbound_ways()) {
+    complain(link.peer, true,
+             fmt::format("cannot connect to server {} at {}: {}", raw(link.peer), net::describe(link.address), why));
+  }
+  close_link(link, why);
+}
+
+void PeerPort::begin_greeting(Link& link) {
+  link.stage = Stage::greeting;
+  poller_.change(link.pipe.stream().number(), net::Interest::input_edge, make_tag(TagKind::peer_link, link.number));
+  if (!link.is_own) {
+    return;
+  }
   wire::encode_hello(link.pipe.outgoing(), wire::Hello{.versions = wire::known_versions,
                                                        .sender = config_.self,
                                                        .receiver = link.peer,
                                                        .lane = link.lane,
                                                        .connection = link.connection,
                                                        .origin = config_.origin});
-  flush_link(link);
+  list(link);
 }
 
 // False: the link is closed.

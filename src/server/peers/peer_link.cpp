@@ -29,8 +29,15 @@ void PeerLink::begin_frames(std::size_t greeting_bytes, wire::Lane lane, std::ui
 
 net::Transfer PeerLink::receive() {
   if (reader_) {
-    const std::span<char> room = reader_->room(read_bytes_min);
-    const net::Transfer got = stream_.read(room.first(std::min(room.size(), read_bytes_max)));
+    std::span<char> room = reader_->room(read_bytes_min);
+    room = room.first(std::min(room.size(), read_bytes_max));
+    net::Transfer got = stream_.read(room);
+    // Under TLS one read brings less than a turn's share.
+    for (std::size_t last = got.bytes; stream_.is_encrypted() && last > 0 && !got.blocked && got.bytes < room.size();) {
+      const std::size_t before = got.bytes;
+      got = stream_.read(room.subspan(before));
+      last = std::exchange(got.bytes, before + got.bytes);
+    }
     reader_->received(got.bytes);
     return got;
   }

@@ -21,13 +21,16 @@ class PeerLink {
   explicit PeerLink(net::Stream stream) : stream_(std::move(stream)) {}
 
   [[nodiscard]] const net::Stream& stream() const { return stream_; }
+  [[nodiscard]] net::Stream& stream() { return stream_; }
 
   // What came so far, until frames begin.
   [[nodiscard]] ByteView greeting() const { return greeting_; }
+  // The first `bytes` of it belonged to the authentication that precedes the greeting.
+  void drop_greeting(std::size_t bytes) { greeting_.erase(0, bytes); }
   // The greetings are over; the other side's took `greeting_bytes`.
   void begin_frames(std::size_t greeting_bytes, wire::Lane lane, std::uint64_t connection);
 
-  // One system call at most, of no more than a turn's share.
+  // No more than a turn's share, with one system call in plaintext.
   net::Transfer receive();
   // The next whole frame of what was received; nullopt: more has to come. Errors: the link is broken.
   Result<std::optional<wire::Frame>> next_frame();

@@ -5,6 +5,7 @@
 
 #include "base/ensure.hpp"
 #include "net/clock.hpp"
+#include "net/tls/session.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
 #include "wire/founding_payload.hpp"
@@ -141,7 +142,7 @@ void PeerPort::on_ready(const net::Ready& ready, MonoTime now) {
     return;
   }
   link->hangup = link->hangup || ready.hangup;
-  if (ready.input) {
+  if (ready.input || link->stage == Stage::securing) {
     enqueue(*link);
   }
   if (ready.output && link->is_blocked) {
@@ -169,12 +170,15 @@ void PeerPort::read(MonoTime now) {
 
 void PeerPort::read_link(Link& link) {
   link.is_readable = false;
+  if (link.stage == Stage::securing && !secure_link(link)) {
+    return;
+  }
   const net::Transfer got = link.pipe.receive();
   if (got.bytes > 0) {
     link.heard = now_;
     link.is_pinged = false;
   }
-  if (link.stage == Stage::greeting && got.bytes > 0 && !take_greeting(link)) {
+  if (link.stage == Stage::greeting && !link.pipe.greeting().empty() && !take_greeting(link)) {
     return;  // Refused, and closed.
   }
   if (const Result<void> taken = take_frames(link); !taken) {
@@ -182,10 +186,38 @@ void PeerPort::read_link(Link& link) {
   } else if (got.timed_out) {
     give_up_link(link);
   } else if (got.ended) {
-    close_link(link, "closed by the peer");
+    // In TLS 1.3 the connecting side learns only now that its certificate was refused.
+    const std::string why = net::tls::failure_of(link.pipe.stream());
+    if (link.is_own && link.stage == Stage::greeting && config_.security != nullptr) {
+      fail_outbound(link, why.empty() ? "it closed the connection during the handshake; see its log"
+                                      : "the TLS handshake failed: " + why);
+    } else {
+      close_link(link, why.empty() ? "closed by the peer" : why);
+    }
   } else if (!got.blocked || link.hangup) {
     enqueue(link);
   }
+}
+
+// True: the handshake is done. Otherwise it waits for the socket, or the link is closed.
+bool PeerPort::secure_link(Link& link) {
+  const Result<bool> is_done = link.handshake->advance(link.pipe, now_);
+  if (is_done && *is_done) {
+    link.handshake.reset();
+    begin_greeting(link);
+    return true;
+  }
+  if (is_done) {
+    return false;
+  }
+  if (link.is_own) {
+    fail_outbound(link, is_done.error().message);
+  } else if (is_done.error().code == ErrorCode::not_found) {  // It has sent nothing, like a TCP health check.
+    close_link(link, is_done.error().message);
+  } else {
+    refuse_arrival(link, is_done.error().message);
+  }
+  return false;
 }
 
 // False: the link is closed.
@@ -456,7 +488,8 @@ void PeerPort::look_after_links(std::int64_t own_pause_us) {
         complain(link.peer, true,
                  fmt::format("cannot connect to server {} at {}: {}", raw(link.peer), describe(link.address), why));
       }
-      close_link(link, why);
+      link.stage != Stage::open && !link.is_own ? refuse_arrival(link, "the handshake timed out")
+                                                : close_link(link, why);
     } else if (link.stage == Stage::open && !link.is_pinged &&
                after_ms(link.heard, silence_ms(link.lane) / pings_a_silence) <= now_) {
       link.is_pinged = true;

@@ -30,6 +30,8 @@
 #include "paxos/founding.hpp"
 #include "replica/members/peer_admission.hpp"
 #include "replica/members/restart_check.hpp"
+#include "server/peers/handshake_limit.hpp"
+#include "server/peers/peer_handshake.hpp"
 #include "server/peers/peer_link.hpp"
 #include "server/peers/peer_names.hpp"
 #include "server/process/line_limit.hpp"
@@ -61,6 +63,7 @@ struct PeerPortConfig {
   // What the consensus state says of a member whose later start greets: `held` and `is_dispensable`. May be empty.
   std::function<replica::RestartCheck::Incumbent(NodeId)> incumbent_of = {};
   std::vector<NodeId> listed = {};  // The ids that this server reports on each control lane; empty: it reports none.
+  std::shared_ptr<const PeerSecurity> security = {};  // Null: plaintext, without authentication.
 };
 
 enum class LinkChange : std::uint8_t {
@@ -182,7 +185,7 @@ class PeerPort {
   static constexpr std::size_t lane_count = 3;
   static constexpr std::size_t at(wire::Lane lane) { return static_cast<std::size_t>(lane) - 1; }
 
-  enum class Stage : std::uint8_t { connecting, greeting, open };
+  enum class Stage : std::uint8_t { connecting, securing, greeting, open };
   struct Link {
     PeerLink pipe;
     std::uint32_t number = 0;  // Names it to the poller; never used twice.
@@ -190,7 +193,8 @@ class PeerPort {
     wire::Lane lane = wire::Lane::control;
     bool is_own = false;  // This side connected.
     Stage stage = Stage::greeting;
-    std::uint64_t connection = 0;  // Hello::connection.
+    std::unique_ptr<PeerHandshake> handshake = {};  // While it is securing.
+    std::uint64_t connection = 0;                   // Hello::connection.
     net::Address address = {};
     paxos::Incarnation incarnation = {};  // Of the other side, and its start; once it is open.
     std::uint64_t start = 0;
@@ -213,6 +217,7 @@ class PeerPort {
   struct Dialing {
     MonoTime next{};
     std::int64_t pause_ms = 0;
+    std::size_t way = 0;  // Of the next attempt; see PeerSecurity::outbound_ways().
     MonoTime expected{};  // Until then the other side's connection does not stand in for it.
   };
   // What is wrong with a peer, said once and then once a minute.
@@ -252,6 +257,7 @@ class PeerPort {
   void break_link(Link& link, std::string_view why);
   void enqueue(Link& link);
   void read_link(Link& link);
+  [[nodiscard]] bool secure_link(Link& link);
   [[nodiscard]] bool take_greeting(Link& link);
   [[nodiscard]] Result<void> take_frames(Link& link);
   [[nodiscard]] Result<void> take_frame(Link& link, const wire::Frame& frame);
@@ -269,6 +275,8 @@ class PeerPort {
   [[nodiscard]] std::optional<net::Address> next_address(Neighbour& neighbour, Dialing& dialing);
   void take_names();
   void finish_connect(Link& link);
+  void begin_greeting(Link& link);
+  void fail_outbound(Link& link, const std::string& why);
   [[nodiscard]] bool take_answer(Link& link);
   void note_answer(Neighbour& neighbour, Result<std::vector<net::Address>>&& addresses);
   void note_failure(Neighbour& neighbour, wire::Lane lane, const net::Address& address, const Error& error);
@@ -279,6 +287,8 @@ class PeerPort {
   void accept(net::Listener& listener);
   void report_arrivals(net::Interest interest);
   void make_room_for_arrivals();
+  void refuse_arrival(Link& link, std::string_view why);
+  [[nodiscard]] Result<void> check_certificate(const Link& link, NodeId claimed) const;
   [[nodiscard]] bool take_hello(Link& link);
   [[nodiscard]] wire::Verdict judge_arrival(const wire::Hello& hello);
 
@@ -307,6 +317,7 @@ class PeerPort {
   net::Poller& poller_;
   std::vector<net::Listener> listeners_;
   PeerNames names_;
+  HandshakeLimit handshake_limit_;
   std::map<std::uint32_t, Link> links_;  // By number. Links stay where they are.
   std::map<NodeId, Neighbour> neighbours_;
   paxos::Seats removed_;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "server/peers/peer_port.hpp"
+#include "server/peers/peer_security.hpp"
 #include "server/process/logging.hpp"
 #include "wire/listed_payload.hpp"
 
@@ -180,6 +181,12 @@ void PeerPort::open_link(Link& link, std::size_t greeting_bytes, const wire::Pee
       dialing.pause_ms = 0;
     }
     schedule(now_);
+  }
+  if (link.is_own && link.lane == wire::Lane::control && config_.security != nullptr &&
+      config_.security->outbound_ways() > 1 && !link.pipe.stream().is_encrypted()) {
+    log_warning(fmt::format(
+        "server {} did not accept the cluster secret, so the connection is plaintext (portUnification=true)",
+        raw(link.peer)));
   }
   if (link.lane != wire::Lane::founding) {
     welcome_member(neighbour);

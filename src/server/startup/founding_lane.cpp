@@ -23,7 +23,8 @@ FoundingLane::FoundingLane(const Config& config, const storage::Identity& identi
     : signals_(signals),
       door_(door),
       port_(PeerPortConfig{.self = identity_of(identity),
-                           .origin = {.address = listed_address(config.cluster, config.node)}},
+                           .origin = {.address = listed_address(config.cluster, config.node)},
+                           .security = config.peer_security},
             poller_, std::move(listeners)) {
   port_.set_peers(listed_peers(config.cluster, config.node), {}, net::monotonic_now());
   if (signals_ != nullptr) {

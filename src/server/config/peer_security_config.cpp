@@ -1,0 +1,237 @@
+#include "server/config/peer_security_config.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <fmt/format.h>
+#include <memory>
+#include <utility>
+
+#include "auth/jaas.hpp"
+#include "server/config/config.hpp"
+#include "server/config/config_values.hpp"
+#include "server/config/text_encoding.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+constexpr std::size_t secret_file_bytes_max = 16U << 10;
+constexpr std::string_view secret_advice = "create one with: openssl rand -base64 32";
+
+// UTF-8 without control characters other than white space, which random bytes practically never are.
+bool is_secret_text(std::string_view bytes) {
+  int expected = 0;  // Continuation bytes.
+  for (const char c : bytes) {
+    const auto byte = static_cast<unsigned char>(c);
+    const int ones = std::countl_one(byte);
+    if ((ones == 1) != (expected > 0) || ones > 4 || (byte < ' ' && c != '\n' && c != '\r' && c != '\t')) {
+      return false;
+    }
+    expected = ones == 1 ? expected - 1 : std::max(ones - 1, 0);
+  }
+  return expected == 0;
+}
+
+Result<void> check_peer_sasl(const PeerSaslConfig& config) {
+  Result<auth::SaslExchange> login = auth::SaslExchange::initiate(config.login);
+  const Result<std::string> begun = login ? login->step("") : std::unexpected(login.error());
+  return begun ? auth::check_sasl_server(config.users) : std::unexpected(begun.error());
+}
+
+class PeerSecurityReader {
+ public:
+  PeerSecurityReader(const GivenValues& values, const ConfigInput& input, ConfigReading& reading)
+      : values_(values), input_(input), reading_(reading) {}
+
+  PeerSecurityConfig read() {
+    const bool has_secret = values_.find("clusterSecretFile") != nullptr;
+    const bool has_certificate = values_.is_true("sslQuorum");
+    const bool is_unified = values_.is_true("portUnification");
+    if (has_secret && has_certificate) {
+      refuse("clusterSecretFile", "clusterSecretFile and sslQuorum=true exclude each other; remove one of them");
+    } else if (has_secret) {
+      read_secrets();
+    } else if (has_certificate || (is_unified && !values_.text("ssl.quorum.keyStore.location").empty())) {
+      read_certificates(has_certificate ? "sslQuorum" : "portUnification");
+    } else if (is_unified) {
+      warn("portUnification",
+           "portUnification has no effect without clusterSecretFile or ssl.quorum.keyStore.location");
+    }
+    config_.connects_with_certificate = has_certificate;
+    config_.allows_plaintext = is_unified || (!has_secret && !has_certificate);
+    read_sasl();
+    return std::move(config_);
+  }
+
+ private:
+  void refuse(std::string_view setting, std::string text) {
+    reading_.findings.push_back({Finding::Severity::error, values_.origin_of(setting), std::move(text)});
+  }
+  void warn(std::string_view setting, std::string text) {
+    reading_.findings.push_back({Finding::Severity::warning, values_.origin_of(setting), std::move(text)});
+  }
+
+  void read_secrets() {
+    config_.secret_file = values_.text("clusterSecretFile");
+    if (config_.secret_file.empty()) {  // Such as an unset variable in a template.
+      refuse("clusterSecretFile", "clusterSecretFile is empty; name a file, or remove the line");
+      return;
+    }
+    const Result<std::string> file = input_.read_file
+                                         ? input_.read_file(config_.secret_file)
+                                         : Result<std::string>(failure(ErrorCode::not_found, "cannot be read"));
+    if (!file) {  // The value is not repeated, because it may be the secret itself in place of a path.
+      refuse("clusterSecretFile", "the file that clusterSecretFile names " + file.error().message);
+      return;
+    }
+    Result<std::vector<std::string>> secrets = parse_cluster_secrets(*file);
+    if (!secrets) {
+      refuse("clusterSecretFile",
+             fmt::format("clusterSecretFile {}: {}", config_.secret_file, secrets.error().message));
+      return;
+    }
+    config_.secrets = std::move(*secrets);
+  }
+
+  void read_certificates(const std::string& needed_by) {
+    config_.certificates = read_tls_config("ssl.quorum.", needed_by, values_, reading_.findings);
+    if (config_.certificates->client_auth != net::tls::ClientAuth::need) {
+      warn("ssl.quorum.clientAuth",
+           "ssl.quorum.clientAuth is not need, so the peer port accepts TLS connections without a certificate");
+    }
+  }
+
+  // ZooKeeper refuses the same combinations.
+  void read_sasl() {
+    constexpr std::string_view enable = "quorum.auth.enableSasl";
+    constexpr std::string_view learner = "quorum.auth.learnerRequireSasl";
+    constexpr std::string_view server = "quorum.auth.serverRequireSasl";
+    for (const auto& [given, needed] :
+         {std::pair(learner, enable), std::pair(server, enable), std::pair(server, learner)}) {
+      if (values_.is_true(given) && !values_.is_true(needed)) {
+        refuse(given, fmt::format("{}=true needs {}=true", given, needed));
+      }
+    }
+    if (!values_.is_true(enable)) {
+      return;
+    }
+    if (reading_.config.jaas == nullptr) {
+      refuse(enable,
+             "quorum.auth.enableSasl=true needs a JAAS file: set java.security.auth.login.config, or replace the "
+             "quorum.auth settings with clusterSecretFile");
+      return;
+    }
+    PeerSaslConfig& sasl = config_.sasl.emplace();
+    sasl.is_used_outbound = values_.is_true(learner);
+    sasl.is_required_inbound = values_.is_true(server);
+    read_users(sasl);
+    read_login(sasl);
+  }
+
+  void read_users(PeerSaslConfig& sasl) {
+    if (const auth::JaasSection* section = digest_section("quorum.auth.server.saslLoginContext")) {
+      sasl.users.passwords = section->users();
+      if (sasl.users.passwords.empty()) {
+        refuse_section(section->name, "has no option of the form user_NAME=\"PASSWORD\"");
+      }
+    }
+  }
+
+  void read_login(PeerSaslConfig& sasl) {
+    if (const auth::JaasSection* section = digest_section("quorum.auth.learner.saslLoginContext")) {
+      const auth::JaasModule* const login = section->digest_login();
+      if (login == nullptr || login->option("username").empty() || login->option("password").empty()) {
+        refuse_section(section->name, "needs the options username and password");
+        return;
+      }
+      sasl.login.user = login->option("username");
+      sasl.login.password = login->option("password");
+    }
+  }
+
+  // The JAAS section that the setting names; null after an error.
+  const auth::JaasSection* digest_section(std::string_view setting) {
+    const std::string name = values_.text(setting);
+    const auth::JaasSection* const section = reading_.config.jaas->find(name);
+    if (section == nullptr) {
+      refuse_section(name, fmt::format("is missing (see {})", setting));
+    } else if (section->kerberos() != nullptr) {
+      refuse_section(name,
+                     "uses Kerberos (Krb5LoginModule, GSSAPI), which is not supported between servers; use "
+                     "DigestLoginModule, sslQuorum or clusterSecretFile");
+      return nullptr;
+    }
+    return section;
+  }
+
+  void refuse_section(std::string_view name, std::string_view why) {
+    refuse("quorum.auth.enableSasl", fmt::format("quorum.auth.enableSasl=true: the JAAS section {} {}", name, why));
+  }
+
+  const GivenValues& values_;
+  const ConfigInput& input_;
+  ConfigReading& reading_;
+  PeerSecurityConfig config_;
+};
+
+}  // namespace
+
+Result<std::vector<std::string>> parse_cluster_secrets(std::string_view file) {
+  if (file.size() > secret_file_bytes_max) {
+    return failure(ErrorCode::invalid, fmt::format("the file is larger than {} bytes", secret_file_bytes_max));
+  }
+  const bool is_text = is_secret_text(file);
+  file.remove_prefix(is_text && file.starts_with(byte_order_mark) ? byte_order_mark.size() : 0);
+  std::vector<std::string> secrets;
+  for (std::size_t line = 1; !file.empty(); ++line) {
+    const std::size_t end = is_text ? std::min(file.find('\n'), file.size()) : file.size();
+    const std::string_view secret = is_text ? trimmed(file.substr(0, end)) : file;
+    file.remove_prefix(std::min(end + 1, file.size()));
+    if (secret.empty()) {
+      continue;
+    }
+    if (is_text && secret.starts_with('#')) {  // As a secret, a comment would be easy to guess.
+      continue;
+    }
+    if (is_text && secret.starts_with("-----")) {
+      return failure(ErrorCode::invalid, fmt::format("a PEM file is not a secret; {}", secret_advice));
+    }
+    if (secret.size() < cluster_secret_bytes_min) {
+      return failure(ErrorCode::invalid, fmt::format("the secret in line {} is shorter than {} bytes; {}", line,
+                                                     cluster_secret_bytes_min, secret_advice));
+    }
+    secrets.emplace_back(secret);
+  }
+  if (secrets.empty()) {
+    return failure(ErrorCode::invalid, fmt::format("the file holds no secret; {}", secret_advice));
+  }
+  if (secrets.size() > cluster_secrets_max) {
+    return failure(ErrorCode::invalid,
+                   fmt::format("the file holds more than {} secrets (one a line)", cluster_secrets_max));
+  }
+  return secrets;
+}
+
+void read_peer_security(const GivenValues& values, const ConfigInput& input, ConfigReading& reading) {
+  if (reading.config.cluster.is_alone()) {
+    return;  // There is no peer port.
+  }
+  PeerSecurityConfig config = PeerSecurityReader(values, input, reading).read();
+  if (!config.secrets.empty() || config.certificates || config.sasl) {
+    reading.config.peer_security_config = std::make_shared<const PeerSecurityConfig>(std::move(config));
+  }
+}
+
+void check_peer_security(ConfigReading& reading) {
+  const PeerSecurityConfig* const config = reading.config.peer_security_config.get();
+  if (config != nullptr && config->certificates) {
+    check_tls_stores(*config->certificates, reading.findings);
+  }
+  if (config != nullptr && config->sasl && reading.is_usable()) {
+    if (const Result<void> usable = check_peer_sasl(*config->sasl); !usable) {
+      reading.findings.push_back({Finding::Severity::error, "quorum.auth.enableSasl", usable.error().message});
+    }
+  }
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,55 @@
+#pragma once
+
+// The settings that protect the peer port: clusterSecretFile, sslQuorum, portUnification and quorum.auth.*.
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "auth/sasl.hpp"
+#include "base/result.hpp"
+#include "server/config/tls_config.hpp"
+
+namespace quorate::server {
+
+class GivenValues;
+struct ConfigInput;
+struct ConfigReading;
+
+// DIGEST-MD5 between servers, with the credentials of the JAAS file.
+struct PeerSaslConfig {
+  auth::SaslServerOptions users;     // Who may connect to this server.
+  auth::SaslClientOptions login;     // As whom this server connects to the others.
+  bool is_used_outbound = false;     // quorum.auth.learnerRequireSasl
+  bool is_required_inbound = false;  // quorum.auth.serverRequireSasl
+};
+
+// At most one of `secrets` and `certificates` is set.
+struct PeerSecurityConfig {
+  std::string secret_file;
+  std::vector<std::string> secrets;  // In the order of the file.
+  std::optional<TlsConfig> certificates;
+  bool connects_with_certificate = false;  // sslQuorum
+  bool allows_plaintext = true;
+  std::optional<PeerSaslConfig> sasl;
+};
+
+inline constexpr std::size_t cluster_secret_bytes_min = 16;
+inline constexpr std::size_t cluster_secrets_max = 4;
+
+// The secrets of a clusterSecretFile: one a line, without surrounding white space; empty lines and comments (#) are
+// skipped. A file that
+// is not text is one secret. Errors never quote the file.
+Result<std::vector<std::string>> parse_cluster_secrets(std::string_view file);
+
+// Sets Config::peer_security_config if any protection is asked for. What cannot be honoured is an error among the
+// findings. Call it after the server lines and the JAAS file have been read.
+void read_peer_security(const GivenValues& values, const ConfigInput& input, ConfigReading& reading);
+
+// For load_config(): adds errors if the key stores or Cyrus SASL cannot be used. This also loads the SASL plugins,
+// for which a loop must not wait.
+void check_peer_security(ConfigReading& reading);
+
+}  // namespace quorate::server

@@ -1,0 +1,98 @@
+#include "server/config/peer_security_config.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "server/config/config.hpp"
+
+namespace quorate::server {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+Result<std::string> peer_security_file(const std::string& path) {
+  const std::string learner = "QuorumLearner { DigestLoginModule required username=\"a\" password=\"hunter2\"; };";
+  const std::string server = "QuorumServer { DigestLoginModule required user_a=\"hunter2\"; };";
+  const std::map<std::string, std::string> files = {
+      {"/d/myid", "1"},
+      {"secret", "0123456789abcdef\n"},
+      {"short", "hunter2\n"},
+      {"digest", server + learner},
+      {"no-learner", server},
+      {"no-users", "QuorumServer { DigestLoginModule required; };" + learner},
+      {"no-password", server + "QuorumLearner { DigestLoginModule required username=\"a\"; };"},
+      {"kerberos",
+       "QuorumServer { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true; };" + learner}};
+  const auto found = files.find(path);
+  return found != files.end() ? Result<std::string>(found->second) : failure(ErrorCode::not_found, "cannot be read");
+}
+
+ConfigReading read_member(const std::string& lines, const std::string& servers = "server.1=a:1:2\nserver.2=b:1:2\n") {
+  return read_config({.file_name = "zoo.cfg",
+                      .file_text = "dataDir=/d\nclientPort=2181\n" + servers + lines,
+                      .flags = {},
+                      .read_file = peer_security_file});
+}
+
+TEST(ClusterSecrets, are_lines_of_text_or_a_whole_binary_file) {
+  EXPECT_THAT(*parse_cluster_secrets("\xEF\xBB\xBF# f\xC3\xBCr 2027\r\n 0123456789abcdef \r\n\nfedcba9876543210"),
+              ElementsAre("0123456789abcdef", "fedcba9876543210"));
+  for (const char* binary : {"\x01\n23456789abcdef\n", "\xFF\n23456789abcdef\n"}) {
+    EXPECT_THAT(*parse_cluster_secrets(binary), ElementsAre(binary));
+  }
+  const std::string line = "0123456789abcdef\n";
+  for (const std::string& bad :
+       {std::string(), std::string("\n# only a long comment\n"), line + "short", "-----BEGIN PRIVATE KEY-----\n" + line,
+        line + line + line + line + line, std::string(20'000, 'x')}) {
+    EXPECT_FALSE(parse_cluster_secrets(bad)) << bad.substr(0, 40);
+  }
+}
+
+TEST(PeerSecurityConfig, protection_that_cannot_be_honoured_stops_the_start) {
+  const std::string sasl = "quorum.auth.enableSasl=true\n";
+  const std::string jaas = sasl + "java.security.auth.login.config=";
+  const std::vector<std::pair<std::string, std::string>> cases = {
+      {"clusterSecretFile=hunter2", "clusterSecretFile names cannot be read"},
+      {"clusterSecretFile=", "clusterSecretFile is empty"},
+      {"clusterSecretFile=short", "line 1 is shorter than 16 bytes"},
+      {"clusterSecretFile=secret\nsslQuorum=true", "exclude each other"},
+      {"sslQuorum=true", "ssl.quorum.keyStore.location"},
+      {"quorum.auth.serverRequireSasl=true", "needs quorum.auth.enableSasl=true"},
+      {"quorum.auth.learnerRequireSasl=true", "needs quorum.auth.enableSasl=true"},
+      {jaas + "digest\nquorum.auth.serverRequireSasl=true", "needs quorum.auth.learnerRequireSasl=true"},
+      {sasl, "needs a JAAS file"},
+      {jaas + "no-learner", "QuorumLearner is missing"},
+      {jaas + "no-users", "QuorumServer has no option"},
+      {jaas + "no-password", "needs the options username and password"},
+      {jaas + "kerberos", "Kerberos"},
+      {jaas + "digest\nquorum.auth.server.saslLoginContext=Other", "Other is missing"}};
+  for (const auto& [lines, expected] : cases) {
+    const ConfigReading reading = read_member(lines);
+    std::string text;
+    for (const Finding& finding : reading.findings) {
+      text += describe(finding) + "\n";
+    }
+    EXPECT_FALSE(reading.is_usable()) << lines;
+    EXPECT_THAT(text, HasSubstr(expected));
+    EXPECT_THAT(text, Not(HasSubstr("hunter2")));
+  }
+}
+
+TEST(PeerSecurityConfig, plaintext_needs_port_unification) {
+  EXPECT_FALSE(read_member("clusterSecretFile=secret").config.peer_security_config->allows_plaintext);
+  EXPECT_TRUE(
+      read_member("clusterSecretFile=secret\nportUnification=true").config.peer_security_config->allows_plaintext);
+}
+
+TEST(PeerSecurityConfig, what_protects_nothing_still_starts) {
+  for (const ConfigReading& reading : {read_member("portUnification=true"), read_member("quorum.auth.enableSasl=false"),
+                                       read_member("sslQuorum=true\nquorum.auth.serverRequireSasl=true", "")}) {
+    EXPECT_TRUE(reading.is_usable());
+    EXPECT_EQ(reading.config.peer_security_config, nullptr);
+  }
+}
+
+}  // namespace
+}  // namespace quorate::server

@@ -1,0 +1,42 @@
+#pragma once
+
+// One side of the SASL exchange between two servers, on bytes (docs/internals/formats/peer.md). It succeeds only when
+// the other side has proved that it knows the password, which holds for the accepting side too.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "auth/sasl.hpp"
+#include "base/bytes.hpp"
+#include "base/result.hpp"
+#include "server/config/peer_security_config.hpp"
+
+namespace quorate::server {
+
+class PeerSasl {
+ public:
+  static constexpr std::string_view mark = "QUORSASL";
+  static constexpr std::size_t token_bytes_max = 4096;  // RFC 2831
+  enum class Role : std::uint8_t { connecting, accepting };
+
+  // `config` outlives the exchange. The connecting side appends its first message to `output`.
+  PeerSasl(const PeerSaslConfig& config, Role role, std::string& output);
+
+  // Removes whole messages from the front of `input`, and appends the answers to `output`. True: authenticated, and the
+  // rest of `input` is not SASL. After an error, send `output` and close the connection.
+  Result<bool> take(ByteView& input, std::string& output);
+
+ private:
+  enum class Status : std::uint8_t { in_progress, success, failure };
+
+  static void encode(std::string& output, Status status, std::string_view token);
+  Result<bool> answer(Status status, std::string_view token, std::string& output);
+
+  Role role_;
+  Result<auth::SaslExchange> exchange_;
+  int messages_ = 0;
+};
+
+}  // namespace quorate::server

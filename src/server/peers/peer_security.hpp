@@ -1,0 +1,47 @@
+#pragma once
+
+// How this server's peer connections are protected: the TLS contexts and the SASL credentials, and which of them a
+// connection uses in each direction. One object serves bootstrap, rejoining and the running server.
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/result.hpp"
+#include "net/tls/context.hpp"
+#include "server/config/peer_security_config.hpp"
+
+namespace quorate::server {
+
+class ReloadingContext;
+
+class PeerSecurity {
+ public:
+  // Errors: a key store or trust store cannot be used.
+  static Result<std::shared_ptr<const PeerSecurity>> open(PeerSecurityConfig config);
+  PeerSecurity(const PeerSecurity&) = delete;
+  PeerSecurity& operator=(const PeerSecurity&) = delete;
+  ~PeerSecurity();
+
+  [[nodiscard]] const PeerSecurityConfig& config() const { return config_; }
+  // For a connection that arrives. Null: TLS is not accepted.
+  [[nodiscard]] net::tls::ContextPtr inbound_context() const;
+  // There is at least one way to connect, and they are tried in order: each cluster secret, then plaintext if that is
+  // allowed. With certificates there is no fallback.
+  [[nodiscard]] std::size_t outbound_ways() const;
+  // Null: that way is plaintext.
+  [[nodiscard]] net::tls::ContextPtr outbound_context(std::size_t way) const;
+
+ private:
+  explicit PeerSecurity(PeerSecurityConfig config);
+
+  PeerSecurityConfig config_;
+  std::vector<net::tls::ContextPtr> secret_contexts_;  // Each offers another secret, and accepts all of them.
+  std::unique_ptr<ReloadingContext> certificates_;
+};
+
+// Logs how the peer port is protected, with a warning for whatever is left open. `security` is null if there is none.
+void log_peer_security(const PeerSecurity* security);
+
+}  // namespace quorate::server

@@ -1,0 +1,278 @@
+#!/usr/bin/python3
+"""The peer port with a cluster secret, certificates and SASL: rolling changes lose no write, and strangers stay out."""
+
+import contextlib
+import secrets
+import socket
+import ssl
+import subprocess
+
+from harness import cases, certificates, protocol, servers, waiting
+from harness.cases import check, same
+from harness.cluster import Cluster, figures, have_the_same_digests, role, running, synced
+from harness.writer import Writer
+
+SETTINGS = {"preAllocSize": "1024", "forceSync": "no", "snapCount": "400", "commitLogCount": "10"}
+PLAINTEXT_WARNING = "neither encrypted nor authenticated"
+
+
+def log_of(member, start=0):
+    return member.log_path.read_bytes()[start:].decode(errors="replace")
+
+
+def await_line(member, text, start=0):
+    waiting.until(lambda: text in log_of(member, start), 30, f"server {member.number} logs {text!r}")
+
+
+def change(member, settings):
+    """A value of None removes the setting."""
+    member.settings = {key: value for key, value in {**member.settings, **settings}.items() if value is not None}
+
+
+def secret_file(cluster, *lines):
+    path = cluster.members[1].home / f"secret-{secrets.token_hex(4)}"
+    path.touch(0o600)
+    path.write_text("".join(f"{line}\n" for line in lines))
+    return str(path)
+
+
+def await_followers(cluster, count):
+    waiting.until(lambda: figures(cluster.leader()).get("synced_followers") == str(count), 30, f"{count} followers")
+
+
+def await_answers(writers, count):
+    goals = [(writer, len(writer.acknowledged) + count) for writer in writers]
+    waiting.until(lambda: all(len(each.acknowledged) >= goal or not each.is_alive() for each, goal in goals), 60,
+                  "the writers go on")
+
+
+def roll(cluster, settings, binary=None):
+    """Restarts each server with `settings` (or `settings(member)`), while the clients of the other two write."""
+    for member in cluster:
+        others = cluster.followers(member)
+        parent = f"/load-{secrets.token_hex(4)}"
+        client = synced(others[0])
+        same(client.create(parent).error, 0, "create")
+        writers = [Writer(other.port, parent, other.number, depth=2) for other in others]
+        for writer in writers:
+            same(client.create(writer.register, b"none").error, 0, "create")
+            writer.start()
+        client.close_session()
+        await_answers(writers, 5)
+        same(member.stop(), 0, "exit code")
+        change(member, settings(member) if callable(settings) else settings)
+        member.binary = binary or member.binary
+        member.start()
+        await_followers(cluster, 2)
+        await_answers(writers, 5)
+        for writer in writers:
+            writer.end()
+            same(writer.lost, None, "the connection of a writer")
+        reader = synced(member)
+        for writer in writers:
+            writer.verify(reader, reader.children(parent).body[0], all_written=True)
+        reader.close_session()
+
+
+def is_refused(cluster, settings, there, here):
+    """Server 3 with `settings` takes no part. It logs `here`, and server 1 logs `there`."""
+    first, member = cluster.members[1], cluster.members[3]
+    before = dict(member.settings)
+    member.stop()
+    await_followers(cluster, 1)
+    starts = [each.log_path.stat().st_size for each in (first, member)]
+    change(member, settings)
+    member.launch()
+    await_line(first, there, starts[0])
+    await_line(member, here, starts[1])
+    client = synced(first)
+    same(client.create(f"/without-{secrets.token_hex(4)}").error, 0, "a write of the other two")
+    client.close_session()
+    same(role(member), None, "the role of the refused server")
+    check("connected to server" not in log_of(member, starts[1]), "the refused server has a connection")
+    check("connected to server 3" not in log_of(first, starts[0]), "server 1 has a connection to the refused one")
+    member.stop()
+    member.settings = before
+
+
+def answer_to(port, data):
+    """What the server sends until it closes the connection."""
+    received = b""
+    with socket.create_connection(("127.0.0.1", port), timeout=120) as stranger, contextlib.suppress(ConnectionError):
+        stranger.sendall(data)
+        while piece := stranger.recv(4096):
+            received += piece
+    return received
+
+
+def tls_is_refused(port, context):
+    with socket.create_connection(("127.0.0.1", port), timeout=60) as plain:
+        try:
+            with context.wrap_socket(plain, server_hostname="127.0.0.1") as stranger:
+                return stranger.recv(1) == b""
+        except (ssl.SSLError, ConnectionError):
+            return True
+
+
+def resyncs_from_snapshot(cluster):
+    """An empty server joins and receives a snapshot that is larger than the socket buffers."""
+    member = cluster.members[3]
+    if member.is_running():
+        member.stop()
+    cluster.wipe(member)
+    leader = cluster.leader()
+    client = protocol.opened(leader.port)
+    for number in range(12):
+        same(client.create(f"/large{number}", secrets.token_bytes(900_000)).error, 0, "create")
+    for number in range(1000):
+        client.send(1, protocol.create_body(f"/small{number}", b""))
+    for number in range(1000):
+        same(client.receive_reply(1).error, 0, "create")
+    start = member.log_path.stat().st_size
+    member.start()
+    reader = synced(member)
+    same(reader.get("/large11").body[0], client.get("/large11").body[0], "data at the server that joined")
+    have_the_same_digests(cluster)
+    check("resyncing from the leader" in log_of(member, start), "the server has joined without a snapshot")
+
+
+def nothing_shows(options, cluster, *words):
+    for member in cluster:
+        done = subprocess.run([options.quorate, "check-config", member.config_path], capture_output=True, text=True,
+                              timeout=60)
+        same(done.returncode, 0, f"check-config: {done.stdout}{done.stderr}")
+        shown = log_of(member) + done.stdout + done.stderr
+        shown += member.four_letter_word("conf").decode() if member.is_running() else ""
+        check(not any(word in shown for word in words), f"server {member.number} shows a secret")
+
+
+def cluster_secret(options):
+    old, new = secrets.token_urlsafe(32), secrets.token_urlsafe(32)
+    cluster = Cluster(options, settings=SETTINGS)
+    binary = cluster.members[1].binary
+    for member in cluster:
+        member.binary = options.old or binary
+    with running(cluster):
+        first, port = cluster.members[1], cluster.peer_ports[1]
+        if options.old:
+            roll(cluster, {}, binary)
+        roll(cluster, {"clusterSecretFile": secret_file(cluster, old), "portUnification": "true"})
+        await_line(first, "did not accept the cluster secret, so the connection is plaintext")
+        start = first.log_path.stat().st_size
+        roll(cluster, {"portUnification": None})
+        roll(cluster, {"clusterSecretFile": secret_file(cluster, new, old)})
+        roll(cluster, {"clusterSecretFile": secret_file(cluster, new)})
+        check(PLAINTEXT_WARNING not in log_of(first, start), "a protected server warns of plaintext")
+
+        is_refused(cluster, {"clusterSecretFile": secret_file(cluster, old)}, "the same secret", "the same secret")
+        is_refused(cluster, {"clusterSecretFile": None}, "it does not use TLS", "it uses TLS")
+        same(answer_to(port, b"QUORPEER" + bytes(200)), b"", "the answer to a plaintext greeting")
+        check(tls_is_refused(port, ssl._create_unverified_context()), "TLS without the secret is accepted")
+        resyncs_from_snapshot(cluster)
+        nothing_shows(options, cluster, old, new)
+
+
+def handshake_limits(options):
+    """One server of a cluster that has not formed yet: the limits hold during bootstrap too."""
+    cluster = Cluster(options, settings=SETTINGS)
+    try:
+        path = secret_file(cluster, secrets.token_urlsafe(32))
+        for member in cluster:
+            change(member, {"clusterSecretFile": path})
+        first, port = cluster.members[1].launch(), cluster.peer_ports[1]
+        await_line(first, "use TLS with the cluster secret")
+        answer_to(port, b"\x16\x03\x01\x01\x00")  # A record that never ends.
+        await_line(first, "the handshake timed out")
+        fragment = b"\x16\x03\x01\x40\x00" + b"\x01\xff\xff\xff" + bytes(0x4000 - 4)  # Of a 16 MiB ClientHello.
+        check(len(answer_to(port, fragment)) < 100, "an oversized handshake is answered")
+
+        def is_limited():
+            answer_to(port, b"\x16\x03\x01\x00\x04\x01\x00\x00\x00")
+            return "too many handshakes have failed" in log_of(first)
+
+        waiting.until(is_limited, 30, "failed handshakes are limited", every=0.002)
+        for member in cluster.followers(first):
+            member.launch()
+        await_followers(cluster, 2)
+    finally:
+        cluster.destroy()
+
+
+def quorum_tls(options):
+    """Each server has an address and a certificate of its own."""
+    cluster = Cluster(options, settings=SETTINGS)
+    home = cluster.members[1].home
+    authority, foreign = certificates.Authority(home, "ours"), certificates.Authority(home, "foreign")
+    for member in cluster:
+        for other, port in cluster.peer_ports.items():
+            member.settings[f"server.{other}"] = f"127.0.0.{10 + other}:{port}:{cluster.election_ports[other]}"
+
+    def stores(issuer, name, host, **how):
+        return certificates.settings("ssl.quorum.", issuer.issue(name, hosts=[host], **how), authority)
+
+    with running(cluster):
+        roll(cluster, lambda member: {"portUnification": "true",
+                                      **stores(authority, f"server{member.number}", f"127.0.0.{10 + member.number}")})
+        roll(cluster, {"sslQuorum": "true"})
+        roll(cluster, {"portUnification": None})
+        is_refused(cluster, stores(foreign, "alien", "127.0.0.13"), "the certificate was refused", "unknown ca")
+        is_refused(cluster, stores(authority, "old", "127.0.0.13", expired=True), "expired", "expired")
+        is_refused(cluster, stores(authority, "elsewhere", "other.example"), "not valid for the host", "see its log")
+        # Another member's certificate, which is also valid for the address that the connection comes from.
+        borrowed = authority.issue("borrowed", hosts=["127.0.0.12", "127.0.0.1"])
+        is_refused(cluster, certificates.settings("ssl.quorum.", borrowed, authority), "not valid for the host",
+                   "see its log")
+        is_refused(cluster, {"sslQuorum": None}, "it does not use TLS", "it uses TLS")
+        change(cluster.members[3], stores(authority, "unchecked", "other.example"))
+        for member in cluster:
+            member.stop()
+            change(member, {"ssl.quorum.hostnameVerification": "false"})
+        cluster.start()
+
+
+def jaas_file(cluster, password, accepted):
+    path = cluster.members[1].home / f"jaas-{secrets.token_hex(4)}.conf"
+    module = "org.apache.zookeeper.server.auth.DigestLoginModule required"
+    path.write_text(f'QuorumServer {{ {module} user_peer="{accepted}"; }};\n'
+                    f'QuorumLearner {{ {module} username="peer" password="{password}"; }};\n')
+    return {"java.security.auth.login.config": str(path)}
+
+
+def quorum_sasl(options):
+    password, wrong = secrets.token_hex(12), secrets.token_hex(12)
+    keys = [f"quorum.auth.{name}" for name in ("enableSasl", "learnerRequireSasl", "serverRequireSasl")]
+    with running(Cluster(options, settings=SETTINGS)) as cluster:
+        roll(cluster, {keys[0]: "true", **jaas_file(cluster, password, password)})
+        roll(cluster, {keys[1]: "true"})
+        roll(cluster, {keys[2]: "true"})
+        is_refused(cluster, jaas_file(cluster, wrong, wrong), "SASL authentication", "SASL authentication")
+        is_refused(cluster, dict.fromkeys(keys), "it does not use SASL", "peer port was refused")
+        check(len(answer_to(cluster.peer_ports[1], b"QUORSASL\x00\xff\xff")) < 100, "an oversized token is answered")
+        nothing_shows(options, cluster, password, wrong)
+
+        # Inside TLS, from bootstrap on.
+        authority = certificates.Authority(cluster.members[1].home, "ours")
+        stores = certificates.settings("ssl.quorum.", authority.issue("all", hosts=["127.0.0.1"]), authority)
+        for member in cluster:
+            if member.is_running():
+                member.stop()
+            cluster.wipe(member)
+            change(member, {"sslQuorum": "true", **stores})
+        cluster.start()
+        is_refused(cluster, jaas_file(cluster, wrong, wrong), "SASL authentication", "SASL authentication")
+
+
+def main():
+    parser = servers.arguments(__doc__.splitlines()[0])
+    parser.add_argument("--old", help="the absolute path of a release without peer security, to upgrade from")
+    options = parser.parse_args()
+    report = cases.Report(options.only)
+    report.run("the cluster secret is turned on and rotated under load", cluster_secret, options)
+    report.run("handshakes are limited in time, size and rate", handshake_limits, options)
+    report.run("sslQuorum is turned on under load, and refuses bad certificates", quorum_tls, options)
+    report.run("quorum.auth is turned on under load, and refuses wrong passwords", quorum_sasl, options)
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()
