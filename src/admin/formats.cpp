@@ -224,6 +224,10 @@ std::string format_conf(const ConfigurationStatus& configuration, const Director
       configuration.log_directory, directories.log_bytes, configuration.tick_ms,
       configuration.connections_per_address_max, configuration.min_session_timeout_ms,
       configuration.max_session_timeout_ms, configuration.listen_backlog, raw(configuration.server));
+  if (configuration.admin_port != 0) {
+    text += fmt::format("admin.serverPort={}\nadmin.forceHttps={}\n", configuration.admin_port,
+                        configuration.is_admin_https);
+  }
   if (configuration.ensemble) {
     const ConfigurationStatus::Ensemble& ensemble = *configuration.ensemble;
     text += fmt::format("initLimit={}\nsyncLimit={}\nelectionAlg=3\nelectionPort={}\nquorumPort={}\npeerType={}\n",

@@ -77,12 +77,6 @@ struct DegradationStatus {
 // "read-only (the log's disk is full)", or "normal".
 [[nodiscard]] std::string describe(const DegradationStatus& degradation);
 
-// When the first certificate of each store expires, in seconds since 1970. nullopt: there is no such store.
-struct CertificateExpiry {
-  std::optional<std::int64_t> key_store;
-  std::optional<std::int64_t> trust_store;
-};
-
 // Where time goes and what happened since the start; `srst` does not touch them (operations 4.1).
 struct Metrics {
   Histogram read_latency_us;    // From a request's arrival to its answer: reads.
@@ -109,15 +103,6 @@ struct Metrics {
   std::uint64_t connections_rejected = 0;  // Over a limit.
   std::uint64_t connections_dropped = 0;   // Broken off by the client or by this server.
   std::uint64_t handshakes_timed_out = 0;
-  std::uint64_t tls_handshakes_outstanding = 0;
-  std::uint64_t tls_handshakes_failed = 0;
-  std::uint64_t tls_handshakes_over_limit = 0;
-  std::uint64_t plaintext_remote_connections = 0;  // Both counted only where TLS is configured.
-  std::uint64_t plaintext_local_connections = 0;
-  CertificateExpiry client_certificates;  // Of ssl.*,
-  CertificateExpiry quorum_certificates;  // and of ssl.quorum.*.
-  std::uint64_t certificate_reloads = 0;
-  std::uint64_t certificate_reloads_failed = 0;
   std::uint64_t sessions_expired = 0;
   std::uint64_t resumes_asked = 0;  // Handshakes that name a session.
   std::uint64_t bytes_received = 0;
@@ -221,6 +206,8 @@ struct ConfigurationStatus {
   };
   std::int64_t client_port = -1;
   std::int64_t secure_client_port = -1;
+  std::uint16_t admin_port = 0;  // 0: it is not open.
+  bool is_admin_https = false;   // It accepts nothing else.
   std::string data_directory;
   std::string log_directory;
   std::int64_t tick_ms = 0;

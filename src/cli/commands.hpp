@@ -17,6 +17,8 @@ void add_repair(CLI::App& app, int& exit_code);
 void add_rescue(CLI::App& app, int& exit_code);
 void add_import(CLI::App& app, int& exit_code);
 void add_export(CLI::App& app, int& exit_code);
+void add_backup(CLI::App& app, int& exit_code);
+void add_restore(CLI::App& app, int& exit_code);
 void add_sim(CLI::App& app, int& exit_code);
 void add_up(CLI::App& app, int& exit_code);
 void add_members(CLI::App& app, int& exit_code);

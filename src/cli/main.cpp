@@ -58,6 +58,8 @@ int run(int count, char** arguments) {
   quorate::cli::add_members(app, exit_code);
   quorate::cli::add_check_config(app, exit_code);
   quorate::cli::add_bench(app, exit_code);
+  quorate::cli::add_backup(app, exit_code);
+  quorate::cli::add_restore(app, exit_code);
   quorate::cli::add_verify(app, exit_code);
   quorate::cli::add_repair(app, exit_code);
   quorate::cli::add_rescue(app, exit_code);

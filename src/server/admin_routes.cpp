@@ -2,12 +2,14 @@
 
 #include "server/http/commands.hpp"
 #include "server/http/monitoring.hpp"
+#include "server/http/snapshot_command.hpp"
 
 namespace quorate::server {
 
 void add_all_routes(AdminRouter& router) {
   add_admin_commands(router);
   add_monitoring_routes(router);
+  add_snapshot_command(router);
 }
 
 }  // namespace quorate::server

@@ -7,7 +7,6 @@
 #include "base/ensure.hpp"
 #include "net/clock.hpp"
 #include "net/http/limits.hpp"
-#include "server/config/client_tls_config.hpp"
 #include "server/config/loop_config.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
@@ -29,6 +28,7 @@ constexpr std::int64_t busy_tick_ms = replica::Front::touch_report_ms;
 constexpr std::int64_t idle_tick_ms = 500;
 constexpr std::size_t descriptors_a_loop = 2;
 constexpr std::uint64_t fronts_max = 256;  // A barrier's number for the replica has its front in it.
+constexpr std::uint32_t snapshot_order_front = fronts_max - 1;  // No client loop has this number.
 
 // Its connections, each port with two listeners and their reserves, and the poller and the waker.
 std::size_t http_descriptors(const Config& config) {
@@ -37,8 +37,8 @@ std::size_t http_descriptors(const Config& config) {
 
 }  // namespace
 
-Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> clients, SecurePort secure,
-           std::vector<net::Listener> peers, Signals* signals, std::size_t descriptors_max)
+Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> clients, std::vector<net::Listener> peers,
+           Signals* signals, std::size_t descriptors_max)
     : config_(for_this_machine(config)),
       signals_(signals),
       directory_(std::move(data.directory)),
@@ -59,12 +59,16 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                     }),
       door_(poller_, limits_, std::move(clients), config.keep_alive,
             [this](NewClient&& client) {
-              tls_&& config_.client_tls->is_unified ? tls_->take_undecided(std::move(client))
-                                                    : let_in(std::move(client));
+              client_loops_.empty() ? port_.take(std::move(client), now_) : client_loops_.let_in(std::move(client));
             }),
       log_(LogWriterConfig{.sync_warning_us = config.sync_warning_us, .may_flush_inline = config.cluster.is_alone()},
            *wal_, threads_->flusher, threads_->housekeeper, inbox_),
       snapshotter_(config, *directory_, replica_, client_loops_.lock(), threads_->snapshots, inbox_, data.snapshots),
+      snapshot_order_(replica_, snapshotter_, *directory_,
+                      [this](std::uint64_t id) {
+                        read_index(snapshot_order_front, {.id = id, .by_lease = false});
+                        work_left_ = true;
+                      }),
       degradation_(
           config_,
           {.replica = replica_, .log = log_, .limits = limits_, .front = front_, .client_loops = client_loops_}),
@@ -72,7 +76,6 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
              AdminDesk::Sources{.clients = {AdminDesk::Clients{.front = front_, .port = port_}},
                                 .replica = replica_,
                                 .door = door_,
-                                .tls = tls_,
                                 .log = log_,
                                 .snapshotter = snapshotter_,
                                 .start = figures_,
@@ -83,15 +86,6 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
              descriptors_max, net::monotonic_now()),
       figures_(data.figures) {
   voters_needed_ = data.voters_needed;
-  if (secure.context) {
-    tls_ = std::make_unique<TlsAcceptor>(config_, std::move(secure), limits_, [this](NewClient&& client) {
-      inbox_.post([this, client = std::move(client)]() mutable {
-        if (tls_) {  // Or the server is stopping.
-          let_in(std::move(client));
-        }
-      });
-    });
-  }
   replica_.attach(0, mail_, front_.watches());
   port_.explain_with(client_loops_.disconnect_cause());
   std::uint32_t number = 0;
@@ -206,13 +200,6 @@ void Loop::dispatch() {
   }
 }
 
-void Loop::let_in(NewClient&& client) {
-  if (tls_ && !client.stream.is_encrypted()) {
-    tls_->note_plaintext(client);
-  }
-  client_loops_.empty() ? port_.take(std::move(client), now_) : client_loops_.let_in(std::move(client));
-}
-
 void Loop::submit() {
   for (const replica::Submission& submission : front_.submissions()) {
     if (front_.is_wanted(submission) && !replica_.submit(0, submission)) {
@@ -264,7 +251,9 @@ void Loop::read_index(std::uint32_t front, const replica::ReadBarrier& barrier) 
 void Loop::end_barrier(std::uint64_t id, bool has_passed) {
   const auto front = static_cast<std::uint32_t>(id % fronts_max);
   const std::uint64_t barrier = id / fronts_max;
-  if (front != 0) {
+  if (front == snapshot_order_front) {
+    snapshot_order_.end_barrier(barrier, has_passed);
+  } else if (front != 0) {
     client_loops_.at(front).end_barrier(barrier, has_passed);
   } else if (has_passed) {
     front_.barrier_passed(barrier);
@@ -394,7 +383,8 @@ void Loop::answer_words() {
 
 void Loop::look_after_snapshot() {
   const Index newest = snapshotter_.newest();
-  const bool is_due = output_.start_snapshot || (catch_up_ && catch_up_->wants_snapshot()) ||
+  const bool is_due = snapshot_order_.step(now_) || output_.start_snapshot ||
+                      (catch_up_ && catch_up_->wants_snapshot()) ||
                       (replica_.applied() > newest && wal_->crowds_snapshot(newest));
   snapshotter_.consider(is_due, log_.is_disk_full(), wal_->segments(), now_);
   work_left_ = snapshotter_.step(now_) || work_left_;

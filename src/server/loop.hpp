@@ -21,10 +21,10 @@
 #include "server/clients/client_loops.hpp"
 #include "server/clients/client_port.hpp"
 #include "server/clients/sasl_verifier.hpp"
-#include "server/clients/tls_acceptor.hpp"
 #include "server/config/config.hpp"
 #include "server/disk/catch_up_desk.hpp"
 #include "server/disk/log_writer.hpp"
+#include "server/disk/snapshot_order.hpp"
 #include "server/disk/snapshotter.hpp"
 #include "server/http/loop_link.hpp"
 #include "server/peers/peer_desk.hpp"
@@ -42,8 +42,8 @@ namespace quorate::server {
 class Loop {
  public:
   // `peers`: where the other servers connect; empty for a server that runs alone.
-  Loop(const Config& config, OpenedData data, std::vector<net::Listener> clients, SecurePort secure,
-       std::vector<net::Listener> peers, Signals* signals, std::size_t descriptors_max);
+  Loop(const Config& config, OpenedData data, std::vector<net::Listener> clients, std::vector<net::Listener> peers,
+       Signals* signals, std::size_t descriptors_max);
 
   // Ends the threads first: their tasks use what goes afterwards.
   ~Loop();
@@ -63,7 +63,6 @@ class Loop {
   void turn();
   void wait();
   void dispatch();
-  void let_in(NewClient&& client);
   void submit();
   void pump();
   [[nodiscard]] bool ask_barrier();
@@ -118,7 +117,6 @@ class Loop {
   SaslVerifier sasl_;
   ClientLoops client_loops_;
   ClientDoor door_;
-  std::unique_ptr<TlsAcceptor> tls_;  // Null without TLS for clients.
 
   struct Threads {
     Worker flusher{"flush", Worker::Priority::normal};
@@ -129,6 +127,7 @@ class Loop {
   std::unique_ptr<Threads> threads_ = std::make_unique<Threads>();
   LogWriter log_;
   Snapshotter snapshotter_;
+  SnapshotOrder snapshot_order_;
   std::unique_ptr<PeerDesk> peers_;  // Both null for a server that runs alone.
   std::unique_ptr<CatchUpDesk> catch_up_;
   DegradationControl degradation_;

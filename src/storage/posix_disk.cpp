@@ -260,6 +260,14 @@ void keep_in_place(const Descriptor& descriptor) {
 
 }  // namespace
 
+Result<std::unique_ptr<File>> open_for_reading(const std::string& path) {
+  Descriptor descriptor{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};  // A FIFO must not block.
+  if (descriptor.value() < 0) {
+    return system_failure("open", path);
+  }
+  return std::make_unique<PosixFile>(std::move(descriptor), path);
+}
+
 Result<std::unique_ptr<File>> PosixDisk::open(const std::string& path, Open how) {
   int flags = O_RDWR;
   switch (how) {

@@ -24,6 +24,9 @@ class PosixDisk final : public Disk {
   Result<std::unique_ptr<File>> lock(const std::string& path) override;
 };
 
+// Opens a file that the user named and that is only read: it may be read-only, or behind a symbolic link.
+Result<std::unique_ptr<File>> open_for_reading(const std::string& path);
+
 // Whether both name one directory, however each is spelled: relative, with a slash at its end, through a symbolic link.
 // Either may not exist yet.
 [[nodiscard]] bool is_same_directory(const std::string& one, const std::string& other);

@@ -4,7 +4,9 @@
 #include <optional>
 
 #include "base/ensure.hpp"
+#include "storage/backup_file.hpp"
 #include "storage/install.hpp"
+#include "storage/posix_disk.hpp"
 #include "storage/snapshots.hpp"
 
 namespace quorate::storage {
@@ -40,6 +42,8 @@ std::unexpected<Error> damaged(const SnapshotFile& file, std::uint64_t offset, c
 class SnapshotReader {
  public:
   static Result<SnapshotReader> open(DataDirectory& directory, const SnapshotFile& file);
+  // Does not compare the header's index with that of `file`.
+  static Result<SnapshotReader> open_any(Result<std::unique_ptr<File>> handle, const SnapshotFile& file);
 
   [[nodiscard]] const wire::SnapshotHeader& header() const { return header_; }
   struct Wave {
@@ -70,8 +74,15 @@ class SnapshotReader {
 };
 
 Result<SnapshotReader> SnapshotReader::open(DataDirectory& directory, const SnapshotFile& file) {
+  auto reader = open_any(directory.disk().open(file.path, Disk::Open::existing), file);
+  if (reader && reader->header_.point.index != file.index) {
+    return damaged(file, 0, Error{ErrorCode::corrupt, "the index in the header differs from the file name"});
+  }
+  return reader;
+}
+
+Result<SnapshotReader> SnapshotReader::open_any(Result<std::unique_ptr<File>> handle, const SnapshotFile& file) {
   SnapshotReader reader{file};
-  auto handle = directory.disk().open(file.path, Disk::Open::existing);
   if (!handle) {
     return std::unexpected(handle.error());
   }
@@ -138,9 +149,6 @@ Result<void> SnapshotReader::read_header() {
   header_ = std::move(header->first);
   offset_ = header->second;
   digest_ = wire::extend_digest(0, ByteView{*bytes}.substr(0, header->second));
-  if (header_.point.index != file_.index) {
-    return damaged(file_, 0, Error{ErrorCode::corrupt, "the index in the header differs from the file name"});
-  }
   return {};
 }
 
@@ -227,6 +235,47 @@ Result<void> deliver(const OpenWave& wave, const SnapshotFile& file, const Snaps
   return {};
 }
 
+Result<wire::SnapshotHeader> load_opened(Result<SnapshotReader> reader, const SnapshotFile& file,
+                                         const SnapshotSink& sink, const Executor& executor) {
+  if (!reader) {
+    return std::unexpected(reader.error());
+  }
+  sink.reset();
+  std::uint64_t items = 0;
+  OpenWave open;
+  Result<SnapshotReader::Wave> coming = reader->next_wave();
+  while (coming && !(coming->blocks.empty() && open.blocks.empty())) {
+    // At the same time one wave is delivered, by one task, the next one is decompressed and the one after it is read.
+    const SnapshotReader::Wave wave = std::move(*coming);
+    OpenWave opening{std::vector<Result<std::string>>(wave.blocks.size()), wave.offset};
+    Result<void> delivered;
+    std::vector<std::function<void()>> tasks;
+    tasks.reserve(wave.blocks.size() + 2);
+    tasks.emplace_back([&] { delivered = deliver(open, file, sink, items); });
+    tasks.emplace_back([&] { coming = reader->next_wave(); });
+    for (std::size_t i = 0; i < wave.blocks.size(); ++i) {
+      tasks.emplace_back([&opening, &wave, i] { opening.blocks[i] = wire::open_block(wave.blocks[i]); });
+    }
+    run_tasks(executor, tasks);
+    if (!delivered) {
+      return std::unexpected(delivered.error());
+    }
+    open = std::move(opening);
+  }
+  if (!coming) {
+    return std::unexpected(coming.error());
+  }
+  if (items != reader->items()) {
+    return damaged(file, 0, Error{ErrorCode::corrupt, "the number of items differs from the count in the footer"});
+  }
+  if (sink.finish) {
+    if (auto finished = sink.finish(); !finished) {
+      return failure(ErrorCode::corrupt, fmt::format("{}: {}", file.path, finished.error().message));
+    }
+  }
+  return reader->header();
+}
+
 Result<std::vector<SnapshotFile>> list_files(DataDirectory& directory, std::string_view suffix) {
   const auto names = directory.names_in(directory.snapshot_directory());
   if (!names) {
@@ -285,44 +334,12 @@ Result<void> finish_install(DataDirectory& directory, Index index) {
 
 Result<wire::SnapshotHeader> load_snapshot(DataDirectory& directory, const SnapshotFile& file, const SnapshotSink& sink,
                                            const Executor& executor) {
-  auto reader = SnapshotReader::open(directory, file);
-  if (!reader) {
-    return std::unexpected(reader.error());
-  }
-  sink.reset();
-  std::uint64_t items = 0;
-  OpenWave open;
-  Result<SnapshotReader::Wave> coming = reader->next_wave();
-  while (coming && !(coming->blocks.empty() && open.blocks.empty())) {
-    // At the same time one wave is delivered, by one task, the next one is decompressed and the one after it is read.
-    const SnapshotReader::Wave wave = std::move(*coming);
-    OpenWave opening{std::vector<Result<std::string>>(wave.blocks.size()), wave.offset};
-    Result<void> delivered;
-    std::vector<std::function<void()>> tasks;
-    tasks.reserve(wave.blocks.size() + 2);
-    tasks.emplace_back([&] { delivered = deliver(open, file, sink, items); });
-    tasks.emplace_back([&] { coming = reader->next_wave(); });
-    for (std::size_t i = 0; i < wave.blocks.size(); ++i) {
-      tasks.emplace_back([&opening, &wave, i] { opening.blocks[i] = wire::open_block(wave.blocks[i]); });
-    }
-    run_tasks(executor, tasks);
-    if (!delivered) {
-      return std::unexpected(delivered.error());
-    }
-    open = std::move(opening);
-  }
-  if (!coming) {
-    return std::unexpected(coming.error());
-  }
-  if (items != reader->items()) {
-    return damaged(file, 0, Error{ErrorCode::corrupt, "the number of items differs from the count in the footer"});
-  }
-  if (sink.finish) {
-    if (auto finished = sink.finish(); !finished) {
-      return failure(ErrorCode::corrupt, fmt::format("{}: {}", file.path, finished.error().message));
-    }
-  }
-  return reader->header();
+  return load_opened(SnapshotReader::open(directory, file), file, sink, executor);
+}
+
+Result<wire::SnapshotHeader> load_backup(const std::string& path, const SnapshotSink& sink, const Executor& executor) {
+  const SnapshotFile file{.path = path};
+  return load_opened(SnapshotReader::open_any(open_for_reading(path), file), file, sink, executor);
 }
 
 Result<wire::SnapshotHeader> read_snapshot_header(DataDirectory& directory, const SnapshotFile& file) {

@@ -8,6 +8,7 @@
 #include "net/clock.hpp"
 #include "net/listener.hpp"
 #include "server/process/logging.hpp"
+#include "server/process/process_facts.hpp"
 
 namespace quorate::server {
 
@@ -129,6 +130,9 @@ Result<void> AdminServer::listen(const HttpPortConfig& config, const std::vector
   if (has_tls) {
     port.tls_context = [this] { return tls_->current(); };
     port.also_plaintext = config.security == HttpPortConfig::Security::both;
+  }
+  if (config.has_commands) {
+    note_admin_port(listeners->front().address().port());
   }
   for (net::Listener& listener : *listeners) {
     const std::string address = net::describe(listener.address());

@@ -10,6 +10,7 @@
 #include "base/ids.hpp"
 #include "replica/replica.hpp"
 #include "server/config/config.hpp"
+#include "server/disk/snapshot_order.hpp"
 #include "server/disk/snapshotter.hpp"
 #include "server/peers/peer_desk.hpp"
 #include "server/process/worker.hpp"
@@ -26,6 +27,7 @@ struct LoopView {
   AdminDesk& admin;
   DegradationControl& degradation;
   Snapshotter& snapshotter;
+  SnapshotOrder& snapshot_order;
   storage::DataDirectory& directory;
   PeerDesk* peers;  // Null on a standalone server.
   Inbox& inbox;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cstdio>
 #include <dirent.h>
 #include <fstream>
@@ -19,6 +20,8 @@
 namespace quorate::server {
 
 namespace {
+
+std::atomic<std::uint16_t> noted_admin_port{0};
 
 // This process' own, and those that it lies in: each may set a limit (cgroups(7)). Version 2 has one tree for
 // everything, and its `controller` has no name; version 1 one for each.
@@ -171,6 +174,14 @@ admin::EnvironmentStatus environment() {
     status.memory_total_bytes = status.memory_max_bytes;
   }
   return status;
+}
+
+void note_admin_port(std::uint16_t port) {
+  noted_admin_port = port;
+}
+
+std::uint16_t open_admin_port() {
+  return noted_admin_port;
 }
 
 }  // namespace quorate::server

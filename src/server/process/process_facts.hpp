@@ -17,4 +17,8 @@ namespace quorate::server {
 [[nodiscard]] std::uint64_t open_descriptors();  // Before Linux 6.2 a walk: a microsecond each.
 [[nodiscard]] admin::EnvironmentStatus environment();
 
+// The admin port on which this process listens; 0 while it has none. Any thread may call these.
+void note_admin_port(std::uint16_t port);
+[[nodiscard]] std::uint16_t open_admin_port();
+
 }  // namespace quorate::server

@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <ctime>
 #include <fmt/format.h>
+#include <unistd.h>
 #include <utility>
 
 #include "server/process/true_random.hpp"
+#include "server/process/worker.hpp"
 #include "server/startup/stored_state.hpp"
 #include "server/startup/survivor.hpp"
+#include "storage/backup_file.hpp"
 #include "storage/verify.hpp"
 #include "storage/whole_file.hpp"
 
@@ -69,32 +72,95 @@ std::string describe_next(const std::string& to, NodeId node) {
       raw(node), to);
 }
 
-// Under another name until it is whole: half of it would look like a server that lost the rest.
-Result<void> write_directory(storage::Disk& disk, const std::string& to, Survivor& survivor, NodeId node) {
-  const std::string unfinished = to + ".unfinished";
+Result<void> write_state(storage::Disk& disk, const std::string& path, Survivor& survivor, NodeId node) {
   const storage::Identity identity{.cluster_high = true_random(),
                                    .cluster_low = true_random(),
                                    .node = node,
                                    .incarnation_high = true_random(),
                                    .incarnation_low = true_random()};
-  {
-    auto directory = storage::DataDirectory::open(disk, storage::Paths{.data = unfinished, .log = {}}, identity);
-    if (!directory) {
-      return std::unexpected(directory.error());
-    }
-    if (Result<void> written = survivor.write(*directory); !written) {
-      return written;
-    }
-    if (const auto named = storage::write_whole_file(disk, unfinished, "myid", fmt::format("{}\n", raw(node)));
-        !named) {
-      return std::unexpected(named.error());
-    }
+  auto directory = storage::DataDirectory::open(disk, storage::Paths{.data = path, .log = {}}, identity);
+  if (!directory) {
+    return std::unexpected(directory.error());
+  }
+  if (Result<void> written = survivor.write(*directory); !written) {
+    return written;
+  }
+  const auto named = storage::write_whole_file(disk, path, "myid", fmt::format("{}\n", raw(node)));
+  return named ? Result<void>() : std::unexpected(named.error());
+}
+
+// Under another name until it is whole: half of it would look like a server that lost the rest.
+Result<void> write_directory(storage::Disk& disk, const std::string& to, Survivor& survivor, NodeId node) {
+  const std::string unfinished = to + ".unfinished";
+  if (Result<void> written = write_state(disk, unfinished, survivor, node); !written) {
+    return written;
   }
   if (Result<void> named = disk.rename(unfinished, to); !named) {
     return named;
   }
   const std::size_t slash = to.find_last_of('/');
   return disk.sync_directory(slash == std::string::npos ? "." : to.substr(0, std::max<std::size_t>(slash, 1)));
+}
+
+// An existing directory may be a mount point, which a rename cannot replace. The identity is moved into it last,
+// because a server refuses data without one.
+Result<void> fill_directory(storage::Disk& disk, const std::string& to, Survivor& survivor, NodeId node) {
+  const std::string unfinished = to + "/restore.unfinished";
+  if (Result<void> written = write_state(disk, unfinished, survivor, node); !written) {
+    return written;
+  }
+  Result<std::vector<std::string>> names = disk.list(unfinished);
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  std::ranges::partition(*names, [](const std::string& name) { return name != "identity"; });
+  for (const std::string& name : *names) {
+    Result<void> moved = disk.rename(fmt::format("{}/{}", unfinished, name), fmt::format("{}/{}", to, name));
+    if (moved = moved ? disk.sync_directory(to) : moved; !moved) {
+      return moved;
+    }
+  }
+  (void)::rmdir(unfinished.c_str());  // If it stays, it is empty and harmless.
+  return {};
+}
+
+Result<void> refuse_unless_empty(storage::Disk& disk, const std::string& to) {
+  const Result<std::vector<std::string>> names = disk.list(to);
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  for (const std::string& name : *names) {
+    if (name != "myid" && name != "lost+found") {
+      return failure(ErrorCode::refused,
+                     fmt::format("{} is not empty (it contains {}): choose a new or empty directory", to, name));
+    }
+  }
+  return {};
+}
+
+Result<replica::Restored> read_backup(const std::string& file) {
+  tree::Tree tree = tree::Tree::for_loading();
+  const storage::SnapshotSink sink{.reset = [] {},
+                                   .item = [&tree](const tree::SnapshotItem& item) { return tree.load(item); },
+                                   .finish = [&tree] { return tree.finish_loading(run_in_parallel); }};
+  Result<wire::SnapshotHeader> header = storage::load_backup(file, sink, run_in_parallel);
+  if (!header) {
+    return std::unexpected(header.error());
+  }
+  const WallTime time = tree.last_time();
+  return replica::Restored{.log = {.hard_state = {.term = header->point.term, .vote = NodeId{}},
+                                   .snapshot = header->point,
+                                   .configuration = std::move(header->configuration),
+                                   .configuration_entry = header->configuration_entry,
+                                   .commit_hint = header->point.index,
+                                   .time = time,
+                                   .entries = {}},
+                           .tree = std::move(tree),
+                           .zxid_base = header->zxid_base,
+                           .streams = std::move(header->streams),
+                           .feature_level = header->feature_level,
+                           .cluster_high = header->cluster_high,
+                           .cluster_low = header->cluster_low};
 }
 
 Result<void> refuse_to_overwrite(storage::Disk& disk, const std::string& to) {
@@ -175,6 +241,34 @@ Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std
     report.text += describe_next(to, node);
   }
   return report;
+}
+
+Result<std::string> restore(storage::Disk& disk, const std::string& file, std::string to, NodeId node) {
+  while (to.size() > 1 && to.ends_with('/')) {
+    to.pop_back();
+  }
+  const bool exists = disk.exists(to).value_or(false);
+  if (Result<void> free = exists ? refuse_unless_empty(disk, to) : refuse_to_overwrite(disk, to); !free) {
+    return std::unexpected(free.error());
+  }
+  Result<replica::Restored> restored = read_backup(file);
+  if (!restored) {
+    return std::unexpected(restored.error());
+  }
+  const std::int64_t zxid = raw(restored->zxid_base) + static_cast<std::int64_t>(raw(restored->log.snapshot.index));
+  const WallTime time = restored->log.time;
+  Survivor survivor(std::move(*restored));
+  const Result<std::size_t> sessions = survivor.end_sessions();
+  if (!sessions) {
+    return std::unexpected(sessions.error());
+  }
+  if (Result<void> written = (exists ? fill_directory : write_directory)(disk, to, survivor, node); !written) {
+    return std::unexpected(written.error());
+  }
+  return fmt::format(
+      "restored: {} znodes, as of zxid 0x{:x} of {}\n"
+      "closed: {} sessions and their ephemeral znodes; their clients must create new sessions\n{}",
+      survivor.tree().znode_count(), zxid, describe_time(time), *sessions, describe_next(to, node));
 }
 
 }  // namespace quorate::server

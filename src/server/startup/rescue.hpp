@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "base/ids.hpp"
 #include "base/result.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/disk.hpp"
@@ -25,5 +26,9 @@ struct RescueReport {
 // With `act` false it only says what it would do. Errors: those of reading (storage::recover()); refused: there is
 // nothing to rescue, or `to` exists. A crash leaves nothing under the name `to`.
 Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std::string to, bool act);
+
+// `quorate restore`: the same from a backup file, for the server `node`. `to` is created, or holds nothing but `myid`
+// and `lost+found`. Returns the text for a person. Errors: those of storage::load_backup(); refused: `to` is in use.
+Result<std::string> restore(storage::Disk& disk, const std::string& file, std::string to, NodeId node);
 
 }  // namespace quorate::server

@@ -11,7 +11,7 @@
 
 namespace quorate::server {
 
-void FrontReport::add(replica::Front& front, const ClientPort& port) {
+void FrontReport::add(replica::Front& front) {
   if (std::exchange(is_first_, false)) {
     stats_ = front.stats();
   } else {
@@ -28,10 +28,8 @@ void FrontReport::add(replica::Front& front, const ClientPort& port) {
     watch_summary_.watches += front.watches().data_watch_count();
   }
   if (parts_.connections) {
-    const auto encrypted = port.encrypted_clients();
-    front.for_each_connection([&](const replica::ConnectionInfo& info) {
-      add_connection(info, front.config().handshake_timeout_ms, encrypted.contains({info.ip, info.port}));
-    });
+    front.for_each_connection(
+        [&](const replica::ConnectionInfo& info) { add_connection(info, front.config().handshake_timeout_ms); });
   }
   if (parts_.watches) {
     add_watches(front);
@@ -65,8 +63,7 @@ WallTime FrontReport::wall_of(MonoTime time) const {
   return WallTime{raw(wall_) - elapsed_us(time, now_) / 1000};
 }
 
-void FrontReport::add_connection(const replica::ConnectionInfo& info, std::int32_t handshake_timeout_ms,
-                                 bool is_secure) {
+void FrontReport::add_connection(const replica::ConnectionInfo& info, std::int32_t handshake_timeout_ms) {
   if (!connection_budget_.spend(info.ip.size() + 160)) {
     return;
   }
@@ -79,7 +76,6 @@ void FrontReport::add_connection(const replica::ConnectionInfo& info, std::int32
                                  .received = info.traffic.packets_received,
                                  .sent = info.traffic.packets_sent,
                                  .session = std::nullopt};
-  status.is_secure = is_secure;
   status.opened = wall_of(info.opened);
   status.expires = wall_of(after_ms(info.opened, handshake_timeout_ms));
   if (info.session != SessionId{}) {

@@ -1,0 +1,28 @@
+#pragma once
+
+// One blocking HTTP GET whose body is passed on in pieces, so that its size does not matter.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/result.hpp"
+#include "client/io/tls_connector.hpp"
+#include "net/address.hpp"
+
+namespace quorate::cli::backup {
+
+struct Download {
+  net::HostPort server;
+  std::shared_ptr<const client::TlsConnector> tls;  // Null: plain HTTP.
+  std::string target;
+  std::string authorization;  // The value of that header; it must contain no control characters.
+};
+
+// Gives the body of a 200 response to `take`, whose errors end the download and are returned. Any other status is an
+// error (refused) with the beginning of its body. A body that is cut short is an error too.
+Result<void> download(const Download& request, const std::function<Result<void>(std::string_view)>& take);
+
+}  // namespace quorate::cli::backup

@@ -1,0 +1,57 @@
+#pragma once
+
+// A snapshot that an operator has asked for. It must contain every write that any server acknowledged before the
+// request, so a read barrier comes first, and then a snapshot at or after the index that was applied when the barrier
+// passed. There is one order at a time. It lives on the main loop.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "base/ids.hpp"
+#include "base/result.hpp"
+#include "replica/replica.hpp"
+#include "server/disk/snapshotter.hpp"
+#include "storage/data_directory.hpp"
+
+namespace quorate::server {
+
+struct OrderedSnapshot {
+  std::string path;  // Open it at once, because it is deleted when there are newer ones.
+  Zxid zxid{};       // Of the last entry that it includes.
+};
+
+class SnapshotOrder {
+ public:
+  // Errors: busy (another order is in progress), refused (no leader has answered), io (the snapshot failed).
+  using Done = std::function<void(Result<OrderedSnapshot>)>;
+  // Asks the replica for a read barrier, whose outcome is to be passed to end_barrier() with the same id.
+  using AskBarrier = std::function<void(std::uint64_t id)>;
+
+  SnapshotOrder(const replica::Replica& replica, const Snapshotter& snapshotter,
+                const storage::DataDirectory& directory, AskBarrier ask_barrier);
+
+  // `done` is called once, on the main loop, unless the loop ends first.
+  void place(Done done, MonoTime now);
+  void end_barrier(std::uint64_t id, bool has_passed);
+  // Call it once a turn. True: a snapshot is due.
+  [[nodiscard]] bool step(MonoTime now);
+
+ private:
+  void finish(Result<OrderedSnapshot> outcome);
+
+  const replica::Replica& replica_;
+  const Snapshotter& snapshotter_;
+  const storage::DataDirectory& directory_;
+  AskBarrier ask_barrier_;
+  Done done_;  // Empty: there is no order.
+  std::uint64_t barrier_ = 0;
+  bool is_barrier_refused_ = false;
+  MonoTime barrier_asked_{};
+  MonoTime barrier_deadline_{};
+  std::optional<Index> wanted_;  // Once the barrier has passed.
+  std::uint64_t failures_before_ = 0;
+};
+
+}  // namespace quorate::server
