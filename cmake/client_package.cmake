@@ -1,7 +1,7 @@
 # The installed client library (docs/client-library.md): find_package(Quorate) and Quorate::client.
 #
 # It is one static archive of objects that the binary needs anyway, so nothing is compiled twice. It holds only files
-# that use no third-party library but OpenSSL.
+# that use no third-party library but OpenSSL, Cyrus SASL and MIT Kerberos.
 
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)
@@ -9,7 +9,7 @@ include(GNUInstallDirs)
 add_library(quorate_client_package STATIC
   $<TARGET_OBJECTS:quorate_client>
   $<TARGET_OBJECTS:quorate_net>
-  "$<FILTER:$<TARGET_OBJECTS:quorate_auth>,INCLUDE,/(jks|key_store)\\.cpp>"
+  "$<FILTER:$<TARGET_OBJECTS:quorate_auth>,INCLUDE,/(jaas|jks|kerberos|key_store|sasl)\\.cpp>"
   "$<FILTER:$<TARGET_OBJECTS:quorate_base>,INCLUDE,/(bytes|ensure|histogram|prng|utf8)\\.cpp>"
   "$<FILTER:$<TARGET_OBJECTS:quorate_tree>,INCLUDE,/path\\.cpp>"
   "$<FILTER:$<TARGET_OBJECTS:quorate_wire>,INCLUDE,/(client/[a-z]+|errors|jute|opcodes|server_line)\\.cpp>")
@@ -19,7 +19,7 @@ set_target_properties(quorate_client_package PROPERTIES
 target_include_directories(quorate_client_package INTERFACE
   $<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}/include> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 target_compile_features(quorate_client_package INTERFACE cxx_std_23)
-target_link_libraries(quorate_client_package INTERFACE Threads::Threads OpenSSL::SSL)
+target_link_libraries(quorate_client_package INTERFACE Threads::Threads OpenSSL::SSL PkgConfig::QUORATE_SASL)
 add_dependencies(quorate quorate_client_package)  # Building the binary is enough for `cmake --install`.
 
 set(package_folder ${CMAKE_INSTALL_LIBDIR}/cmake/Quorate)

@@ -14,7 +14,7 @@ quick_packages=(python3 python3-kazoo python3-cryptography gcc git procps util-l
 strict_packages=(clang-19 clang-tidy-22 clang-format-19 libclang-rt-19-dev lld-19 llvm-19
   flake8 mypy shellcheck zookeeper zookeeper-bin libzookeeper-mt-dev
   default-jdk-headless libcurator-client-java libcurator-framework-java libcurator-recipes-java
-  curl libservlet-api-java prometheus krb5-kdc python3-pure-sasl python3-kerberos
+  curl libservlet-api-java prometheus krb5-kdc krb5-admin-server python3-pure-sasl python3-kerberos
   dpkg-dev lintian mount systemd zsh chromium)
 
 case "${1:-run}" in

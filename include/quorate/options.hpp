@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <quorate/sasl.hpp>
 #include <quorate/tls.hpp>
 #include <quorate/types.hpp>
 #include <string>
@@ -74,6 +75,7 @@ struct Options {
   std::string session_password{};
 
   TlsOptions tls{};
+  SaslOptions sasl{};
 };
 
 struct CallOptions {

@@ -87,13 +87,6 @@ Result<KerberosCredentials> initiator_credentials(const KerberosLogin& login) {
   return acquire_credentials(login.principal, GSS_C_INITIATE, std::move(places));
 }
 
-std::string principal_text(const void* name) {
-  OM_uint32 minor = 0;
-  gss_buffer_desc buffer{};
-  gss_display_name(&minor, static_cast<gss_name_t>(const_cast<void*>(name)), &buffer, nullptr);
-  return take_gss_buffer(buffer);
-}
-
 std::string default_realm() {
   krb5_context context = nullptr;
   if (krb5_init_context(&context) != 0) {

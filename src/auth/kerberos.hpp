@@ -29,8 +29,6 @@ using KerberosCredentials = std::shared_ptr<void>;
 // May block on the KDC. Errors: io if no KDC answers, otherwise invalid.
 [[nodiscard]] Result<KerberosCredentials> initiator_credentials(const KerberosLogin& login);
 
-// The text of a gss_name_t, with its realm. Empty if it has none.
-[[nodiscard]] std::string principal_text(const void* name);
 // Empty if none is configured.
 [[nodiscard]] std::string default_realm();
 

@@ -259,9 +259,13 @@ std::string SaslExchange::client_name() const {
   if (!state_->is_complete || !state_->is_kerberos) {
     return state_->is_complete ? state_->user : "";
   }
-  // SASL_AUTHUSER would lack the default realm.
   const void* name = nullptr;
-  return sasl_getprop(state_->connection.get(), SASL_GSS_PEER_NAME, &name) == SASL_OK ? principal_text(name) : "";
+  if (sasl_getprop(state_->connection.get(), SASL_AUTHUSER, &name) != SASL_OK) {
+    return {};
+  }
+  // Cyrus leaves out the realm if, and only if, it is the default one.
+  const std::string principal = static_cast<const char*>(name);
+  return principal.contains('@') ? principal : principal + "@" + default_realm();
 }
 
 Result<void> check_sasl_server(const SaslServerOptions& options) {

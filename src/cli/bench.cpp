@@ -18,6 +18,7 @@
 #include "base/result.hpp"
 #include "cli/bench_report.hpp"
 #include "cli/commands.hpp"
+#include "cli/connect/sasl_flags.hpp"
 #include "cli/connect/tls_flags.hpp"
 #include "client/io/channel.hpp"
 #include "client/load/fleet.hpp"
@@ -65,6 +66,7 @@ struct BenchOptions {
   std::string json_file;
   std::string samples_file;
   zk::TlsOptions tls;
+  SaslArguments sasl;
 };
 
 // One line on a terminal that is written over and over; nothing anywhere else.
@@ -408,6 +410,13 @@ Result<void> Bench::run() {
   if (!addresses) {
     return std::unexpected(addresses.error());
   }
+  const zk::Result<zk::SaslOptions> login = options_.sasl.options();
+  if (!login) {
+    return failure(ErrorCode::invalid, login.error().message);
+  }
+  for (client::Destination& server : *addresses) {
+    server.sasl = *login;
+  }
   const Result<load::Mix> mix = load::Mix::parse(options_.mix);
   if (!mix) {
     return std::unexpected(mix.error());
@@ -449,6 +458,7 @@ Result<void> Bench::run() {
 void add_load_options(CLI::App& command, BenchOptions& options) {
   command.add_option("--servers", options.servers, "Comma-separated list of host:port")->capture_default_str();
   add_tls_flags(command, options.tls);
+  add_sasl_flags(command, options.sasl);
   command.add_option("--connections", options.connections, "Number of sessions, each on its own connection")
       ->check(CLI::Range(1, 100'000))
       ->capture_default_str();

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "cli/commands.hpp"
+#include "cli/connect/sasl_flags.hpp"
 #include "cli/connect/tls_flags.hpp"
 #include "cli/consistency.hpp"
 #include "cli/status/leader.hpp"
@@ -61,6 +62,7 @@ struct MembersArguments {
   std::uint64_t id = 0;
   bool json = false;
   zk::TlsOptions tls;
+  SaslArguments sasl;
 };
 
 // Whose members are meant.
@@ -69,6 +71,7 @@ struct Target {
   std::string auth;
   bool is_up = false;                                 // The cluster of quorate up.
   std::shared_ptr<const client::TlsConnector> tls{};  // Null for plaintext.
+  SaslArguments sasl{};
 
   [[nodiscard]] std::vector<client::Destination> destinations(const std::string& list) const {
     return client::resolve_servers(list, tls).value_or(std::vector<client::Destination>{});
@@ -176,6 +179,14 @@ zk::Result<zk::Client> connect(const Target& target, const std::string& auth, zk
     options.servers = target.servers;  // Certificates are checked against the names.
     options.tls = target.tls->options();
   }
+  const zk::Result<zk::SaslOptions> login = target.is_up ? zk::SaslOptions{} : target.sasl.options();
+  if (!login) {
+    return std::unexpected(login.error());
+  }
+  options.sasl = *login;
+  if (login->mechanism == zk::SaslOptions::Mechanism::gssapi) {
+    options.servers = target.servers;  // The servers' principals contain the names.
+  }
   if (!auth.empty()) {
     options.credentials = {{.scheme = "digest", .secret = auth}};
   }
@@ -185,7 +196,7 @@ zk::Result<zk::Client> connect(const Target& target, const std::string& auth, zk
     if (connected) {
       break;
     }
-    if (connected.error().code == zk::Code::auth_failed) {
+    if (connected.error().code == zk::Code::auth_failed && login->mechanism == zk::SaslOptions::Mechanism::none) {
       return zk::error(zk::Code::auth_failed, "the server rejected the credentials given with --auth");
     }
     if (connected.error().code != zk::Code::deadline_exceeded) {
@@ -402,6 +413,7 @@ void add_members(CLI::App& app, int& exit_code) {
   command->add_option("--data-dir", arguments->directory, "Data directory of quorate up")
       ->default_str(standard_directory);
   add_tls_flags(*command, arguments->tls);
+  add_sasl_flags(*command, arguments->sasl);
   command->require_subcommand(1);
   command->fallthrough();  // The options may stand behind the subcommand as well.
   const auto run = [arguments, &exit_code](const std::function<int(const Target&)>& carry_out) {
@@ -410,6 +422,7 @@ void add_members(CLI::App& app, int& exit_code) {
       Result<Target> target = tls ? find_target(*arguments) : Result<Target>(std::unexpected(tls.error()));
       if (target) {
         target->tls = *tls;
+        target->sasl = arguments->sasl;
       }
       exit_code = target ? carry_out(*target) : complain(target.error().message);
     };

@@ -49,6 +49,7 @@ class SessionCore : public std::enable_shared_from_this<SessionCore> {
   void on_connected(ConnectionId connection, MonoTime now);
   void on_bytes(ConnectionId connection, ByteView bytes, MonoTime now);
   void on_closed(ConnectionId connection, std::string_view reason, MonoTime now);
+  void on_login_refused(const std::string& reason) { end(zk::State::auth_failed, zk::Code::auth_failed, reason); }
   [[nodiscard]] MonoTime next_wakeup() const;
 
   [[nodiscard]] const zk::StateChange& last_change() const { return last_change_; }

@@ -64,6 +64,11 @@ zk::Result<zk::Options> ConnectionOptions::client_options() const {
   options.read_level = *level;
   options.follow_config = false;
   options.tls = tls;
+  const zk::Result<zk::SaslOptions> login = sasl.options();
+  if (!login) {
+    return std::unexpected(login.error());
+  }
+  options.sasl = *login;
   std::vector<std::string> secrets = auth;
   if (std::string exported = environment_value("QUORATE_AUTH"); secrets.empty() && !exported.empty()) {
     secrets.push_back(std::move(exported));

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "cli/connect/sasl_arguments.hpp"
+
 namespace quorate::cli {
 
 // The options that all client commands share. flags.hpp puts them on the command line.
@@ -17,6 +19,7 @@ struct ConnectionOptions {
   std::int32_t connect_timeout_ms = 10'000;  // Also the timeout of each request.
   std::string read_level{};                  // "session", "linearizable" or "lease". Empty: the server's default.
   zk::TlsOptions tls{};
+  SaslArguments sasl{};
 
   // "host:port,host:port/chroot", with the defaults applied.
   [[nodiscard]] std::string server_list() const;

@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/connect/connection.hpp"
+#include "cli/connect/sasl_flags.hpp"
 #include "cli/connect/tls_flags.hpp"
 
 namespace quorate::cli {
@@ -44,6 +45,7 @@ inline void add_connection_flags(CLI::App& command, ConnectionOptions& options) 
       ->type_name("LEVEL")
       ->group(group);
   add_tls_flags(command, options.tls);
+  add_sasl_flags(command, options.sasl);
 }
 
 }  // namespace quorate::cli

@@ -21,7 +21,11 @@ Result<Channel> Channel::open(const Destination& server, const Settings& setting
   if (!added) {
     return std::unexpected(added.error());
   }
-  return Channel(std::move(*stream), settings);
+  Channel channel(std::move(*stream), settings);
+  if (server.sasl.mechanism != zk::SaslOptions::Mechanism::none) {
+    channel.login_ = std::make_unique<SaslLogin>(server.sasl, server.host, nullptr);
+  }
+  return channel;
 }
 
 bool Channel::read(std::span<char> buffer) {
@@ -30,8 +34,15 @@ bool Channel::read(std::span<char> buffer) {
     return false;
   }
   const net::Transfer got = stream_.read(buffer);
-  connection_.receive(ByteView(buffer.data(), got.bytes));
-  if (got.ended) {
+  if (login_ && !login_->is_done()) {
+    login_->receive(ByteView(buffer.data(), got.bytes));
+    failure_ = login_->failure();
+    connection_.receive(login_->is_done() ? login_->held() : empty_bytes);
+    flush();
+  } else {
+    connection_.receive(ByteView(buffer.data(), got.bytes));
+  }
+  if (got.ended && !failure_) {
     failure_ = Error{.code = ErrorCode::io, .message = describe_end(stream_, got)};
   }
   return !got.blocked && !got.ended;
@@ -41,12 +52,17 @@ void Channel::flush() {
   if (failure_ || !is_connected_ || is_blocked_) {
     return;
   }
-  const ByteView output = connection_.output();
+  const bool is_login = login_ && !login_->is_done() && connection_.output().empty();
+  const ByteView output = is_login ? ByteView(login_->output()) : connection_.output();
   if (output.empty()) {
     return;
   }
   const net::Transfer done = stream_.send(output);
-  connection_.sent(done.bytes);
+  if (is_login) {
+    login_->output().erase(0, done.bytes);
+  } else {
+    connection_.sent(done.bytes);
+  }
   is_blocked_ = done.blocked;
   if (done.ended) {
     failure_ = Error{.code = ErrorCode::io, .message = "the connection broke while sending"};

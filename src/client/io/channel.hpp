@@ -14,6 +14,7 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "client/connection.hpp"
+#include "client/io/sasl_login.hpp"
 #include "client/io/tls_connector.hpp"
 #include "net/address.hpp"
 #include "net/poller.hpp"
@@ -26,6 +27,7 @@ struct Destination {
   net::Address address;
   std::string host{};                         // As the user named it, which is what its certificate must say.
   std::shared_ptr<const TlsConnector> tls{};  // Null for plaintext.
+  zk::SaslOptions sasl{};  // For a Channel, which waits for the KDC if it has to.
 
   // Starts to connect; establish_stream() continues.
   [[nodiscard]] Result<net::Stream> connect() const;
@@ -55,6 +57,7 @@ class Channel {
 
   net::Stream stream_;
   Connection connection_;
+  std::unique_ptr<SaslLogin> login_;  // Null without SASL. It stays, because the connection views what it held back.
   bool is_connected_ = false;
   bool is_blocked_ = false;
   std::optional<Error> failure_;

@@ -68,6 +68,7 @@ void IoLoop::run() {
     wait();
     callbacks_->hold();
     receive();
+    follow_login();
     session_->tick(net::monotonic_now());
     goes_on = take_jobs();
     session_->tick(net::monotonic_now());
@@ -83,7 +84,7 @@ void IoLoop::run() {
 void IoLoop::wait() {
   const MonoTime now = net::monotonic_now();
   const MonoTime wakeup = session_->next_wakeup();
-  bool sleeps = wakeup > now && !(is_established_ && (is_readable_ || (is_writable_ && !session_->output().empty())));
+  bool sleeps = wakeup > now && !(is_established_ && (is_readable_ || (is_writable_ && !output().empty())));
   if (sleeps) {
     const std::lock_guard lock(mutex_);
     sleeps = inbox_.empty() && !is_stopping_;
@@ -190,6 +191,9 @@ void IoLoop::establish() {
     is_established_ = true;
     is_readable_ = is_readable_ || tls_ != nullptr;
     is_writable_ = true;
+    if (const zk::SaslOptions& sasl = session_->options().sasl; sasl.mechanism != zk::SaslOptions::Mechanism::none) {
+      login_.emplace(sasl, host_, waker_);
+    }
     session_->on_connected(connection_, net::monotonic_now());
   } else {
     is_readable_ = false;
@@ -204,20 +208,49 @@ void IoLoop::receive() {
   }
   const net::Transfer got = transport_->read(buffer_);
   is_readable_ = !got.blocked || (has_hung_up_ && got.bytes > 0);
-  if (got.bytes > 0) {
+  if (login_) {
+    login_->receive(ByteView(buffer_.data(), got.bytes));
+    follow_login();  // Before the end of the connection, which a refusal brings.
+  } else if (got.bytes > 0) {
     session_->on_bytes(connection_, ByteView(buffer_.data(), got.bytes), net::monotonic_now());
   }
-  if (got.ended) {
+  if (got.ended && transport_) {
     report_closed(transport_->describe_end(got));
   }
 }
 
-void IoLoop::transmit() {
-  if (!is_established_ || !is_writable_ || session_->output().empty()) {
+void IoLoop::follow_login() {
+  if (!login_) {
     return;
   }
-  const net::Transfer put = transport_->send(session_->output());
-  session_->sent(put.bytes);
+  login_->poll();
+  if (const std::optional<Error> error = login_->failure(); error && error->code == ErrorCode::io) {
+    report_closed(error->message);
+  } else if (error) {
+    close_transport();
+    session_->core().on_login_refused(describe(session_->core().link().hosts().current()) + ": " + error->message);
+  } else if (login_->is_done()) {
+    const std::string held(login_->held());
+    login_.reset();
+    session_->on_bytes(connection_, held, net::monotonic_now());
+  }
+}
+
+// The session has sent its handshake before the login says anything, and sends nothing more until the login is done.
+ByteView IoLoop::output() {
+  return login_ && session_->output().empty() ? ByteView(login_->output()) : session_->output();
+}
+
+void IoLoop::transmit() {
+  if (!is_established_ || !is_writable_ || output().empty()) {
+    return;
+  }
+  const net::Transfer put = transport_->send(output());
+  if (login_ && session_->output().empty()) {
+    login_->output().erase(0, put.bytes);
+  } else {
+    session_->sent(put.bytes);
+  }
   is_writable_ = !put.blocked && !put.ended;
   if (put.ended) {
     // Replies that arrived before the break are still read, and the last read reports it.
@@ -231,6 +264,7 @@ void IoLoop::close_transport() {
     poller_.remove(transport_->descriptor());  // A child that is about to exec may hold the socket for a moment.
     transport_.reset();
   }
+  login_.reset();
   is_established_ = false;
   is_readable_ = false;
   is_writable_ = false;

@@ -15,6 +15,7 @@
 
 #include "client/io/callback_queue.hpp"
 #include "client/io/resolver.hpp"
+#include "client/io/sasl_login.hpp"
 #include "client/io/transport.hpp"
 #include "client/operations.hpp"
 #include "client/session.hpp"
@@ -60,6 +61,8 @@ class IoLoop {
   void try_next_address(std::string last_failure);
   void establish();
   void receive();
+  void follow_login();
+  [[nodiscard]] ByteView output();
   void transmit();
   void close_transport();
   void report_closed(std::string_view reason);
@@ -90,6 +93,7 @@ class IoLoop {
   std::optional<Endpoint> unresolved_;
   std::vector<net::Address> untried_;
   std::unique_ptr<Transport> transport_;
+  std::optional<SaslLogin> login_;  // While it lasts, it gets what is read.
   bool is_established_ = false;
   bool is_readable_ = false;
   bool is_writable_ = false;

@@ -1,0 +1,71 @@
+#include "cli/connect/sasl_arguments.hpp"
+
+#include <array>
+#include <cstdlib>
+#include <fstream>
+
+namespace quorate::cli {
+namespace {
+
+using SaslMechanism = zk::SaslOptions::Mechanism;
+
+std::string sasl_variable(const char* name) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+int logins_chosen(const SaslArguments& given) {
+  const bool wants_kerberos = given.kerberos || !given.keytab.empty() || !given.principal.empty();
+  return (given.user.empty() ? 0 : 1) + (given.jaas.empty() ? 0 : 1) + (wants_kerberos ? 1 : 0);
+}
+
+zk::Result<zk::SaslOptions> digest_login_of(const SaslArguments& given) {
+  std::string password = sasl_variable("QUORATE_SASL_PASSWORD");
+  if (!given.password_file.empty()) {
+    std::array<char, 4096> line{};
+    if (!std::ifstream(given.password_file).getline(line.data(), line.size())) {
+      return zk::error(zk::Code::bad_arguments, "cannot read a password from " + given.password_file);
+    }
+    password = line.data();
+    password.resize(password.size() - (password.ends_with('\r') ? 1 : 0));
+  }
+  if (password.empty()) {
+    return zk::error(zk::Code::bad_arguments, "--sasl-user needs --sasl-password-file or QUORATE_SASL_PASSWORD");
+  }
+  return zk::SaslOptions{.mechanism = SaslMechanism::digest_md5, .user = given.user, .password = password};
+}
+
+}  // namespace
+
+zk::Result<zk::SaslOptions> SaslArguments::options() const {
+  SaslArguments given = *this;
+  if (logins_chosen(given) == 0) {
+    const std::string wants_kerberos = sasl_variable("QUORATE_KERBEROS");
+    given.user = sasl_variable("QUORATE_SASL_USER");
+    given.jaas = sasl_variable("QUORATE_JAAS");
+    given.keytab = sasl_variable("QUORATE_KEYTAB");
+    given.kerberos = wants_kerberos == "1" || wants_kerberos == "true";
+  }
+  if (logins_chosen(given) > 1) {
+    return zk::error(zk::Code::bad_arguments, "choose one SASL login: --sasl-user, --jaas or --kerberos");
+  }
+  if (!given.user.empty()) {
+    return digest_login_of(given);
+  }
+  if (!given.password_file.empty()) {
+    return zk::error(zk::Code::bad_arguments, "--sasl-password-file needs --sasl-user");
+  }
+  if (logins_chosen(given) == 0) {
+    return zk::SaslOptions{};
+  }
+  zk::Result<zk::SaslOptions> login =
+      given.jaas.empty()
+          ? zk::SaslOptions{.mechanism = SaslMechanism::gssapi, .principal = given.principal, .keytab = given.keytab}
+          : zk::sasl_from_jaas(given.jaas);
+  if (login) {
+    login->service = service;
+  }
+  return login;
+}
+
+}  // namespace quorate::cli

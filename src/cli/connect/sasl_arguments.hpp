@@ -1,0 +1,24 @@
+#pragma once
+
+#include <quorate/sasl.hpp>
+#include <string>
+
+namespace quorate::cli {
+
+// A command's SASL login as the user gave it. sasl_flags.hpp puts it on the command line. No flag takes a password,
+// because other users can see command lines.
+struct SaslArguments {
+  std::string user{};
+  std::string password_file{};  // Empty: QUORATE_SASL_PASSWORD.
+  std::string jaas{};
+  bool kerberos = false;
+  std::string keytab{};
+  std::string principal{};
+  std::string service = "zookeeper";
+
+  // Reads the files. If no flag chooses a login, QUORATE_SASL_USER, QUORATE_JAAS, QUORATE_KERBEROS and QUORATE_KEYTAB
+  // do. Errors: bad_arguments.
+  [[nodiscard]] zk::Result<zk::SaslOptions> options() const;
+};
+
+}  // namespace quorate::cli

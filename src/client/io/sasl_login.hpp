@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <quorate/sasl.hpp>
+#include <string>
+
+#include "base/bytes.hpp"
+#include "base/result.hpp"
+#include "client/frame_splitter.hpp"
+#include "net/waker.hpp"
+
+namespace quorate::client {
+
+// The SASL exchange of one connection (protocol 6.7). It stands between the socket and the session's state machine, and
+// holds back the server's answer to the handshake until the login has succeeded. So no request can overtake the login,
+// and the deadline of the handshake covers it.
+class SaslLogin {
+ public:
+  // With a `waker`, Kerberos steps run on a thread of their own, which wakes it; without one, they block the caller.
+  SaslLogin(const zk::SaslOptions& options, const std::string& host, std::shared_ptr<net::Waker> waker);
+
+  // All that the server sends until is_done().
+  void receive(ByteView bytes);
+  // After the waker was woken.
+  void poll();
+  // To be sent; the owner erases what has left.
+  [[nodiscard]] std::string& output() { return output_; }
+
+  [[nodiscard]] bool is_done() const { return stage_ == Stage::done && !failure_; }
+  // Once is_done(): what was held back, for the session.
+  [[nodiscard]] ByteView held() const { return held_; }
+  // io: another attempt may succeed. Any other code is final.
+  [[nodiscard]] const std::optional<Error>& failure() const { return failure_; }
+
+ private:
+  enum class Stage : std::uint8_t { awaits_grant, steps, awaits_reply, done };
+  struct Mechanism;
+
+  void on_frame(const FrameSplitter::Frame& frame);
+  void on_reply(ByteView frame);
+  void begin_step(ByteView token);
+
+  std::shared_ptr<Mechanism> mechanism_;  // Shared with the thread of a step, which may outlive the connection.
+  std::shared_ptr<net::Waker> waker_;
+  Stage stage_ = Stage::awaits_grant;
+  bool has_verified_server_ = false;
+  std::int32_t xid_ = 0;
+  FrameSplitter frames_{64U << 10};
+  std::string output_;
+  std::string held_;
+  std::optional<Error> failure_;
+};
+
+}  // namespace quorate::client
