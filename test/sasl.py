@@ -83,7 +83,7 @@ def send_token(connection, token):
     connection.send(SASL, protocol.buffer(token))
     reader = protocol.Reader(connection.receive())
     _, _, error = reader.integer(), reader.long(), reader.integer()
-    return error, reader.buffer() if error == 0 else None
+    return error, reader.buffer()
 
 
 def digest_client(user, password=None):

@@ -42,11 +42,11 @@ TEST(Jaas, escapes_and_properties_are_those_of_java) {
 }
 
 TEST(Jaas, errors_name_the_line_and_quote_nothing) {
-  for (const char* text : {"S {\n M required p=\"hunter2\" };", "S {\n M required p=\"hunter2;\n };",
-                           "S {\n M hunter2; };", "S {\n M required hunter2; };", "S {\n M required p=2hunter2; };",
-                           "S {\n M required p='hunter2'; };", "S {\n M required p=\"${hunter2}\"; };",
-                           "S {\n M required p=hunter2; }", "hunter2 {};\nhunter2 {};", "\n/* hunter2", "\n# hunter2",
-                           "S {\n M required p=/hunter2; };", "S {\n M required p=\"hunter2\\", "S\n{"}) {
+  for (const char* text :
+       {"S {\n M required p=\"hunter2\" };", "S {\n M required p=\"hunter2;\n };", "S {\n M hunter2; };",
+        "S {\n M required hunter2; };", "S {\n M required p=2hunter2; };", "S {\n M required p='hunter2'; };",
+        "S {\n M required p=\"${hunter2}\"; };", "S {\n M required p=hunter2; }", "hunter2 {};\nhunter2 {};",
+        "\n/* hunter2", "\n# hunter2", "S {\n M required p=/hunter2; };", "S {\n M required p=\"hunter2\\", "S\n{"}) {
     const auto file = parse_jaas(text);
     ASSERT_FALSE(file) << text;
     EXPECT_THAT(file.error().message, testing::StartsWith("line 2: ")) << text;

@@ -34,8 +34,8 @@ TEST(PrincipalNames, the_first_rule_that_applies_decides) {
 }
 
 TEST(PrincipalNames, rules_that_would_be_misread_are_refused) {
-  for (const char* rules : {"x", "RULE:[1]", "RULE:[1:$1](", "RULE:[1:$1](\\d+)", "RULE:[1:$1]s/.*?//", "RULE:[1:$1]s/a/",
-                            "RULE:[1:$1]s/a/b/L"}) {
+  for (const char* rules : {"x", "RULE:[1]", "RULE:[1:$1](", "RULE:[1:$1](\\d+)", "RULE:[1:$1]s/.*?//",
+                            "RULE:[1:$1]s/a/", "RULE:[1:$1]s/a/b/L"}) {
     EXPECT_FALSE(PrincipalNames::create(rules, {})) << rules;
   }
 }

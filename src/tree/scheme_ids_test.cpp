@@ -15,7 +15,8 @@ TEST(SchemeIds, principals) {  // Protocol 6.3
 }
 
 TEST(SchemeIds, distinguished_names) {
-  for (const char* id : {"CN=a", "cn=a, O=b;C=NL", "CN=a+OU=b", R"(O=A\, B\2B,CN="x, y")", "1.2.840.1=#16017a", "CN="}) {
+  for (const char* id :
+       {"CN=a", "cn=a, O=b;C=NL", "CN=a+OU=b", R"(O=A\, B\2B,CN="x, y")", "1.2.840.1=#16017a", "CN="}) {
     EXPECT_TRUE(is_distinguished_name(id)) << id;
   }
   for (const char* id : {"bob", "X=a", "CN=a,", "CN=a,b", "CN=\"a", "CN=a\\", "CN=<a>", "=a", "1..2=a"}) {

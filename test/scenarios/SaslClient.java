@@ -20,7 +20,7 @@ public class SaslClient {
           outcome.complete(event.getState());
         }
       }, config);
-      String said = outcome.get(120, TimeUnit.SECONDS).toString();
+      String said = outcome.get(60, TimeUnit.SECONDS).toString();
       if (outcome.get() == KeeperState.SaslAuthenticated) {
         String path = client.create("/java", null, ZooDefs.Ids.CREATOR_ALL_ACL, CreateMode.EPHEMERAL_SEQUENTIAL);
         said = client.getACL(path, null).get(0).getId().getId();

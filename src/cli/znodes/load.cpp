@@ -55,7 +55,9 @@ zk::Result<std::vector<LoadStep>> plan_load(std::vector<DumpedZnode> dumped, con
   // A parent whose ACL might keep us from creating its children has this entry too, until they are there.
   constexpr std::int32_t needed = zk::permission::create | zk::permission::admin;
   const zk::AclEntry loader =
-      options->credentials.empty() && options->sasl.mechanism == zk::SaslOptions::Mechanism::none ? zk::AclEntry{needed, "world", "anyone"} : zk::AclEntry{needed, "auth", ""};
+      options->credentials.empty() && options->sasl.mechanism == zk::SaslOptions::Mechanism::none
+          ? zk::AclEntry{needed, "world", "anyone"}
+          : zk::AclEntry{needed, "auth", ""};
   std::set<std::string, std::less<>> parents;
   for (const DumpedZnode& znode : dumped) {
     if (znode.path != "/") {

@@ -27,7 +27,7 @@ struct Destination {
   net::Address address;
   std::string host{};                         // As the user named it, which is what its certificate must say.
   std::shared_ptr<const TlsConnector> tls{};  // Null for plaintext.
-  zk::SaslOptions sasl{};  // For a Channel, which waits for the KDC if it has to.
+  zk::SaslOptions sasl{};                     // For a Channel, which waits for the KDC if it has to.
 
   // Starts to connect; establish_stream() continues.
   [[nodiscard]] Result<net::Stream> connect() const;

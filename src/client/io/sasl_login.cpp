@@ -88,8 +88,8 @@ void SaslLogin::on_reply(ByteView frame) {
   } else if (has_verified_server_) {
     stage_ = Stage::done;
   } else if (is_null(token)) {
-    failure_ = Error{ErrorCode::invalid, xid_ == 1 ? "the server does not offer this SASL mechanism"
-                                                   : "the server refused the SASL login"};
+    failure_ = Error{ErrorCode::invalid,
+                     xid_ == 1 ? "the server does not offer this SASL mechanism" : "the server refused the SASL login"};
   } else {
     begin_step(token);
   }
