@@ -291,7 +291,8 @@ void encode_who_am_i_reply(std::string& out, const ReplyHeader& header, tree::Cr
   writer.end_frame(frame);
 }
 
-// Unlike other replies it has a body after an error too: without one the Java client reconnects for ever (protocol 6.7).
+// Unlike other replies it has a body after an error too: without one the Java client reconnects for ever
+// (protocol 6.7).
 void encode_sasl_reply(std::string& out, const ReplyHeader& header, ByteView token) {
   Writer writer(out);
   const std::size_t frame = begin_reply(writer, header);
