@@ -280,6 +280,7 @@ def other_commands_log_in(site):
     to = f"localhost:{site.kerberized.port}"
     login = ("--keytab", site.folder / "alice.keytab")
     site.run("members", "list", "--servers", to, *login)
+    site.run("status", "--server", to, *login)
     site.run("lock", "--server", to, *login, "/lock", "--", "true")
     site.run("bench", "--servers", to, *login, "--connections", "2", "--seconds", "0.1", "--warmup", "0")
     with running(site.make({})) as plain:

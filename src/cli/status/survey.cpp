@@ -159,6 +159,7 @@ zk::Result<std::string> read_config(zk::Client& client) {
 
 ClusterStatus cluster_status(zk::Options options, const Tls& tls) {
   const std::vector<MemberStatus> named = ask_named_servers(options.servers, tls);
+  const std::string host_names = options.servers.substr(0, options.servers.find('/'));
   options.servers.clear();
   for (const MemberStatus& server : named) {
     if (server.report.health == Health::healthy && !server.report.is_degraded()) {
@@ -173,6 +174,9 @@ ClusterStatus cluster_status(zk::Options options, const Tls& tls) {
   }
   if (options.servers.empty()) {
     return {.members = named, .trouble = "none of the servers that were named is serving requests"};
+  }
+  if (options.sasl.mechanism == zk::SaslOptions::Mechanism::gssapi) {
+    options.servers = host_names;  // The servers' principals contain them.
   }
   zk::Result<zk::Client> client = zk::Client::connect(options);
   const zk::Result<std::string> config = client ? read_config(*client) : std::unexpected(client.error());
