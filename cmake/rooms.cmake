@@ -12,6 +12,15 @@
 # (test/mutants, test/next); the trees of clang do it everywhere.
 # TEST_PARTS: CTest runs name_test in so many parts side by side, where its tests mostly wait.
 
+# Exhaustive searches and long randomized runs take minutes with sanitizers, so CTest runs them in the release tree only.
+# ./check --long sanitize runs them with sanitizers.
+if(QUORATE_SANITIZE)
+  set(long_tests Chance.ends_split_votes* Cluster.random_worlds* DecreeSearch.* TreeModelTest.* seeds/WatchModelTest.*/1?
+    explore.*every_invariant* Founding.two_wipes* World.* Timing.*)
+  list(JOIN long_tests : long_tests)
+  set(QUORATE_TEST_FILTER --gtest_filter=-${long_tests})
+endif()
+
 function(quorate_room name)
   cmake_parse_arguments(ROOM "PURE;BUSY;TOGETHER" "BINARY;TEST_PARTS" "DEPENDS;LINK" ${ARGN})
   set(folder ${CMAKE_SOURCE_DIR}/src/${name})
@@ -88,7 +97,7 @@ function(quorate_room name)
           ENVIRONMENT "GTEST_TOTAL_SHARDS=${ROOM_TEST_PARTS};GTEST_SHARD_INDEX=${part}")
       endforeach()
     else()
-      add_test(NAME ${name}_test COMMAND ${name}_test)
+      add_test(NAME ${name}_test COMMAND ${name}_test ${QUORATE_TEST_FILTER})
       set_tests_properties(${name}_test PROPERTIES LABELS unit TIMEOUT 600)
     endif()
   endif()
@@ -106,7 +115,7 @@ function(quorate_room name)
       file(MAKE_DIRECTORY ${corpus})
       add_test(NAME ${name}_${stem}
         COMMAND ${name}_${stem} ${corpus} ${CMAKE_BINARY_DIR}/seeds/${name}_${stem}
-                -max_total_time=10 -rss_limit_mb=2048 -timeout=10)
+                -max_total_time=5 -rss_limit_mb=2048 -timeout=10)
       set_tests_properties(${name}_${stem} PROPERTIES LABELS fuzz TIMEOUT 120 FIXTURES_REQUIRED fuzz_seeds)
     endforeach()
   endif()

@@ -9,6 +9,7 @@
 #   ./check --long differential    500,000 random steps against Debian's ZooKeeper
 #   ./check --long hostile         clients that break the rules, ten times as many
 #   ./check --long fuzz            20 minutes for each fuzz target
+#   ./check --long sanitize        all unit tests with sanitizers, including the searches that the strict tier leaves out
 #   ./check --long crash           the storage's crash tests over many seeds
 #   ./check --long mutants         every single-rule breakage of the core, against its tests and 1,000 simulated runs
 #   ./check --long headers         each header compiled alone, and each source file
@@ -18,8 +19,8 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-all_parts=(sim explore kill cluster soak differential hostile fuzz crash mutants headers analyze upgrade bench)
-usage() { sed -n '2,17p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
+all_parts=(sim explore kill cluster soak differential hostile fuzz sanitize crash mutants headers analyze upgrade bench)
+usage() { sed -n '2,18p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
 
 # Names are judged before anything is installed or built.
 parts=("$@")
@@ -95,6 +96,13 @@ long_fuzz() {
   return $status
 }
 long_hostile() { /usr/bin/python3 test/hostile.py --quorate "$quorate" --scale 10; }
+long_sanitize() {
+  local test
+  tools/configure.sh asan-ubsan strict && ninja -C build/asan-ubsan || return 1
+  for test in build/asan-ubsan/*_test; do
+    [ "$test" = build/asan-ubsan/client_live_test ] || "$test" --gtest_brief=1 || return 1
+  done
+}
 long_crash() { QUORATE_CRASH_SEEDS=3000 build/release/sim_test --gtest_filter='Storage*.many_lives*'; }
 long_mutants() { ninja -C build/release && python3 tools/mutants.py --table build/mutants.md; }
 long_headers() { tools/check_headers.sh && tools/configure.sh debug strict && ninja -C build/debug quorate; }

@@ -54,6 +54,8 @@ CHECKED_PAGES = [
     "docs/internals/cost-model.md",
     "docs/internals/import.md",
     "docs/internals/formats/import.md",
+    "docs/internals/raft.md",
+    "docs/internals/simulator.md",
 ]
 
 # A pattern of whole words, and the term to use instead. A space also matches a line break.

@@ -229,8 +229,8 @@ ErrorText write_server_stats(const Snapshot& snapshot, JsonWriter& json) {
   json.field("num_alive_client_connections", server.connections);
   json.field("uptime", server.uptime_ms);
   json.field("auth_failed_count", snapshot.metrics->auth_failures);
-  json.field("non_mtlsremote_conn_count", 0);
-  json.field("non_mtlslocal_conn_count", 0);
+  json.field("non_mtlsremote_conn_count", snapshot.metrics->plaintext_remote_connections);
+  json.field("non_mtlslocal_conn_count", snapshot.metrics->plaintext_local_connections);
   json.end();
   write_sizes("client_response", server.response_sizes, json);
   if (server.ensemble && server.ensemble->leader) {

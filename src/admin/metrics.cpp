@@ -91,9 +91,6 @@ void list_server(const ServerStatus& server, List& list) {
       "connection_drop_probability",
       static_cast<std::uint64_t>(std::lround(std::clamp(server.connection_drop_probability, 0.0, 1.0) * steps)),
       static_cast<std::uint64_t>(steps));
-  list.gauge("non_mtls_remote_conn_count", 0);
-  list.gauge("non_mtls_local_conn_count", 0);
-  list.gauge("outstanding_tls_handshake", 0);
 }
 
 void list_ensemble(const EnsembleStatus& ensemble, List& list) {
@@ -118,6 +115,9 @@ void list_ensemble(const EnsembleStatus& ensemble, List& list) {
 }
 
 void list_counters(const Metrics& metrics, List& list) {
+  list.gauge("non_mtls_remote_conn_count", metrics.plaintext_remote_connections);
+  list.gauge("non_mtls_local_conn_count", metrics.plaintext_local_connections);
+  list.gauge("outstanding_tls_handshake", metrics.tls_handshakes_outstanding);
   list.gauge("auth_failed_count", metrics.auth_failures);
   list.counter("commit_count", metrics.commits);
   list.counter("proposal_count", metrics.proposals);
@@ -125,6 +125,8 @@ void list_counters(const Metrics& metrics, List& list) {
   list.counter("snap_count", metrics.snapshots_sent);
   list.counter("connection_request_count", metrics.connection_requests);
   list.counter("connection_rejected", metrics.connections_rejected);
+  list.counter("unsuccessful_handshake", metrics.tls_handshakes_failed);
+  list.counter("tls_handshake_exceeded", metrics.tls_handshakes_over_limit);
   list.counter("connection_drop_count", metrics.connections_dropped);
   list.counter("sessionless_connections_expired", metrics.handshakes_timed_out);
   list.counter("stale_sessions_expired", metrics.sessions_expired);
@@ -158,6 +160,22 @@ void list_summaries(const Metrics& metrics, List& list) {
   list.histogram("updatelatency", Kind::detailed, metrics.update_latency_us, milliseconds);
 }
 
+void list_certificates(const Metrics& metrics, List& list) {
+  const auto expiry = [&list](std::string_view name, const std::optional<std::int64_t>& seconds) {
+    if (seconds) {
+      list.number(name, Kind::gauge, *seconds);
+    }
+  };
+  expiry("tls_client_key_store_expiry_seconds", metrics.client_certificates.key_store);
+  expiry("tls_client_trust_store_expiry_seconds", metrics.client_certificates.trust_store);
+  expiry("tls_quorum_key_store_expiry_seconds", metrics.quorum_certificates.key_store);
+  expiry("tls_quorum_trust_store_expiry_seconds", metrics.quorum_certificates.trust_store);
+  if (metrics.client_certificates.key_store || metrics.quorum_certificates.key_store) {
+    list.counter("tls_reloads", metrics.certificate_reloads);
+    list.counter("tls_reloads_failed", metrics.certificate_reloads_failed);
+  }
+}
+
 // What ZooKeeper has no name for. Milliseconds are too coarse for this server: the same three in microseconds.
 void list_own(const ServerStatus& server, const Metrics* metrics, List& list) {
   list.gauge("term", raw(server.term));
@@ -182,6 +200,7 @@ void list_own(const ServerStatus& server, const Metrics* metrics, List& list) {
     list.counter("peer_links_broken", metrics->peer_links_broken);
     list.counter("snapshots_failed", metrics->snapshots_failed);
     list.counter("connections_rate_limited", metrics->connections_rate_limited);
+    list_certificates(*metrics, list);
     list.histogram("readlatency_us", Kind::quantiles, metrics->read_latency_us, 1);
     list.histogram("updatelatency_us", Kind::quantiles, metrics->update_latency_us, 1);
     list.histogram("fsynctime_us", Kind::quantiles, metrics->fsync_us, 1);

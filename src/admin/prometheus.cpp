@@ -84,6 +84,14 @@ std::string_view help_of(std::string_view name) {
       {"writes_refused_for_memory", "Writes refused because of treeMemoryLimitInMb."},
       {"peer_links_refused", "Peer connections refused in the handshake."},
       {"peer_links_broken", "Peer connections closed because of malformed input."},
+      {"tls_client_key_store_expiry_seconds", "When the first certificate in ssl.keyStore expires, in Unix time."},
+      {"tls_client_trust_store_expiry_seconds", "When the first certificate in ssl.trustStore expires, in Unix time."},
+      {"tls_quorum_key_store_expiry_seconds",
+       "When the first certificate in ssl.quorum.keyStore expires, in Unix time."},
+      {"tls_quorum_trust_store_expiry_seconds",
+       "When the first certificate in ssl.quorum.trustStore expires, in Unix time."},
+      {"tls_reloads", "Reloads of TLS key stores and trust stores."},
+      {"tls_reloads_failed", "Reloads that failed, after which the previous certificates stayed in use."},
       {"snapshots_failed", "Snapshots that could not be written."},
       {"connections_rate_limited", "Client connections refused by connectionMaxTokens."}};
   const auto found = texts.find(name);

@@ -77,6 +77,12 @@ struct DegradationStatus {
 // "read-only (the log's disk is full)", or "normal".
 [[nodiscard]] std::string describe(const DegradationStatus& degradation);
 
+// When the first certificate of each store expires, in seconds since 1970. nullopt: there is no such store.
+struct CertificateExpiry {
+  std::optional<std::int64_t> key_store;
+  std::optional<std::int64_t> trust_store;
+};
+
 // Where time goes and what happened since the start; `srst` does not touch them (operations 4.1).
 struct Metrics {
   Histogram read_latency_us;    // From a request's arrival to its answer: reads.
@@ -103,6 +109,15 @@ struct Metrics {
   std::uint64_t connections_rejected = 0;  // Over a limit.
   std::uint64_t connections_dropped = 0;   // Broken off by the client or by this server.
   std::uint64_t handshakes_timed_out = 0;
+  std::uint64_t tls_handshakes_outstanding = 0;
+  std::uint64_t tls_handshakes_failed = 0;
+  std::uint64_t tls_handshakes_over_limit = 0;
+  std::uint64_t plaintext_remote_connections = 0;  // Both counted only where TLS is configured.
+  std::uint64_t plaintext_local_connections = 0;
+  CertificateExpiry client_certificates;  // Of ssl.*,
+  CertificateExpiry quorum_certificates;  // and of ssl.quorum.*.
+  std::uint64_t certificate_reloads = 0;
+  std::uint64_t certificate_reloads_failed = 0;
   std::uint64_t sessions_expired = 0;
   std::uint64_t resumes_asked = 0;  // Handshakes that name a session.
   std::uint64_t bytes_received = 0;

@@ -11,6 +11,7 @@
 #include "cli/commands.hpp"
 #include "cli/config_flags.hpp"
 #include "server/admin_routes.hpp"
+#include "server/config/client_tls_config.hpp"
 #include "server/config/config.hpp"
 #include "server/http/admin_server.hpp"
 #include "server/process/audit_log.hpp"
@@ -62,14 +63,20 @@ void log_findings(const server::ConfigReading& reading) {
 
 // Where a person looks first: standard output, beside the log on standard error.
 void say_how_to_use(const server::Config& config, std::uint16_t port) {
-  const std::string host = config.listen_host.empty() ? "127.0.0.1" : config.listen_host;
+  const std::string& listen_host = config.has_plain_port ? config.listen_host : config.client_tls->listen_host;
+  const std::string host = listen_host.empty() ? "127.0.0.1" : listen_host;
+  port = config.has_plain_port ? port : config.client_tls->port;
   const std::string place =
       host.find(':') == std::string::npos ? fmt::format("{}:{}", host, port) : fmt::format("[{}]:{}", host, port);
-  std::fputs(fmt::format(
-                 "Quorate {} serves ZooKeeper clients on {}; its data is in {}.\n"
-                 "  connect: /usr/share/zookeeper/bin/zkCli.sh -server {}    (package zookeeper, or any other client)\n"
-                 "  stop:    Ctrl-C, or kill {}\n",
-                 server::version(), place, config.data_directory, place, ::getpid())
+  const std::string connect =
+      config.has_plain_port
+          ? fmt::format("/usr/share/zookeeper/bin/zkCli.sh -server {}    (package zookeeper, or any other client)",
+                        place)
+          : fmt::format("quorate shell --server {} --tls-ca FILE --tls-key FILE    (TLS only)", place);
+  std::fputs(fmt::format("Quorate {} serves ZooKeeper clients on {}; its data is in {}.\n"
+                         "  connect: {}\n"
+                         "  stop:    Ctrl-C, or kill {}\n",
+                         server::version(), place, config.data_directory, connect, ::getpid())
                  .c_str(),
              stdout);
   std::fflush(stdout);

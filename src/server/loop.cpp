@@ -7,6 +7,7 @@
 #include "base/ensure.hpp"
 #include "net/clock.hpp"
 #include "net/http/limits.hpp"
+#include "server/config/client_tls_config.hpp"
 #include "server/config/loop_config.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
@@ -37,8 +38,8 @@ std::size_t http_descriptors(const Config& config) {
 
 }  // namespace
 
-Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> clients, std::vector<net::Listener> peers,
-           Signals* signals, std::size_t descriptors_max)
+Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> clients, SecurePort secure,
+           std::vector<net::Listener> peers, Signals* signals, std::size_t descriptors_max)
     : config_(for_this_machine(config)),
       signals_(signals),
       directory_(std::move(data.directory)),
@@ -59,7 +60,8 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                     }),
       door_(poller_, limits_, std::move(clients), config.keep_alive,
             [this](NewClient&& client) {
-              client_loops_.empty() ? port_.take(std::move(client), now_) : client_loops_.let_in(std::move(client));
+              tls_&& config_.client_tls->is_unified ? tls_->take_undecided(std::move(client))
+                                                    : let_in(std::move(client));
             }),
       log_(LogWriterConfig{.sync_warning_us = config.sync_warning_us, .may_flush_inline = config.cluster.is_alone()},
            *wal_, threads_->flusher, threads_->housekeeper, inbox_),
@@ -76,6 +78,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
              AdminDesk::Sources{.clients = {AdminDesk::Clients{.front = front_, .port = port_}},
                                 .replica = replica_,
                                 .door = door_,
+                                .tls = tls_,
                                 .log = log_,
                                 .snapshotter = snapshotter_,
                                 .start = figures_,
@@ -86,6 +89,15 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
              descriptors_max, net::monotonic_now()),
       figures_(data.figures) {
   voters_needed_ = data.voters_needed;
+  if (secure.context) {
+    tls_ = std::make_unique<TlsAcceptor>(config_, std::move(secure), limits_, [this](NewClient&& client) {
+      inbox_.post([this, client = std::move(client)]() mutable {
+        if (tls_) {  // Or the server is stopping.
+          let_in(std::move(client));
+        }
+      });
+    });
+  }
   replica_.attach(0, mail_, front_.watches());
   port_.explain_with(client_loops_.disconnect_cause());
   std::uint32_t number = 0;
@@ -198,6 +210,13 @@ void Loop::dispatch() {
         break;
     }
   }
+}
+
+void Loop::let_in(NewClient&& client) {
+  if (tls_ && !client.stream.is_encrypted()) {
+    tls_->note_plaintext(client);
+  }
+  client_loops_.empty() ? port_.take(std::move(client), now_) : client_loops_.let_in(std::move(client));
 }
 
 void Loop::submit() {

@@ -21,6 +21,7 @@
 #include "server/clients/client_loops.hpp"
 #include "server/clients/client_port.hpp"
 #include "server/clients/sasl_verifier.hpp"
+#include "server/clients/tls_acceptor.hpp"
 #include "server/config/config.hpp"
 #include "server/disk/catch_up_desk.hpp"
 #include "server/disk/log_writer.hpp"
@@ -42,8 +43,8 @@ namespace quorate::server {
 class Loop {
  public:
   // `peers`: where the other servers connect; empty for a server that runs alone.
-  Loop(const Config& config, OpenedData data, std::vector<net::Listener> clients, std::vector<net::Listener> peers,
-       Signals* signals, std::size_t descriptors_max);
+  Loop(const Config& config, OpenedData data, std::vector<net::Listener> clients, SecurePort secure,
+       std::vector<net::Listener> peers, Signals* signals, std::size_t descriptors_max);
 
   // Ends the threads first: their tasks use what goes afterwards.
   ~Loop();
@@ -63,6 +64,7 @@ class Loop {
   void turn();
   void wait();
   void dispatch();
+  void let_in(NewClient&& client);
   void submit();
   void pump();
   [[nodiscard]] bool ask_barrier();
@@ -117,6 +119,7 @@ class Loop {
   SaslVerifier sasl_;
   ClientLoops client_loops_;
   ClientDoor door_;
+  std::unique_ptr<TlsAcceptor> tls_;  // Null without TLS for clients.
 
   struct Threads {
     Worker flusher{"flush", Worker::Priority::normal};

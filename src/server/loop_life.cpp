@@ -100,7 +100,14 @@ bool Loop::begin_service() {
   }
   next_second_ = after_ms(now_, 1000);
   client_loops_.start();
+  if (limits_.is_tight()) {
+    log_warning(fmt::format("the open file limit is {}, which allows only {} clients; raise ulimit -n to serve more",
+                            limits_.descriptors_max(), limits_.descriptors_max() - limits_.kept_descriptors()));
+  }
   door_.open();
+  if (tls_) {
+    tls_->start();
+  }
   if (!peers_) {
     announce_service();
   }
@@ -160,6 +167,9 @@ void Loop::announce_service() {
 // A reconfig may have given this server another port for its clients (protocol 12). Where members may be moved, what
 // clients read in /zookeeper/config counts, and not the file.
 void Loop::follow_client_port() {
+  if (listeners().empty()) {
+    return;  // A server that has only a secure port never opens a plaintext one.
+  }
   const std::uint16_t wanted = peers_->may_reconfig_move() ? peers_->client_port() : std::uint16_t{0};
   const std::uint16_t present = listeners().front().address().port();
   if (wanted == 0 || wanted == present || !replica_.is_serving()) {
@@ -218,6 +228,7 @@ bool Loop::hands_over() {
 // What clients were promised is on disk; what is under way is finished and answered, as far as sockets take it.
 void Loop::finish() {
   door_.close();
+  tls_.reset();
   if (disk_failure() || divergence_) {
     client_loops_.stop();  // No answer rests on this state any more.
     if (!disk_failure()) {

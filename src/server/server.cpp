@@ -14,6 +14,7 @@
 #include "net/listener.hpp"
 #include "net/poller.hpp"
 #include "net/waker.hpp"
+#include "server/config/client_tls_config.hpp"
 #include "server/config/loop_config.hpp"
 #include "server/loop.hpp"
 #include "server/peers/peer_names.hpp"
@@ -198,6 +199,59 @@ Started<std::vector<net::Listener>> open_peer_port(const Config& config, Signals
   return std::move(*listeners);
 }
 
+// Who is alone has no others that could go on meanwhile: whoever started it hears at once what is wrong.
+Taken take_client_port(const Config& config, const std::string& host, std::uint16_t port, Signals* signals) {
+  const auto take = [&] { return take_port(host, port, signals); };
+  return config.cluster.is_alone() ? take() : take_patiently("clients", signals, nullptr, take);
+}
+
+std::unexpected<StartFailure> cannot_listen_securely(const Error& error) {
+  return std::unexpected(
+      StartFailure{.code = ExitCode::cannot_listen, .message = "secureClientPort: " + error.message});
+}
+
+// Loads the certificates and binds the port. Nobody can connect yet.
+Started<SecurePort> take_secure_port(const Config& config, Signals* signals) {
+  SecurePort secure;
+  if (!config.client_tls) {
+    return secure;
+  }
+  Result<std::unique_ptr<ReloadingContext>> context = ReloadingContext::open("client", config.client_tls->tls);
+  if (!context) {
+    return std::unexpected(StartFailure{.code = ExitCode::invalid_config, .message = context.error().message});
+  }
+  secure.context = std::move(*context);
+  if (config.client_tls->port != 0) {
+    Taken taken = take_client_port(config, config.client_tls->listen_host, config.client_tls->port, signals);
+    if (!taken) {
+      return std::unexpected(std::move(taken.error()));
+    }
+    if (!*taken) {
+      return cannot_listen_securely(taken->error());
+    }
+    secure.listeners = std::move(**taken);
+  }
+  return secure;
+}
+
+Started<void> open_client_ports(const Config& config, std::vector<net::Listener>& plain, SecurePort& secure) {
+  if (const std::optional<Error> trouble = listen(plain, client_backlog(config))) {
+    return cannot_listen(config, *trouble);
+  }
+  if (const std::optional<Error> trouble = listen(secure.listeners, client_backlog(config))) {
+    return cannot_listen_securely(*trouble);
+  }
+  const bool is_unified = config.client_tls && config.client_tls->is_unified;
+  for (const net::Listener& listener : plain) {
+    log_info(
+        fmt::format("client port {}{}", net::describe(listener.address()), is_unified ? ", plaintext and TLS" : ""));
+  }
+  for (const net::Listener& listener : secure.listeners) {
+    log_info(fmt::format("TLS client port {}", net::describe(listener.address())));
+  }
+  return {};
+}
+
 constexpr std::size_t descriptors_min = 64;
 
 }  // namespace
@@ -222,10 +276,9 @@ Started<std::unique_ptr<Server>> Server::start(Config config, storage::Disk& dis
                         descriptors, descriptors_min)});
   }
   // Who connects while data is read would wait without a word, where a refusal sends it to another server, or to a
-  // retry: so the clients' port is taken now, and opened afterwards. Who is alone has no others that could go on
-  // meanwhile: whoever started it hears at once what is wrong.
-  const auto take = [&config, signals] { return take_port(config.listen_host, config.port, signals); };
-  Taken taken = config.cluster.is_alone() ? take() : take_patiently("clients", signals, nullptr, take);
+  // retry: so the clients' port is taken now, and opened afterwards.
+  Taken taken = config.has_plain_port ? take_client_port(config, config.listen_host, config.port, signals)
+                                      : Taken(std::vector<net::Listener>());
   if (!taken) {
     return std::unexpected(std::move(taken.error()));
   }
@@ -233,7 +286,11 @@ Started<std::unique_ptr<Server>> Server::start(Config config, storage::Disk& dis
   if (!clients) {
     return cannot_listen(config, clients.error());
   }
-  Doorkeeper door(config, *clients);
+  Started<SecurePort> secure = take_secure_port(config, signals);
+  if (!secure) {
+    return std::unexpected(secure.error());
+  }
+  Doorkeeper door(config, *clients, *secure);
   Started<std::vector<net::Listener>> peers = open_peer_port(config, signals, door);
   if (!peers) {
     return std::unexpected(peers.error());
@@ -246,17 +303,14 @@ Started<std::unique_ptr<Server>> Server::start(Config config, storage::Disk& dis
   if (!data) {
     return std::unexpected(data.error());
   }
-  if (const std::optional<Error> trouble = listen(*clients, client_backlog(config))) {
-    return cannot_listen(config, *trouble);
-  }
-  for (const net::Listener& listener : *clients) {
-    log_info(fmt::format("client port {}", net::describe(listener.address())));
+  if (const Started<void> opened = open_client_ports(config, *clients, *secure); !opened) {
+    return std::unexpected(opened.error());
   }
   if (!config.force_sync) {
     log_warning("forceSync=no: ACKNOWLEDGED WRITES ARE LOST IF THIS MACHINE CRASHES");
   }
-  auto loop =
-      std::make_unique<Loop>(config, std::move(*data), std::move(*clients), std::move(*peers), signals, descriptors);
+  auto loop = std::make_unique<Loop>(config, std::move(*data), std::move(*clients), std::move(*secure),
+                                     std::move(*peers), signals, descriptors);
   return std::unique_ptr<Server>(new Server(std::move(loop), link));
 }
 
@@ -274,7 +328,7 @@ Sequel Server::sequel() const {
 }
 
 std::uint16_t Server::port() const {
-  return loop_->listeners().front().address().port();
+  return loop_->listeners().empty() ? std::uint16_t{0} : loop_->listeners().front().address().port();
 }
 
 }  // namespace quorate::server

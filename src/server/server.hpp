@@ -34,7 +34,7 @@ class Server {
   // After run().
   [[nodiscard]] Sequel sequel() const;
 
-  [[nodiscard]] std::uint16_t port() const;  // The real one, where the configuration said 0.
+  [[nodiscard]] std::uint16_t port() const;  // The real one, where the configuration said 0. 0: it is TLS-only.
 
  private:
   Server(std::unique_ptr<Loop> loop, LoopLink* link);

@@ -407,7 +407,7 @@ TEST(server, a_stop_that_is_asked_for_while_the_log_is_carried_out_ends_the_star
     std::vector<net::Listener> nobody;
     auto data = open_data(running.config(), running.disk(), nobody);
     EXPECT_TRUE(data.has_value());
-    return std::make_unique<Loop>(running.config(), std::move(*data), std::vector<net::Listener>{},
+    return std::make_unique<Loop>(running.config(), std::move(*data), std::vector<net::Listener>{}, SecurePort{},
                                   std::vector<net::Listener>{}, nullptr, 100);
   };
   std::unique_ptr<Loop> loop = start();

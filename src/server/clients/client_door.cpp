@@ -25,10 +25,6 @@ ClientDoor::ClientDoor(net::Poller& poller, ClientLimits& limits, std::vector<ne
       let_in_(std::move(let_in)) {}
 
 void ClientDoor::open() {
-  if (limits_.is_tight()) {
-    log_warning(fmt::format("the open file limit is {}, which allows only {} clients; raise ulimit -n to serve more",
-                            limits_.descriptors_max(), limits_.descriptors_max() - limits_.kept_descriptors()));
-  }
   ensure(watch(listeners_), "listeners are watched before clients can exhaust anything");
 }
 

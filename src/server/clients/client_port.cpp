@@ -44,6 +44,16 @@ std::string_view ClientPort::host_of(replica::ConnectionRef connection) const {
   return is_here ? std::string_view(connections_[connection.slot].host) : std::string_view();
 }
 
+std::set<std::pair<std::string_view, std::uint16_t>> ClientPort::encrypted_clients() const {
+  std::set<std::pair<std::string_view, std::uint16_t>> clients;
+  for (const Connection& connection : connections_) {
+    if (connection.stream.is_encrypted()) {
+      clients.emplace(connection.host, connection.port);
+    }
+  }
+  return clients;
+}
+
 void ClientPort::on_ready(const net::Ready& ready, MonoTime now) {
   const std::uint32_t slot = slot_of(ready.tag);
   now_ = now;
@@ -88,6 +98,12 @@ void ClientPort::take(NewClient&& client, MonoTime now) {
     return;
   }
   ++open_;
+  if (client.identity) {
+    (void)front_.add_identity(ref, *client.identity);  // If it does not fit, the front closes the connection.
+  }
+  if (connection.stream.is_encrypted()) {
+    enqueue(ref.slot);  // Its first request may have been received with the handshake.
+  }
   log_debug(fmt::format("connection from {}:{}", connection.host, connection.port));
 }
 
@@ -242,6 +258,7 @@ void ClientPort::forget(std::uint32_t slot) {
 void ClientPort::linger(std::uint32_t slot) {
   Connection& connection = connections_[slot];
   connection.stream.finish();
+  connection.stream.set_layer(nullptr);  // What still comes is thrown away, so it need not be decrypted.
   limits_.lingers();
   std::uint32_t position = 0;
   if (free_lingering_.empty()) {

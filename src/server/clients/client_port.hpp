@@ -5,14 +5,18 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/ids.hpp"
 #include "net/poller.hpp"
 #include "net/stream.hpp"
 #include "replica/front/front.hpp"
+#include "replica/front/identity.hpp"
 #include "server/clients/client_limits.hpp"
 #include "server/process/event_lines.hpp"
 
@@ -23,6 +27,7 @@ struct NewClient {
   net::Stream stream;
   std::string host;
   std::uint16_t port = 0;
+  std::optional<replica::VerifiedIdentity> identity = std::nullopt;  // From its TLS certificate.
 };
 
 class ClientPort {
@@ -46,6 +51,8 @@ class ClientPort {
   [[nodiscard]] std::size_t connections() const { return open_; }
   // The other side's address; empty if the connection is gone.
   [[nodiscard]] std::string_view host_of(replica::ConnectionRef connection) const;
+  // The addresses and ports of the clients that use TLS.
+  [[nodiscard]] std::set<std::pair<std::string_view, std::uint16_t>> encrypted_clients() const;
 
  private:
   // One for each slot of the front.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "auth/jaas.hpp"
+#include "server/config/client_tls_config.hpp"
 #include "server/process/audit_log.hpp"
 
 namespace quorate::server {
@@ -21,8 +22,7 @@ class AuthReader {
     for (const GivenValue& provider : lines.providers) {
       read_provider(provider);
     }
-    config_.x509_scheme = config_.has_x509_provider || values_.find("secureClientPort") != nullptr ||
-                          values_.is_true("client.portUnification");
+    config_.x509_scheme = config_.has_x509_provider || config_.client_tls != nullptr;
     read_enforcement();
     read_audit();
   }
@@ -108,6 +108,11 @@ class AuthReader {
       }
     } else if (name == "X509AuthenticationProvider") {
       config_.has_x509_provider = true;
+      if (!config_.client_tls) {
+        warn(line.origin,
+             "ACLs may use the scheme x509, but no client can present a certificate; set secureClientPort and a key "
+             "store");
+      }
     } else if (name == "EnsembleAuthenticationProvider" || name == "KeyAuthenticationProvider") {
       warn(line.origin, name + " has no effect in this version: it is not supported");
     } else {
@@ -138,8 +143,9 @@ class AuthReader {
     for (const std::string& scheme : config_.enforced_schemes) {
       if (scheme == "sasl" && !config_.sasl) {
         error(key, key + " asks for SASL, which is not set up and would reject every client; " + how_to_enable_sasl());
-      } else if (scheme == "x509" && !config_.x509_scheme) {
-        error(key, key + " asks for client certificates, but TLS is off; set secureClientPort");
+      } else if (scheme == "x509" &&
+                 (!config_.client_tls || config_.client_tls->tls.client_auth == net::tls::ClientAuth::none)) {
+        error(key, key + " asks for client certificates, which need secureClientPort, and ssl.clientAuth need or want");
       } else if (scheme != "sasl" && scheme != "x509" && scheme != "digest" && scheme != "ip") {
         error(key, "there is no provider for the scheme \"" + scheme + "\"; use sasl, x509, digest or ip");
       }

@@ -11,6 +11,7 @@
 #include "base/limits.hpp"
 #include "replica/front/digest.hpp"
 #include "server/config/auth_config.hpp"
+#include "server/config/client_tls_config.hpp"
 #include "server/config/config_servers.hpp"
 #include "server/config/config_values.hpp"
 #include "server/config/peer_security_config.hpp"
@@ -268,6 +269,7 @@ class Reader {
   }
 
   void fill_config() {
+    read_client_tls(values_, input_.file_text.has_value(), reading_);
     fill_places();
     fill_times_and_limits();
     judge_patience();
@@ -285,12 +287,10 @@ class Reader {
     // Which line is this server's has been asked for then, and that one may name the port.
     const bool is_own_line_unknown = servers_.size() > 1 && config.cluster.servers.empty();
     if (from_file && values_.find("clientPort") == nullptr && !malformed_.contains("clientPort") &&
-        !is_own_line_unknown) {
+        !is_own_line_unknown && config.has_plain_port) {
       const GivenValue* host = values_.find("clientPortAddress");
       report(Severity::error, host != nullptr ? host->origin : input_.file_name,
-             values_.find("secureClientPort") != nullptr ? "clientPort is missing, and TLS is not supported: add "
-                                                           "clientPort=2181 to serve clients without encryption"
-                                                         : "clientPort is missing; add the line clientPort=2181");
+             "clientPort is missing; add the line clientPort=2181");
     }
     config.data_directory = values_.text("dataDir");
     config.log_directory = values_.find("dataLogDir") != nullptr ? values_.text("dataLogDir") : config.data_directory;
@@ -450,6 +450,9 @@ class Reader {
   // The value of a setting that others decide or adjust; nullopt for all other settings.
   [[nodiscard]] std::optional<std::string> derived_value(std::string_view name) const {
     const Config& config = reading_.config;
+    if (name == "clientPort" && !config.has_plain_port) {
+      return "none";
+    }
     const wire::ServerLine* own = config.cluster.find(config.node);
     const std::map<std::string_view, std::string> derived = {
         {"minSessionTimeout", std::to_string(config.min_session_timeout_ms)},

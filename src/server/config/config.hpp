@@ -29,11 +29,14 @@ class AuditLog;
 class PeerSecurity;
 struct PeerSecurityConfig;
 struct SaslConfig;
+struct ClientTlsConfig;
 
 // What the server obeys, in its own units. The defaults are those of the settings table without a file.
 struct Config {
   std::string listen_host = "127.0.0.1";  // Empty: all interfaces.
   std::uint16_t port = 2181;
+  bool has_plain_port = true;                         // False: clients can use only the secure port.
+  std::shared_ptr<const ClientTlsConfig> client_tls;  // Null without TLS for clients.
   int listen_backlog = -1;
   std::string data_directory = "data";
   std::string log_directory = "data";

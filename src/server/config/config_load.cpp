@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/config/auth_config.hpp"
+#include "server/config/client_tls_config.hpp"
 #include "server/config/config.hpp"
 #include "server/config/peer_security_config.hpp"
 
@@ -50,6 +51,9 @@ ConfigReading load_config(const std::string& path, std::vector<FlagValue> flags)
   ConfigReading reading = read_config(input);
   check_auth(reading);
   check_peer_security(reading);
+  if (reading.is_usable() && reading.config.client_tls) {
+    check_tls_stores(reading.config.client_tls->tls, reading.findings);
+  }
   return reading;
 }
 

@@ -3,6 +3,9 @@
 #include <array>
 #include <optional>
 
+#include "net/tls/session.hpp"
+#include "server/config/client_tls_config.hpp"
+
 namespace quorate::server {
 
 namespace {
@@ -10,32 +13,60 @@ namespace {
 constexpr int backlog = 128;
 constexpr std::size_t visitors_max = 64;
 constexpr std::int64_t patience_ms = 1000;
+constexpr std::int64_t tls_visit_ms = 5000;  // Each step of a handshake waits for the next call of attend().
 constexpr std::size_t word_bytes = 4;
 
 }  // namespace
 
-Doorkeeper::Doorkeeper(const Config& config, std::vector<net::Listener>& clients)
-    : clients_(clients), words_(config.four_letter_words, false) {}
+Doorkeeper::Doorkeeper(const Config& config, std::vector<net::Listener>& clients, SecurePort& secure)
+    : clients_(clients),
+      secure_(secure),
+      is_unified_(config.client_tls && config.client_tls->is_unified),
+      words_(config.four_letter_words, false) {}
 
 void Doorkeeper::attend(MonoTime now) {
   observer_();
-  if (!is_open_) {
-    is_open_ = true;
-    for (net::Listener& listener : clients_) {
-      (void)listener.listen(backlog);  // If that is impossible, the start says so when it opens the port for good.
-    }
-  }
-  for (net::Listener& listener : clients_) {
-    net::Listener::Accepted accepted;
-    while (visitors_.size() < visitors_max && listener.accept(accepted) == net::Listener::Outcome::accepted) {
-      visitors_.push_back(
-          Visitor{.stream = std::move(accepted.stream), .said = {}, .leaves = after_ms(now, patience_ms)});
-    }
-  }
+  accept_visitors(clients_, false, now);
+  accept_visitors(secure_.listeners, true, now);
+  is_open_ = true;
   std::erase_if(visitors_, [this, now](Visitor& visitor) { return !stays(visitor, now); });
 }
 
+void Doorkeeper::accept_visitors(std::vector<net::Listener>& listeners, bool is_secure, MonoTime now) {
+  const bool may_be_tls = is_secure || is_unified_;
+  for (net::Listener& listener : listeners) {
+    if (!is_open_) {
+      (void)listener.listen(backlog);  // If that is impossible, the start says so when it opens the port for good.
+    }
+    net::Listener::Accepted accepted;
+    while (visitors_.size() < visitors_max && listener.accept(accepted) == net::Listener::Outcome::accepted) {
+      visitors_.push_back(Visitor{.stream = std::move(accepted.stream),
+                                  .said = {},
+                                  .leaves = after_ms(now, may_be_tls ? tls_visit_ms : patience_ms),
+                                  .may_be_plaintext = !is_secure,
+                                  .may_be_tls = may_be_tls});
+    }
+  }
+}
+
 bool Doorkeeper::stays(Visitor& visitor, MonoTime now) const {
+  if (visitor.may_be_tls) {
+    const net::tls::Opening opening = net::tls::detect(visitor.stream);
+    if (opening == net::tls::Opening::nothing_yet) {
+      return now < visitor.leaves;
+    }
+    visitor.may_be_tls = false;
+    if (opening == net::tls::Opening::tls) {
+      net::tls::accept(visitor.stream, secure_.context->current());
+    } else if (!visitor.may_be_plaintext) {
+      return false;
+    }
+  }
+  if (visitor.stream.is_encrypted()) {
+    if (const Result<bool> done = net::tls::handshake(visitor.stream); !done.value_or(false)) {
+      return done.has_value() && now < visitor.leaves;
+    }
+  }
   std::array<char, 64> bytes{};  // What stays unread, as the end of `echo ruok`'s line, would cost the answer.
   const net::Transfer got = visitor.stream.read(bytes);
   visitor.said.append(bytes.data(), got.bytes);

@@ -13,14 +13,15 @@
 #include "base/ids.hpp"
 #include "net/listener.hpp"
 #include "net/stream.hpp"
+#include "server/clients/tls_acceptor.hpp"
 #include "server/config/config.hpp"
 
 namespace quorate::server {
 
 class Doorkeeper {
  public:
-  // `clients` are bound, and outlive this.
-  Doorkeeper(const Config& config, std::vector<net::Listener>& clients);
+  // `clients` and the listeners of `secure` are bound. Both outlive this.
+  Doorkeeper(const Config& config, std::vector<net::Listener>& clients, SecurePort& secure);
   // Several times a second, from the first time on that a server has to wait for others.
   void attend(MonoTime now);
   // `observer` is called by each attend(), and so learns that the server is waiting.
@@ -31,11 +32,16 @@ class Doorkeeper {
     net::Stream stream;
     std::string said;
     MonoTime leaves{};
+    bool may_be_plaintext = true;
+    bool may_be_tls = false;  // Until its first byte has come.
   };
+  void accept_visitors(std::vector<net::Listener>& listeners, bool is_secure, MonoTime now);
   // False: it has been answered, or has gone.
   [[nodiscard]] bool stays(Visitor& visitor, MonoTime now) const;
 
   std::vector<net::Listener>& clients_;
+  SecurePort& secure_;
+  const bool is_unified_;
   admin::Whitelist words_;
   std::function<void()> observer_ = [] {};
   bool is_open_ = false;

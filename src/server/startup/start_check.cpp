@@ -10,6 +10,7 @@
 #include "net/address.hpp"
 #include "net/listener.hpp"
 #include "server/clients/client_loops.hpp"
+#include "server/config/client_tls_config.hpp"
 #include "server/config/loop_config.hpp"
 #include "server/startup/start.hpp"
 #include "storage/posix_disk.hpp"
@@ -90,7 +91,12 @@ class StartChecker {
   }
 
   void check_ports() {
-    check_port("clientPort", config_.listen_host, config_.port);
+    if (config_.has_plain_port) {
+      check_port("clientPort", config_.listen_host, config_.port);
+    }
+    if (config_.client_tls && config_.client_tls->port != 0) {
+      check_port("secureClientPort", config_.client_tls->listen_host, config_.client_tls->port);
+    }
     if (const wire::ServerLine* own = config_.cluster.find(config_.node)) {
       const wire::ServerAddress& address = own->addresses.front();
       check_port(fmt::format("server.{}", own->id), config_.cluster.listens_everywhere ? "" : address.host,

@@ -8,6 +8,7 @@
 
 #include "net/clock.hpp"
 #include "replica/members/server_list.hpp"
+#include "server/config/client_tls_config.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/process_facts.hpp"
 #include "server/process/version.hpp"
@@ -39,6 +40,23 @@ Histogram once(const std::optional<std::uint64_t>& value) {
   return histogram;
 }
 
+void gather_tls(const TlsAcceptor* acceptor, admin::Metrics& into) {
+  if (acceptor != nullptr) {
+    into.tls_handshakes_outstanding = acceptor->figures().outstanding;
+    into.tls_handshakes_failed = acceptor->figures().failed;
+    into.tls_handshakes_over_limit = acceptor->figures().over_limit;
+    into.plaintext_remote_connections = acceptor->figures().plaintext_remote;
+    into.plaintext_local_connections = acceptor->figures().plaintext_local;
+    into.connections_rejected += acceptor->figures().refused;
+  }
+  for (const CertificateStatus& status : certificate_statuses()) {
+    admin::CertificateExpiry& expiry = status.name == "client" ? into.client_certificates : into.quorum_certificates;
+    expiry = {.key_store = status.key_store_expiry, .trust_store = status.trust_store_expiry};
+    into.certificate_reloads += status.reloads;
+    into.certificate_reloads_failed += status.failed_reloads;
+  }
+}
+
 }  // namespace
 
 AdminDesk::AdminDesk(const Config& config, Sources sources, std::size_t descriptors_max, MonoTime started)
@@ -66,7 +84,7 @@ void AdminDesk::answer(std::uint32_t front, const replica::Front::AdminRequest& 
   }
   log_debug(fmt::format("four-letter word {} from {}", name, asking.port.host_of(request.connection)));
   FrontReport fronts(whitelist_.allows(*word) ? admin::parts_of(*word) : admin::Parts{}, now, wall);
-  std::ranges::for_each(sources_.clients, [&](const Clients& each) { fronts.add(each.front); });
+  std::ranges::for_each(sources_.clients, [&](const Clients& each) { fronts.add(each.front, each.port); });
   const admin::Answer answer = admin::answer(
       *word, std::string_view(request.rest).substr(0, admin::argument_bytes(*word)), whitelist_, gather(fronts));
   std::ranges::for_each(sources_.clients, [&](const Clients& each) { reset_front(each.front, answer.effect); });
@@ -101,7 +119,7 @@ bool AdminDesk::answer_unpaused(std::uint32_t front, const replica::Front::Admin
 void AdminDesk::collect(const admin::Parts& parts, Receiver receiver) {
   auto collection =
       std::make_unique<Collection>(FrontReport(parts, net::monotonic_now(), net::wall_now()), std::move(receiver));
-  collection->report.add(sources_.clients.front().front);
+  collection->report.add(sources_.clients.front().front, sources_.clients.front().port);
   visit(1, std::move(collection));
 }
 
@@ -109,7 +127,7 @@ void AdminDesk::collect(const admin::Parts& parts, Receiver receiver) {
 void AdminDesk::visit(std::size_t front, std::unique_ptr<Collection> collection) {
   if (front < sources_.clients.size()) {
     sources_.clients[front].loop->post([this, front, passed = std::move(collection)]() mutable {
-      passed->report.add(sources_.clients[front].front);
+      passed->report.add(sources_.clients[front].front, sources_.clients[front].port);
       visit(front + 1, std::move(passed));
     });
     return;
@@ -236,6 +254,7 @@ std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontSt
   }
   metrics->connection_requests = front.sessions_connected;
   metrics->connections_rejected = sources_.door.refused();
+  gather_tls(sources_.tls.get(), *metrics);
   metrics->connections_dropped = front.clients_vanished + front.slow_readers_closed + front.malformed_closed +
                                  front.handshakes_timed_out + front.connections_rate_limited +
                                  front.large_requests_rejected + front.late_requests_dropped;
@@ -308,6 +327,10 @@ void AdminDesk::gather_configuration(admin::ConfigurationStatus& into) const {
   into.is_admin_https = std::ranges::any_of(config_.admin.ports, [](const HttpPortConfig& port) {
     return port.has_commands && port.security == HttpPortConfig::Security::tls;
   });
+  if (config_.client_tls && config_.client_tls->port != 0) {
+    into.client_port = config_.has_plain_port ? into.client_port : -1;
+    into.secure_client_port = config_.client_tls->port;
+  }
   into.data_directory = config_.data_directory;
   into.log_directory = config_.log_directory;
   into.tick_ms = config_.tick_ms;

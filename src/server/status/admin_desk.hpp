@@ -18,6 +18,7 @@
 #include "server/clients/client_door.hpp"
 #include "server/clients/client_loop.hpp"
 #include "server/clients/client_port.hpp"
+#include "server/clients/tls_acceptor.hpp"
 #include "server/config/config.hpp"
 #include "server/disk/catch_up_desk.hpp"
 #include "server/disk/log_writer.hpp"
@@ -42,6 +43,7 @@ class AdminDesk {
     std::vector<Clients> clients;  // By the front's number.
     const replica::Replica& replica;
     const ClientDoor& door;
+    const std::unique_ptr<TlsAcceptor>& tls;  // Null without TLS for clients.
     const LogWriter& log;
     const Snapshotter& snapshotter;
     const StartFigures& start;

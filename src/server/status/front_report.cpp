@@ -11,7 +11,7 @@
 
 namespace quorate::server {
 
-void FrontReport::add(replica::Front& front) {
+void FrontReport::add(replica::Front& front, const ClientPort& port) {
   if (std::exchange(is_first_, false)) {
     stats_ = front.stats();
   } else {
@@ -28,8 +28,10 @@ void FrontReport::add(replica::Front& front) {
     watch_summary_.watches += front.watches().data_watch_count();
   }
   if (parts_.connections) {
-    front.for_each_connection(
-        [&](const replica::ConnectionInfo& info) { add_connection(info, front.config().handshake_timeout_ms); });
+    const auto encrypted = port.encrypted_clients();
+    front.for_each_connection([&](const replica::ConnectionInfo& info) {
+      add_connection(info, front.config().handshake_timeout_ms, encrypted.contains({info.ip, info.port}));
+    });
   }
   if (parts_.watches) {
     add_watches(front);
@@ -63,7 +65,8 @@ WallTime FrontReport::wall_of(MonoTime time) const {
   return WallTime{raw(wall_) - elapsed_us(time, now_) / 1000};
 }
 
-void FrontReport::add_connection(const replica::ConnectionInfo& info, std::int32_t handshake_timeout_ms) {
+void FrontReport::add_connection(const replica::ConnectionInfo& info, std::int32_t handshake_timeout_ms,
+                                 bool is_secure) {
   if (!connection_budget_.spend(info.ip.size() + 160)) {
     return;
   }
@@ -76,6 +79,7 @@ void FrontReport::add_connection(const replica::ConnectionInfo& info, std::int32
                                  .received = info.traffic.packets_received,
                                  .sent = info.traffic.packets_sent,
                                  .session = std::nullopt};
+  status.is_secure = is_secure;
   status.opened = wall_of(info.opened);
   status.expires = wall_of(after_ms(info.opened, handshake_timeout_ms));
   if (info.session != SessionId{}) {

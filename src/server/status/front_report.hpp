@@ -8,6 +8,7 @@
 #include "admin/status.hpp"
 #include "base/ids.hpp"
 #include "replica/front/front.hpp"
+#include "server/clients/client_port.hpp"
 
 namespace quorate::server {
 
@@ -18,7 +19,7 @@ class FrontReport {
   FrontReport(const admin::Parts& parts, MonoTime now, WallTime wall) : parts_(parts), now_(now), wall_(wall) {}
 
   // The tree's watches must not change meanwhile.
-  void add(replica::Front& front);
+  void add(replica::Front& front, const ClientPort& port);
   // Fills the fields of `into` that come from fronts, Snapshot::metrics excepted.
   void move_into(admin::Snapshot& into);
 
@@ -26,7 +27,7 @@ class FrontReport {
   [[nodiscard]] const replica::FrontStats& stats() const { return stats_; }
 
  private:
-  void add_connection(const replica::ConnectionInfo& info, std::int32_t handshake_timeout_ms);
+  void add_connection(const replica::ConnectionInfo& info, std::int32_t handshake_timeout_ms, bool is_secure);
   void add_watches(replica::Front& front);
   [[nodiscard]] WallTime wall_of(MonoTime time) const;
 

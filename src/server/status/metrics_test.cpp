@@ -138,9 +138,11 @@ std::string shown(const Figures& figures, std::string_view name) {
 // What a server alone can never move, and why.
 const std::map<std::string_view, std::string_view> constant = {
     {"local_sessions", "every session is global in this version"},
-    {"non_mtls_remote_conn_count", "TLS comes later"},
-    {"non_mtls_local_conn_count", "TLS comes later"},
-    {"outstanding_tls_handshake", "TLS comes later"},
+    {"non_mtls_remote_conn_count", "TLS is off here"},
+    {"non_mtls_local_conn_count", "TLS is off here; test/tls.py moves it"},
+    {"outstanding_tls_handshake", "TLS is off here; test/tls.py moves it"},
+    {"unsuccessful_handshake", "TLS is off here; test/tls.py moves it"},
+    {"tls_handshake_exceeded", "TLS is off here; test/tls.py moves it"},
     {"looking_count", "a server alone has no election"},
     {"election_time", "a server alone has no election"},
     {"feature_level", "only an upgrade raises it"},

@@ -1,4 +1,0 @@
-import { render } from "preact";
-import { Header } from "../common/header";
-
-render(<Header title="console" />, document.body);

@@ -1,0 +1,197 @@
+#include "server/clients/tls_acceptor.hpp"
+
+#include <fmt/format.h>
+#include <optional>
+#include <pthread.h>
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "net/clock.hpp"
+#include "net/tls/session.hpp"
+#include "server/config/client_tls_config.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/loop_tags.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+constexpr std::int64_t acceptor_tick_ms = 250;
+// A pending connection's tag is this with its serial number in the low bits.
+constexpr std::uint64_t pending_tag_base = std::to_underlying(make_tag(TagKind::connection));
+
+}  // namespace
+
+TlsAcceptor::TlsAcceptor(const Config& config, SecurePort port, ClientLimits& limits,
+                         std::function<void(NewClient&&)> let_in)
+    : config_(config.client_tls),
+      timeout_ms_(config.handshake_timeout_ms),
+      context_(std::move(port.context)),
+      limits_(limits),
+      let_in_(std::move(let_in)),
+      door_(poller_, limits, std::move(port.listeners), config.keep_alive,
+            [this](NewClient&& client) { add(std::move(client), false); }) {
+  ensure(poller_.add(undecided_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
+         "the inbox is watched before anything else");
+}
+
+TlsAcceptor::~TlsAcceptor() {
+  if (thread_.joinable()) {
+    is_stopping_ = true;
+    undecided_.waker().wake();
+    thread_.join();
+  }
+}
+
+void TlsAcceptor::start() {
+  door_.open();
+  thread_ = std::thread([this] { run(); });
+}
+
+void TlsAcceptor::note_plaintext(const NewClient& client) {
+  const std::optional<net::Address> address = net::parse_address(client.host, 0);
+  ++(address && address->is_loopback() ? figures_.plaintext_local : figures_.plaintext_remote);
+}
+
+void TlsAcceptor::run() {
+  (void)::pthread_setname_np(::pthread_self(), "tls-accept");
+  std::vector<net::Ready> reports;
+  std::vector<NewClient> arrived;
+  for (MonoTime next_tick{}; !is_stopping_;) {
+    poller_.wait(net::monotonic_now(), next_tick, reports);
+    now_ = net::monotonic_now();
+    for (const net::Ready& ready : reports) {
+      if (kind_of(ready.tag) == TagKind::inbox) {
+        undecided_.waker().drain();
+        undecided_.take_all(arrived);
+        for (NewClient& client : arrived) {
+          add(std::move(client), true);
+        }
+      } else if (kind_of(ready.tag) == TagKind::listener) {
+        door_.on_ready(ready, now_);
+        figures_.refused = door_.refused();
+      } else if (const auto found = pending_.find(std::to_underlying(ready.tag) - pending_tag_base);
+                 found != pending_.end()) {
+        proceed(found);
+      }
+    }
+    if (now_ >= next_tick) {
+      next_tick = after_ms(now_, acceptor_tick_ms);
+      door_.tick();
+      end_late_ones();
+    }
+  }
+}
+
+// The poller reports a new socket at once, because it has room for output.
+void TlsAcceptor::add(NewClient&& client, bool may_be_plaintext) {
+  ++serial_;
+  if (!poller_.add(client.stream.number(), net::Interest::input_or_output, net::Tag{pending_tag_base + serial_})) {
+    limits_.left(client.host);
+    client.stream.abort();
+    return;
+  }
+  pending_.emplace(serial_, Pending{.client = std::move(client), .may_be_plaintext = may_be_plaintext, .began = now_});
+}
+
+void TlsAcceptor::proceed(Position position) {
+  net::Stream& stream = position->second.client.stream;
+  if (!stream.is_encrypted() && !begin_handshake(position)) {
+    return;
+  }
+  const Result<bool> done = net::tls::handshake(stream);
+  if (!done) {
+    fail(position, done.error().message);
+  } else if (*done) {
+    finish_handshake(position);
+  }
+}
+
+// False: there is no handshake yet, or the connection has gone. No TLS state exists before the first byte.
+bool TlsAcceptor::begin_handshake(Position position) {
+  NewClient& client = position->second.client;
+  const net::tls::Opening opening = net::tls::detect(client.stream);
+  if (opening == net::tls::Opening::nothing_yet) {
+    return false;
+  }
+  if (opening == net::tls::Opening::ended) {
+    limits_.left(remove(position).host);  // A TCP health check is no failure.
+  } else if (opening == net::tls::Opening::plaintext && position->second.may_be_plaintext) {
+    hand_over(position);
+  } else if (opening == net::tls::Opening::plaintext) {
+    ++figures_.failed;
+    close(position, "it sent plaintext to secureClientPort");
+  } else if (figures_.outstanding >= config_->handshakes_max) {
+    ++figures_.over_limit;
+    close(position, fmt::format("{} handshakes are under way (outstandingHandshake.limit)", config_->handshakes_max));
+  } else if (!failures_.admits(client.host, now_)) {
+    ++figures_.over_limit;
+    close(position, "too many handshakes from this address have failed");
+  } else {
+    net::tls::accept(client.stream, context_->current());
+    ++figures_.outstanding;
+    return true;
+  }
+  return false;
+}
+
+void TlsAcceptor::finish_handshake(Position position) {
+  NewClient& client = position->second.client;
+  const net::tls::Established facts = net::tls::established(client.stream);
+  if (facts.subject && config_->tls.verifies_client_host && !net::tls::peer_matches_host(client.stream, client.host)) {
+    fail(position, "its certificate is not valid for its address (ssl.clientHostnameVerification)");
+    return;
+  }
+  // A certificate may have alternative names only. An empty identity would be shared by all such clients.
+  if (facts.subject && !facts.subject->empty()) {
+    client.identity = {.scheme = "x509", .id = *facts.subject, .is_super = *facts.subject == config_->super_user};
+  }
+  log_debug(fmt::format("TLS with {}:{}: {}, {}, {}", client.host, client.port, facts.protocol, facts.cipher_suite,
+                        facts.subject.value_or("no certificate")));
+  hand_over(position);
+}
+
+void TlsAcceptor::end_late_ones() {
+  for (auto next = pending_.begin(); next != pending_.end();) {
+    const auto position = next++;
+    const Pending& pending = position->second;
+    if (pending.may_be_plaintext && !pending.client.stream.is_encrypted()) {
+      if (after_ms(pending.began, config_->tls.detection_timeout_ms) <= now_) {
+        hand_over(position);  // As plaintext, and the front's own time limit begins.
+      }
+    } else if (after_ms(pending.began, timeout_ms_) <= now_) {
+      fail(position, fmt::format("the handshake took more than {} ms", timeout_ms_));
+    }
+  }
+}
+
+void TlsAcceptor::hand_over(Position position) {
+  let_in_(remove(position));
+}
+
+void TlsAcceptor::fail(Position position, const std::string& reason) {
+  ++figures_.failed;
+  if (position->second.client.stream.is_encrypted()) {  // The others have cost no computation.
+    failures_.note_failure(position->second.client.host, now_);
+  }
+  close(position, reason);
+}
+
+void TlsAcceptor::close(Position position, const std::string& reason) {
+  const NewClient client = remove(position);
+  limits_.left(client.host);
+  if (const std::optional<std::uint64_t> unsaid = lines_.admit(now_)) {
+    log_warning(fmt::format("refused the TLS client {}:{}: {}{}", client.host, client.port, reason,
+                            *unsaid > 0 ? fmt::format(" ({} similar messages suppressed)", *unsaid) : ""));
+  }
+}
+
+NewClient TlsAcceptor::remove(Position position) {
+  NewClient client = std::move(position->second.client);
+  pending_.erase(position);
+  poller_.remove(client.stream.number());
+  figures_.outstanding -= client.stream.is_encrypted() ? 1U : 0U;
+  return client;
+}
+
+}  // namespace quorate::server
