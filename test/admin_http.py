@@ -347,13 +347,19 @@ def https(options, home):
         same([curl(server, scheme, "/metrics") for scheme in ("http", "https")], ["200", "200"], "port unification")
     strict = {"admin.forceHttps": "true", "admin.needClientAuth": "true",
               "X509AuthenticationProvider.superUser": "CN=operator"}
-    with alone(options, {**stores, **strict}) as server:
+    with alone(options, {**stores, **strict, "audit.enable": "true"}) as server:
         server.start()
         with socket.create_connection(("127.0.0.1", server.admin_port)) as slow:
             slow.sendall(b"\x16\x03")  # A handshake that never goes on holds nobody up.
             same(curl(server, "http", "/livez"), "400", "plain HTTP")
             same([curl(server, "https", "/commands/srst", each) for each in (None, stranger, user, operator)],
                  ["000", "000", "403", "200"], "no certificate, a foreign one, a user's and the super user's")
+        line = "user=CN=operator\tip=127.0.0.1\toperation=admin:stat_reset\tresult=invoked"
+        waiting.until(lambda: line in server.log_path.read_text(), 30, "the command in the audit log")
+    missing = home / "missing.cfg"
+    missing.write_text(f"clientPort=2181\ndataDir={home}/data\nadmin.forceHttps=true\n"
+                       f"ssl.quorum.keyStore.location={home}/missing.pem\n")
+    same(run(options.quorate, "check-config", missing).returncode, 2, "check-config with a missing key store")
     with alone(options, {"admin.forceHttps": "true"}) as server:
         same(server.launch().process.wait(60), 2, "exit code of admin.forceHttps without a key store")
 

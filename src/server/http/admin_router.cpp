@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "net/clock.hpp"
+#include "server/process/audit_log.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/process_facts.hpp"
 #include "server/process/version.hpp"
@@ -70,6 +72,13 @@ bool AdminRouter::authorize(std::string_view name, const Request& request, const
   const Authorizer::Decision decision = authorizer_.check(request, now);
   if (decision.status == 200) {
     log_info(fmt::format("admin request {} by {} from {}", name, decision.user, request.peer_host));
+    if (config().audit) {
+      const std::optional<std::string_view> level = request.parameter("level");
+      config().audit->write({.user = decision.user,
+                             .ip = request.peer_host,
+                             .operation = fmt::format("admin:{}{}{}", name, level ? ":" : "", level.value_or("")),
+                             .result = "invoked"});
+    }
     return true;
   }
   if (refusal_lines_.admit(now)) {
