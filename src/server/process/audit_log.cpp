@@ -25,10 +25,11 @@
 #include "server/process/line_limit.hpp"
 
 namespace quorate::server {
-namespace {
 
 struct TimedAuditEvent {
   WallTime time{};
+
+namespace {
   replica::AuditEvent event;
 };
 
@@ -86,6 +87,8 @@ std::unexpected<Error> audit_file_failure(const std::string& path) {
   return failure(ErrorCode::io, "cannot write the audit log " + path + ": " + std::generic_category().message(errno));
 }
 
+}  // namespace
+
 // Standard error, or the file that has the path now.
 class AuditOutput {
  public:
@@ -130,8 +133,6 @@ class AuditOutput {
   net::Descriptor file_;
   bool is_torn_ = false;  // The last line was written only in part.
 };
-
-}  // namespace
 
 struct AuditLog::Queue {
   Queue(const std::string& path, LogFormat the_format) : output(path), format(the_format) {}

@@ -43,12 +43,12 @@ Result<void> import_at_start(const Config& config, storage::Disk& disk) {
 class VerdictLines {
  public:
   void tell(const migrate::Verdict& verdict, MonoTime now) {
-    constexpr std::int64_t repeat_ms = 30'000;
+    constexpr std::int64_t reminder_ms = 30'000;
     if (verdict.reason.empty() || (verdict.reason == said_ && now < repeat_)) {
       return;
     }
     said_ = verdict.reason;
-    repeat_ = after_ms(now, repeat_ms);
+    repeat_ = after_ms(now, reminder_ms);
     verdict.kind == migrate::Verdict::Kind::refuse ? log_error("import refused: " + said_)
                                                    : log_info("import: " + said_);
   }
