@@ -28,10 +28,10 @@ namespace quorate::server {
 
 struct TimedAuditEvent {
   WallTime time{};
-
-namespace {
   replica::AuditEvent event;
 };
+
+namespace {
 
 std::string audit_time(WallTime time, LogFormat format) {
   const std::time_t seconds = raw(time) / 1000;
