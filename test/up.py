@@ -214,11 +214,16 @@ def members(options, home):
     def shown():
         return [row.split()[0] for row in run("list").splitlines() if row[:1].isdigit()]
 
-    with Up(options.quorate, home, options.servers) as up:
+    port = free_range(2 * options.servers)
+    with Up(options.quorate, home, options.servers, port=port, options=("--admin-port", str(port + options.servers))) as up:
         up.await_serving()
         secret = up.data / "operator"
         same(secret.stat().st_mode & 0o777, 0o600, "who may read the password")
         password = secret.read_text().splitlines()[1].removeprefix("auth=")
+        same((up.data / "cluster-secret").stat().st_mode & 0o777, 0o600, "who may read the cluster secret")
+        check("TLS with the cluster secret" in (up.data / "server2/server.log").read_text(), "the peer port is open")
+        saved = subprocess.run([up.binary, "backup", "saved", "--data-dir", up.data], cwd=home, capture_output=True, text=True, timeout=180)
+        same(saved.returncode, 0, f"exit code of a backup without credentials: {saved.stderr}")
         line = f"server.3=127.0.0.1:{up.port + 709}:{up.port + 1709}:%s;127.0.0.1:{up.port + 2}"
         same(shown(), ["1", "2", "3"], "members")
         for number in ("1", "2"):
