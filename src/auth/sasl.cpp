@@ -38,6 +38,7 @@ thread_local State* stepping_exchange = nullptr;
 
 template <class Function>
 sasl_callback_t sasl_callback(unsigned long id, Function* function, void* context = nullptr) {
+  // NOLINTNEXTLINE(bugprone-bitwise-pointer-cast): Cyrus declares all callbacks with one type, and casts them back.
   return {.id = id, .proc = std::bit_cast<int (*)()>(function), .context = context};
 }
 

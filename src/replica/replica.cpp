@@ -62,7 +62,7 @@ bool goes_on(const Submission& submission, DiskSpace space) {
 }  // namespace
 
 Replica::State::State(ReplicaConfig the_config, Restored restored, Prng the_prng)
-    : config(with_core_settings(the_config, restored)),
+    : config(with_core_settings(std::move(the_config), restored)),
       zxid_base(restored.zxid_base),
       cluster_high(restored.cluster_high),
       cluster_low(restored.cluster_low),
@@ -92,7 +92,7 @@ void Replica::State::watch_sessions() {
 }
 
 Replica::Replica(ReplicaConfig config, Restored restored, Prng prng)
-    : state_(std::make_unique<State>(config, std::move(restored), prng)) {}
+    : state_(std::make_unique<State>(std::move(config), std::move(restored), prng)) {}
 Replica::~Replica() = default;
 Replica::Replica(Replica&&) noexcept = default;
 Replica& Replica::operator=(Replica&&) noexcept = default;

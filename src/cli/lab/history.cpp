@@ -62,7 +62,7 @@ std::string list_lab_histories() {
 Result<std::string> explain_lab_history(const std::string& name_or_file) {
   const auto all = sim::named_histories();
   const auto named = std::ranges::find(all, name_or_file, [](const auto& one) { return history_slug(one.name); });
-  const Result<std::string> source = named == all.end() ? read_history_file(name_or_file) : std::string(named->text);
+  Result<std::string> source = named == all.end() ? read_history_file(name_or_file) : std::string(named->text);
   if (!source) {
     return source;
   }

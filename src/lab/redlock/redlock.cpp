@@ -9,7 +9,7 @@ namespace {
 constexpr Time answer_timeout = ms(50);
 
 const About& about_of(const Message& message) {
-  return std::visit([](const About& about) -> const About& { return about; }, message);
+  return *std::visit([](const About& about) { return &about; }, message);
 }
 
 }  // namespace

@@ -43,9 +43,9 @@ TEST(ClusterSecrets, are_lines_of_text_or_a_whole_binary_file) {
     EXPECT_THAT(*parse_cluster_secrets(binary), ElementsAre(binary));
   }
   const std::string line = "0123456789abcdef\n";
-  for (const std::string& bad :
-       {std::string(), std::string("\n# only a long comment\n"), line + "short", "-----BEGIN PRIVATE KEY-----\n" + line,
-        line + line + line + line + line, std::string(20'000, 'x')}) {
+  const std::string five_lines = line + line + line + line + line;
+  for (const std::string& bad : {std::string(), std::string("\n# only a long comment\n"), line + "short",
+                                 "-----BEGIN PRIVATE KEY-----\n" + line, five_lines, std::string(20'000, 'x')}) {
     EXPECT_FALSE(parse_cluster_secrets(bad)) << bad.substr(0, 40);
   }
 }

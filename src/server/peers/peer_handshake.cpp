@@ -107,7 +107,7 @@ Result<bool> PeerHandshake::advance_sasl(PeerLink& link, MonoTime now) {
   constexpr int reads_max = 32;  // Without a pause; the longest message takes five.
   for (int reads = 0; reads < reads_max; ++reads) {
     const net::Transfer got = link.receive();
-    const Result<bool> is_done = take_sasl(link, now);
+    Result<bool> is_done = take_sasl(link, now);
     (void)link.flush();  // If the connection has broken, a read says so.
     if (!is_done || *is_done) {
       return is_done;
