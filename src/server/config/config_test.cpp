@@ -212,7 +212,7 @@ TEST(config, bad_values_are_errors_with_line_and_remedy) {
     const char* line;
     const char* complaint;
   };
-  const std::array<Case, 46> cases{{
+  const std::vector<Case> cases{
       {"readLevel=fresh", "readLevel: \"fresh\" is not a read level; write session, linearizable or lease"},
       {"tickTime=abc", "\"abc\" is not a whole decimal number (ms)"},
       {"tickTime=", "not a whole decimal number"},
@@ -261,7 +261,7 @@ TEST(config, bad_values_are_errors_with_line_and_remedy) {
       {"server.-1=a:1:2", "does not end in a number"},
       {"server.1=a:1:1", "must differ"},
       {"dynamicConfigFile=nowhere", "dynamicConfigFile nowhere: cannot be read"},
-  }};
+  };
   for (const Case& sample : cases) {
     const ConfigReading reading = read_more(sample.line);
     EXPECT_FALSE(reading.is_usable()) << sample.line;
