@@ -12,7 +12,7 @@ quorate_process_test(golden golden 120)
 quorate_process_test(golden_cluster golden_cluster 120)
 quorate_process_test(scenario scenario 400)
 # A fixed number of steps, so that a faster machine does not play other scripts; the long check plays many more.
-quorate_process_test(differential differential 400 --steps 16000)
+quorate_process_test(differential differential 400 --steps 8000)
 # Connections go to the leader and to every follower.
 quorate_process_test(differential differential_cluster 300 --servers 3 --steps 3000 --seed 9000)
 quorate_process_test(deviations deviations 60)

@@ -30,7 +30,8 @@ inline std::uint64_t elections_in(std::int64_t minutes, const TimingRatios& rati
   bool is_over = false;
   (void)run(plan, [&](std::string_view line) {
     is_over = is_over || line.find(R"("event":"heal")") != std::string_view::npos;
-    elections += !is_over && line.find(R"("role":"leader")") != std::string_view::npos ? 1U : 0U;
+    const bool is_election = line.contains(R"("event":"role")") && line.contains(R"("role":"leader")");
+    elections += !is_over && is_election ? 1U : 0U;
   });
   return elections;
 }
