@@ -28,7 +28,10 @@ quorate_room(storage BUSY DEPENDS base raft paxos tree wire LINK fmt)
 quorate_room(migrate TOGETHER DEPENDS base paxos tree wire storage LINK zlib snappy)
 quorate_room(net TOGETHER DEPENDS base LINK ssl)
 quorate_room(auth DEPENDS base LINK sasl crypto)
-quorate_room(client TOGETHER DEPENDS base net auth wire LINK json threads)
+if(QUORATE_FUZZ)
+  set(client_busy BUSY)  # Unoptimized, its fuzz target gets through ten inputs a second.
+endif()
+quorate_room(client ${client_busy} TOGETHER DEPENDS base net auth wire LINK json threads)
 target_include_directories(quorate_client PUBLIC ${CMAKE_SOURCE_DIR}/include)
 if(BUILD_TESTING)
   target_link_libraries(client_testing PUBLIC quorate_replica)  # Its tests run against the server's core.
