@@ -15,7 +15,7 @@ strict_packages=(clang-19 clang-tidy-22 clang-format-19 libclang-rt-19-dev lld-1
   flake8 mypy shellcheck zookeeper zookeeper-bin libzookeeper-mt-dev
   default-jdk-headless libcurator-client-java libcurator-framework-java libcurator-recipes-java
   curl libservlet-api-java prometheus krb5-kdc krb5-admin-server python3-pure-sasl python3-kerberos
-  dpkg-dev lintian mount systemd zsh)
+  dpkg-dev lintian mount systemd zsh chromium)
 
 case "${1:-run}" in
   run) wanted=("${run_packages[@]}") ;;
@@ -36,6 +36,12 @@ if [ "${boost:-0}" -lt 108100 ]; then
     bookworm | jammy) wanted+=(libboost1.81-dev) ;;
     *) wanted+=(libboost-dev) ;;
   esac
+fi
+
+# A Node.js from elsewhere will do for the console, if it is new enough.
+node=$(node --version 2>/dev/null | tr -d v || true)
+if ! command -v npm >/dev/null || [ "${node%%.*}" -lt 18 ]; then
+  wanted+=(nodejs npm)
 fi
 
 missing=()

@@ -1,0 +1,4 @@
+import { render } from "preact";
+import { Header } from "../common/header";
+
+render(<Header title="playground" />, document.body);

@@ -1,0 +1,73 @@
+#include "web/site.hpp"
+
+#include <algorithm>
+#include <arpa/inet.h>
+#include <optional>
+#include <strings.h>
+
+#include "web/assets.hpp"
+
+namespace quorate::web {
+namespace {
+
+constexpr std::string_view policy =
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
+    "form-action 'none'; frame-ancestors 'none'";
+
+bool equals_ignoring_case(std::string_view left, std::string_view right) {
+  return left.size() == right.size() && ::strncasecmp(left.data(), right.data(), left.size()) == 0;
+}
+
+bool is_address(int family, std::string_view text) {
+  in6_addr parsed{};
+  return ::inet_pton(family, std::string(text).c_str(), &parsed) == 1;
+}
+
+}  // namespace
+
+net::http::Response asset_response(const net::http::Request& request, std::string_view name) {
+  const std::span<const Asset> all = assets();
+  const auto asset = std::ranges::find(all, name, &Asset::name);
+  if (asset == all.end()) {
+    return net::http::text_response(
+        404, all.empty() ? "This binary was built without the web pages (QUORATE_CONSOLE=OFF).\n" : "Not found.\n");
+  }
+  const bool takes_gzip = request.header("accept-encoding").value_or("").contains("gzip");
+  net::http::Response response{.content_type = std::string(asset->content_type),
+                               .headers = {{"Content-Security-Policy", std::string(policy)},
+                                           {"Referrer-Policy", "no-referrer"},
+                                           {"Vary", "Accept-Encoding"}},
+                               .body = std::string(takes_gzip ? asset->gzip : asset->bytes)};
+  if (takes_gzip) {
+    response.headers.push_back({"Content-Encoding", "gzip"});
+  }
+  return response;
+}
+
+bool has_known_host(const net::http::Request& request, std::span<const std::string> names) {
+  const std::string_view authority = request.header("host").value_or("");
+  if (authority.starts_with('[')) {
+    const std::size_t end = authority.find(']');
+    return end != std::string_view::npos && is_address(AF_INET6, authority.substr(1, end - 1));
+  }
+  const std::string_view host = authority.substr(0, authority.find(':'));
+  const auto is_host = [host](std::string_view name) { return equals_ignoring_case(host, name); };
+  return !host.empty() && (is_address(AF_INET, host) || is_host("localhost") || std::ranges::any_of(names, is_host));
+}
+
+bool is_same_origin_json(const net::http::Request& request) {
+  const std::string_view type = request.header("content-type").value_or("");
+  if (!equals_ignoring_case(type.substr(0, type.find_first_of("; ")), "application/json")) {
+    return false;
+  }
+  const std::optional<std::string_view> origin = request.header("origin");
+  if (!origin) {
+    return true;
+  }
+  // The scheme may differ, behind a proxy that terminates TLS.
+  const std::size_t scheme = origin->find("://");
+  return scheme != std::string_view::npos &&
+         equals_ignoring_case(origin->substr(scheme + 3), request.header("host").value_or(""));
+}
+
+}  // namespace quorate::web
