@@ -5,7 +5,7 @@ import socket
 import time
 
 from kazoo.client import KazooClient, KeeperState
-from kazoo.exceptions import ConnectionClosedError, ConnectionLoss, KazooException, NotReadOnlyCallError, SessionExpiredError
+from kazoo.exceptions import KazooException, NotReadOnlyCallError
 
 from harness import cases, protocol, servers, waiting
 from harness.cases import check, same
@@ -46,11 +46,13 @@ def without_a_majority(_options, cluster):
     stale_until = cut
     while plain.connected:
         same(writer.set("/seen", b"1").error, 0, "a write of the majority")
-        try:
-            if plain.get("/seen")[0] == b"0":
-                stale_until = time.monotonic()
-        except (ConnectionLoss, SessionExpiredError, ConnectionClosedError):
+        # kazoo queues a request that is made just after the connection was lost, and a blocking call would wait for ever.
+        answer = plain.get_async("/seen")
+        waiting.until(lambda answer=answer: answer.ready() or not plain.connected, 30, "an answer, or the end of the connection")
+        if not answer.successful():
             break
+        if answer.get()[0] == b"0":
+            stale_until = time.monotonic()
     stale = stale_until - cut
     check(0 < stale < SYNC_LIMIT + 2, f"stale reads were answered for {stale:.1f} s")
     for answer, what in ((write, "a write"), (read, "a linearizable read")):

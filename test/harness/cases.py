@@ -1,9 +1,12 @@
 """How a test tells what it did: one line for each case, and an exit code."""
 
+import faulthandler
 import os
 import sys
 import time
 import traceback
+
+STUCK_SECONDS = 100
 
 
 class Failure(Exception):
@@ -34,6 +37,8 @@ class Report:
         if self.only and self.only not in name:
             return None
         begun = time.monotonic()
+        # CTest kills a test that hangs without a word, so say beforehand where its threads are.
+        faulthandler.dump_traceback_later(STUCK_SECONDS)
         try:
             note = case(*arguments)
         except Exception as error:  # A case must not take the others with it, whatever it runs into.
@@ -44,6 +49,8 @@ class Report:
             if before_failure:
                 print(before_failure(), flush=True)
             return False
+        finally:
+            faulthandler.cancel_dump_traceback_later()
         self.passed += 1
         print(f"ok      {name} ({time.monotonic() - begun:.1f} s){': ' + note if isinstance(note, str) else ''}", flush=True)
         return True
