@@ -1,13 +1,11 @@
 // Sessions in the tree (protocol 8, R-712 to R-718): created, resumed and closed by entries of the log.
 
-#include <algorithm>
+#include <cstddef>
 #include <optional>
-#include <string>
-#include <utility>
-#include <vector>
+#include <span>
 
 #include "base/ensure.hpp"
-#include "tree/path.hpp"
+#include "tree/doomed_ephemerals.hpp"
 #include "tree/state.hpp"
 #include "tree/tree.hpp"
 
@@ -60,17 +58,15 @@ Status Tree::close_session(const ApplyContext& context, SessionId id) {
   }
   state.before_session_change(id);
   state.session_digest -= session_term(*session);
-  std::vector<std::pair<std::string, SlotNumber>> doomed;
-  if (const auto list = state.ephemerals.find(raw(id)); list != state.ephemerals.end()) {
-    for (SlotNumber slot = list->second.first; slot != no_slot; slot = state.znodes.extra(slot).list_next) {
-      doomed.emplace_back(state.path_of(slot), slot);
+  const DoomedEphemerals doomed(state, id);
+  const std::span<const DoomedEphemerals::Item> items = doomed.items();
+  constexpr std::size_t ahead = 8;  // The index is met at random: its cache misses overlap.
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    if (i + ahead < items.size()) {
+      state.index.prefetch(items[i + ahead].key);
+      state.znodes.prefetch(items[i + ahead].slot);
     }
-  }
-  std::ranges::sort(doomed);
-  for (const auto& [path, slot] : doomed) {
-    const Located parent = state.find(parent_of(path));
-    ensure(parent.slot == state.znodes.at(slot).parent, "a path leads to its znode's parent");
-    state.remove_checked(slot, child_key(parent.key, name_of(path)), parent, path, context.zxid);
+    state.remove_checked(items[i].slot, items[i].key, items[i].parent, doomed.path(items[i]), context.zxid);
   }
   ensure(!state.ephemerals.contains(raw(id)), "no ephemeral outlives its session");
   state.sessions.erase(id);

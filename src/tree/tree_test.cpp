@@ -582,6 +582,33 @@ TEST_F(TreeTest, closing_a_session_takes_its_ephemerals_under_one_zxid) {  // Pr
   tree.detach(table);
 }
 
+TEST_F(TreeTest, ephemerals_below_several_parents_go_in_the_order_of_their_bytes) {  // Protocol 8.5.
+  for (const std::string_view path : {"/p", "/p-q", "/p/long-shared-name"}) {
+    ASSERT_EQ(create(path).status, Status::ok);
+  }
+  std::vector<std::string_view> made{"/p/long-shared-name/b", "/p-q/x",         "/p/\xc3\xa4", "/pa",
+                                     "/p/long-shared-name/a", "/p/long-shared", "/p/z"};
+  for (const std::string_view path : made) {
+    ASSERT_EQ(create(path, CreateMode::ephemeral).status, Status::ok);
+  }
+  WatchTable table;
+  tree.attach(table);
+  table.add(WatcherId{1}, "/", WatchKind::persistent_recursive);
+  next();
+  EXPECT_EQ(tree.close_session(context(), session), Status::ok);
+  WatchEvents events;
+  table.take_events(events);
+  std::vector<std::string_view> paths;
+  paths.reserve(events.events.size());
+  for (const WatchEvents::Event& event : events.events) {
+    paths.push_back(events.path_of(event));
+  }
+  std::ranges::sort(made);
+  EXPECT_EQ(paths, made);
+  EXPECT_EQ(tree.digest(), tree.recompute_digest());
+  tree.detach(table);
+}
+
 TEST_F(TreeTest, containers_and_ttl_znodes_go_when_their_time_is_over) {  // Protocol 9, 3.17.
   tree.set_switches({.extended_types = true});
   ASSERT_EQ(create("/c", CreateMode::container).stat.ephemeral_owner, 0);

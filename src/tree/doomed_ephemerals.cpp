@@ -1,0 +1,62 @@
+#include "tree/doomed_ephemerals.hpp"
+
+#include <algorithm>
+
+#include "base/ensure.hpp"
+
+namespace quorate::tree {
+
+DoomedEphemerals::DoomedEphemerals(const TreeState& state, SessionId session) {
+  if (const auto list = state.ephemerals.find(raw(session)); list != state.ephemerals.end()) {
+    gather(state, list->second);
+    sort();
+  }
+}
+
+void DoomedEphemerals::gather(const TreeState& state, const ZnodeList& list) {
+  constexpr std::size_t usual_path_bytes = 64;
+  items_.reserve(list.count);
+  paths_.reserve(list.count * usual_path_bytes);
+  Located parent;
+  std::string parent_path;
+  for (SlotNumber slot = list.first; slot != no_slot; slot = state.znodes.find_extra(slot)->list_next) {
+    if (const SlotNumber above = state.znodes.at(slot).parent; above != parent.slot) {
+      parent_path = state.path_of(above);
+      parent = state.find(parent_path);
+      ensure(parent.slot == above, "a path leads to its znode's parent");
+      if (above != state.root) {
+        parent_path += '/';
+      }
+    }
+    const std::string_view name = state.znodes.name(slot);
+    items_.push_back({.key = child_key(parent.key, name),
+                      .path_offset = paths_.size(),
+                      .path_bytes = static_cast<std::uint32_t>(parent_path.size() + name.size()),
+                      .slot = slot,
+                      .parent = parent});
+    paths_.append(parent_path).append(name);
+  }
+}
+
+void DoomedEphemerals::sort() {
+  // The list begins with the newest, so sequential znodes are in order now.
+  std::ranges::reverse(items_);
+  if (std::ranges::is_sorted(items_, {}, [this](const Item& item) { return path(item); })) {
+    return;
+  }
+  std::string_view shared = path(items_.front());
+  for (const Item& item : items_) {
+    shared = {shared.begin(), std::ranges::mismatch(shared, path(item)).in1};
+  }
+  for (Item& item : items_) {
+    const std::string_view rest = path(item).substr(shared.size());
+    for (std::size_t place = 0; place < sizeof(item.order); ++place) {
+      item.order = item.order << 8U | (place < rest.size() ? static_cast<unsigned char>(rest[place]) : 0U);
+    }
+  }
+  std::ranges::sort(items_, [this](const Item& a, const Item& b) {
+    return a.order != b.order ? a.order < b.order : path(a) < path(b);
+  });
+}
+
+}  // namespace quorate::tree
