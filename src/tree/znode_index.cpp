@@ -137,8 +137,9 @@ void ZnodeIndex::split(std::uint32_t tag) {
 
 void ZnodeIndex::reserve(std::size_t count) {
   ensure(size_ == 0, "room is made before anything is inserted");
-  // Half full on average: random fillings of 512 then stay below the splitting point.
-  const std::size_t wanted = std::bit_ceil(count / (segment_entries / 2) + 1);
+  // As many as inserting one by one would lead to. Room to spare would save the last few splits, but a loaded tree
+  // would then often have twice the index of the tree that was saved.
+  const std::size_t wanted = std::bit_ceil(count / (segment_entries_full + segment_entries_full / 8) + 1);
   if (wanted < 2) {
     return;
   }

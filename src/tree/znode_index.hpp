@@ -41,7 +41,7 @@ class ZnodeIndex {
   // The pair must be there.
   void erase(std::uint64_t key, SlotNumber slot);
 
-  // Makes room for so many at once, so that loading splits nothing. Only while empty.
+  // Makes room for so many at once, so that loading splits little. Only while empty.
   void reserve(std::size_t count);
 
   // Starts loading the memory that find(key) would read.

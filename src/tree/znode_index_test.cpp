@@ -44,6 +44,21 @@ TEST(ZnodeIndex, holds_exactly_what_was_inserted_and_not_erased) {
   }
 }
 
+TEST(ZnodeIndex, reserving_takes_no_more_memory_than_growing) {
+  for (const SlotNumber count : {17'000U, 20'000U, 26'500U, 30'000U}) {
+    Prng prng(count);
+    ZnodeIndex grown;
+    ZnodeIndex reserved;
+    reserved.reserve(count);
+    for (SlotNumber slot = 1; slot <= count; ++slot) {
+      const std::uint64_t key = prng.next_u64();
+      grown.insert(key, slot);
+      reserved.insert(key, slot);
+    }
+    EXPECT_LE(reserved.bytes(), grown.bytes() + grown.bytes() / 20) << count;
+  }
+}
+
 TEST(ZnodeIndex, keeps_apart_what_shares_one_hash) {
   ZnodeIndex index;
   for (SlotNumber slot = 1; slot <= 100; ++slot) {
