@@ -27,6 +27,7 @@ constexpr std::int64_t apply_ms_max = 10;
 constexpr std::size_t segments_for_followers_max = 64;  // 4 GiB by default.
 constexpr std::int64_t busy_tick_ms = replica::Front::touch_report_ms;
 constexpr std::int64_t idle_tick_ms = 500;
+constexpr std::int64_t busy_ms = 6 * busy_tick_ms;  // Long enough to pass on touches and to mark the end of the log.
 constexpr std::size_t descriptors_a_loop = 2;
 constexpr std::uint64_t fronts_max = 256;  // A barrier's number for the replica has its front in it.
 constexpr std::uint32_t snapshot_order_front = fronts_max - 1;  // No client loop has this number.
@@ -172,13 +173,17 @@ void Loop::wait() {
   now_ = net::monotonic_now();
   poller_.wait(now_, now ? now_ : deadline(), ready_);
   now_ = net::monotonic_now();
-  stirred_ = !ready_.empty();
+  stirred_ =
+      std::ranges::any_of(ready_, [](const net::Ready& each) { return kind_of(each.tag) != TagKind::peer_link; });
+  if (stirred_ || now) {
+    idle_from_ = after_ms(now_, busy_ms);
+  }
 }
 
 MonoTime Loop::deadline() const {
   const MonoTime tick = after_ms(now_, stirred_ ? busy_tick_ms : idle_tick_ms);
   const MonoTime next = words_.empty() ? tick : std::min(tick, next_words_);
-  return peers_ ? std::min(next, peers_->deadline(now_)) : next;
+  return peers_ ? std::min(next, peers_->deadline(now_, now_ >= idle_from_)) : next;
 }
 
 void Loop::dispatch() {
@@ -497,7 +502,8 @@ void Loop::keep_time() {
   }
   // Who has only a moment until the next entry leaves it to that one to prove the last.
   const Index last = replica_.core().log().last().index;
-  if (ready_.empty() && !work_left_ && std::exchange(seen_idle_, last) == last) {
+  const bool is_idle = ready_.empty() || now_ >= idle_from_;  // Heartbeats may be all that wakes an idle server.
+  if (is_idle && !work_left_ && std::exchange(seen_idle_, last) == last) {
     log_.idle(replica_.core().commit_index());
   }
   if (peers_) {

@@ -142,8 +142,9 @@ class Loop {
 
   MonoTime now_{};
   MonoTime next_second_{};
+  MonoTime idle_from_{};                  // Unless something other than a peer's link wakes the loop before.
   bool work_left_ = false;                // The next turn must not wait.
-  bool stirred_ = false;                  // Something happened since the last time the loop slept its full time.
+  bool stirred_ = false;                  // The last wait was ended by something other than a peer's link.
   bool barriers_passed_ = false;          // The front has not heard of it yet.
   bool has_served_ = false;               // Since this start.
   std::size_t voters_needed_ = 0;         // OpenedData::voters_needed, until the cluster has them.

@@ -86,9 +86,11 @@ PeerDesk::PeerDesk(const Config& config, storage::DataDirectory& directory, cons
             poller, std::move(listeners)),
       founding_(config, directory, member_of(cluster)),
       joiners_(config_.cluster.servers, config_.cluster.election_ms),
-      listings_(config_.node, config_.cluster.servers) {}
+      listings_(config_.node, config_.cluster.servers),
+      pace_(config_.cluster.heartbeat_ms) {}
 
 void PeerDesk::receive(MonoTime now) {
+  turn_ = now;
   if (replica_.core().configuration_id() != followed_ || replica_.departed() != departed_) {
     follow_configuration(now);
   }
@@ -127,6 +129,7 @@ void PeerDesk::receive(MonoTime now) {
   port_.take_messages(messages_);
   for (PeerPort::Received& received : messages_) {
     last_words_.heard(received.from, received.message, now);
+    pace_.received(received.message, now);
     if (const Result<void> taken = replica_.step(received.from, std::move(received.message)); !taken) {
       port_.reject(received.from, taken.error().message);
     }
@@ -138,6 +141,7 @@ void PeerDesk::receive(MonoTime now) {
 void PeerDesk::send(const std::vector<wire::PeerEnvelope>& messages) {
   for (const wire::PeerEnvelope& envelope : messages) {
     port_.send(envelope.to, envelope.message);
+    pace_.sent(envelope.message, turn_);
   }
   port_.flush();
 }
@@ -264,10 +268,18 @@ std::uint32_t PeerDesk::common_level() const {
       config_.sasl_scheme || config_.x509_scheme);
 }
 
-MonoTime PeerDesk::deadline(MonoTime now) const {
-  const std::int64_t tick_ms =
-      now < hurries_until_ ? hurried_tick_ms : std::max<std::int64_t>(config_.cluster.heartbeat_ms / 2, 1);
-  return std::min(port_.deadline(), after_ms(now, tick_ms));
+MonoTime PeerDesk::deadline(MonoTime now, bool is_idle) const {
+  if (now < hurries_until_) {
+    return std::min(port_.deadline(), after_ms(now, hurried_tick_ms));
+  }
+  if (!is_idle) {
+    return std::min(port_.deadline(), pace_.busy_tick(now));
+  }
+  // With nobody to dial, the port's routine checks can wait for the next heartbeat.
+  const auto is_reached = [this](NodeId id) { return id == config_.node || port_.is_reached(id); };
+  const bool reaches_all = std::ranges::all_of(replica_.core().configuration().members, is_reached, &raft::Member::id);
+  const MonoTime tick = pace_.idle_tick(replica_.core().role(), now);
+  return reaches_all ? tick : std::min(port_.deadline(), tick);
 }
 
 void PeerDesk::take_founding(MonoTime now) {

@@ -22,6 +22,7 @@
 #include "replica/replica.hpp"
 #include "server/config/config.hpp"
 #include "server/peers/founding_desk.hpp"
+#include "server/peers/heartbeat_pace.hpp"
 #include "server/peers/peer_port.hpp"
 #include "server/process/last_words.hpp"
 #include "storage/data_directory.hpp"
@@ -47,7 +48,8 @@ class PeerDesk {
 
   [[nodiscard]] bool has_work() const { return port_.has_work(); }
   // By when the next turn has to come: heartbeats and elections count on the loop's ticks.
-  [[nodiscard]] MonoTime deadline(MonoTime now) const;
+  // `is_idle`: nothing but the peers' links has had anything to do of late.
+  [[nodiscard]] MonoTime deadline(MonoTime now, bool is_idle) const;
   [[nodiscard]] const PeerPort& port() const { return port_; }
   // A write or sync failed: the process must stop.
   [[nodiscard]] const std::optional<Error>& failed() const { return failed_; }
@@ -101,6 +103,8 @@ class PeerDesk {
   FoundingDesk founding_;
   replica::Joiners joiners_;
   replica::Listings listings_;
+  HeartbeatPace pace_;
+  MonoTime turn_{};  // When the current one began.
   MonoTime next_management_{};
   std::optional<raft::LogId> followed_;             // The configuration that the port knows.
   paxos::Seats seen_;                               // By id, the data directory that was a member last.
