@@ -476,6 +476,9 @@ void add_load_options(CLI::App& command, BenchOptions& options) {
   command.add_option("--keys", options.layout.keys, "Number of znodes to spread the load over")
       ->check(CLI::Range(std::uint64_t{1}, load::keys_max))
       ->capture_default_str();
+  command.add_option("--multi-sets", options.layout.multi_sets, "Number of sets in each multi, after its one check")
+      ->check(CLI::Range(1, 100))
+      ->capture_default_str();
   command.add_option("--root", options.layout.root, "Parent znode of everything that the benchmark creates")
       ->capture_default_str();
   command.add_option("--seconds", options.seconds, "Duration of the measurement")

@@ -88,7 +88,11 @@ Workload::Template Workload::plan_multi() const {
   const std::string check = wire::encode_delete(path_, any_version);
   wire::MultiEncoder multi;
   multi.add(wire::Opcode::check, check);
-  multi.add(wire::Opcode::set_data, wire::encode_set_data(path_, expected_value_, any_version));
+  const std::string set = wire::encode_set_data(path_, expected_value_, any_version);
+  for (std::size_t count = 0; count < layout_.multi_sets; ++count) {
+    multi.add(wire::Opcode::set_data, set);
+  }
+  plan.neighbour_stride = multi_header_bytes + set.size();
   plan.path = frame_prefix_bytes + multi_header_bytes + length_bytes;
   plan.neighbour_path = plan.path + check.size() + multi_header_bytes;
   plan.neighbour_value = plan.neighbour_path + path_.size() + length_bytes;
@@ -118,9 +122,10 @@ ByteView Workload::filled(Template& plan, std::uint64_t key) const {
   if (plan.value != 0) {
     place_value(plan.frame, plan.value, key);
   }
-  if (plan.neighbour_path != 0) {
-    place_path(plan.frame, plan.neighbour_path, neighbour(key));
-    place_value(plan.frame, plan.neighbour_value, neighbour(key));
+  for (std::size_t count = 0; plan.neighbour_path != 0 && count < layout_.multi_sets; ++count) {
+    key = neighbour(key);
+    place_path(plan.frame, plan.neighbour_path + count * plan.neighbour_stride, key);
+    place_value(plan.frame, plan.neighbour_value + count * plan.neighbour_stride, key);
   }
   return plan.frame;
 }
@@ -221,14 +226,20 @@ std::string_view Workload::judge_children(std::uint64_t key, ByteView body) cons
 }
 
 std::string_view Workload::judge_multi(ByteView body) const {
-  constexpr std::size_t body_bytes = 3 * multi_header_bytes + stat_bytes;
-  if (body.size() != body_bytes) {
+  constexpr std::size_t result_bytes = multi_header_bytes + stat_bytes;
+  if (body.size() != 2 * multi_header_bytes + layout_.multi_sets * result_bytes) {
     return "the transaction's results do not match its operations";
   }
-  if (wire::Reader(body.substr(multi_header_bytes)).read_int() != std::to_underlying(wire::Opcode::set_data)) {
-    return "the transaction's second result is not a setData result";
+  for (std::size_t count = 0; count < layout_.multi_sets; ++count) {
+    const ByteView result = body.substr(multi_header_bytes + count * result_bytes, result_bytes);
+    if (wire::Reader(result).read_int() != std::to_underlying(wire::Opcode::set_data)) {
+      return "the transaction has another result in the place of a setData result";
+    }
+    if (const std::string_view fault = judge_stat(result.substr(multi_header_bytes)); !fault.empty()) {
+      return fault;
+    }
   }
-  return judge_stat(body.substr(2 * multi_header_bytes, stat_bytes));
+  return {};
 }
 
 }  // namespace quorate::client::load

@@ -22,6 +22,7 @@ struct Layout {
   std::string root = "/quorate-bench";
   std::uint64_t keys = 1000;
   std::size_t value_bytes = 100;
+  std::size_t multi_sets = 1;  // A multi checks a key and sets so many of the keys that follow it.
 };
 inline constexpr std::uint64_t keys_a_directory = 100;
 inline constexpr std::uint64_t keys_max = 1'000'000'000;  // What nine digits can name.
@@ -57,6 +58,7 @@ class Workload {
     std::size_t value = 0;           // Offset of its data, 0: none.
     std::size_t neighbour_path = 0;  // The same for the neighbour, 0: none.
     std::size_t neighbour_value = 0;
+    std::size_t neighbour_stride = 0;  // From one neighbour's places to those of the next.
   };
 
   void place_path(std::string& bytes, std::size_t at, std::uint64_t key) const;
