@@ -377,7 +377,10 @@ std::uint64_t Replica::State::log_room() const {
 bool Replica::State::snapshot_is_due() const {
   const std::uint64_t sensible_bytes = std::min(
       std::max<std::uint64_t>(log_bytes_free, tree.live_bytes()) * snapshot_share / whole_share, log_room() / 2);
-  return (entries_since_snapshot >= snapshot_after_entries ||
+  // With a fixed count, the share of a snapshot that each write pays would grow with the tree.
+  const std::uint64_t tree_entries =
+      config.snapshot_entries_grow ? tree.znode_count() / 2 * snapshot_share / whole_share : 0;
+  return (entries_since_snapshot >= std::max(snapshot_after_entries, tree_entries) ||
           bytes_since_snapshot >= std::min(snapshot_after_bytes, sensible_bytes)) &&
          now >= snapshot_not_before && !tree.snapshot_running();
 }

@@ -47,6 +47,7 @@ struct ReplicaConfig {
   std::int64_t container_never_used_ms = 0;
   std::size_t containers_per_minute_max = 10000;
   std::uint64_t snapshot_entries = 100000;  // snapCount; drawn anew from [half, whole] after every snapshot.
+  bool snapshot_entries_grow = false;       // To half the number of znodes, where that is more.
   std::uint64_t snapshot_log_bytes = 4ULL << 30;
   std::size_t tree_bytes_max =
       0;  // treeMemoryLimitInMb: what would take Tree::live_bytes() over it is refused; 0: off.

@@ -401,6 +401,31 @@ TEST(Switches, each_terms_leader_stamps_its_own) {  // Design chapter 3, R-314, 
   EXPECT_FALSE(after.replica.tree().switches().skip_acl);
 }
 
+TEST(Snapshots, of_a_large_tree_are_due_later_unless_the_count_is_fixed) {
+  for (const bool grows : {false, true}) {
+    ServerOptions options;
+    options.snapshot_entries = 10;
+    options.snapshot_entries_grow = grows;
+    Server server(options);
+    Client client = Client::with_session(server);
+    for (int number = 0; number < 400; ++number) {
+      client.create("/" + std::to_string(number));
+    }
+    const wire::SnapshotHeader header = server.replica.snapshot_header();
+    server.replica.begin_snapshot([](const tree::SnapshotItem&) {});
+    while (!server.replica.step_snapshot(1000)) {
+    }
+    server.replica.snapshot_durable(header.point);
+    server.turn();
+    int writes = 0;
+    for (; !server.output.start_snapshot && writes < 1000; ++writes) {
+      client.create("/0");
+    }
+    EXPECT_GE(writes, grows ? 98 : 3);
+    EXPECT_LE(writes, grows ? 204 : 12);
+  }
+}
+
 TEST(Snapshots, are_due_between_half_and_the_whole_count) {
   ServerOptions options;
   options.snapshot_entries = 100;

@@ -299,6 +299,18 @@ std::vector<Segment> Wal::State::take_released() {
   return released;
 }
 
+// The open segment alone would not do: it is small after a start, and after a flush that found no spare.
+std::uint64_t Wal::State::spare_bytes() const {
+  if (!config.segments_grow) {
+    return config.segment_bytes;
+  }
+  std::uint64_t largest = writer_bytes;
+  for (const Segment& segment : closed) {
+    largest = std::max(largest, segment.file_bytes);
+  }
+  return std::min(config.segment_bytes, std::max(first_spare_bytes, 2 * largest));
+}
+
 std::optional<Wal::Flush> Wal::take_spare_job() {
   State& state = *state_;
   if (state.housekeeping || state.installing || state.dead) {
@@ -321,7 +333,7 @@ std::optional<Wal::Flush> Wal::take_spare_job() {
     }
   }
   if (state.spares.empty() && job->released.empty()) {
-    job->wanted.push_back(Spare{state.next_spare_path(), state.config.segment_bytes});
+    job->wanted.push_back(Spare{state.next_spare_path(), state.spare_bytes()});
   }
   job->kind = Flush::Job::Kind::housekeeping;
   job->directory = state.directory;

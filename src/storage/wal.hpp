@@ -30,6 +30,8 @@ struct WalConfig {
   std::uint64_t segment_bytes = 64U << 20;  // preAllocSize
   std::size_t recycled_segments_max = 2;    // Kept ready beside the reserve.
   bool force_sync = true;                   // forceSync=no: nothing is durable, and the log says so loudly.
+  // Segments start at 4 MiB and double each time up to segment_bytes, so that a log with few writes takes little space.
+  bool segments_grow = false;
 };
 
 // Of one part that is read back: commands and entry headers, and entries. One entry is always read.

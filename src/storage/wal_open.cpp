@@ -157,7 +157,10 @@ Result<void> Wal::State::restore_reserve() {
 Result<void> Wal::State::drop_surplus() {
   std::vector<Spare> kept;
   for (Spare& spare : spares) {
-    if (spare_failed || (spare.bytes == config.segment_bytes && kept.size() <= config.recycled_segments_max)) {
+    const bool is_growing =
+        config.segments_grow && spare.bytes >= first_spare_bytes && spare.bytes < config.segment_bytes;
+    const bool has_right_size = spare.bytes == config.segment_bytes || (is_growing && spares.size() == 1);
+    if (spare_failed || (has_right_size && kept.size() <= config.recycled_segments_max)) {
       kept.push_back(std::move(spare));
     } else if (auto removed = directory->disk().remove(spare.path); !removed) {
       return removed;

@@ -26,6 +26,7 @@ namespace quorate::storage {
 
 // The reserve lets a start with a full disk begin the new segment that it needs.
 inline constexpr std::uint64_t reserve_bytes_max = 4U << 20;
+inline constexpr std::uint64_t first_spare_bytes = 4U << 20;  // WalConfig::segments_grow
 
 struct Wal::State {
   DataDirectory* directory = nullptr;
@@ -88,6 +89,7 @@ struct Wal::State {
     return directory->log_directory() + "/" + std::string{reserve_name};
   }
   [[nodiscard]] std::uint64_t reserve_bytes() const { return std::min(config.segment_bytes, reserve_bytes_max); }
+  [[nodiscard]] std::uint64_t spare_bytes() const;  // Of the next one that is prewritten.
 
   [[nodiscard]] bool lacks_reserve() const { return !reserve || reserve->bytes < reserve_bytes(); }
   [[nodiscard]] bool lacks_files() const { return lacks_reserve() || spares.empty(); }

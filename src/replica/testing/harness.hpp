@@ -126,6 +126,7 @@ struct ServerOptions {
   raft::Limits limits{};
   tree::Switches switches{};
   std::uint64_t snapshot_entries = 100000;
+  bool snapshot_entries_grow = false;
   std::size_t tree_bytes_max = 0;
   std::uint64_t memory_bytes = 0;
   std::int64_t container_check_ms = 60000;
@@ -286,6 +287,7 @@ class Server {
     config.stream = wire::StreamId{.server = options.id, .incarnation = incarnation, .start = options.start};
     config.term_start = wire::TermStart{.leader = options.id, .switches = options.switches, .hash_secret = secret};
     config.snapshot_entries = options.snapshot_entries;
+    config.snapshot_entries_grow = options.snapshot_entries_grow;
     config.tree_bytes_max = options.tree_bytes_max;
     config.memory_bytes = options.memory_bytes;
     config.container_check_ms = options.container_check_ms;

@@ -245,7 +245,13 @@ std::optional<StartFailure> refuse(const Config& config, const storage::DataDire
 
 Started<std::unique_ptr<storage::Wal>> continue_log(const Config& config, storage::DataDirectory& directory,
                                                     const storage::Recovery& recovery) {
-  const storage::WalConfig wal_config{.segment_bytes = config.segment_bytes, .force_sync = config.force_sync};
+  storage::WalConfig wal_config{.segment_bytes = config.segment_bytes, .force_sync = config.force_sync};
+  if (!config.is_segment_size_set) {
+    wal_config.segments_grow = true;
+    // The 256 MiB of log that may lie between two snapshots. A segment that is deleted instead of recycled has to be
+    // filled with zeros again, which doubles the bytes written for it.
+    wal_config.recycled_segments_max = 4;
+  }
   Result<std::unique_ptr<storage::Wal>> wal = storage::Wal::open(directory, wal_config, recovery.log.position);
   if (!wal) {
     return failed(wal.error());

@@ -93,6 +93,56 @@ std::uint64_t bytes_in_log_directory(Disk& disk) {
   return bytes;
 }
 
+constexpr std::uint64_t mebibyte = 1U << 20;
+constexpr storage::WalConfig growing_segments{.segment_bytes = 12 * mebibyte, .segments_grow = true};
+
+// 0: there is none.
+std::uint64_t bytes_of_spare(Disk& disk) {
+  const std::vector<std::string> names = disk.list("data/log").value();
+  for (const std::string& name : names) {
+    if (name.starts_with("spare-")) {
+      return disk.contents("data/log/" + name).size();
+    }
+  }
+  return 0;
+}
+
+TEST(StorageSpace, growing_segments_double_up_to_their_limit_and_a_start_keeps_the_spare) {
+  Disk disk;
+  Promises promises;
+  {
+    Life life{disk, promises, growing_segments};
+    ASSERT_TRUE(life.start() && life.keep_house());
+    EXPECT_EQ(life.wal().disk_bytes(), 9 * mebibyte) << "the first segment, the reserve and one spare";
+    for (const std::uint64_t expected : {8 * mebibyte, 12 * mebibyte}) {
+      for (const std::uint64_t before = life.wal().segments(); life.wal().segments() == before;) {
+        ASSERT_TRUE(life.append(1, 600'000));
+      }
+      ASSERT_TRUE(life.keep_house());
+      EXPECT_EQ(bytes_of_spare(disk), expected);
+    }
+  }
+  disk.lose_power(3);
+  Life second{disk, promises, growing_segments};
+  ASSERT_TRUE(second.start()) << second.complaint;
+  EXPECT_EQ(second.complaint, "");
+  EXPECT_EQ(bytes_of_spare(disk), 12 * mebibyte);
+}
+
+// Otherwise the disk could be filled by others before the next one is made.
+TEST(StorageSpace, a_start_keeps_a_spare_that_has_not_reached_the_full_size) {
+  Disk disk;
+  Promises promises;
+  {
+    Life life{disk, promises, growing_segments};
+    ASSERT_TRUE(life.start() && life.keep_house());
+  }
+  disk.restart();
+  Life second{disk, promises, growing_segments};
+  ASSERT_TRUE(second.start()) << second.complaint;
+  EXPECT_EQ(bytes_of_spare(disk), 4 * mebibyte);
+}
+
 // wherever space was missed and however it comes back, asking once a second is all that it takes.
 TEST(StorageSpace, service_resumes_by_itself_in_every_sequence) {
   enum class Missed { spare, reserve, record, record_larger_than_a_spare };
