@@ -45,6 +45,13 @@ TEST(Probes, a_server_that_loads_is_alive_and_nothing_more) {
   EXPECT_FALSE(run_probe(Probe::readiness, {.stage = Stage::running, .has_leader = true}, excluded, false).has_passed);
 }
 
+TEST(Probes, a_removed_server_fails_only_the_membership_check) {
+  const Vitals removed{.stage = Stage::running, .has_started = true, .is_removed = true, .degradation = "drained"};
+  EXPECT_THAT(run_probe(Probe::readiness, removed, {}, false).text, HasSubstr("[-]membership failed: removed"));
+  const std::vector<std::string> excluded{"membership"};
+  EXPECT_TRUE(run_probe(Probe::readiness, removed, excluded, false).has_passed);
+}
+
 TEST(Probes, a_stalled_loop_is_unready_long_before_it_is_dead) {
   Vitals vitals{.stage = Stage::running, .has_started = true, .is_caught_up = true, .has_leader = true};
   EXPECT_EQ(run_probe(Probe::readiness, vitals, {}, false).text, "ok\n");

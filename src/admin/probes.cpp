@@ -34,6 +34,11 @@ std::vector<ProbeCheck> checks_of(Probe probe, const Vitals& vitals) {
   if (vitals.stage != Stage::running) {
     return {{"running", vitals.stage == Stage::loading ? loading_text : "shutting down"}};
   }
+  // Likewise for a pod that returns with the volume it had before a scale-down: it rejoins only after the rolling
+  // update has reached the leader.
+  if (vitals.is_removed) {
+    return {{"membership", "removed from the cluster; waiting to be admitted again"}};
+  }
   return {{"running", ""},
           {"membership", ""},
           check_event_loop(vitals, stall_until_unready_ms),

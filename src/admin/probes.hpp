@@ -28,6 +28,7 @@ struct Vitals {
   std::int64_t stalled_ms = 0;  // Since its last turn.
   bool is_caught_up = false;
   bool has_leader = false;
+  bool is_removed = false;       // From the cluster, so that it must be admitted again.
   std::string degradation = {};  // The level and its reason; empty: normal.
 };
 

@@ -46,10 +46,14 @@ void LoopLink::attach(const LoopView& view) {
 
 void LoopLink::report(const LoopView& view) {
   const admin::DegradationStatus degradation = view.degradation.status(view.now);
+  const bool has_leader = view.peers == nullptr || has_contact(view.replica, view.config.cluster, view.now);
+  // A server that was down when it was removed knows that only from the members' refusals.
+  const bool is_refused = !has_leader && view.peers->port().is_removed();
   admin::Vitals vitals{.stage = admin::Stage::running,
                        .has_started = true,
                        .is_caught_up = view.replica.is_serving(),
-                       .has_leader = view.peers == nullptr || has_contact(view.replica, view.config.cluster, view.now),
+                       .has_leader = has_leader,
+                       .is_removed = view.replica.is_removed() || is_refused,
                        .degradation = degradation.level == 0 ? "" : admin::describe(degradation)};
   const std::lock_guard lock(mutex_);
   if (view_) {
