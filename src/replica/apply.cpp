@@ -156,6 +156,7 @@ void Replica::State::execute_request(const wire::Command& command, const Origin*
     if (origin != nullptr && config.audit) {
       audit_session_end(config.audit, audit_event_of(command.session, command.credentials), tree);
     }
+    ended_sessions.record(tree, command);
     // Never refused for session reasons (protocol 3.22).
     tree.close_session(context, command.session);
     post_events();
@@ -284,6 +285,10 @@ void Replica::State::execute_expire_session(const wire::Command& command, const 
   ++stats.sessions_expired;
   stats.last_expired = command.session;
   stats.last_expired_timeout_ms = session->timeout_ms;
+  const std::optional<MonoTime> heard = origin != nullptr ? expiry.heard(command.session) : std::nullopt;
+  ended_sessions.record(tree, command, heard.transform([this](MonoTime at) {
+    return WallTime{raw(log_time) - (elapsed_us(at, now) / 1000)};
+  }));
   if (origin != nullptr && config.audit) {
     audit_session_end(config.audit, {.session = command.session}, tree);
   }

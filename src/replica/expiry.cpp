@@ -46,6 +46,11 @@ void SessionExpiry::touch(SessionId session, MonoTime at) {
   }
 }
 
+std::optional<MonoTime> SessionExpiry::heard(SessionId session) const {
+  const auto found = sessions_.find(session);
+  return found == sessions_.end() ? std::nullopt : std::optional(found->second.touched);
+}
+
 bool SessionExpiry::is_new_in_report(SessionId session, MonoTime last_report, MonoTime now) {
   const auto found = sessions_.find(session);
   return found != sessions_.end() && std::exchange(found->second.listed, now) <= last_report;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <unordered_map>
 #include <vector>
 
@@ -49,6 +50,8 @@ class SessionExpiry {
   // The proposal to expire it came to nothing (refused, or void because the session moved).
   void not_closing(SessionId session);
 
+  // From when its timeout counts, which is no earlier than it was last heard.
+  [[nodiscard]] std::optional<MonoTime> heard(SessionId session) const;
   [[nodiscard]] std::size_t size() const { return sessions_.size(); }
   // For `dump`: buckets ascending by time, sessions ascending by id in each. Of at most that many sessions, whichever.
   void for_each_bucket(const std::function<void(MonoTime expires, const std::vector<SessionId>&)>& visit,

@@ -179,6 +179,28 @@ bool Replica::submit(std::uint32_t front, const Submission& submission) {
   return true;
 }
 
+// As an ordinary closeSession, which any leader accepts from any server.
+bool Replica::close_for_operator(SessionId session, tree::CredentialsView credentials) {
+  State& state = *state_;
+  const tree::Session* found = state.tree.sessions().find(session);
+  std::vector<tree::Identity> marked(credentials.begin(), credentials.end());
+  marked.push_back(operator_mark);
+  const std::size_t bytes = wire::credentials_bytes(marked);
+  if (found == nullptr || !state.serving || state.is_stopped() || state.disk_space == DiskSpace::none ||
+      bytes > limits::credentials_bytes_max || !state.has_room(bytes + command_overhead_bytes)) {
+    return false;
+  }
+  wire::Command command{.kind = wire::CommandKind::client_request,
+                        .stream = state.own.id(),
+                        .session = session,
+                        .generation = found->generation,
+                        .credentials = marked,
+                        .opcode = wire::Opcode::close_session,
+                        .request = {}};
+  state.enqueue(command, Origin{});
+  return true;
+}
+
 void Replica::State::enqueue(wire::Command& command, const Origin& origin) {
   const auto bytes = static_cast<std::int64_t>(own.add(command, origin));
   growth_under_way += origin.growth;
@@ -491,6 +513,9 @@ const ReplicaStats& Replica::stats() const {
 }
 const SessionExpiry& Replica::expiry() const {
   return state_->expiry;
+}
+const EndedSessions& Replica::ended_sessions() const {
+  return state_->ended_sessions;
 }
 void Replica::for_each_digest(const std::function<void(Zxid zxid, std::uint64_t digest)>& visit) const {
   for (std::size_t position = 0; position < state_->digests.size(); ++position) {

@@ -35,6 +35,8 @@
 
 namespace quorate::replica {
 
+class EndedSessions;
+
 // For the log: enough; only what is open already, and the reserve; nothing, a flush waits for space.
 enum class DiskSpace : std::uint8_t { enough, low, none };
 
@@ -110,6 +112,9 @@ class Replica {
   // Gives the write a number in this server's stream; false: refused before it had one (too much under way, disk full,
   // the tree's budget used up, not yet serving) and the front answers with an error (Front::refused).
   [[nodiscard]] bool submit(std::uint32_t front, const Submission& submission);
+  // Proposes to close a session for the operator with these credentials. Nobody is told the outcome, and the proposal
+  // is void if the session is resumed first. False: there is no such session, or this server takes no writes now.
+  [[nodiscard]] bool close_for_operator(SessionId session, tree::CredentialsView credentials);
   // Why submit() last returned false.
   [[nodiscard]] Refusal last_refusal() const;
   // Reports must reach the replica within SessionExpiry::report_lag_ms of `at`, and before a tick of the same turn.
@@ -237,6 +242,7 @@ class Replica {
   [[nodiscard]] Zxid zxid_of(Index index) const;
   [[nodiscard]] const ReplicaStats& stats() const;
   [[nodiscard]] const SessionExpiry& expiry() const;  // For `dump`.
+  [[nodiscard]] const EndedSessions& ended_sessions() const;
   // For `hash` (operations 2.10): digests of the tree at zxids that are multiples of 128, oldest first, of this start.
   void for_each_digest(const std::function<void(Zxid zxid, std::uint64_t digest)>& visit) const;
   // The clock of the log as of the last tick (design chapter 3).

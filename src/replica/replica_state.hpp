@@ -20,6 +20,7 @@
 #include "replica/common/mailbox.hpp"
 #include "replica/common/ring.hpp"
 #include "replica/containers.hpp"
+#include "replica/ended_sessions.hpp"
 #include "replica/expiry.hpp"
 #include "replica/members/server_list.hpp"
 #include "replica/pump.hpp"
@@ -295,6 +296,7 @@ struct Replica::State {
   std::optional<std::string> divergence;
   bool is_divergence_told = false;
 
+  EndedSessions ended_sessions;
   ReplicaStats stats;
 };
 

@@ -77,6 +77,11 @@ const SessionTable& Tree::sessions() const {
   return state_->sessions;
 }
 
+std::size_t Tree::ephemeral_count(SessionId owner) const {
+  const auto list = state_->ephemerals.find(raw(owner));
+  return list == state_->ephemerals.end() ? 0 : list->second.count;
+}
+
 void Tree::for_each_ephemeral(SessionId id, const std::function<bool(std::string_view path)>& visit) const {
   const auto list = state_->ephemerals.find(raw(id));
   if (list == state_->ephemerals.end()) {

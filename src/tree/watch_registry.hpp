@@ -225,6 +225,17 @@ class WatchRegistry {
       }
     }
   }
+  // The watcher's registrations, until a visit returns false.
+  template <class Visit>
+  void for_each_watch(const Watcher& watcher, const Visit& visit) const {
+    for (std::uint32_t slot = watcher.head; slot != no_watch;) {
+      const Registration& registration = registrations_[slot];
+      slot = registration.in_watcher.next;
+      if (!visit(text_of(registration.path), registration.kind) || slot == watcher.head) {
+        break;
+      }
+    }
+  }
   // Ends a path's one-shot registrations of this kind; how many they were. The path may cease to exist.
   std::size_t consume(std::uint32_t path, WatchKind kind);
 

@@ -204,6 +204,13 @@ void WatchTable::for_each_data_path(WatcherId watcher, const std::function<void(
   }
 }
 
+void WatchTable::for_each_watch(WatcherId watcher,
+                                const std::function<bool(std::string_view, WatchKind)>& visit) const {
+  if (const auto* found = registry_->find_watcher(std::to_underlying(watcher)); found != nullptr) {
+    registry_->for_each_watch(*found, visit);
+  }
+}
+
 std::size_t WatchTable::bytes() const {
   return sizeof(WatchRegistry) + registry_->bytes() + (events_.events.capacity() * sizeof(WatchEvents::Event)) +
          (events_.watchers.capacity() * sizeof(WatcherId)) + events_.paths.capacity();

@@ -124,6 +124,8 @@ class WatchTable {
                                   const std::function<void(std::string_view path, WatcherId)>& visit) const;
   // One watcher's paths in the data registry, each once.
   void for_each_data_path(WatcherId watcher, const std::function<void(std::string_view path)>& visit) const;
+  // One watcher's registrations of every kind, until a visit returns false.
+  void for_each_watch(WatcherId watcher, const std::function<bool(std::string_view path, WatchKind)>& visit) const;
   [[nodiscard]] std::size_t bytes() const;
 
  private:

@@ -29,6 +29,7 @@ constexpr std::array rules{
     FrameRule{.type = FrameType::ping, .lane = Lane::control, .payload_bytes_max = 0},
     FrameRule{.type = FrameType::pong, .lane = Lane::control, .payload_bytes_max = 0},
     FrameRule{.type = FrameType::listed_servers, .lane = Lane::control, .payload_bytes_max = listed_bytes_max},
+    FrameRule{.type = FrameType::status, .lane = Lane::control, .payload_bytes_max = status_bytes_max},
     FrameRule{.type = FrameType::founding, .lane = Lane::founding, .payload_bytes_max = founding_bytes_max},
     FrameRule{.type = FrameType::vote_request, .lane = Lane::control, .payload_bytes_max = small},
     FrameRule{.type = FrameType::vote_reply, .lane = Lane::control, .payload_bytes_max = small},

@@ -22,6 +22,7 @@ enum class FrameType : std::uint8_t {
   ping = 1,            // Either side's question whether the other one lives; empty.
   pong = 2,            // Its answer; empty.
   listed_servers = 3,  // listed_payload.hpp.
+  status = 4,          // For the console; admin/cluster/report_codec.hpp has the contents.
   founding = 8,
   vote_request = 16,
   vote_reply = 17,
@@ -52,6 +53,10 @@ inline constexpr std::size_t frame_header_bytes = 24;
 // The largest payload: as many entries or commands as make a batch, each with a header of its own, and a few numbers.
 inline constexpr std::size_t frame_payload_bytes_max = limits::batch_bytes_max + (1U << 20) + 256;
 static_assert(frame_payload_bytes_max < (std::size_t{1} << 31));
+
+// The first version of the peer protocol that has the status frame. An older server would close the link on it.
+inline constexpr std::uint16_t status_frame_version = 3;
+inline constexpr std::size_t status_bytes_max = 256U << 10;
 
 // One direction of one connection.
 struct FrameCounter {

@@ -263,6 +263,7 @@ Result<PeerMessage> decode_peer_message(const Frame& frame) {
     case FrameType::ping:
     case FrameType::pong:
     case FrameType::listed_servers:
+    case FrameType::status:
     case FrameType::founding:
       break;
   }

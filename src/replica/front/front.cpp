@@ -162,6 +162,7 @@ void Front::closed(ConnectionRef ref) {
     state.parting_touches.push_back(Touch{.session = connection->session, .at = connection->touched});
   }
   state.stats.clients_vanished += connection->phase == Phase::serving ? 1 : 0;
+  state.disconnects.record(*connection, CloseReason::none, state.now);
   if (const std::optional<std::int32_t> goodbye = state.find_goodbye(*connection)) {
     state.farewells.push_back(Submission{.kind = wire::CommandKind::client_request,
                                          .connection = who_has_left,
@@ -231,6 +232,7 @@ void Front::tick(MonoTime now) {
   state_->close_deaf_ones();
   state_->close_slow_ones();
   state_->empty_quiet_ones();
+  state_->traffic_sample.tick(state_->now);
 }
 
 const std::vector<Submission>& Front::submissions() const {
@@ -435,6 +437,21 @@ void Front::reset_connection_stats() {
     connection->latency_sum_us = 0;
     connection->latency_count = 0;
   }
+}
+
+std::vector<SessionClient> Front::clients_of(std::span<const SessionId> sessions) const {
+  std::vector<SessionClient> clients;
+  for (const SessionId session : sessions) {
+    if (const auto holder = state_->holders.find(session); holder != state_->holders.end()) {
+      clients.push_back(client_of(*state_->connections[holder->second]));
+    }
+  }
+  state_->disconnects.find(sessions, clients);
+  return clients;
+}
+
+const TrafficSample& Front::traffic_sample() const {
+  return state_->traffic_sample;
 }
 
 void Front::for_each_connection(const std::function<void(const ConnectionInfo&)>& visit) const {

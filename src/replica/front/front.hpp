@@ -37,6 +37,9 @@
 
 namespace quorate::replica {
 
+struct SessionClient;
+class TrafficSample;
+
 // Its data is a level's name; it adds no credential. An unknown level is answered as an unknown scheme is, with -115:
 // a program that asks for fresh reads must not get others unnoticed.
 inline constexpr std::string_view read_level_scheme = "quorate.read";
@@ -218,6 +221,9 @@ class Front {
   void reset_stats();             // srst
   void reset_connection_stats();  // crst
   void for_each_connection(const std::function<void(const ConnectionInfo&)>& visit) const;
+  // The open connections of `sessions`, which is ascending, followed by those that have ended recently.
+  [[nodiscard]] std::vector<SessionClient> clients_of(std::span<const SessionId> sessions) const;
+  [[nodiscard]] const TrafficSample& traffic_sample() const;
 
  private:
   struct State;

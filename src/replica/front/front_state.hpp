@@ -25,6 +25,8 @@
 #include "replica/front/connection_throttle.hpp"
 #include "replica/front/front.hpp"
 #include "replica/front/front_stats.hpp"
+#include "replica/front/session_clients.hpp"
+#include "replica/front/traffic_sample.hpp"
 #include "tree/status.hpp"
 #include "tree/tree.hpp"
 #include "tree/watch_table.hpp"
@@ -206,6 +208,8 @@ struct Front::State {
   tree::Tree* tree;
   tree::WatchTable watches;
   FrontStats stats;
+  TrafficSample traffic_sample;
+  Disconnects disconnects;
   Degradation degradation = Degradation::normal;
   MonoTime now{};
   static constexpr std::int64_t pause_us = 1'000'000;

@@ -230,6 +230,7 @@ void Front::State::begin_close(Connection& connection, CloseReason reason) {
     // Its next session may have written something newer by the time that there is a leader again.
     farewells.push_back(Submission{.kind = wire::CommandKind::abandoned, .connection = connection.self, .request = {}});
   }
+  disconnects.record(connection, reason, now);
   forget_unanswered(connection);
   release_session(connection);
   connection.phase = Phase::closing;

@@ -135,6 +135,9 @@ void Front::State::consumed_frame(Connection& connection, std::size_t bytes) {
   if (connection.phase == Phase::closing) {
     return;  // Its input is gone, or goes with the submissions that view it.
   }
+  if (connection.phase == Phase::serving && traffic_sample.is_due()) [[unlikely]] {
+    traffic_sample.take(connection.input.view().substr(length_bytes, bytes - length_bytes), connection.session, now);
+  }
   connection.input.consume(bytes);
   connection.input_consumed += bytes;
   while (!connection.arrivals.empty() && connection.arrivals.front().end <= connection.input_consumed) {

@@ -31,6 +31,7 @@ constexpr std::int64_t pause_us = 4 * tick_ms * 1000;
 constexpr std::size_t pongs_bytes_max = 64U << 10;
 constexpr std::size_t founding_bytes_max = 2U << 20;
 constexpr std::size_t waiting_max = 16;
+constexpr std::size_t status_frames_max = 256;  // Received and not taken.
 
 constexpr std::size_t descriptors_for_arrivals = 72;  // Unfinished greetings, founding lanes, listeners, a waker.
 constexpr std::size_t descriptors_a_peer = 5;
@@ -259,6 +260,12 @@ Result<void> PeerPort::take_frame(Link& link, const wire::Frame& frame) {
     link.listed = std::move(*listed);
     return {};
   }
+  if (frame.type == wire::FrameType::status) {
+    if (is_member(*find_neighbour(link.peer), &link) && status_.size() < status_frames_max) {
+      status_.emplace_back(link.peer, frame.payload);
+    }
+    return {};
+  }
   if (frame.type == wire::FrameType::founding) {
     Result<paxos::FoundingMessage> message = wire::decode_founding_message(frame);
     if (!message) {
@@ -344,6 +351,21 @@ void PeerPort::send_home(NodeId to, const paxos::FoundingMessage& message) {
     return;
   }
   send(to, message);
+}
+
+bool PeerPort::send_status(NodeId to, ByteView payload) {
+  const Neighbour* const neighbour = find_neighbour(to);
+  Link* const link = neighbour != nullptr ? route(*neighbour, wire::Lane::control) : nullptr;
+  if (link == nullptr || !is_member(*neighbour, link) || link->version < wire::status_frame_version ||
+      payload.size() > wire::status_bytes_max || link->pipe.unsent_bytes() > wire::status_bytes_max) {
+    return false;
+  }
+  std::string& out = link->pipe.outgoing();
+  const std::size_t begun = wire::begin_frame(out);
+  out.append(payload);
+  wire::finish_frame(out, begun, wire::FrameType::status, link->pipe.counter());
+  list(*link);
+  return true;
 }
 
 bool PeerPort::is_at_home(const paxos::Seat& seat) const {

@@ -93,6 +93,7 @@ class PeerPort {
     wire::PeerMessage message;
   };
   using FoundingReceived = std::pair<NodeId, paxos::FoundingMessage>;
+  using StatusReceived = std::pair<NodeId, Blob>;
 
   // Accepts from now on. The poller outlives the port; `listeners` may be empty.
   PeerPort(PeerPortConfig config, net::Poller& poller, std::vector<net::Listener> listeners);
@@ -147,6 +148,11 @@ class PeerPort {
   void send(NodeId to, const paxos::FoundingMessage& message);
   // The same, and connects to where `to` should be whether or not it has connected to this server.
   void send_home(NodeId to, const paxos::FoundingMessage& message);
+  // Queues a status frame for a member. False: it was dropped, because there is no link, the member's release does not
+  // know the frame, or the link is backed up. Raft's messages are never dropped on its account.
+  bool send_status(NodeId to, ByteView payload);
+  // The status frames that members have sent since the last call. Those of guests, and a flood, are dropped.
+  [[nodiscard]] std::vector<StatusReceived> take_status() { return std::exchange(status_, {}); }
   // Whether this one answers there.
   [[nodiscard]] bool is_at_home(const paxos::Seat& seat) const;
   // Sends once on every link that has something to send.
@@ -201,6 +207,7 @@ class PeerPort {
     std::uint64_t announced_address = 0;  // Origin::address.
     std::uint32_t feature_level = 0;
     std::vector<NodeId> listed = {};  // As the other side reported them.
+    std::uint16_t version = 0;        // Of the frames, on a control lane.
     MonoTime deadline{};              // Of the greetings.
     MonoTime opened{};
     MonoTime heard{};           // When something came last.
@@ -340,6 +347,7 @@ class PeerPort {
   std::vector<LinkEvent> events_;
   std::vector<Received> messages_;
   std::vector<FoundingReceived> founding_;
+  std::vector<StatusReceived> status_;
   LineLimit stranger_lines_;
   PeerPortStats stats_;
 };

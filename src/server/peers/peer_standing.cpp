@@ -144,6 +144,7 @@ void PeerPort::report_listed(Link& link, wire::VersionRange versions) {
   }
   const std::uint16_t version = wire::common_version(wire::known_versions, versions).value_or(0);
   neighbours_[link.peer].version = version;
+  link.version = version;
   if (version >= wire::listed_servers_version && !config_.listed.empty()) {
     wire::encode_listed_servers(link.pipe.outgoing(), config_.listed, link.pipe.counter());
     list(link);
