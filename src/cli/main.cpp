@@ -14,6 +14,7 @@
 #include "cli/guard/guard.hpp"
 #include "cli/help_format.hpp"
 #include "cli/lab/lab.hpp"
+#include "cli/play/play.hpp"
 #include "server/process/exit_codes.hpp"
 #include "server/process/version.hpp"
 
@@ -67,6 +68,7 @@ int run(int count, char** arguments) {
   quorate::cli::add_export(app, exit_code);
   quorate::cli::add_sim(app, exit_code);
   quorate::cli::add_lab(app, exit_code);
+  quorate::cli::add_play(app, exit_code);
   quorate::cli::add_generate(app, exit_code);
   constexpr int invalid = static_cast<int>(quorate::server::ExitCode::invalid_config);
   if (count < 2) {

@@ -79,6 +79,10 @@ Result<bool> Session::step(Time limit) {
   return take_step(std::clamp(limit, now(), time_max), false);
 }
 
+Result<bool> Session::step_in_scenario(Time limit) {
+  return take_step(std::clamp(limit, now(), time_max), true);
+}
+
 Result<void> Session::advance_to(Time time) {
   while (time >= now()) {
     const auto stepped = step(time);

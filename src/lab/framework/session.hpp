@@ -38,6 +38,8 @@ class Session {
   // Takes one step, unless none is due at or before `limit`: then time moves to `limit` and the result is false. After
   // the scenario's last line, the simulation simply goes on.
   Result<bool> step(Time limit = time_max);
+  // Like step(), but the result is also false at the scenario's end, beyond which time does not move.
+  Result<bool> step_in_scenario(Time limit);
   // Takes all steps up to this time.
   Result<void> advance_to(Time time);
   // Goes to the state after this many steps, backwards or forwards. Going back sends the trace again from its first
@@ -55,6 +57,8 @@ class Session {
   [[nodiscard]] Time now() const { return simulation().now(); }
   // The scenario has no more lines.
   [[nodiscard]] bool is_finished() const { return !run_->wait && run_->next_line == scenario_.lines.size(); }
+  // The scenario is meant to go on after a violation.
+  [[nodiscard]] bool expects_violation() const { return expects_violation_; }
   [[nodiscard]] const Scenario& scenario() const { return scenario_; }
   // Valid until the next seek().
   [[nodiscard]] const Simulation& simulation() const { return run_->simulation; }

@@ -1,0 +1,18 @@
+#pragma once
+
+// Runs a replay in a child process. A scenario may ask for steps of any cost, and a wrong variant may break an
+// assertion. Neither must stall or end the playground.
+
+#include <functional>
+#include <string>
+
+#include "base/result.hpp"
+
+namespace quorate::cli::play {
+
+// Blocks until `work` has returned, and passes on its result; an error of `work` has ErrorCode::invalid. Fails with
+// another code if the child cannot start, dies, or takes longer than `seconds_max`. The calling process must have only
+// one thread.
+[[nodiscard]] Result<std::string> run_isolated(const std::function<Result<std::string>()>& work, unsigned seconds_max);
+
+}  // namespace quorate::cli::play
