@@ -1,5 +1,6 @@
 #include "server/admin_routes.hpp"
 
+#include "server/console/console_api.hpp"
 #include "server/http/commands.hpp"
 #include "server/http/monitoring.hpp"
 #include "server/http/snapshot_command.hpp"
@@ -10,6 +11,9 @@ void add_all_routes(AdminRouter& router) {
   add_admin_commands(router);
   add_monitoring_routes(router);
   add_snapshot_command(router);
+  if (router.config().admin.has_console) {
+    [[maybe_unused]] ConsoleApi& api = ConsoleApi::install(router);
+  }
 }
 
 }  // namespace quorate::server

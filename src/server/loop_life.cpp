@@ -54,7 +54,14 @@ LoopView Loop::view() {
           .directory = *directory_,
           .peers = peers_.get(),
           .inbox = inbox_,
-          .now = now_};
+          .now = now_,
+          .admit_client = [this](NewClient&& client) {
+            if (limits_.enter(client.host) != nullptr) {
+              return false;
+            }
+            client_loops_.empty() ? port_.take(std::move(client), now_) : client_loops_.let_in(std::move(client));
+            return true;
+          }};
 }
 
 void Loop::report_vitals() {

@@ -64,6 +64,8 @@ class AclTable {
   // After the last znode was loaded: gives up what was restored and found no user.
   void finish_restore();
 
+  // Every id in use is below it.
+  [[nodiscard]] std::size_t id_end() const { return lists_.size(); }
   [[nodiscard]] std::size_t size() const { return by_text_.size(); }
   [[nodiscard]] std::size_t bytes() const;       // Memory held.
   [[nodiscard]] std::size_t live_bytes() const;  // The same, about, without a walk.

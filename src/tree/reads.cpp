@@ -91,6 +91,26 @@ std::optional<std::size_t> Tree::for_each_child(std::string_view path,
   return family->child_count;
 }
 
+bool Tree::for_each_child_after(std::string_view path, std::string_view after,
+                                const std::function<bool(const ChildView&)>& visit) const {
+  const ZnodeStore& znodes = state_->znodes;
+  const SlotNumber slot = after.empty()
+                              ? state_->find(path).slot
+                              : state_->find(std::string(path).append(path == "/" ? "" : "/").append(after)).slot;
+  if (slot == no_slot) {
+    return false;
+  }
+  const Extra* family = znodes.find_extra(slot);
+  SlotNumber child = !after.empty() ? znodes.at(slot).next : family != nullptr ? family->first_child : no_slot;
+  while (child != no_slot && visit({.name = znodes.name(child),
+                                    .data = znodes.data(child),
+                                    .acl = znodes.at(child).acl,
+                                    .has_children = state_->child_count(child) > 0})) {
+    child = znodes.at(child).next;
+  }
+  return true;
+}
+
 std::optional<std::int64_t> Tree::count_descendants(std::string_view path) const {
   const SlotNumber slot = state_->find(path).slot;
   if (slot == no_slot) {

@@ -53,6 +53,14 @@ struct ZnodeView {
   std::uint64_t child_name_bytes = 0;  // Of all children's names.
 };
 
+// A child as Tree::for_each_child_after() shows it; views are valid until the next change of the tree.
+struct ChildView {
+  std::string_view name;
+  ByteView data;
+  AclId acl{};
+  bool has_children = false;
+};
+
 // Where clients read who the members are, and change it by reconfig (protocol 12).
 inline constexpr std::string_view members_path = "/zookeeper/config";
 
@@ -110,6 +118,10 @@ class Tree {
   // the number of children, or nullopt without the znode.
   std::optional<std::size_t> for_each_child(std::string_view path,
                                             const std::function<void(std::string_view name)>& visit) const;
+  // For walks in slices: visits the children that follow the child named `after`, or all if that is empty, until a
+  // visit returns false. New children come last. False: the znode or that child does not exist.
+  bool for_each_child_after(std::string_view path, std::string_view after,
+                            const std::function<bool(const ChildView&)>& visit) const;
   // Descendants at any depth, the znode itself not counted (protocol 3.19). Kept or counted within the 1 ms rule.
   [[nodiscard]] std::optional<std::int64_t> count_descendants(std::string_view path) const;
   // skipACL, then AclTable::allows.

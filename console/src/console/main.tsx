@@ -1,4 +1,69 @@
-import { render } from "preact";
-import { Header } from "../common/header";
+// The console's frame: navigation between the pages, and the login.
 
-render(<Header title="console" />, document.body);
+import { type JSX, render } from "preact";
+import { useEffect } from "preact/hooks";
+import { Header } from "../common/header";
+import "./shell/shell.css";
+import { LoginButton, LoginProvider, useLogin } from "./shell/login";
+import { link, useRoute } from "./shell/route";
+import { ErrorNotice } from "./shell/widgets";
+
+const Missing = (): JSX.Element => <p class="card empty">There is no such page.</p>;
+
+const PAGES: Record<string, { title: string; Page: () => JSX.Element }> = {
+  cluster: { title: "Cluster", Page: Missing },
+
+  data: { title: "Data", Page: Missing },
+
+  sessions: { title: "Sessions", Page: Missing },
+
+  locks: { title: "Locks", Page: Missing },
+
+  traffic: { title: "Traffic", Page: Missing },
+};
+
+function LoginRequired(): JSX.Element {
+  const { login, withLogin } = useLogin();
+  return (
+    <div class="card empty">
+      <h1>This server requires a login</h1>
+      {login?.user === null ? (
+        <button class="primary" onClick={() => withLogin(() => undefined)}>
+          Log in
+        </button>
+      ) : (
+        <p>It does not accept the scheme {login?.scheme}. Log out, and log in with another one.</p>
+      )}
+    </div>
+  );
+}
+
+function Console(): JSX.Element {
+  const current = useRoute().page || "cluster";
+  const { login, error } = useLogin();
+  const { title, Page } = (Object.hasOwn(PAGES, current) && PAGES[current]) || { title: "Not found", Page: Missing };
+  useEffect(() => void (document.title = `${title} · ${location.host} · Quorate`), [title]);
+  return (
+    <>
+      <Header title="console">
+        <nav class="pages" aria-label="Pages">
+          {Object.entries(PAGES).map(([name, page]) => (
+            <a href={link(name)} aria-current={name === current ? "page" : undefined}>
+              {page.title}
+            </a>
+          ))}
+        </nav>
+        <span class="spacer" />
+        <LoginButton />
+      </Header>
+      <main>{!login ? <ErrorNotice error={error} /> : login.may_read ? <Page /> : <LoginRequired />}</main>
+    </>
+  );
+}
+
+render(
+  <LoginProvider>
+    <Console />
+  </LoginProvider>,
+  document.body,
+);

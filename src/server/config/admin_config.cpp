@@ -25,6 +25,14 @@ class AdminConfigReader {
     config_.x509_super_user = values_.text("X509AuthenticationProvider.superUser");
     config_.is_snapshot_enabled = values_.is_true("admin.snapshot.enabled");
     config_.is_restore_enabled = values_.is_true("admin.restore.enabled");
+    config_.has_console = values_.is_true("admin.enableConsole");
+    config_.console_hosts = split_list(values_.text("admin.consoleHosts"));
+    for (const std::string& host : config_.console_hosts) {
+      if (host.find_first_of(":/* ") != std::string::npos) {
+        report(Finding::Severity::warning, "admin.consoleHosts",
+               ": '" + host + "' matches nothing; write a host name without a scheme, a port or a wildcard");
+      }
+    }
     config_.rate_limit_ms = values_.number("admin.rateLimiterIntervalInMS");
     return std::move(config_);
   }

@@ -31,7 +31,9 @@ struct AdminConfig {
   std::string x509_super_user;  // The subject of its certificate; empty: none.
   bool is_snapshot_enabled = true;
   bool is_restore_enabled = true;
-  std::int64_t rate_limit_ms = 0;  // Between two snapshots.
+  bool has_console = true;
+  std::vector<std::string> console_hosts;  // Names in the Host header that it accepts besides the server's own.
+  std::int64_t rate_limit_ms = 0;          // Between two snapshots.
 };
 
 // Opens no file. A key that asks for TLS and cannot be honoured is an error among the findings.

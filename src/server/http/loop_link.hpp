@@ -32,6 +32,8 @@ struct LoopView {
   PeerDesk* peers;  // Null on a standalone server.
   Inbox& inbox;
   const MonoTime& now;
+  // Serves a connection as if the client port had accepted it. False: a limit on connections refuses it.
+  std::function<bool(NewClient&&)> admit_client = {};
 };
 
 // Connects the HTTP thread, which lives as long as the process, with the main loop, which exists only once the data is

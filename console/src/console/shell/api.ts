@@ -1,0 +1,108 @@
+// Requests to /api/v1/ of the server that served the page, with the token of this tab's login.
+
+import { useCallback, useEffect, useRef, useState } from "preact/hooks";
+
+export type Parameters = Record<string, string | number | boolean | undefined>;
+
+/** A refusal by the server. `code` is "Unreachable", with status 0, if there was no answer. */
+export class ApiError extends Error {
+  constructor(
+    readonly status: number,
+    readonly code: string,
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
+export const asApiError = (error: unknown): ApiError =>
+  error instanceof ApiError ? error : new ApiError(0, "Error", error instanceof Error ? error.message : String(error));
+
+/** Is dispatched on `window` when the token changes. */
+export const LOGIN_CHANGED = "loginchange";
+
+// Not a cookie, which the browser would send to every other port of the same host.
+export function setToken(token: string | undefined): void {
+  if (token === undefined) sessionStorage.removeItem("token");
+  else sessionStorage.setItem("token", token);
+  dispatchEvent(new Event(LOGIN_CHANGED));
+}
+
+async function request<T>(target: string, timeoutMs: number, body?: string): Promise<T> {
+  const token = sessionStorage.getItem("token");
+  const headers = new Headers(body === undefined ? {} : { "Content-Type": "application/json" });
+  if (token !== null) headers.set("Authorization", `Bearer ${token}`);
+  let response: Response;
+  let text: string;
+  try {
+    const method = body === undefined ? "GET" : "POST";
+    response = await fetch(`/api/v1/${target}`, { method, headers, body, signal: AbortSignal.timeout(timeoutMs) });
+    text = await response.text();
+  } catch {
+    const outcome = body === undefined ? "" : " The request may or may not have taken effect.";
+    throw new ApiError(0, "Unreachable", `The server at ${location.host} does not answer.${outcome}`);
+  }
+  if (!response.headers.get("Content-Type")?.startsWith("application/json")) {
+    throw new ApiError(response.status, "Unavailable", text.trim().slice(0, 300) || `HTTP status ${response.status}`);
+  }
+  const answer = JSON.parse(text);
+  if (response.ok) return answer as T;
+  if (answer.error === "LoginExpired" && token === sessionStorage.getItem("token")) setToken(undefined);
+  throw new ApiError(response.status, answer.error, answer.message);
+}
+
+export function queryString(parameters: Parameters): string {
+  const given = Object.entries(parameters).filter(([, value]) => value !== undefined);
+  const encode = (value: unknown): string => encodeURIComponent(String(value)).replaceAll("%2F", "/");
+  return given.map(([name, value], position) => `${position === 0 ? "?" : "&"}${name}=${encode(value)}`).join("");
+}
+
+/** Both reject with an ApiError. */
+export const get = <T>(route: string, parameters: Parameters = {}): Promise<T> =>
+  request(route + queryString(parameters), 15_000);
+export const post = <T>(route: string, body: Parameters = {}): Promise<T> => request(route, 60_000, JSON.stringify(body));
+
+export interface Polled<T> {
+  /** The newest answer. It stays while the server is unavailable, and goes when the server refuses the request. */
+  data?: T;
+  error?: ApiError;
+  reload: () => void;
+}
+
+/** Reads a route now, after each change of login, and `intervalMs` after each answer while the tab is visible. */
+export function usePoll<T>(route: string, parameters: Parameters, intervalMs: number | ((data: T) => number)): Polled<T> {
+  const target = route + queryString(parameters);
+  const [state, setState] = useState<{ target: string; data?: T; error?: ApiError }>({ target });
+  const [round, setRound] = useState(0);
+  const reload = useCallback(() => setRound((count) => count + 1), []);
+  const interval = useRef(intervalMs);
+  interval.current = intervalMs;
+  useEffect(() => {
+    let isCurrent = true;
+    let timer = 0;
+    const poll = async (): Promise<void> => {
+      let pauseMs = typeof interval.current === "number" ? interval.current : 2000;
+      try {
+        const data = await get<T>(target);
+        if (typeof interval.current !== "number") pauseMs = interval.current(data);
+        if (isCurrent) setState({ target, data });
+      } catch (thrown) {
+        const error = asApiError(thrown);
+        const passes = error.status === 0 || error.status === 429 || error.status >= 500;
+        if (isCurrent) setState((old) => ({ target, error, data: passes && old.target === target ? old.data : undefined }));
+      }
+      if (isCurrent && pauseMs !== Infinity) timer = setTimeout(() => document.hidden || poll(), pauseMs);
+    };
+    const resume = (): void => void (document.hidden || reload());
+    void poll();
+    addEventListener(LOGIN_CHANGED, reload);
+    document.addEventListener("visibilitychange", resume);
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+      removeEventListener(LOGIN_CHANGED, reload);
+      document.removeEventListener("visibilitychange", resume);
+    };
+  }, [target, round]);
+  return state.target === target ? { data: state.data, error: state.error, reload } : { reload };
+}

@@ -1,0 +1,101 @@
+// Who is logged in, and the dialog that changes it.
+
+import { type ComponentChildren, createContext, type JSX } from "preact";
+import { useContext, useRef, useState } from "preact/hooks";
+import { type ApiError, post, setToken, usePoll } from "./api";
+import { Dialog } from "./widgets";
+
+export interface Login {
+  user: string | null;
+  scheme: string;
+  super: boolean;
+  may_read: boolean;
+  schemes: string[];
+}
+
+interface LoginState {
+  /** Undefined until the server has answered. */
+  login?: Login;
+  error?: ApiError;
+  /** Runs `then` at once if there is a login, and otherwise after the user has logged in. */
+  withLogin: (then: () => void) => void;
+}
+
+const Context = createContext<LoginState>({ withLogin: () => undefined });
+export const useLogin = (): LoginState => useContext(Context);
+
+const SCHEME_NAMES: Record<string, string> = { digest: "Digest", sasl: "SASL", x509: "Client certificate" };
+
+function LoginDialog(props: { schemes: string[]; onDone: () => void; onClose: () => void }): JSX.Element {
+  const [scheme, setScheme] = useState(props.schemes[0]);
+  const user = useRef<HTMLInputElement>(null);
+  const password = useRef<HTMLInputElement>(null);
+  const submit = async (): Promise<void> => {
+    const answer = await post<{ token: string }>("login", { scheme, user: user.current?.value, password: password.current?.value });
+    setToken(answer.token);
+    props.onDone();
+  };
+  return (
+    <Dialog title="Log in" action="Log in" disabled={!scheme} onSubmit={submit} onClose={props.onClose}>
+      <p class="muted">
+        {scheme ? "The console acts as this ZooKeeper identity, and ACLs apply to it." : "This server has no login scheme that works over HTTP."}
+      </p>
+      {props.schemes.length > 1 && (
+        <label class="field">
+          Scheme
+          <select value={scheme} onChange={(event) => setScheme(event.currentTarget.value)}>
+            {props.schemes.map((each) => (
+              <option value={each}>{SCHEME_NAMES[each]}</option>
+            ))}
+          </select>
+        </label>
+      )}
+      {scheme && scheme !== "x509" && (
+        <>
+          <label class="field">
+            User
+            <input ref={user} required autocomplete="username" autocapitalize="off" />
+          </label>
+          <label class="field">
+            Password
+            <input ref={password} type="password" autocomplete="current-password" />
+          </label>
+        </>
+      )}
+    </Dialog>
+  );
+}
+
+export function LoginProvider({ children }: { children: ComponentChildren }): JSX.Element {
+  const { data: login, error } = usePoll<Login>("login", {}, () => 60_000);
+  const [pending, setPending] = useState<{ then: () => void }>();
+  const withLogin = (then: () => void): void => (login?.user != null ? then() : setPending({ then }));
+  const done = (): void => {
+    setPending(undefined);
+    pending?.then();
+  };
+  return (
+    <Context.Provider value={{ login, error, withLogin }}>
+      {pending && <LoginDialog schemes={login?.schemes ?? []} onDone={done} onClose={() => setPending(undefined)} />}
+      {children}
+    </Context.Provider>
+  );
+}
+
+export function LoginButton(): JSX.Element | null {
+  const { login, withLogin } = useLogin();
+  if (!login) return null;
+  if (login.user === null) return <button onClick={() => withLogin(() => undefined)}>Log in</button>;
+  // The tab forgets its token even if the server cannot be told.
+  const forget = (): void => setToken(undefined);
+  return (
+    <span class="row">
+      <span class="badge accent user" title={`${login.scheme}:${login.user}`}>
+        {login.user}
+      </span>
+      <button class="quiet" onClick={() => post("logout").then(forget, forget)}>
+        Log out
+      </button>
+    </span>
+  );
+}

@@ -1,0 +1,34 @@
+#pragma once
+
+// Which ZooKeeper identities can log in to the console, and which of them enforced authentication accepts.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/config/config.hpp"
+#include "server/console/caller.hpp"
+
+namespace quorate::server {
+
+// Those of digest, sasl and x509 that this server can check over HTTP.
+[[nodiscard]] std::vector<std::string_view> login_schemes(const Config& config);
+
+// The identity that `secret` ("user:password") or the subject of a verified certificate stands for; nullopt: none.
+// Every digest secret stands for one, so a digest identity other than the super user's still needs find_in_acls().
+[[nodiscard]] std::optional<replica::VerifiedIdentity> claimed_identity(const Config& config, std::string_view scheme,
+                                                                        std::string_view secret,
+                                                                        const std::string& subject);
+
+// Looks for an ACL that names `identity`, from the id `next` on and until the clock passes `until`. nullopt: call
+// again.
+[[nodiscard]] std::optional<bool> find_in_acls(const tree::AclTable& acls, const tree::Identity& identity,
+                                               std::uint32_t& next, MonoTime until);
+
+// Whether the caller may read at all. The console must not be a way around enforce.auth.schemes, or around a client
+// port that admits only clients with certificates.
+[[nodiscard]] bool passes_enforcement(const Config& config, const Caller& caller);
+
+}  // namespace quorate::server
