@@ -135,6 +135,32 @@ Result<void> Core::change_members(std::vector<Member> target, bool is_forced) {
   return {};
 }
 
+Result<void> Core::change_members_at_once(std::vector<Member> target) {
+  auto* leader = std::get_if<Leader>(&role_);
+  if (leader == nullptr) {
+    return failure(ErrorCode::refused, "this server is not the leader");
+  }
+  Result<void> allowed = may_change(*leader);
+  allowed = allowed ? check_target(configurations_.effective(), target) : allowed;
+  if (!allowed) {
+    return allowed;
+  }
+  const auto is_current_voter = [this](const Member& member) {
+    const Progress* peer = find_peer(member.id);
+    return member.role == MemberRole::voter &&
+           (member.id == config_.self || (peer != nullptr && answers(*peer) && peer->match() >= commit_));
+  };
+  const auto voters = std::ranges::count(target, MemberRole::voter, &Member::role);
+  if (std::ranges::count_if(target, is_current_voter) <= voters / 2) {
+    return failure(ErrorCode::refused, "waiting for " + std::to_string(voters / 2 + 1) + " of the " +
+                                           std::to_string(voters) + " voters to have the data");
+  }
+  std::ranges::sort(target, {}, &Member::id);
+  leader->change = MemberChange{.target = std::move(target), .joining = {}, .is_switching = false, .is_forced = true};
+  drive_change(*leader);
+  return {};
+}
+
 // One step further, whenever something moved that a change may wait for.
 void Core::drive_change(Leader& leader) {
   if (!leader.change || configurations_.effective_id().index > commit_) {

@@ -57,9 +57,13 @@ struct Configuration {
 [[nodiscard]] inline bool is_joint(const Configuration& configuration) {
   return !configuration.outgoing.empty();
 }
-// A learner that has never run.
+// The low half of the incarnation, with a high half of 0, of a voter that was added before it had ever run. It counts
+// in the size of a majority, but no server can vote or acknowledge as it until an entry names a real incarnation.
+inline constexpr std::uint64_t vacant_incarnation_low = UINT64_MAX;
+// A member that has never run. The first data directory with its id takes its place.
 [[nodiscard]] inline bool is_awaited(const Member& member) {
-  return member.role == MemberRole::learner && member.incarnation_high == 0 && member.incarnation_low == 0;
+  return member.incarnation_high == 0 && (member.incarnation_low == vacant_incarnation_low ||
+                                          (member.role == MemberRole::learner && member.incarnation_low == 0));
 }
 [[nodiscard]] const Member* find_member(const Configuration& configuration, NodeId id);
 // A voter of the new set, or of the outgoing one.

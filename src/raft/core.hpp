@@ -68,6 +68,9 @@ class Core {
   // in Output::change. Refused; `is_forced`: also when fewer than a quorum of `target` are healthy and
   // caught up.
   Result<void> change_members(std::vector<Member> target, bool is_forced = false);
+  // The same, but new voters need not catch up, or exist yet. Refused unless a majority of the voters of `target`
+  // answers and has every committed entry.
+  Result<void> change_members_at_once(std::vector<Member> target);
   // Whether it is the time for one: this server leads, and nothing else is under way.
   [[nodiscard]] bool takes_changes() const;
 

@@ -53,7 +53,7 @@ void Replica::State::apply_entry(const raft::Entry& entry) {
   }
   if (!leads && known_leader == core.self() && entry.term == known_term) {
     leads = true;
-    serving = true;
+    serving = !is_forming;
     expiry_restart_due = true;  // a new leader gives every session its full timeout.
   }
 }
@@ -84,6 +84,7 @@ void Replica::State::apply_configuration(const raft::Entry& entry) {
   configuration_entry = raft::LogId{.term = entry.term, .index = entry.index};
   streams.keep_members(configuration);
   note_departures(former);
+  note_voters();
   follow_members(former);
 }
 

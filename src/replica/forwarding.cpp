@@ -195,7 +195,7 @@ Result<void> Replica::State::on(NodeId from, wire::StreamWrites&& writes) {
   if (const Result<void> sound = check_writes(from, writes); !sound) {
     return sound;
   }
-  if (!is_of_member(core.configuration(), writes.stream)) {
+  if (is_forming || !is_of_member(core.configuration(), writes.stream)) {
     return {};
   }
   const auto goes_on_here = [this](const Blob& command) { return goes_on(command.view()); };

@@ -39,6 +39,7 @@ tree::Tree Replica::install(const raft::SnapshotId& id, const wire::SnapshotHead
   state.cluster_low = header.cluster_low;
   state.configuration = header.configuration;
   state.forget_returned();
+  state.note_voters();
   state.configuration_entry = header.configuration_entry;
   state.feature_level = header.feature_level;
   state.pending_change = header.pending_change;

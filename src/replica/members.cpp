@@ -140,6 +140,17 @@ void Replica::State::forget_returned() {
   std::erase_if(departed, [&shown](const auto& each) { return has_line(shown, raw(each.first)); });
 }
 
+void Replica::State::note_voters() {
+  const auto is_other_voter = [this](const raft::Member& member) {
+    return member.id != core.self() && member.role == raft::MemberRole::voter;
+  };
+  if (is_forming && std::ranges::any_of(configuration.members, is_other_voter)) {
+    is_forming = false;
+    serving = serving || leads;
+    expiry_restart_due = true;  // No client could be heard until now.
+  }
+}
+
 void Replica::State::follow_members(const raft::Configuration& former) {
   if (!raft::is_joint(configuration)) {
     publish_members();
@@ -335,6 +346,10 @@ std::vector<wire::ServerLine> Replica::wanted_members() const {
     std::ranges::copy_if(parse_servers(state_->pending_change->servers), std::back_inserter(wanted), is_missing);
   }
   return wanted;
+}
+
+bool Replica::is_forming() const {
+  return state_->is_forming;
 }
 
 void Replica::allow_single_voter(bool is_allowed) {

@@ -41,6 +41,12 @@ Result<void> Replica::State::on(NodeId from, raft::Message&& message) {
       }
     }
   }
+  // A follower begins to serve when its first read index is confirmed.
+  if (const auto* read = std::get_if<raft::ReadRequest>(&message); read != nullptr && is_forming) {
+    const raft::ReadReply refusal{.term = core.term(), .attempt = read->attempt, .index = {}, .is_refused = true};
+    outbox.push_back(wire::PeerEnvelope{.to = from, .message = raft::Message(refusal)});
+    return {};
+  }
   if (disk_space != DiskSpace::enough && !has_room_for(message)) {
     return {};  // The leader asks again.
   }
@@ -286,6 +292,10 @@ void Replica::read_index(std::uint64_t id, MonoTime now, bool by_lease) {
 
 Result<void> Replica::change_members(std::vector<raft::Member> target) {
   return state_->core.change_members(std::move(target));
+}
+
+Result<void> Replica::change_members_at_once(std::vector<raft::Member> target) {
+  return state_->core.change_members_at_once(std::move(target));
 }
 
 Result<void> Replica::transfer_leadership(NodeId target) {

@@ -76,6 +76,7 @@ Replica::State::State(ReplicaConfig the_config, Restored restored, Prng the_prng
       core(config.raft, std::move(restored.log), encode_noop(config.term_start), the_prng),
       own(config.stream),
       applied(core.log().start()),
+      is_forming(restored.is_forming),
       clock_base(std::max(tree.last_time(), core.newest_time())),
       log_time(clock_base),
       expiry(config.tick_ms),
@@ -347,10 +348,12 @@ void Replica::tick(MonoTime now, WallTime wall) {
   }
   if (state.leads) {
     state.allow_for_pauses();
-    if (!state.expiry_waits) {
-      state.propose_expired();
+    if (!state.is_forming) {
+      if (!state.expiry_waits) {
+        state.propose_expired();
+      }
+      state.propose_cleaning();
     }
-    state.propose_cleaning();
     state.propose_level();
     state.drive_change();
     state.tell_who_lags();

@@ -69,6 +69,7 @@ struct Restored {
   std::uint64_t cluster_high = 0;
   std::uint64_t cluster_low = 0;
   std::optional<wire::PendingChange> pending_change = {};
+  bool is_forming = false;  // See Replica::is_forming().
 };
 
 // Figures that admin shows (operations 2.4, 2.9).
@@ -171,7 +172,12 @@ class Replica {
 
   // See raft::Core: the end of a change comes in Output::change.
   Result<void> change_members(std::vector<raft::Member> target);
+  Result<void> change_members_at_once(std::vector<raft::Member> target);
   Result<void> transfer_leadership(NodeId target);
+  // This server is the only voter of a cluster that must have more before it serves (docs/internals/import.md). Until
+  // it applies a configuration with another voter, it takes no client's write, lets no peer begin to serve, and expires
+  // no session or container.
+  [[nodiscard]] bool is_forming() const;
   // A server that is no member speaks to this one, with this data directory: a reconfig that names it admits that one
   // . May be called at any time, and again.
   void set_candidate(NodeId server, raft::Incarnation incarnation);

@@ -128,6 +128,7 @@ struct Replica::State {
   void execute_refuse_change(const wire::Command& command, const raft::Entry& entry);
   void note_departures(const raft::Configuration& former);
   void forget_returned();
+  void note_voters();
   void follow_members(const raft::Configuration& former);
   void publish_members();
   void end_change(tree::Status status, ByteView text, const tree::Stat& stat);
@@ -236,6 +237,7 @@ struct Replica::State {
 
   raft::LogId applied{};
   Ring<RememberedDigest> digests;
+  bool is_forming = false;
   bool serving = false;
   bool barrier_is_asked = false;  // The one that this server's service waits for.
   MonoTime barrier_not_before{};

@@ -89,7 +89,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                                 .inbox = inbox_},
              descriptors_max, net::monotonic_now()),
       figures_(data.figures) {
-  voters_needed_ = data.voters_needed;
+  was_forming_ = replica_.is_forming();
   if (secure.context) {
     tls_ = std::make_unique<TlsAcceptor>(config_, std::move(secure), limits_, [this](NewClient&& client) {
       inbox_.post([this, client = std::move(client)]() mutable {
@@ -456,24 +456,12 @@ bool Loop::is_better_elsewhere() {
          elapsed_us(*others_wrote_, now_) < news_us;
 }
 
-// A cluster that starts from an import grows from one voter. One that has removed a member is past that stage.
-bool Loop::lacks_voters() {
-  if (voters_needed_ > 0) {
-    const raft::Core& core = replica_.core();
-    const raft::Configuration& committed = core.configuration_at(core.commit_index()).configuration;
-    const auto voters = std::ranges::count(committed.members, raft::MemberRole::voter, &raft::Member::role);
-    const bool is_enough = committed.outgoing.empty() && std::cmp_greater_equal(voters, voters_needed_);
-    voters_needed_ = is_enough || !committed.removed.empty() ? 0 : voters_needed_;
-  }
-  return voters_needed_ > 0;
-}
-
 // Tells the fronts how long they may keep their clients, and what to log if they disconnect some.
 void Loop::publish_contact() {
   MonoTime while_flushing{};
   const bool is_moving_clients = is_better_elsewhere();
   degradation_.set_moving_clients(is_moving_clients);
-  if (!is_moving_clients && !lacks_voters()) {
+  if (!is_moving_clients && !replica_.is_forming()) {
     contact_ = replica_.leader_contact();
     while_flushing = replica_.contact_while_flushing();
   }

@@ -80,7 +80,6 @@ class Loop {
   void look_after_snapshot();
   [[nodiscard]] Index release_before() const;
   void pass_on_touches();
-  [[nodiscard]] bool lacks_voters();
   void publish_contact();
   void keep_time();
   void tick();
@@ -147,7 +146,7 @@ class Loop {
   bool stirred_ = false;                  // The last wait was ended by something other than a peer's link.
   bool barriers_passed_ = false;          // The front has not heard of it yet.
   bool has_served_ = false;               // Since this start.
-  std::size_t voters_needed_ = 0;         // OpenedData::voters_needed, until the cluster has them.
+  bool was_forming_ = false;              // At this start.
   MonoTime contact_{};                    // With a leader, as the clients are to know it.
   MonoTime has_room_{};                   // When the log had room for clients' writes last.
   MonoTime others_began_{};               // Since then, when writes of others were seen first, without a long pause,

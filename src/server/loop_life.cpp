@@ -10,6 +10,7 @@
 #include "server/loop.hpp"
 #include "server/process/logging.hpp"
 #include "server/startup/divergence_mark.hpp"
+#include "server/startup/import.hpp"
 
 namespace quorate::server {
 
@@ -164,6 +165,9 @@ void Loop::forget_mail() {
 // A member of a cluster takes turns until it has caught up: clients are told to go elsewhere meanwhile.
 void Loop::announce_service() {
   has_served_ = true;
+  if (was_forming_) {
+    threads_->housekeeper.post([this] { end_forming(*directory_); });
+  }
   const std::uint64_t took_us = microseconds_since(began_);
   figures_.log_us = figures_.log_us.value_or(0) + took_us;
   figures_.whole_us = figures_.whole_us.value_or(0) + took_us;

@@ -138,7 +138,7 @@ std::optional<Joiners::Step> Joiners::promote(const raft::Configuration& current
       next = next == NodeId{} && member.id > promoted_ ? member.id : next;
     }
   }
-  if (first == NodeId{}) {
+  if (first == NodeId{} || is_forming_) {
     return std::nullopt;
   }
   promoted_before_ = std::exchange(promoted_, next == NodeId{} ? first : next);
@@ -175,6 +175,25 @@ std::optional<Joiners::Step> Joiners::follow_files(const raft::Configuration& cu
     member.address = address_of(member);
   }
   return raft::is_joint(current) || step.target == current.members ? std::nullopt : std::optional(std::move(step));
+}
+
+std::vector<raft::Member> Joiners::with_listed_voters(const raft::Configuration& current) const {
+  std::vector<raft::Member> members = current.members;
+  for (const wire::ServerLine& line : listed_) {
+    if (line.observer) {
+      continue;
+    }
+    const auto member = std::ranges::find(members, node_id(line.id), &raft::Member::id);
+    if (member == members.end()) {
+      members.push_back({.id = node_id(line.id),
+                         .incarnation_low = raft::vacant_incarnation_low,
+                         .address = wire::canonical_value(line)});
+    } else if (member->role == raft::MemberRole::learner) {
+      member->role = raft::MemberRole::voter;
+      member->address = wire::canonical_value(line);
+    }
+  }
+  return members;
 }
 
 // It was added before it ran.

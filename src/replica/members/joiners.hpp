@@ -56,6 +56,11 @@ class Joiners {
   // Where clients move no members (reconfigEnabled, reconfigMovesServers) the files say where everybody is: what it
   // takes for /zookeeper/config to say so too.
   [[nodiscard]] std::optional<Step> follow_files(const raft::Configuration& current) const;
+  // For a cluster that is forming (Replica::is_forming()): the members with every listed participant as a voter. Those
+  // that have not joined are awaited.
+  [[nodiscard]] std::vector<raft::Member> with_listed_voters(const raft::Configuration& current) const;
+  // While it is forming, next() promotes nobody: two voters of five would be a majority.
+  void set_forming(bool is_forming) { is_forming_ = is_forming; }
   // The core did not take the last step: another one is next, so that who cannot be admitted holds up nobody.
   void put_off();
   // Another server leads: what was seen of links counts no more when this one leads again.
@@ -91,6 +96,7 @@ class Joiners {
   std::map<NodeId, Joiner> joiners_;
   std::map<NodeId, std::string> departed_;  // Listed nowhere if a client had admitted them (reconfig).
   std::set<NodeId> refused_;
+  bool is_forming_ = false;
   bool was_promotion_ = false;      // The last step that was told.
   bool is_promotion_next_ = false;  // Before the joiners.
   NodeId last_{};                   // Whose step was told last.

@@ -39,7 +39,8 @@ Restored restore(const Machine& machine) {
     return Restored{.log = std::move(log),
                     .tree = tree::Tree(1000 + machine.options.start),
                     .streams = {},
-                    .feature_level = machine.options.feature_level};
+                    .feature_level = machine.options.feature_level,
+                    .is_forming = machine.options.is_forming};
   }
   const wire::SnapshotHeader& header = machine.snapshot->header;
   tree::Tree tree = load(*machine.snapshot);

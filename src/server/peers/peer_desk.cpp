@@ -50,15 +50,20 @@ std::uint32_t required_level(const replica::Replica& replica) {
   return std::max(replica.feature_level(), has_extended ? wire::extended_ids_level : 0);
 }
 
-// Changes the members, unless one of the present ones might be unable to read the new ids.
-Result<void> change_if_readable(replica::Replica& replica, std::vector<raft::Member> target) {
+// Refuses ids that one of the present members might be unable to read.
+Result<void> check_readable(const replica::Replica& replica, const std::vector<raft::Member>& target) {
   if (required_level(replica) < wire::extended_ids_level &&
       std::ranges::any_of(target, is_extended, &raft::Member::id)) {
     return failure(
         ErrorCode::refused,
         "a server id of 0 or above 254 needs feature level 2; upgrade every member and start those that are down");
   }
-  return replica.change_members(std::move(target));
+  return {};
+}
+
+Result<void> change_if_readable(replica::Replica& replica, std::vector<raft::Member> target) {
+  const Result<void> readable = check_readable(replica, target);
+  return readable ? replica.change_members(std::move(target)) : readable;
 }
 
 }  // namespace
@@ -383,9 +388,23 @@ void PeerDesk::manage_members(MonoTime now) {
     led_since_ = now;
   }
   port_.set_wanted(wanted_anew());
+  joiners_.set_forming(replica_.is_forming());
+  if (replica_.is_forming() && core.takes_changes()) {
+    add_listed_voters();
+  }
   if (term && (config_.reconfig_enabled || !retire_unlisted(now))) {
     admit(now);
   }
+}
+
+// All in one change, so that every quorum from then on is a majority of the listed voters.
+void PeerDesk::add_listed_voters() {
+  std::vector<raft::Member> target = joiners_.with_listed_voters(replica_.core().configuration());
+  Result<void> begun = check_readable(replica_, target);
+  begun = begun ? replica_.change_members_at_once(std::move(target)) : begun;
+  say(begun ? "import: a majority of the voters has the data"
+            : "import: not serving clients yet: " + begun.error().message,
+      false);
 }
 
 // The release before version 2 of the peer protocol would refuse a reconfig to one voter that the others accept.

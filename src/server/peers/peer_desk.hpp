@@ -78,6 +78,7 @@ class PeerDesk {
   void take_founding(MonoTime now);
   void answer_founding(MonoTime now);
   void manage_members(MonoTime now);
+  void add_listed_voters();
   void admit(MonoTime now);
   bool retire_unlisted(MonoTime now);
   [[nodiscard]] std::map<NodeId, std::string> may_return() const;

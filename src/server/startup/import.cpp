@@ -11,17 +11,20 @@
 #include "migrate/conversion.hpp"
 #include "migrate/source.hpp"
 #include "net/clock.hpp"
+#include "server/process/logging.hpp"
 #include "server/process/process_facts.hpp"
 #include "server/process/true_random.hpp"
 #include "server/startup/import_report.hpp"
 #include "storage/posix_disk.hpp"
 #include "storage/snapshots.hpp"
+#include "storage/whole_file.hpp"
 
 namespace quorate::server {
 
 namespace {
 
 constexpr const char* staging_name = "/import-staging";
+constexpr const char* forming_name = "import-forming";
 // The imported state is that after entry 1 of term 1.
 constexpr raft::LogId imported_point{.term = Term{1}, .index = Index{1}};
 constexpr const char* imported_snapshot = "/snapshots/00000000000000000001.snapshot";
@@ -90,7 +93,8 @@ Result<void> set_quorate_data_aside(const Config& config, storage::Disk& disk, c
        disk.exists(paths.data + aside).value_or(false) || disk.exists(paths.log + aside).value_or(false); ++number) {
     aside = fmt::format("/replaced-{}", number);
   }
-  for (const std::string name : {"identity", "log", "snapshots", "founding", "diverged", migrate::record_name}) {
+  for (const std::string name :
+       {"identity", "log", "snapshots", "founding", "diverged", forming_name, migrate::record_name}) {
     if (Result<void> moved = move_if_present(disk, name == "log" ? paths.log : paths.data, aside, name); !moved) {
       return moved;
     }
@@ -346,11 +350,35 @@ Result<void> conclude_import(storage::DataDirectory& directory, const migrate::I
   const std::string& data = directory.paths().data;
   Result<void> done;
   if (record.is_origin()) {
-    done = directory.join_cluster(record.copy.cluster.high, record.copy.cluster.low);
+    if (record.copy.voters.size() > 1) {
+      const auto marked = storage::write_whole_file(disk, data, forming_name, "");
+      done = marked ? done : std::unexpected(marked.error());
+    }
+    done = done ? directory.join_cluster(record.copy.cluster.high, record.copy.cluster.low) : done;
     done = done ? disk.rename(data + staging_name + imported_snapshot, data + imported_snapshot) : done;
     done = done ? disk.sync_directory(directory.snapshot_directory()) : done;
   }
   return done ? remove_staging(disk, data) : done;
+}
+
+bool goes_on_forming(const Config& config, const storage::DataDirectory& directory, bool is_sole_voter) {
+  if (!directory.disk().exists(directory.paths().data + "/" + forming_name).value_or(true)) {
+    return false;
+  }
+  if (is_sole_voter && voter_ids(config).size() > 1) {
+    return true;
+  }
+  end_forming(directory);
+  return false;
+}
+
+void end_forming(const storage::DataDirectory& directory) {
+  const std::string path = directory.paths().data + "/" + forming_name;
+  Result<void> done = directory.disk().remove(path);
+  done = done ? directory.disk().sync_directory(directory.paths().data) : done;
+  if (!done) {
+    log_warning(fmt::format("cannot remove {}: {}", path, done.error().message));
+  }
 }
 
 }  // namespace quorate::server

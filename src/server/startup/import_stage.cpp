@@ -1,6 +1,5 @@
 #include "server/startup/import_stage.hpp"
 
-#include <algorithm>
 #include <fmt/format.h>
 #include <ranges>
 #include <string>
@@ -144,17 +143,6 @@ Started<void> finish_import(const Config& config, storage::Disk& disk, std::vect
 bool is_import_origin(const storage::DataDirectory& directory) {
   const std::optional<migrate::ImportRecord> record = import_record_of(directory);
   return record && record->is_origin() && record->incarnation.high == directory.identity().incarnation_high;
-}
-
-std::size_t voters_needed(const Config& config, const storage::DataDirectory& directory) {
-  const std::optional<migrate::ImportRecord> record = import_record_of(directory);
-  const std::optional<migrate::Copy> origin = record ? record->origin() : std::nullopt;
-  const paxos::ClusterId own{.high = directory.identity().cluster_high, .low = directory.identity().cluster_low};
-  if (!origin || origin->cluster != own) {
-    return 0;
-  }
-  const auto listed = std::ranges::count(config.cluster.servers, false, &wire::ServerLine::observer);
-  return std::min(origin->voters.size(), static_cast<std::size_t>(listed)) / 2 + 1;
 }
 
 }  // namespace quorate::server

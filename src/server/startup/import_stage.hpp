@@ -2,7 +2,6 @@
 
 // The stage of a start that finishes an import of ZooKeeper's data (docs/internals/import.md).
 
-#include <cstddef>
 #include <vector>
 
 #include "net/listener.hpp"
@@ -23,9 +22,5 @@ Started<void> finish_import(const Config& config, storage::Disk& disk, std::vect
 
 // Whether the directory's cluster started from this very directory's import, which is in no log.
 [[nodiscard]] bool is_import_origin(const storage::DataDirectory& directory);
-
-// How many voters a cluster that started from an import needs before it serves clients: a majority of ZooKeeper's, so
-// that no write is acknowledged by fewer servers than before. 0 without an import.
-[[nodiscard]] std::size_t voters_needed(const Config& config, const storage::DataDirectory& directory);
 
 }  // namespace quorate::server

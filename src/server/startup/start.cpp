@@ -355,14 +355,13 @@ Started<OpenedData> read_back(const Config& config, std::unique_ptr<storage::Dat
   const StartFigures figures = figures_of(*recovery, start, snapshot_read);
   KnownSnapshots snapshots = known_snapshots(*directory, *recovery);
   replica::Restored restored = assemble(*directory, *cluster, *recovery, std::move(tree));
-  const std::size_t needed = voters_needed(config, *directory);
+  restored.is_forming = goes_on_forming(config, *directory, voters.is_self_alone());
   return OpenedData{.directory = std::move(directory),
                     .wal = std::move(*wal),
                     .restored = std::move(restored),
                     .cluster = std::move(*cluster),
                     .snapshots = std::move(snapshots),
-                    .figures = figures,
-                    .voters_needed = needed};
+                    .figures = figures};
 }
 
 // What to do about damage where there are others: they may have everything, and fill this server anew. A

@@ -50,8 +50,7 @@ struct OpenedData {
   replica::Restored restored;
   paxos::Cluster cluster;  // That this server belongs to.
   KnownSnapshots snapshots;
-  StartFigures figures;           // Until the log was read.
-  std::size_t voters_needed = 0;  // Before clients are served; see import_stage.hpp.
+  StartFigures figures;  // Until the log was read.
 };
 
 // How open_data() would fail, as far as the directories tell. Takes no lock and changes nothing. `reads_log`: snapshot

@@ -1,0 +1,111 @@
+// A cluster that starts from one server's imported data (docs/internals/import.md).
+
+#include <gtest/gtest.h>
+#include <string>
+#include <vector>
+
+#include "replica/members/joiners.hpp"
+#include "replica/testing/cluster.hpp"
+
+namespace quorate::replica::testing {
+namespace {
+
+// Five listed voters. Server 1 is the only voter so far, and has a session of 4 s whose client is away.
+class FormingCluster : public ::testing::Test {
+ protected:
+  FormingCluster() : cluster_(5, options()) {
+    for (unsigned id = 1; id <= 5; ++id) {
+      listed_.push_back({.id = id, .addresses = {{"s" + std::to_string(id), 2888, 3888}}});
+      if (id > 1) {
+        cluster_.kill(id);
+      }
+    }
+    cluster_.settle();
+    (void)Client::with_session(cluster_.server(1), 4000);
+    cluster_.kill(1);
+    cluster_.machine(1).options.is_forming = true;
+    cluster_.restart(1);
+  }
+
+  static ServerOptions options() {
+    ServerOptions made;
+    made.members = {raft::Member{.id = NodeId{1}, .incarnation_high = Server::incarnation}};
+    return made;
+  }
+  Replica& origin() { return cluster_.replica(1); }
+
+  // Starts the server, and takes the step that the leader takes when it asks to join.
+  void join(unsigned id) {
+    cluster_.run_until([this] { return origin().core().takes_changes(); });
+    Joiners joiners(listed_, 1000);
+    joiners.set_forming(origin().is_forming());
+    const auto next_step = [&] {
+      return joiners.next(origin().core().configuration(), [](NodeId) { return true; }, MonoTime{});
+    };
+    ASSERT_FALSE(next_step()) << "no learner is promoted by itself";
+    joiners.asked({.id = NodeId{id}, .incarnation = {.high = Server::incarnation}}, false, MonoTime{});
+    ASSERT_TRUE(origin().change_members(next_step().value_or(Joiners::Step{}).target));
+    cluster_.restart(id);
+    cluster_.run_ms(500);
+  }
+  Result<void> add_voters() {
+    return origin().change_members_at_once(Joiners(listed_, 1000).with_listed_voters(origin().core().configuration()));
+  }
+
+  std::vector<wire::ServerLine> listed_;
+  Cluster cluster_;
+};
+
+TEST_F(FormingCluster, serves_nobody_and_expires_no_session_without_a_majority) {
+  join(2);
+  cluster_.run_ms(8000);
+  EXPECT_FALSE(add_voters());
+  EXPECT_EQ(cluster_.replica(2).applied(), origin().applied());
+  EXPECT_FALSE(origin().is_serving());
+  EXPECT_FALSE(cluster_.replica(2).is_serving());
+  join(3);
+  ASSERT_TRUE(add_voters());
+  cluster_.settle();
+  cluster_.run_ms(3000);
+  EXPECT_EQ(origin().tree().sessions().size(), 1U) << "its full timeout begins when clients are served";
+  cluster_.run_until([this] { return origin().tree().sessions().size() == 0; });
+}
+
+TEST_F(FormingCluster, takes_no_forwarded_write) {
+  join(2);
+  const wire::StreamId stream{
+      .server = NodeId{2}, .incarnation = Server::incarnation, .start = cluster_.machine(2).options.start};
+  std::string bytes;
+  wire::encode_command(
+      bytes, {.kind = wire::CommandKind::abandoned, .stream = stream, .number = 1, .credentials = {}, .request = {}});
+  const Index last = origin().core().log().last().index;
+  ASSERT_TRUE(cluster_.forge(
+      2, 1,
+      wire::StreamWrites{
+          .term = origin().core().term(), .stream = stream, .first = 1, .commands = {Blob::copy(bytes)}}));
+  cluster_.run_ms(100);
+  EXPECT_EQ(origin().core().log().last().index, last);
+}
+
+TEST_F(FormingCluster, commits_only_with_a_majority_of_the_listed_voters) {
+  join(2);
+  join(3);
+  ASSERT_TRUE(add_voters());
+  cluster_.settle();
+  Client client = Client::with_session(cluster_.server(1), 30000);
+  cluster_.cut(3);
+  client.send(request_frame(1, wire::Opcode::create, create_body("/a")));
+  cluster_.run_ms(300);
+  EXPECT_FALSE(origin().tree().find("/a")) << "two of five servers have it";
+  cluster_.heal();
+  cluster_.run_until([this] { return origin().tree().find("/a").has_value(); });
+  join(4);
+  join(5);
+  cluster_.kill(1);
+  cluster_.kill(2);
+  cluster_.settle();
+  EXPECT_EQ(Client::with_session(cluster_.server(5)).call(wire::Opcode::create, create_body("/b")).error, 0);
+}
+
+}  // namespace
+}  // namespace quorate::replica::testing
