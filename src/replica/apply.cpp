@@ -68,7 +68,7 @@ void Replica::State::remember_digest() {
 void Replica::State::apply_term_start(const raft::Entry& entry) {
   const Result<wire::TermStart> start = wire::decode_term_start(entry.command.view());
   ensure(start.has_value(), "a no-op in the log is of this program's making (R-121)");
-  feature_level = std::max(feature_level, start->feature_level);
+  levels.raise(start->feature_level);
   // The first entry of a cluster's life brings the secret that keys its paths' hashes; the store is still fresh then.
   if (entry.index == Index{1}) {
     replace_tree(tree::Tree(start->hash_secret));
@@ -201,7 +201,9 @@ void Replica::State::answer_reads(const wire::Command& command, const Origin* or
 
 // The operation's own status; what else it yields is in `result` or `results`.
 tree::Status Replica::State::execute_operation(const wire::Command& command) {
-  const tree::Status decoded = wire::decode_request(command.opcode, command.request, decode_scratch, request);
+  // Whatever this server's own setting is: the server that took the request has admitted it (K-602).
+  const tree::Status decoded =
+      wire::decode_request(command.opcode, command.request, decode_scratch, request, wire::Dialect::keeper);
   if (decoded != tree::Status::ok) {
     return decoded;
   }
@@ -301,7 +303,7 @@ void Replica::State::execute_expire_session(const wire::Command& command, const 
 void Replica::State::execute_raise_level(const wire::Command& command) {
   const Result<std::uint32_t> level = wire::decode_feature_level(command.request);
   ensure(level.has_value(), "a feature level in the log is one that this program knows (R-121)");
-  feature_level = std::max(feature_level, *level);
+  levels.raise(*level);
 }
 
 void Replica::State::end_session(SessionId session) {

@@ -19,7 +19,10 @@ std::size_t acl_growth(tree::AclView acl) {
   return bytes;
 }
 
-std::size_t growth(const tree::Create& create, const tree::Tree& /*tree*/) {
+std::size_t growth(const tree::Create& create, const tree::Tree& tree) {
+  if (create.if_absent && tree.find(create.path)) {
+    return 0;
+  }
   const std::size_t name = create.path.size() - (create.path.rfind('/') + 1);
   return znode_bytes + name + create.data.size() + acl_growth(create.acl);
 }
@@ -54,6 +57,7 @@ bool may_grow(wire::Opcode opcode) {
     case wire::Opcode::create2:
     case wire::Opcode::create_container:
     case wire::Opcode::create_ttl:
+    case wire::Opcode::create_if_not_exists:
     case wire::Opcode::set_data:
     case wire::Opcode::set_acl:
     case wire::Opcode::multi:
@@ -68,7 +72,8 @@ bool may_grow(wire::Opcode opcode) {
 std::size_t growth_of(const Submission& submission, const tree::Tree& tree, wire::DecodeScratch& scratch,
                       wire::Request& request) {
   if (submission.kind != wire::CommandKind::client_request || !may_grow(submission.opcode) ||
-      wire::decode_request(submission.opcode, submission.request, scratch, request) != tree::Status::ok) {
+      wire::decode_request(submission.opcode, submission.request, scratch, request, wire::Dialect::keeper) !=
+          tree::Status::ok) {
     return 0;
   }
   return std::visit([&tree](const auto& decoded) { return growth(decoded, tree); }, request);

@@ -41,7 +41,7 @@ tree::Tree Replica::install(const raft::SnapshotId& id, const wire::SnapshotHead
   state.forget_returned();
   state.note_voters();
   state.configuration_entry = header.configuration_entry;
-  state.feature_level = header.feature_level;
+  state.levels.raise(header.feature_level);
   state.pending_change = header.pending_change;
   state.change_caller.reset();
   state.change_leaving.clear();

@@ -125,14 +125,15 @@ void Replica::State::propose_cleaning() {
 // what every member can read may be written from then on. A server that is replaced by an older version at this
 // very moment refuses the entry and says so.
 void Replica::State::propose_level() {
-  const std::pair wanted(core.term(), common_level);
-  if (common_level <= feature_level || level_proposed == wanted || !has_room(command_overhead_bytes)) {
+  if (!has_room(command_overhead_bytes)) {
     return;
   }
-  level_proposed = wanted;
-  std::string level;
-  wire::encode_feature_level(level, common_level);
-  decide(wire::CommandKind::raise_level, level);
+  const std::optional<std::uint32_t> wanted = levels.take_proposal(core.term());
+  if (wanted) {
+    std::string level;
+    wire::encode_feature_level(level, *wanted);
+    decide(wire::CommandKind::raise_level, level);
+  }
 }
 
 }  // namespace quorate::replica

@@ -83,7 +83,7 @@ tree::Status Replica::State::judge_reconfig(const wire::Command& command, Reconf
   }
   // ZooKeeper takes any number, so nobody is refused for it who is refused anyway.
   // Servers of feature level 1 refuse extended ids, and every replica and every replay must decide alike.
-  const bool allows_extended = feature_level >= wire::extended_ids_level || wire::has_extended_ids(configuration);
+  const bool allows_extended = levels.in_force() >= wire::extended_ids_level || wire::has_extended_ids(configuration);
   if (!has_possible_ids(change.servers, allows_extended)) {
     return tree::Status::bad_arguments;
   }

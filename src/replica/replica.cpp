@@ -68,7 +68,7 @@ Replica::State::State(ReplicaConfig the_config, Restored restored, Prng the_prng
       cluster_low(restored.cluster_low),
       configuration(restored.log.configuration),
       configuration_entry(restored.log.configuration_entry),
-      feature_level(restored.feature_level),
+      levels(restored.feature_level),
       pending_change(std::move(restored.pending_change)),
       tree(std::move(restored.tree)),
       streams(std::move(restored.streams)),
@@ -102,6 +102,7 @@ void Replica::attach(std::uint32_t front, Mailbox& mailbox, tree::WatchTable& wa
   ensure(front == state_->fronts.size(), "fronts are attached in the order of their numbers");
   state_->fronts.push_back(Attached{.mailbox = &mailbox, .watches = &watches});
   state_->tree.attach(watches);
+  state_->levels.attach(mailbox);
 }
 
 bool Replica::State::has_room(std::size_t bytes) const {
@@ -167,7 +168,7 @@ bool Replica::submit(std::uint32_t front, const Submission& submission) {
                         .request = submission.request};
   std::vector<tree::Identity> with_schemes;
   command.credentials =
-      with_scheme_permits(submission, state_->config.acl_schemes, state_->feature_level, with_schemes);
+      with_scheme_permits(submission, state_->config.acl_schemes, state_->levels.in_force(), with_schemes);
   std::vector<tree::Identity> with_permit;
   if (submission.opcode == wire::Opcode::reconfig && state_->allows_single_voter) {
     with_permit.assign(command.credentials.begin(), command.credentials.end());
@@ -416,7 +417,7 @@ wire::SnapshotHeader Replica::snapshot_header() const {
                               .cluster_low = state.cluster_low,
                               .point = state.applied,
                               .zxid_base = state.zxid_base,
-                              .feature_level = state.feature_level,
+                              .feature_level = state.levels.in_force(),
                               .configuration = state.configuration,
                               .configuration_entry = state.configuration_entry,
                               .streams = state.streams.positions(),
@@ -470,10 +471,10 @@ bool Replica::is_serving() const {
   return state_->serving;
 }
 void Replica::set_common_level(std::uint32_t level) {
-  state_->common_level = level;
+  state_->levels.set_common(level);
 }
 std::uint32_t Replica::feature_level() const {
-  return state_->feature_level;
+  return state_->levels.in_force();
 }
 const std::map<NodeId, std::string>& Replica::departed() const {
   return state_->departed;

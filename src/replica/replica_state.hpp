@@ -22,6 +22,7 @@
 #include "replica/containers.hpp"
 #include "replica/ended_sessions.hpp"
 #include "replica/expiry.hpp"
+#include "replica/feature_levels.hpp"
 #include "replica/members/server_list.hpp"
 #include "replica/pump.hpp"
 #include "replica/replica.hpp"
@@ -180,7 +181,7 @@ struct Replica::State {
   // As of the applied index, with the entry that it came from: what a snapshot keeps.
   raft::Configuration configuration;
   raft::LogId configuration_entry;
-  std::uint32_t feature_level = 0;
+  FeatureLevels levels;
   std::optional<wire::PendingChange> pending_change;  // Part of the state.
   std::map<NodeId, std::string> departed;             // Replica::departed().
   tree::Tree tree;
@@ -270,10 +271,8 @@ struct Replica::State {
   bool just_allowed = false;        // The last tick left a pause out.
   Index committed_before{};         // As of the last tick.
   ContainerCleaner cleaner;
-  std::uint32_t common_level = 0;                   // See set_common_level();
-  std::pair<Term, std::uint32_t> level_proposed{};  // the last one that was proposed, and when.
-  std::vector<SessionId> expired;                   // Scratch.
-  std::vector<std::string> expendable;              // Scratch.
+  std::vector<SessionId> expired;       // Scratch.
+  std::vector<std::string> expendable;  // Scratch.
 
   std::uint64_t entries_since_snapshot = 0;
   std::uint64_t bytes_since_snapshot = 0;

@@ -125,8 +125,8 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                                                                  .worker = *threads_->catch_up,
                                                                  .inbox = inbox_});
   } else {
-    replica_.set_common_level(
-        wire::level_to_use(wire::known_feature_level(), false, config_.sasl_scheme || config_.x509_scheme));
+    replica_.set_common_level(wire::level_to_use(
+        wire::known_feature_level(), false, config_.sasl_scheme || config_.x509_scheme, config_.keeper_extensions));
   }
 }
 

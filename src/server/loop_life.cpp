@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "net/clock.hpp"
+#include "replica/front/keeper_tree.hpp"
 #include "server/config/loop_config.hpp"
 #include "server/loop.hpp"
 #include "server/process/logging.hpp"
@@ -173,6 +174,11 @@ void Loop::announce_service() {
   figures_.whole_us = figures_.whole_us.value_or(0) + took_us;
   changes_.begin(replica_.stats(), replica_.tree().quota_excess());
   log_info(fmt::format("serving after {} ms", took_us / 1000));
+  if (config_.keeper_extensions && replica_.tree().find(replica::keeper_path)) {
+    log_warning(
+        "keeperExtensions=true, but the tree has its own znode /keeper, so the extensions are not announced to "
+        "ClickHouse; delete that znode to announce them");
+  }
 }
 
 // A reconfig may have given this server another port for its clients (protocol 12). Where members may be moved, what

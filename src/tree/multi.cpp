@@ -20,6 +20,7 @@ void TreeState::begin_undo() {
   undone_data.clear();
   undo_digest = znode_digest;
   undo_data_size = data_size;
+  multi_removals = {};
 }
 
 void TreeState::commit() {

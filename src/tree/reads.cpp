@@ -18,8 +18,8 @@ namespace quorate::tree {
 namespace {
 
 // Names by bucket, those of one bucket by age; in linear time, for lists are read often.
-void visit_in_order(const ZnodeStore& znodes, const Extra& family,
-                    const std::function<void(std::string_view name)>& visit) {
+template <class Visit>
+void visit_in_order(const ZnodeStore& znodes, const Extra& family, const Visit& visit) {
   std::array<std::uint8_t, ordered_children_max> buckets{};
   std::array<std::uint8_t, ordered_buckets_max + 1> starts{};
   std::size_t filled = 0;
@@ -36,8 +36,30 @@ void visit_in_order(const ZnodeStore& znodes, const Extra& family,
     position += 1;
   }
   for (const SlotNumber child : std::span(ordered).first(filled)) {
-    visit(znodes.name(child));
+    if (!visit(child)) {
+      return;
+    }
   }
+}
+
+// In the order of child_order.hpp, until a visit returns false.
+template <class Visit>
+void visit_child_slots(const ZnodeStore& znodes, const Extra& family, const Visit& visit) {
+  if (family.child_count > 1 && family.child_count <= ordered_children_max) {
+    visit_in_order(znodes, family, visit);
+    return;
+  }
+  for (SlotNumber child = family.first_child; child != no_slot && visit(child);) {
+    child = znodes.at(child).next;
+  }
+}
+
+inline ZnodeView view_at(const TreeState& state, SlotNumber slot) {
+  ZnodeView view{.data = state.znodes.data(slot), .stat = state.stat_of(slot), .acl = state.znodes.at(slot).acl};
+  if (view.stat.num_children > 0) {
+    view.child_name_bytes = state.znodes.find_extra(slot)->child_name_bytes;
+  }
+  return view;
 }
 
 }  // namespace
@@ -47,11 +69,7 @@ std::optional<ZnodeView> Tree::find(std::string_view path) const {
   if (slot == no_slot) {
     return std::nullopt;
   }
-  ZnodeView view{.data = state_->znodes.data(slot), .stat = state_->stat_of(slot), .acl = state_->znodes.at(slot).acl};
-  if (view.stat.num_children > 0) {
-    view.child_name_bytes = state_->znodes.find_extra(slot)->child_name_bytes;
-  }
-  return view;
+  return view_at(*state_, slot);
 }
 
 PathHint Tree::prefetch(std::string_view path) const {
@@ -81,14 +99,25 @@ std::optional<std::size_t> Tree::for_each_child(std::string_view path,
   if (family == nullptr) {
     return 0;
   }
-  if (const std::size_t count = family->child_count; count > 1 && count <= ordered_children_max) {
-    visit_in_order(state_->znodes, *family, visit);
-    return count;
-  }
-  for (SlotNumber child = family->first_child; child != no_slot; child = state_->znodes.at(child).next) {
-    visit(state_->znodes.name(child));
-  }
+  const ZnodeStore& znodes = state_->znodes;
+  visit_child_slots(znodes, *family, [&](SlotNumber child) {
+    visit(znodes.name(child));
+    return true;
+  });
   return family->child_count;
+}
+
+void Tree::visit_children(std::string_view path, const ChildVisitor& visit) const {
+  const TreeState& state = *state_;
+  const SlotNumber slot = state.find(path).slot;
+  if (const Extra* family = slot == no_slot ? nullptr : state.znodes.find_extra(slot)) {
+    visit_child_slots(state.znodes, *family,
+                      [&](SlotNumber child) { return visit(state.znodes.name(child), view_at(state, child)); });
+  }
+}
+
+Status Tree::check(CredentialsView credentials, const Check& operation) const {
+  return state_->evaluate(credentials, operation);
 }
 
 bool Tree::for_each_child_after(std::string_view path, std::string_view after,

@@ -23,6 +23,7 @@
 #include "tree/session_table.hpp"
 #include "tree/snapshot.hpp"
 #include "tree/status.hpp"
+#include "tree/subtree_removal.hpp"
 #include "tree/tree.hpp"
 #include "tree/types.hpp"
 #include "tree/watch_table.hpp"
@@ -188,10 +189,12 @@ struct TreeState {
   [[nodiscard]] AclId take_acl(bool open);
   OperationResult create(const ApplyContext& context, const Create& operation);
   OperationResult remove(const ApplyContext& context, const Delete& operation);
+  OperationResult remove_subtree(const ApplyContext& context, const Delete& operation, SlotNumber top);
   OperationResult set_data(const ApplyContext& context, const SetData& operation);
   Stat publish_members(const ApplyContext& context, ByteView text);
   OperationResult set_acl(const ApplyContext& context, const SetAcl& operation);
   OperationResult check(const ApplyContext& context, const Check& operation) const;
+  [[nodiscard]] Status evaluate(CredentialsView credentials, const Check& operation) const;
   // The effect of a deletion whose checks are done: quota and events included.
   void remove_checked(SlotNumber slot, std::uint64_t key, const Located& parent, std::string_view path, Zxid zxid);
 
@@ -255,6 +258,7 @@ struct TreeState {
   std::uint64_t undo_digest = 0;
   std::int64_t undo_data_size = 0;
   std::vector<PendingEvent> pending_events;
+  RemovalBudget multi_removals;  // What the running multi may still delete recursively.
 
   std::vector<AclEntry> acl_scratch;
   std::string result_path;  // Of the last create.

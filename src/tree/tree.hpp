@@ -41,6 +41,7 @@ using Operation = std::variant<Create, Delete, SetData, SetAcl, Check>;
 // The outcome of one operation. `path` is valid until the next call that changes the tree.
 struct OperationResult {
   Status status = Status::ok;
+  bool is_no_op = false;  // A conditional create or delete that succeeded without changing anything.
   std::string_view path;  // create: the final path, with its sequence number.
   Stat stat;              // create2 and its kin, setData, setACL: as of right after the operation.
 };
@@ -122,6 +123,11 @@ class Tree {
   // visit returns false. New children come last. False: the znode or that child does not exist.
   bool for_each_child_after(std::string_view path, std::string_view after,
                             const std::function<bool(const ChildView&)>& visit) const;
+  // The same, with each child's contents, until a visit returns false. Nothing is visited without the znode.
+  using ChildVisitor = std::function<bool(std::string_view name, const ZnodeView& child)>;
+  void visit_children(std::string_view path, const ChildVisitor& visit) const;
+  // The result that the check would have inside a multi of a live session.
+  [[nodiscard]] Status check(CredentialsView credentials, const Check& operation) const;
   // Descendants at any depth, the znode itself not counted (protocol 3.19). Kept or counted within the 1 ms rule.
   [[nodiscard]] std::optional<std::int64_t> count_descendants(std::string_view path) const;
   // skipACL, then AclTable::allows.

@@ -115,10 +115,18 @@ struct Create {
   CreateMode mode = CreateMode::persistent;
   std::int64_t ttl = -1;       // Milliseconds; used by TTL modes only.
   bool stat_in_reply = false;  // create2, createContainer, createTTL.
+  bool if_absent = false;      // createIfNotExists: an existing znode is no error (K-303).
+};
+enum class DeleteMode : std::uint8_t {
+  plain,
+  if_possible,  // tryRemove: a missing znode, another version and children are no errors (K-306).
+  recursive,    // removeRecursive: the whole subtree, whatever its versions (K-304).
 };
 struct Delete {
   std::string_view path;
   std::int32_t version = -1;
+  DeleteMode mode = DeleteMode::plain;
+  std::uint32_t limit = 0;  // The most znodes that a recursive delete may remove, the top one included.
 };
 struct SetData {
   std::string_view path;
@@ -133,6 +141,8 @@ struct SetAcl {
 struct Check {
   std::string_view path;
   std::int32_t version = -1;
+  bool wants_absent = false;   // checkNotExists: it fails where a plain check succeeds (K-302).
+  const Stat* stat = nullptr;  // checkStat: each field must be -1 or equal to the znode's (K-305).
 };
 
 }  // namespace quorate::tree

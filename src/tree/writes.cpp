@@ -21,6 +21,15 @@ OperationResult refused(Status status) {
   return {.status = status, .path = {}, .stat = {}};
 }
 
+OperationResult no_op(std::string_view path = {}) {
+  return {.status = Status::ok, .is_no_op = true, .path = path, .stat = {}};
+}
+
+// Only a plain delete fails when there is nothing that it can delete (K-304, K-306).
+OperationResult not_deleted(const Delete& operation, Status status) {
+  return operation.mode == DeleteMode::plain ? refused(status) : no_op();
+}
+
 bool has_slash_and_no_nul(std::string_view path) {
   return path.find('/') != std::string_view::npos && path.find('\0') == std::string_view::npos;
 }
@@ -49,6 +58,9 @@ Status judge_mode(const Create& operation, const Switches& switches) {
   if (std::to_underlying(operation.mode) < 0 || operation.mode > CreateMode::container_sequential) {
     return Status::bad_arguments;
   }
+  if (operation.if_absent && is_sequential(operation.mode)) {
+    return Status::bad_arguments;  // K-303.
+  }
   if (has_ttl(operation.mode)) {
     if (!switches.extended_types) {
       return Status::unimplemented;
@@ -72,6 +84,17 @@ std::int64_t owner_for(const Create& operation, SessionId session) {
 
 bool version_matches(std::int32_t expected, std::int32_t actual) {
   return expected == -1 || expected == actual;
+}
+
+// K-305.
+bool stat_matches(const Stat& expected, const Stat& actual) {
+  const auto matches = [&]<class Field>(Field Stat::* field) {
+    return expected.*field == Field{-1} || expected.*field == actual.*field;
+  };
+  return matches(&Stat::czxid) && matches(&Stat::mzxid) && matches(&Stat::ctime) && matches(&Stat::mtime) &&
+         matches(&Stat::version) && matches(&Stat::cversion) && matches(&Stat::aversion) &&
+         matches(&Stat::ephemeral_owner) && matches(&Stat::data_length) && matches(&Stat::num_children) &&
+         matches(&Stat::pzxid);
 }
 
 }  // namespace
@@ -130,7 +153,8 @@ OperationResult TreeState::create(const ApplyContext& context, const Create& ope
   const std::string_view name = path.substr(path.rfind('/') + 1);
   const std::uint64_t key = child_key(parent.key, name);
   if (name.empty() || find_child(parent.slot, key, name) != no_slot) {
-    return refused(Status::node_exists);  // The one valid path without a name is the root's.
+    // The one valid path without a name is the root's.
+    return operation.if_absent ? no_op(path) : refused(Status::node_exists);
   }
   if (is_ephemeral_owner(owner_of(parent.slot))) {
     return refused(Status::no_children_for_ephemerals);
@@ -167,7 +191,7 @@ OperationResult TreeState::remove(const ApplyContext& context, const Delete& ope
   const std::string_view above = written_parent(operation.path);
   const Located parent = find(above);
   if (parent.slot == no_slot) {
-    return refused(Status::no_node);
+    return not_deleted(operation, Status::no_node);
   }
   if (!allows(znodes.at(parent.slot).acl, permission::remove, context.credentials)) {
     return refused(Status::no_auth);
@@ -178,16 +202,29 @@ OperationResult TreeState::remove(const ApplyContext& context, const Delete& ope
   const bool possible = !name.empty() && above != "/";
   const SlotNumber slot = possible ? find_child(parent.slot, key, name) : no_slot;
   if (slot == no_slot) {
-    return refused(Status::no_node);
+    return not_deleted(operation, Status::no_node);
+  }
+  if (operation.mode == DeleteMode::recursive) {
+    return remove_subtree(context, operation, slot);
   }
   if (!version_matches(operation.version, znodes.at(slot).version)) {
-    return refused(Status::bad_version);
+    return not_deleted(operation, Status::bad_version);
   }
   if (child_count(slot) != 0) {
-    return refused(Status::not_empty);
+    return not_deleted(operation, Status::not_empty);
   }
   remove_checked(slot, key, parent, operation.path, context.zxid);
   return refused(Status::ok);
+}
+
+OperationResult TreeState::remove_subtree(const ApplyContext& context, const Delete& operation, SlotNumber top) {
+  RemovalBudget alone;
+  SubtreeRemoval removal(*this, top);
+  const Status status = removal.prepare(operation.limit, context.credentials, undoing ? multi_removals : alone);
+  if (status == Status::ok) {
+    removal.execute(context.zxid);
+  }
+  return refused(status);
 }
 
 void TreeState::remove_checked(SlotNumber slot, std::uint64_t key, const Located& parent, std::string_view path,
@@ -272,17 +309,26 @@ OperationResult TreeState::check(const ApplyContext& context, const Check& opera
   if (sessions.find(context.session) == nullptr) {
     return refused(Status::session_expired);
   }
+  return refused(evaluate(context.credentials, operation));
+}
+
+Status TreeState::evaluate(CredentialsView credentials, const Check& operation) const {
   if (!is_valid_path(operation.path)) {
-    return refused(Status::bad_arguments);
+    return Status::bad_arguments;
   }
   const SlotNumber slot = find(operation.path).slot;
   if (slot == no_slot) {
-    return refused(Status::no_node);
+    return operation.wants_absent ? Status::ok : Status::no_node;
   }
-  if (!allows(znodes.at(slot).acl, permission::read, context.credentials)) {
-    return refused(Status::no_auth);
+  if (!allows(znodes.at(slot).acl, permission::read, credentials)) {
+    return Status::no_auth;
   }
-  return refused(version_matches(operation.version, znodes.at(slot).version) ? Status::ok : Status::bad_version);
+  const bool matches = version_matches(operation.version, znodes.at(slot).version) &&
+                       (operation.stat == nullptr || stat_matches(*operation.stat, stat_of(slot)));
+  if (operation.wants_absent) {
+    return matches ? Status::node_exists : Status::ok;
+  }
+  return matches ? Status::ok : Status::bad_version;
 }
 
 }  // namespace quorate::tree

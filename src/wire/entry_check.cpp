@@ -33,7 +33,7 @@ Result<void> check_request(const Command& command) {
     case CommandKind::raise_level:
       return without_value(decode_feature_level(command.request));
     case CommandKind::client_request:
-      if (find_opcode(std::to_underlying(command.opcode)) == nullptr) {
+      if (find_opcode(std::to_underlying(command.opcode), Dialect::keeper) == nullptr) {
         return newer_than_known("log entry", "opcode " + std::to_string(std::to_underlying(command.opcode)));
       }
       return {};

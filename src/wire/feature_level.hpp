@@ -18,9 +18,16 @@ inline constexpr std::uint32_t extended_ids_level = 2;
 // ACL entries may name the schemes sasl and x509 (tree/scheme_ids.hpp).
 inline constexpr std::uint32_t acl_schemes_level = 3;
 
+// Log entries may hold ClickHouse Keeper's writes, alone or in a multi (K-601).
+inline constexpr std::uint32_t keeper_level = 4;
+
 // The level that a cluster is raised to when all its members read `common`. A raise ends the way back to the previous
-// version, so levels 2 and 3 are left out by clusters that have no use for them.
-constexpr std::uint32_t level_to_use(std::uint32_t common, bool may_get_extended_ids, bool has_acl_schemes = false) {
+// version, so levels 2 to 4 are left out by clusters that have no use for them.
+constexpr std::uint32_t level_to_use(std::uint32_t common, bool may_get_extended_ids, bool has_acl_schemes = false,
+                                     bool has_keeper_extensions = false) {
+  if (common == keeper_level && !has_keeper_extensions) {
+    common = acl_schemes_level;
+  }
   if (common == acl_schemes_level && !has_acl_schemes) {
     common = extended_ids_level;
   }

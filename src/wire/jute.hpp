@@ -22,6 +22,7 @@ class Reader {
   std::int32_t read_int() { return read_number<std::int32_t>(); }
   std::int64_t read_long() { return read_number<std::int64_t>(); }
   bool read_bool() { return read_number<std::int8_t>() != 0; }
+  std::uint8_t read_byte() { return static_cast<std::uint8_t>(read_number<std::int8_t>()); }
   ByteView read_buffer();                                   // Null view for -1.
   std::string_view read_string() { return read_buffer(); }  // UTF-8 is judged where it matters (protocol 5).
   // Element count of a vector; null_vector for -1, 0 for other negatives. A count whose elements, of at least

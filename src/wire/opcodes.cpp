@@ -1,5 +1,6 @@
 #include "wire/opcodes.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <utility>
@@ -44,6 +45,19 @@ constexpr auto opcodes = std::to_array<OpcodeInfo>({
     {Opcode::who_am_i, "whoAmI", "HOMI", OpClass::read, true},
 });
 
+// A check outside a multi changes nothing, so it is a read (K-309).
+constexpr auto keeper_opcodes = std::to_array<OpcodeInfo>({
+    {Opcode::check, "check", "CHEC", OpClass::read, true},
+    {Opcode::filtered_list, "filteredList", "GETC", OpClass::read, true},
+    {Opcode::check_not_exists, "checkNotExists", "CHEC", OpClass::read, true},
+    {Opcode::create_if_not_exists, "createIfNotExists", "CREA", OpClass::write, true},
+    {Opcode::remove_recursive, "removeRecursive", "DELE", OpClass::write, true},
+    {Opcode::check_stat, "checkStat", "CHEC", OpClass::read, true},
+    {Opcode::try_remove, "tryRemove", "DELE", OpClass::write, true},
+    {Opcode::list_with_data, "filteredListWithStatsAndData", "GETC", OpClass::read, true},
+    {Opcode::list_recursive, "listRecursive", "GETC", OpClass::read, true},
+});
+
 constexpr std::int32_t lowest = -11;
 constexpr std::int32_t highest = 107;
 
@@ -69,6 +83,19 @@ const OpcodeInfo* find_opcode(std::int32_t number) {
   }
   const std::uint8_t position = positions[static_cast<std::size_t>(number - lowest)];
   return position == 0 ? nullptr : &opcodes[position - std::size_t{1}];
+}
+
+std::span<const OpcodeInfo> keeper_opcode_table() {
+  return keeper_opcodes;
+}
+
+const OpcodeInfo* find_opcode(std::int32_t number, Dialect dialect) {
+  const OpcodeInfo* info = find_opcode(number);
+  if (dialect == Dialect::zookeeper || (info != nullptr && info->from_client)) {
+    return info;
+  }
+  const auto added = std::ranges::find(keeper_opcodes, Opcode{number}, &OpcodeInfo::opcode);
+  return added == keeper_opcodes.end() ? info : &*added;
 }
 
 }  // namespace quorate::wire

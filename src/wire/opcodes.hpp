@@ -38,6 +38,15 @@ enum class Opcode : std::int32_t {
   set_watches2 = 105,
   add_watch = 106,
   who_am_i = 107,
+  // ClickHouse Keeper's (K-301 to K-308).
+  filtered_list = 500,
+  check_not_exists = 501,
+  create_if_not_exists = 502,
+  remove_recursive = 503,
+  check_stat = 504,
+  try_remove = 505,
+  list_with_data = 506,
+  list_recursive = 507,
   create_session = -10,
   close_session = -11,
   error = -1,
@@ -64,5 +73,18 @@ struct OpcodeInfo {
 [[nodiscard]] std::span<const OpcodeInfo> opcode_table();
 // Null for a number that is not in the table.
 [[nodiscard]] const OpcodeInfo* find_opcode(std::int32_t number);
+
+// Which operations are understood: ZooKeeper's alone, or ClickHouse Keeper's as well (spec/keeper-extensions.md).
+enum class Dialect : std::uint8_t { zookeeper, keeper };
+
+// The requests that only Keeper's dialect accepts. One of them is ZooKeeper's check, outside a multi.
+[[nodiscard]] std::span<const OpcodeInfo> keeper_opcode_table();
+// Null for a number that the dialect does not have.
+[[nodiscard]] const OpcodeInfo* find_opcode(std::int32_t number, Dialect dialect);
+
+// Whether it is one of the opcodes that Keeper adds.
+[[nodiscard]] constexpr bool is_keeper_opcode(Opcode opcode) {
+  return opcode >= Opcode::filtered_list && opcode <= Opcode::list_recursive;
+}
 
 }  // namespace quorate::wire

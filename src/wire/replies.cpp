@@ -96,7 +96,8 @@ void write_multi_end(Writer& writer) {
 void write_multi_result(Writer& writer, Opcode opcode, const tree::OperationResult& result) {
   switch (opcode) {
     case Opcode::create:
-      write_multi_header(writer, std::to_underlying(Opcode::create), false, no_error);
+    case Opcode::create_if_not_exists:
+      write_multi_header(writer, std::to_underlying(opcode), false, no_error);
       writer.write_string(result.path);
       return;
     case Opcode::create2:
@@ -111,7 +112,8 @@ void write_multi_result(Writer& writer, Opcode opcode, const tree::OperationResu
       write_stat(writer, result.stat);
       return;
     default:
-      ensure(opcode == Opcode::remove || opcode == Opcode::check, "a multi holds creates, deletes, setData and checks");
+      ensure(opcode == Opcode::remove || opcode == Opcode::check || is_keeper_opcode(opcode),
+             "a multi holds creates, deletes, setData and checks");
       write_multi_header(writer, std::to_underlying(opcode), false, no_error);
   }
 }
@@ -159,6 +161,7 @@ void encode_write_reply(std::string& out, const ReplyHeader& header, Opcode opco
   }
   switch (opcode) {
     case Opcode::create:
+    case Opcode::create_if_not_exists:
       encode_path_reply(out, header, result.path, nullptr);
       return;
     case Opcode::create2:
@@ -414,6 +417,53 @@ void MultiReadReply::finish() {
     return;
   }
   write_multi_end(writer_);
+  writer_.end_frame(frame_);
+}
+
+KeeperReadReply::KeeperReadReply(std::string& out, const ReplyHeader& header, Form form, std::size_t bytes_max)
+    : writer_(out),
+      out_(out),
+      header_(header),
+      form_(form),
+      frame_(begin_reply(writer_, header)),
+      bytes_max_(bytes_max) {
+  ensure(bytes_max <= reply_bytes_max && !is_error(header), "a reply begins without an error and within the limit");
+}
+
+void KeeperReadReply::begin_result(Opcode opcode) {
+  constexpr std::size_t fixed_bytes = 96;  // A multi header, a Stat and some counts.
+  charge(fixed_bytes);
+  opcode_ = opcode;
+  result_ = out_.size();
+  if (form_ != Form::single) {
+    write_multi_header(writer_, std::to_underlying(opcode), false, no_error);
+  }
+}
+
+bool KeeperReadReply::charge(std::size_t bytes) {
+  cost_ += bytes;
+  return !is_too_long();
+}
+
+void KeeperReadReply::fail_result(tree::Status status) {
+  out_.resize(result_);
+  if (form_ == Form::single) {
+    writer_.patch_int(result_ - sizeof(std::int32_t), std::to_underlying(status));  // The header's last field.
+  } else if (form_ == Form::keeper_multi) {
+    write_multi_header(writer_, std::to_underlying(opcode_), false, std::to_underlying(status));
+  } else {
+    write_multi_error(writer_, status);
+  }
+}
+
+void KeeperReadReply::finish() {
+  if (is_too_long()) {
+    replace_by_error(out_, frame_, header_);
+    return;
+  }
+  if (form_ != Form::single) {
+    write_multi_end(writer_);
+  }
   writer_.end_frame(frame_);
 }
 

@@ -51,7 +51,8 @@ WireCreate read_create(Reader& reader, Opcode opcode, DecodeScratch& scratch) {
   wire.create.acl = read_acl(reader, scratch);
   wire.flags = reader.read_int();
   wire.create.ttl = opcode == Opcode::create_ttl ? reader.read_long() : -1;
-  wire.create.stat_in_reply = opcode != Opcode::create;
+  wire.create.if_absent = opcode == Opcode::create_if_not_exists;
+  wire.create.stat_in_reply = opcode != Opcode::create && !wire.create.if_absent;
   return wire;
 }
 
@@ -212,6 +213,85 @@ Status decode_reconfig(Reader& reader, Request& into) {
   return verdict(reader);
 }
 
+// --- ClickHouse Keeper's operations (K-301 to K-309) ---
+
+tree::Stat read_expected_stat(Reader& reader) {
+  return {.czxid = Zxid{reader.read_long()},
+          .mzxid = Zxid{reader.read_long()},
+          .ctime = WallTime{reader.read_long()},
+          .mtime = WallTime{reader.read_long()},
+          .version = reader.read_int(),
+          .cversion = reader.read_int(),
+          .aversion = reader.read_int(),
+          .ephemeral_owner = reader.read_long(),
+          .data_length = reader.read_int(),
+          .num_children = reader.read_int(),
+          .pzxid = Zxid{reader.read_long()}};
+}
+
+tree::Check read_keeper_check(Reader& reader, Opcode opcode, DecodeScratch& scratch) {
+  tree::Check check = read_check(reader);
+  check.wants_absent = opcode == Opcode::check_not_exists;
+  if (opcode == Opcode::check_stat) {
+    check.stat = &scratch.stats.emplace_front(read_expected_stat(reader));
+  }
+  return check;
+}
+
+tree::Delete read_keeper_delete(Reader& reader, Opcode opcode) {
+  tree::Delete operation = read_delete(reader);
+  operation.mode = opcode == Opcode::try_remove ? tree::DeleteMode::if_possible : tree::DeleteMode::recursive;
+  if (opcode == Opcode::remove_recursive) {  // Its limit is where a delete has the version.
+    operation.limit = static_cast<std::uint32_t>(std::exchange(operation.version, -1));
+  }
+  return operation;
+}
+
+// Fails the reader for an opcode that is not one of the reads of K-401.
+ReadOperation read_keeper_read(Reader& reader, Opcode opcode) {
+  ReadOperation operation{.opcode = opcode, .path = reader.read_string()};
+  if (opcode == Opcode::list_recursive) {
+    operation.limit = static_cast<std::uint32_t>(reader.read_int());
+  } else {
+    operation.watch = reader.read_bool();
+  }
+  if (opcode == Opcode::filtered_list || opcode == Opcode::list_with_data) {
+    operation.filter = ListFilter{reader.read_byte()};
+  }
+  if (opcode == Opcode::list_with_data) {
+    operation.with_stats = reader.read_bool();
+    operation.with_data = reader.read_bool();
+  }
+  constexpr std::array reads = {Opcode::exists,        Opcode::get_data,      Opcode::get_children,
+                                Opcode::get_children2, Opcode::filtered_list, Opcode::list_with_data,
+                                Opcode::list_recursive};
+  if (std::ranges::find(reads, opcode) == reads.end() || is_null(operation.path) ||
+      operation.filter > ListFilter::ephemeral) {
+    reader.fail();
+  }
+  return operation;
+}
+
+Status decode_keeper_request(Reader& reader, Opcode opcode, DecodeScratch& scratch, Request& into) {
+  switch (opcode) {
+    case Opcode::create_if_not_exists:
+      return decode_create(reader, opcode, scratch, into);
+    case Opcode::remove_recursive:
+    case Opcode::try_remove:
+      into = read_keeper_delete(reader, opcode);
+      return verdict(reader);
+    case Opcode::check:
+    case Opcode::check_not_exists:
+    case Opcode::check_stat:
+      scratch.stats.clear();
+      into = read_keeper_check(reader, opcode, scratch);
+      return verdict(reader);
+    default:
+      into = read_keeper_read(reader, opcode);
+      return verdict(reader);
+  }
+}
+
 // --- multi and multiRead (protocol 3.14, 3.15) ---
 
 struct MultiHeader {
@@ -244,13 +324,13 @@ bool add_multi_create(Reader& reader, Opcode opcode, DecodeScratch& scratch) {
   if (tree::has_ttl(mode) && opcode != Opcode::create_ttl) {
     return false;
   }
-  if (mode == CreateMode::container) {
+  if (mode == CreateMode::container && !wire.create.if_absent) {
     opcode = Opcode::create_container;
   } else if (opcode == Opcode::create_container || (opcode == Opcode::create_ttl && !tree::has_ttl(mode))) {
     opcode = Opcode::create;  // An ephemeral one, if the flags say so: a single createContainer never makes one.
   }
   wire.create.mode = mode;
-  wire.create.stat_in_reply = opcode != Opcode::create;
+  wire.create.stat_in_reply = opcode != Opcode::create && !wire.create.if_absent;
   scratch.operations.emplace_back(wire.create);
   scratch.opcodes.push_back(opcode);
   return true;
@@ -272,7 +352,14 @@ bool add_multi_element(Reader& reader, std::int32_t type, DecodeScratch& scratch
     case Opcode::create2:
     case Opcode::create_container:
     case Opcode::create_ttl:
+    case Opcode::create_if_not_exists:
       return add_multi_create(reader, opcode, scratch);
+    case Opcode::remove_recursive:
+    case Opcode::try_remove:
+      return add_multi_operation(reader, opcode, read_keeper_delete(reader, opcode), scratch);
+    case Opcode::check_not_exists:
+    case Opcode::check_stat:
+      return add_multi_operation(reader, opcode, read_keeper_check(reader, opcode, scratch), scratch);
     case Opcode::remove:
       return add_multi_operation(reader, opcode, read_delete(reader), scratch);
     case Opcode::set_data:
@@ -298,7 +385,10 @@ void mend_acl_views(DecodeScratch& scratch) {
 }
 
 // Each turn takes at least a header's nine bytes, so the request's size bounds operations and memory (S-106).
-Status decode_multi(Reader& reader, DecodeScratch& scratch, Request& into) {
+Status decode_multi(Reader& reader, Dialect dialect, DecodeScratch& scratch, Request& into) {
+  scratch.operations.clear();
+  scratch.opcodes.clear();
+  scratch.stats.clear();
   while (true) {
     const MultiHeader header = read_multi_header(reader);
     if (!reader.ok()) {
@@ -307,7 +397,8 @@ Status decode_multi(Reader& reader, DecodeScratch& scratch, Request& into) {
     if (header.done) {
       break;
     }
-    if (!add_multi_element(reader, header.type, scratch)) {
+    const bool is_foreign = dialect == Dialect::zookeeper && is_keeper_opcode(Opcode{header.type});
+    if (is_foreign || !add_multi_element(reader, header.type, scratch)) {
       return Status::marshalling_error;
     }
   }
@@ -316,7 +407,8 @@ Status decode_multi(Reader& reader, DecodeScratch& scratch, Request& into) {
   return Status::ok;
 }
 
-Status decode_multi_read(Reader& reader, DecodeScratch& scratch, Request& into) {
+Status decode_multi_read(Reader& reader, Dialect dialect, DecodeScratch& scratch, Request& into) {
+  scratch.read_operations.clear();
   while (true) {
     const MultiHeader header = read_multi_header(reader);
     if (!reader.ok()) {
@@ -324,6 +416,10 @@ Status decode_multi_read(Reader& reader, DecodeScratch& scratch, Request& into) 
     }
     if (header.done) {
       break;
+    }
+    if (dialect == Dialect::keeper) {  // The next header fails if this operation does.
+      scratch.read_operations.push_back(read_keeper_read(reader, Opcode{header.type}));
+      continue;
     }
     ReadOperation operation{.opcode = Opcode{header.type}, .path = reader.read_string()};
     reader.read_bool();  // watch: ignored, none is ever set.
@@ -364,7 +460,7 @@ std::optional<ConnectRequest> decode_connect(ByteView frame) {
   return request;
 }
 
-tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch, Request& into) {
+tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch, Request& into, Dialect dialect) {
   Reader reader(body);
   scratch.acl_entries.clear();
   switch (opcode) {
@@ -388,12 +484,9 @@ tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch
       into = read_set_acl(reader, scratch);
       return verdict(reader);
     case Opcode::multi:
-      scratch.operations.clear();
-      scratch.opcodes.clear();
-      return decode_multi(reader, scratch, into);
+      return decode_multi(reader, dialect, scratch, into);
     case Opcode::multi_read:
-      scratch.read_operations.clear();
-      return decode_multi_read(reader, scratch, into);
+      return decode_multi_read(reader, dialect, scratch, into);
     case Opcode::get_acl:
     case Opcode::get_all_children_number:
       return decode_path(reader, false, into);
@@ -422,12 +515,11 @@ tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch
     case Opcode::close_session:
       into.emplace<EmptyRequest>();
       return Status::ok;
-    case Opcode::check:
-    case Opcode::create_session:
-    case Opcode::error:
+    default:
       break;
   }
-  return Status::unimplemented;
+  const bool is_added = dialect == Dialect::keeper && (opcode == Opcode::check || is_keeper_opcode(opcode));
+  return is_added ? decode_keeper_request(reader, opcode, scratch, into) : Status::unimplemented;
 }
 
 }  // namespace quorate::wire

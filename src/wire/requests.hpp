@@ -3,6 +3,7 @@
 // Client requests, decoded as views into the frame (protocol 1.4, 2, 3). One definition a record.
 
 #include <cstdint>
+#include <forward_list>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -71,9 +72,16 @@ struct MultiRequest {
   // (create with flag 4, createTTL without a TTL flag) stands here as what it became.
   std::span<const Opcode> opcodes;
 };
+enum class ListFilter : std::uint8_t { all = 0, not_ephemeral = 1, ephemeral = 2 };  // K-301.
+// An element of a multiRead, or one of Keeper's lists as a request of its own.
 struct ReadOperation {
-  Opcode opcode{};  // get_data or get_children
+  Opcode opcode{};  // In ZooKeeper's dialect, get_data or get_children; in Keeper's, see K-401.
   std::string_view path;
+  bool watch = false;  // Always false in ZooKeeper's dialect.
+  ListFilter filter = ListFilter::all;
+  bool with_stats = false;  // list_with_data
+  bool with_data = false;   // list_with_data
+  std::uint32_t limit = 0;  // list_recursive: the most paths to return.
 };
 struct MultiReadRequest {
   std::span<const ReadOperation> operations;
@@ -88,7 +96,7 @@ struct EmptyRequest {};  // ping, closeSession, whoAmI
 
 using Request = std::variant<EmptyRequest, tree::Create, tree::Delete, tree::SetData, tree::SetAcl, PathRequest,
                              PathWatchRequest, WatcherRequest, AddWatchRequest, SetWatchesRequest, AuthRequest,
-                             SaslRequest, MultiRequest, MultiReadRequest, ReconfigRequest>;
+                             SaslRequest, MultiRequest, MultiReadRequest, ReconfigRequest, tree::Check, ReadOperation>;
 
 // Backing for what does not fit into a view (ACL lists, multi operations, path lists). Owned by the caller and reused;
 // a decoded request is valid until the next decode with the same scratch.
@@ -98,6 +106,7 @@ struct DecodeScratch {
   std::vector<Opcode> opcodes;
   std::vector<ReadOperation> read_operations;
   std::vector<std::string_view> paths;
+  std::forward_list<tree::Stat> stats;  // Checks point at them, so they must not move.
 };
 
 [[nodiscard]] std::optional<RequestHeader> decode_header(ByteView frame);
@@ -120,6 +129,8 @@ struct DecodeScratch {
 //                      they are switched on (-6) comes before their range (-8), and the switch is replicated. Null ids
 //                      in ACLs (6.4).
 // create and create2 with flag 4 are plain persistent znodes, createContainer is always a container (3.1).
-[[nodiscard]] tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch, Request& into);
+// Keeper's dialect adds operations, and decodes every write that ZooKeeper's accepts to the same result.
+[[nodiscard]] tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch, Request& into,
+                                          Dialect dialect = Dialect::zookeeper);
 
 }  // namespace quorate::wire

@@ -130,11 +130,13 @@ inline std::string text_of(const MultiRequest& request) {
   }
   return text;
 }
+inline std::string text_of(const ReadOperation& operation) {
+  return std::to_string(std::to_underlying(operation.opcode)) + " path=" + quoted(operation.path);
+}
 inline std::string text_of(const MultiReadRequest& request) {
   std::string text;
   for (const ReadOperation& operation : request.operations) {
-    text += (text.empty() ? "" : "; ") + std::to_string(std::to_underlying(operation.opcode)) +
-            " path=" + quoted(operation.path);
+    text += (text.empty() ? "" : "; ") + text_of(operation);
   }
   return text;
 }

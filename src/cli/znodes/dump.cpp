@@ -24,7 +24,16 @@ zk::Result<void> run_dump(zk::Client& client, const Arguments& arguments) {
                             .with_acl = !arguments.no_acl,
                             .skip = arguments.connection.chroot().empty() ? "/zookeeper" : ""};
   const std::size_t prefix = arguments.path == "/" ? 0 : arguments.path.size();
+  bool has_discovery = false;
   zk::Result<void> walked = walk(client, arguments.path, options, [&](const Visited& node) -> zk::Result<void> {
+    // A /keeper that no write created describes the server. A copy would announce extensions that another one lacks.
+    const bool is_keeper = node.path == "/keeper";
+    if (is_keeper && node.depth == 1 && !node.denied && node.stat.czxid == 0) {
+      has_discovery = true;
+    }
+    if (has_discovery && (is_keeper || node.path.starts_with("/keeper/"))) {
+      return {};
+    }
     if (node.denied) {
       return std::unexpected(*node.denied);
     }

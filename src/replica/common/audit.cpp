@@ -36,6 +36,9 @@ void audit_operation(const AuditSink& sink, AuditEvent event, const Operations& 
   constexpr auto modes = std::to_array<std::string_view>({"persistent", "ephemeral", "persistent_sequential",
                                                           "ephemeral_sequential", "container", "persistent_with_ttl",
                                                           "persistent_sequential_with_ttl", "container"});
+  if (result.is_no_op) {
+    return;
+  }
   const bool is_ok = result.status == tree::Status::ok;
   if (const auto* create = std::get_if<tree::Create>(&operation)) {
     const auto mode = static_cast<std::size_t>(std::to_underlying(create->mode));
@@ -43,7 +46,7 @@ void audit_operation(const AuditSink& sink, AuditEvent event, const Operations& 
     event.znode = is_ok ? result.path : create->path;
     event.znode_type = mode < modes.size() ? modes[mode] : "";
   } else if (const auto* remove = std::get_if<tree::Delete>(&operation)) {
-    event.operation = "delete";
+    event.operation = remove->mode == tree::DeleteMode::recursive ? "removeRecursive" : "delete";
     event.znode = remove->path;
   } else if (const auto* set_data = std::get_if<tree::SetData>(&operation)) {
     event.operation = "setData";

@@ -48,6 +48,7 @@ struct Mailbox {
   std::vector<MailItem> items;
   std::vector<std::uint32_t> watchers;  // Connections by their slots: one act may bring millions of events.
   std::string bytes;
+  std::uint32_t feature_level = 0;  // In force as of the applied entry. clear() keeps it.
 
   void clear() {
     clear_scratch(items);

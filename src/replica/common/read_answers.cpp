@@ -85,7 +85,7 @@ void answer_exists(std::string& out, const tree::Tree& tree, tree::CredentialsVi
   wire::encode_header_only(out, header);
 }
 
-ReadsBehind reads_behind(ByteView input, const tree::Tree& tree, std::string_view written) {
+ReadsBehind reads_behind(ByteView input, const tree::Tree& tree, std::string_view written, std::string_view excluded) {
   ReadsBehind found{.frames = input.substr(0, 0)};
   for (ByteView rest = input; found.count < reads_max && rest.size() >= length_bytes; ++found.count) {
     const std::int32_t length = wire::Reader(rest).read_int();
@@ -94,7 +94,7 @@ ReadsBehind reads_behind(ByteView input, const tree::Tree& tree, std::string_vie
     }
     const std::optional<PlainRead> read = plain_read(rest.substr(length_bytes, static_cast<std::size_t>(length)));
     const std::optional<std::size_t> reply = read ? reply_bytes(tree, *read, written) : std::nullopt;
-    if (!reply) {
+    if (!reply || (!excluded.empty() && read->path.starts_with(excluded))) {
       break;
     }
     rest.remove_prefix(length_bytes + static_cast<std::size_t>(length));

@@ -39,7 +39,9 @@ struct ReadsBehind {
   ByteView frames;        // and these.
   std::size_t bytes = 0;  // With what their replies are likely to take.
 };
-[[nodiscard]] ReadsBehind reads_behind(ByteView input, const tree::Tree& tree, std::string_view written);
+// They end before a path that starts with `excluded`, unless that is empty.
+[[nodiscard]] ReadsBehind reads_behind(ByteView input, const tree::Tree& tree, std::string_view written,
+                                       std::string_view excluded);
 
 // The next frame's reply, with the zxid of the state; the frame is taken off `frames`. Unless `refusal` is ok,
 // the reply is that error instead.

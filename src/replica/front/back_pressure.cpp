@@ -159,6 +159,12 @@ void Front::State::queued_output(Connection& connection, std::size_t before) {
 // events that come while it is read. When much waits for all together, whoever has taken nothing for a while goes
 // sooner.
 void Front::State::bound_output(Connection& connection, std::size_t added) {
+  if (connection.wide_xids) [[unlikely]] {
+    std::string& bytes = connection.output.bytes();
+    const std::size_t begin = bytes.size() - added;
+    connection.wide_xids->widen(bytes, begin);
+    added = bytes.size() - begin;
+  }
   act(connection);
   const std::size_t before = connection.output.size() - added;
   if (before == 0) {

@@ -35,8 +35,9 @@ enum class CloseReason : std::uint8_t {
   leader_is_back,        // A client that was served without one can have all again (protocol 8.7).
   degraded,              // The degradation level does not admit it.
   state_replaced,        // By a peer's snapshot: the client looks again at what it watches.
+  unsupported_dialect,   // A ClickHouse handshake that asks for compression or tracing (K-103).
 };
-inline constexpr std::size_t close_reasons = 26;
+inline constexpr std::size_t close_reasons = 27;
 
 // "its session expired": ends the sentence "connection closed: ".
 [[nodiscard]] std::string_view describe(CloseReason reason);

@@ -18,6 +18,7 @@
 #include "replica/front/close_reason.hpp"
 #include "replica/front/front_stats.hpp"
 #include "replica/front/read_level.hpp"
+#include "replica/front/wide_xids.hpp"
 #include "tree/types.hpp"
 #include "wire/requests.hpp"
 
@@ -164,6 +165,8 @@ struct Connection {
   bool is_read_only = false;    // Its session is this server's alone (protocol 8.7).
   bool awaits_barrier = false;  // Nothing of its input is served until a read barrier has passed.
   ReadLevel read_level = ReadLevel::session;
+  bool has_discovered_keeper = false;   // It has read which of Keeper's extensions it may use (K-402).
+  std::unique_ptr<WideXids> wide_xids;  // Null unless its handshake asked for 64-bit xids.
 
   ByteQueue input;
   OutputQueue output;

@@ -31,6 +31,9 @@ constexpr ConnectionRef who_has_left{.slot = UINT32_MAX};
 Front::State::State(FrontConfig the_config, tree::Tree& the_tree, Prng prng)
     : config(std::move(the_config)),
       tree(&the_tree),
+      keeper_tree(the_tree, {.is_enabled = config.keeper_extensions,
+                             .request_bytes_max = config.frame_bytes_max,
+                             .zone = config.keeper_zone}),
       watches(prng.next_u64()),
       password_secret(config.password_secret.empty() ? draw_secret(prng) : config.password_secret),
       connection_throttle(config.connection_throttle, Prng(prng.next_u64())) {
@@ -54,6 +57,22 @@ Connection* Front::State::find(ConnectionRef ref) const {
 
 tree::WatcherId Front::State::watcher_of(const Connection& connection) const {
   return tree::WatcherId{connection.self.slot};
+}
+
+// The input holds ZooKeeper's framing, whatever the connection's dialect is.
+void Front::State::append_input(Connection& connection, ByteView bytes) const {
+  if (connection.wide_xids) [[unlikely]] {
+    connection.wide_xids->narrow(bytes, connection.input.bytes());
+    return;
+  }
+  connection.input.bytes().append(bytes);
+  if (connection.phase == Phase::handshake && config.keeper_extensions &&
+      WideXids::is_requested(connection.input.view())) {
+    const std::string received(connection.input.view());
+    connection.input.clear();
+    connection.wide_xids = std::make_unique<WideXids>();
+    connection.wide_xids->narrow(received, connection.input.bytes());
+  }
 }
 
 ConnectionRef Front::open(std::string_view peer_ip, std::uint16_t peer_port, MonoTime now) {
@@ -100,11 +119,11 @@ void Front::receive(ConnectionRef ref, ByteView bytes, MonoTime now) {
     return;
   }
   connection->input.tidy();
-  connection->input.bytes().append(bytes);
+  state.append_input(*connection, bytes);
   state.count_waiting(*connection);
   connection->received = state.now;
   if (state.config.throttled_op_wait_ms > 0 || state.config.drops_late_requests) {
-    connection->input_end += bytes.size();
+    connection->input_end = connection->input_consumed + connection->input.size();
     if (connection->arrivals.size() < arrivals_max) {
       connection->arrivals.push_back({});
     }
@@ -211,6 +230,7 @@ bool Front::serve(Mailbox& mail, MonoTime now) {
   state.submissions.insert(state.submissions.end(), state.farewells.begin(), state.farewells.end());
   state.farewells.clear();
   state.drop_watches_of_closed();
+  state.keeper_tree.set_feature_level(mail.feature_level);
   // Before any read is answered: an event leaves before the data that it announces (design 4).
   if (!state.drain(mail)) {
     state.answer_pings(mail);

@@ -97,7 +97,9 @@ struct FrontConfig {
   // syncLimit ticks, in ms. A connection is closed when there was no leader for so long, or for half of its
   // session's timeout.
   std::int32_t sync_limit_ms = 10000;
-  bool serves_read_only = false;  // readonlymode.enabled (protocol 8.7).
+  bool serves_read_only = false;   // readonlymode.enabled (protocol 8.7).
+  bool keeper_extensions = false;  // keeperExtensions
+  std::string keeper_zone = {};    // keeperAvailabilityZone; empty: none.
 };
 
 class Front {

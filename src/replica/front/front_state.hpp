@@ -25,6 +25,7 @@
 #include "replica/front/connection_throttle.hpp"
 #include "replica/front/front.hpp"
 #include "replica/front/front_stats.hpp"
+#include "replica/front/keeper_tree.hpp"
 #include "replica/front/session_clients.hpp"
 #include "replica/front/traffic_sample.hpp"
 #include "tree/status.hpp"
@@ -42,6 +43,10 @@ struct Front::State {
   // front.cpp
   [[nodiscard]] Connection* find(ConnectionRef ref) const;
   [[nodiscard]] tree::WatcherId watcher_of(const Connection& connection) const;
+  [[nodiscard]] wire::Dialect dialect() const {
+    return config.keeper_extensions ? wire::Dialect::keeper : wire::Dialect::zookeeper;
+  }
+  void append_input(Connection& connection, ByteView bytes) const;
 
   // mail.cpp
   // False: there is more; then nothing may be answered yet that could be newer than what waits there.
@@ -164,6 +169,8 @@ struct Front::State {
   void record_latency(Connection& connection, MonoTime received, bool is_write);
 
   // reads.cpp: the body is decoded into `request`; each appends its reply to the connection's output.
+  // False: Keeper's extensions do not affect the request, and nothing was appended.
+  bool answer_keeper(Connection& connection, const wire::ReplyHeader& header, wire::Opcode opcode);
   void answer_read(Connection& connection, const wire::ReplyHeader& header, wire::Opcode opcode);
   void answer_exists(Connection& connection, wire::ReplyHeader header);
   std::optional<tree::ZnodeView> find_readable(Connection& connection, wire::ReplyHeader header, std::string_view path);
@@ -206,6 +213,7 @@ struct Front::State {
 
   FrontConfig config;
   tree::Tree* tree;
+  KeeperTree keeper_tree;
   tree::WatchTable watches;
   FrontStats stats;
   TrafficSample traffic_sample;

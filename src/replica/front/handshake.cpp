@@ -70,6 +70,11 @@ bool Front::State::knows_past_of(const wire::ConnectRequest& wanted) const {
 }
 
 bool Front::State::handle_connect(Connection& connection, ByteView frame) {
+  if (config.keeper_extensions &&
+      (connection.wide_xids ? connection.wide_xids->wants_compression() : WideXids::asks_for_tracing(frame))) {
+    begin_close(connection, CloseReason::unsupported_dialect);
+    return true;
+  }
   const auto wanted = wire::decode_connect(frame);
   if (!wanted) {
     malformed(connection, CloseReason::malformed_handshake);

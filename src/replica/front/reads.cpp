@@ -10,6 +10,7 @@
 #include "base/ensure.hpp"
 #include "replica/common/read_answers.hpp"
 #include "replica/front/front_state.hpp"
+#include "replica/front/keeper_requests.hpp"
 #include "wire/replies.hpp"
 
 namespace quorate::replica {
@@ -25,6 +26,13 @@ std::size_t multi_read_bytes_max(std::size_t frame_bytes_max) {
 }
 
 }  // namespace
+
+bool Front::State::answer_keeper(Connection& connection, const wire::ReplyHeader& header, wire::Opcode opcode) {
+  KeeperRequest keeper(keeper_tree, watches, connection, header, multi_read_bytes_max(config.frame_bytes_max));
+  const bool is_answered = keeper.answer(opcode, request);
+  heavy_bytes += keeper.cost();
+  return is_answered;
+}
 
 void Front::State::answer_read(Connection& connection, const wire::ReplyHeader& header, wire::Opcode opcode) {
   switch (opcode) {

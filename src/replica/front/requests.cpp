@@ -12,6 +12,7 @@
 #include "replica/common/read_answers.hpp"
 #include "replica/front/amplification.hpp"
 #include "replica/front/front_state.hpp"
+#include "replica/front/keeper_requests.hpp"
 #include "wire/jute.hpp"
 #include "wire/readable.hpp"
 #include "wire/replies.hpp"
@@ -28,9 +29,9 @@ constexpr std::int64_t refusals_last_us = 1'000'000;     // After one write was 
 constexpr std::size_t small_write_bytes = 8192;
 
 // Null: it is none that is known.
-const wire::OpcodeInfo* request_in(ByteView frame) {
+const wire::OpcodeInfo* request_in(ByteView frame, wire::Dialect dialect) {
   const auto header = wire::decode_header(frame);
-  return header ? wire::find_opcode(header->type) : nullptr;
+  return header ? wire::find_opcode(header->type, dialect) : nullptr;
 }
 
 }  // namespace
@@ -149,7 +150,7 @@ void Front::State::consumed_frame(Connection& connection, std::size_t bytes) {
 const wire::OpcodeInfo* Front::State::first_request(const Connection& connection) const {
   ByteView input = connection.input.view();
   const std::optional<ByteView> frame = next_frame(input);
-  return frame ? request_in(*frame) : nullptr;
+  return frame ? request_in(*frame, dialect()) : nullptr;
 }
 
 // While more events wait than a call delivers nobody may read. But who waits long for a ping gives up on this server,
@@ -237,7 +238,7 @@ std::optional<std::int32_t> Front::State::find_goodbye(const Connection& connect
   }
   ByteView rest = connection.input.view();
   while (const std::optional<ByteView> frame = next_frame(rest)) {
-    const wire::OpcodeInfo* info = request_in(*frame);
+    const wire::OpcodeInfo* info = request_in(*frame, dialect());
     if (info == nullptr || info->op_class == wire::OpClass::write) {
       const bool is_goodbye = info != nullptr && info->opcode == wire::Opcode::close_session;
       return is_goodbye ? std::optional(wire::Reader(*frame).read_int()) : std::nullopt;  // It overtakes no write.
@@ -256,7 +257,7 @@ bool Front::State::handle_frame(Connection& connection, ByteView frame) {
     return handle_connect(connection, frame);
   }
   const auto header = wire::decode_header(frame);
-  const wire::OpcodeInfo* info = header ? wire::find_opcode(header->type) : nullptr;
+  const wire::OpcodeInfo* info = header ? wire::find_opcode(header->type, dialect()) : nullptr;
   if (connection.is_read_only && info != nullptr && refuse_without_leader(connection, *header, *info)) {
     return true;
   }
@@ -317,7 +318,7 @@ void Front::State::answer_waiting_pings(Connection& connection) {
     if (!frame) {
       break;
     }
-    const wire::OpcodeInfo* info = request_in(*frame);
+    const wire::OpcodeInfo* info = request_in(*frame, dialect());
     if (info != nullptr && info->opcode == wire::Opcode::ping) {
       answer_status(connection, wire::ping_xid, tree::Status::ok);
     }
@@ -332,7 +333,7 @@ bool Front::State::has_answered_ping(const Connection& connection) {
 
 // Into `request`. What does not decode never becomes an entry (design chapter 3), nor what would become far larger.
 tree::Status Front::State::decode_body(const Connection& connection, wire::Opcode opcode, ByteView body) {
-  const tree::Status status = wire::decode_request(opcode, body, decode_scratch, request);
+  const tree::Status status = wire::decode_request(opcode, body, decode_scratch, request, dialect());
   const bool is_harmless =
       body.size() <= harmless_request_bytes && connection.credentials_bytes <= harmless_credentials_bytes;
   return status != tree::Status::ok || is_harmless
@@ -352,7 +353,8 @@ bool Front::State::handle_write(Connection& connection, const wire::RequestHeade
   if (decode_body(connection, info.opcode, body) != tree::Status::ok) {
     return false;
   }
-  if (config.checks_acls_early && judge_early(connection) != tree::Status::ok) {
+  if ((config.checks_acls_early && judge_early(connection) != tree::Status::ok) ||
+      (config.keeper_extensions && !is_admissible(keeper_tree, info.opcode, request))) {
     return false;
   }
   const auto* multi = info.opcode == wire::Opcode::multi ? std::get_if<wire::MultiRequest>(&request) : nullptr;
@@ -403,7 +405,8 @@ bool Front::State::may_take_reads(const Connection& connection, wire::Opcode opc
 
 void Front::State::add_reads_behind(Connection& connection, Submission& write, std::size_t write_bytes) {
   const std::string_view written = write.opcode == wire::Opcode::multi ? "" : wire::Reader(write.request).read_string();
-  const ReadsBehind reads = reads_behind(connection.input.view().substr(write_bytes), *tree, written);
+  const ReadsBehind reads = reads_behind(connection.input.view().substr(write_bytes), *tree, written,
+                                         config.keeper_extensions ? keeper_path : std::string_view());
   if (reads.count == 0 || outstanding_bytes + reads.bytes > config.outstanding_bytes_max) {
     return;
   }
@@ -496,6 +499,9 @@ bool Front::State::dispatch(Connection& connection, const wire::RequestHeader& h
   }
   if (reply.status != tree::Status::ok) {
     wire::encode_header_only(out, reply);
+    return true;
+  }
+  if (config.keeper_extensions && answer_keeper(connection, reply, opcode)) {
     return true;
   }
   switch (opcode) {

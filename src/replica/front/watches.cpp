@@ -100,7 +100,7 @@ bool Front::State::set_watches(Connection& connection, WatchesBeingSet& setting)
 }
 
 bool Front::State::catch_up_data(Connection& connection, Zxid seen, std::string_view path) {
-  const auto znode = tree->find(path);
+  const auto znode = keeper_tree.find(path);
   if (!znode) {
     send_missed(connection, tree::EventType::deleted, path);
   } else if (znode->stat.mzxid > seen) {
@@ -112,7 +112,7 @@ bool Front::State::catch_up_data(Connection& connection, Zxid seen, std::string_
 }
 
 bool Front::State::catch_up_exist(Connection& connection, std::string_view path) {
-  if (tree->find(path)) {
+  if (keeper_tree.find(path)) {
     send_missed(connection, tree::EventType::created, path);
   } else {
     return add_watch(connection, path, tree::WatchKind::data);
@@ -121,7 +121,7 @@ bool Front::State::catch_up_exist(Connection& connection, std::string_view path)
 }
 
 bool Front::State::catch_up_child(Connection& connection, Zxid seen, std::string_view path) {
-  const auto znode = tree->find(path);
+  const auto znode = keeper_tree.find(path);
   if (!znode) {
     send_missed(connection, tree::EventType::deleted, path);
   } else if (znode->stat.pzxid > seen) {

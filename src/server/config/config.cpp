@@ -415,6 +415,8 @@ class Reader {
     config.reconfig_enabled = values_.is_true("reconfigEnabled");
     config.has_leases = values_.is_true("leaseReads");
     config.serves_read_only = values_.is_true("readonlymode.enabled");
+    config.keeper_extensions = values_.is_true("keeperExtensions");
+    config.keeper_zone = values_.text("keeperAvailabilityZone");
     config.container_check_ms = values_.number("znode.container.checkIntervalMs");
     config.container_never_used_ms = values_.number("znode.container.maxNeverUsedIntervalMs");
     config.containers_per_minute_max = static_cast<std::size_t>(values_.number("znode.container.maxPerMinute"));

@@ -86,6 +86,8 @@ struct Config {
   bool reconfig_enabled = false;
   bool has_leases = false;
   bool serves_read_only = false;
+  bool keeper_extensions = false;
+  std::string keeper_zone;
   std::int64_t container_check_ms = 60000;
   std::int64_t container_never_used_ms = 0;
   std::size_t containers_per_minute_max = 10000;

@@ -130,6 +130,8 @@ replica::FrontConfig front_config(const Config& config, std::size_t fronts) {
   made.drops_late_requests = config.drops_late_requests;
   made.checks_acls_early = config.checks_acls_early;
   made.serves_read_only = config.serves_read_only;
+  made.keeper_extensions = config.keeper_extensions;
+  made.keeper_zone = config.keeper_zone;
   made.stmk_is_allowed = admin::Whitelist(config.four_letter_words, config.serves_read_only).allows(admin::Word::stmk);
   if (fronts > 1) {
     share_out(made, fronts);

@@ -228,6 +228,10 @@ constexpr std::array table = std::to_array<Setting>({
      "Shutdown always waits for the current flush to finish."},
     {"clientLoops", "", Kind::integer, "-1", -1, 64, "", Effect::active,
      "Additional threads for client connections and reads. 0: the main thread does everything; -1: one per CPU beyond the first two, at most 6. Quorate only."},
+    {"keeperExtensions", "", Kind::boolean, "false", 0, 0, "", Effect::active,
+     "true: serve ClickHouse Keeper's protocol extensions, and announce them in read-only znodes under /keeper. Set it on all servers. It raises the cluster to feature level 4, after which a downgrade is not possible. Quorate only."},
+    {"keeperAvailabilityZone", "", Kind::text, "", 0, 0, "", Effect::active,
+     "The contents of /keeper/availability_zone on this server, by which ClickHouse can prefer a nearby server. It needs keeperExtensions=true. Quorate only."},
     // Among several servers.
     {"myid", "", Kind::integer, "", 0, INT64_MAX, "", Effect::active,
      "This server's id, the N of its server.N line. Default: the contents of the file myid in dataDir."},

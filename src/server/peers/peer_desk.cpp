@@ -270,7 +270,7 @@ std::uint32_t PeerDesk::common_level() const {
       config_.cluster.servers, [](const wire::ServerLine& line) { return is_extended(node_id(line.id)); });
   return wire::level_to_use(
       level, lists_extended || config_.reconfig_enabled || wire::has_extended_ids(replica_.core().configuration()),
-      config_.sasl_scheme || config_.x509_scheme);
+      config_.sasl_scheme || config_.x509_scheme, config_.keeper_extensions);
 }
 
 MonoTime PeerDesk::deadline(MonoTime now, bool is_idle) const {

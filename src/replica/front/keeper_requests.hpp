@@ -1,0 +1,57 @@
+#pragma once
+
+#include <cstddef>
+#include <span>
+#include <string_view>
+
+#include "replica/front/connection.hpp"
+#include "replica/front/keeper_tree.hpp"
+#include "tree/watch_table.hpp"
+#include "wire/replies.hpp"
+#include "wire/requests.hpp"
+
+namespace quorate::replica {
+
+// Whether a write that was decoded in Keeper's dialect may become a log entry. It may not if it needs a feature level
+// that the cluster has not reached (K-601), or names a discovery znode (K-204). KeeperRequest answers those.
+[[nodiscard]] bool is_admissible(const KeeperTree& view, wire::Opcode opcode, const wire::Request& request);
+
+// Answers one decoded request of a server with keeperExtensions=true, if the extensions affect it: Keeper's own reads
+// and checks, every multiRead, reads of the discovery znodes and the root's children, and writes that are not
+// admissible. It lives for that request, under the tree's lock.
+class KeeperRequest {
+ public:
+  // `multi_read_bytes_max` limits a multiRead reply in ZooKeeper's form.
+  KeeperRequest(const KeeperTree& view, tree::WatchTable& watches, Connection& connection,
+                const wire::ReplyHeader& header, std::size_t multi_read_bytes_max);
+
+  // Appends the reply to the connection's output. False: it is an ordinary request, and nothing has changed.
+  [[nodiscard]] bool answer(wire::Opcode opcode, const wire::Request& request);
+  // The work that answer() did, in bytes written or examined.
+  [[nodiscard]] std::size_t cost() const { return cost_; }
+
+ private:
+  bool answer_standard_read(wire::Opcode opcode, const wire::PathWatchRequest& wanted);
+  bool answer_path_request(wire::Opcode opcode, std::string_view path);
+  bool refuse_write(wire::Opcode opcode, const wire::Request& request);
+  void answer_status(tree::Status status);
+  void answer_reads(std::span<const wire::ReadOperation> operations, wire::KeeperReadReply::Form form);
+
+  // These write the body of one result. After an error, the caller discards what they wrote.
+  tree::Status read(wire::KeeperReadReply& reply, const wire::ReadOperation& operation);
+  tree::Status list(wire::KeeperReadReply& reply, const wire::ReadOperation& operation, const tree::Stat& stat) const;
+  void list_recursively(wire::KeeperReadReply& reply, const wire::ReadOperation& operation) const;
+
+  [[nodiscard]] bool may_read(const tree::ZnodeView& znode) const;
+  // Sets the watch if the operation asks for one. An error if the limit on watches is reached.
+  tree::Status watch(const wire::ReadOperation& operation, tree::WatchKind kind);
+
+  const KeeperTree& view_;
+  tree::WatchTable& watches_;
+  Connection& connection_;
+  wire::ReplyHeader header_;
+  std::size_t multi_read_bytes_max_;
+  std::size_t cost_ = 0;
+};
+
+}  // namespace quorate::replica
