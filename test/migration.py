@@ -233,9 +233,9 @@ def majority(options):
 
 
 def foreign(options):
-    """Also: the server with the chosen copy serves nobody while it is the only voter."""
-    cluster = importing_cluster(options)
-    one, two, three = cluster
+    """Also: nobody is served while the server with the chosen copy is the only voter."""
+    cluster = importing_cluster(options, 4, observers=(4,))
+    one, two, three, empty = cluster
     write_copy(one, 5)
     write_copy(two, 9, clock=1)
     write_copy(three, 4)
@@ -245,12 +245,41 @@ def foreign(options):
     # Server 3 takes part in the decision, but cannot store a log.
     three.wrapper = ("prlimit", "--fsize=100000", "--core=0")
     three.launch()
-    waiting.until(lambda: "serving after" in one.log_tail(1000), 60, "server 1 leads")
-    check(not one.answers_handshakes(), "a single voter serves clients")
+    logs(one, "waiting for 2 of the 3 voters to have the data")
+    empty.launch()
+    waiting.until(lambda: list(empty.data.glob("snapshots/*.snapshot")), 60, "the empty server has the data")
+    check(not one.answers_handshakes() and not empty.answers_handshakes(), "a single voter's cluster serves clients")
     three.kill()
     three.wrapper = ()
     three.launch()
-    same([writes_at(one), writes_at(three)], [5, 5], "the writes")
+    same([writes_at(member) for member in (one, three, empty)], [5] * 3, "the writes")
+    cluster.destroy()
+
+
+def three_of_five(options):
+    """Absent voters count in the majority. A follower's unfinished snapshot is ahead of its log, and another follower
+    is too far behind to share a transaction with the others."""
+    cluster = importing_cluster(options, 5)
+    one, two, three, four, five = cluster
+    write_copy(one, 7, epoch=2)
+    write_copy(two, 5, epoch=2)
+    (two.data / "version-2/snapshot.200000007").write_bytes(b"ZKSN")
+    says(imported(options, two), "the logs end at 0x200000005", "last zxid: 0x200000007")
+    write_copy(three, 3)
+    for member in (one, two, three):
+        member.launch()
+    logs(three, "servers 3 and 1 have no transaction in common")
+    three.kill()
+    imported(options, three, "--replace", "--trust-ensemble")
+    three.launch()
+    same([writes_at(member) for member in (one, two, three)], [7] * 3, "the writes")
+    waiting.until(lambda: synced(one).get("/zookeeper/config").body[0].count(b":participant") == 5, 60, "five voters")
+    waiting.until(lambda: not (one.data / "import-forming").exists(), 60, "the end of the wait is recorded")
+    for member in (four, five):
+        same(writes_at(member.launch()), 7, "the writes at a late server")
+    one.kill()
+    two.kill()
+    same(writes_at(five), 7, "the writes with the late servers as voters")
     cluster.destroy()
 
 
@@ -301,16 +330,6 @@ def write_until_closed(member, acknowledged):
         pass
 
 
-def import_or_resync(options, member):
-    """A follower may be killed while its snapshot is ahead of its own log; docs/migration.md says what to do then."""
-    try:
-        return re.search(r"last zxid: (\w+)", imported(options, member))[1]
-    except cases.Failure as failure:
-        check(re.search("but the logs end at|the logs do not contain its last", str(failure)), str(failure))
-        (member.data / "version-2").rename(member.home / "version-2")
-        return "none"
-
-
 def live(options):
     """Three ZooKeeper servers are killed under load while kazoo and Curator hold locks."""
     cluster = options.cluster = Cluster(options, 3, {**SETTINGS, "snapCount": "400", "syncLimit": "30"})
@@ -344,7 +363,7 @@ def live(options):
             zookeeper.kill()
         for writer in writers:
             writer.join()
-        zxids = [import_or_resync(options, member) for member in cluster]
+        zxids = [re.search(r"last zxid: (\w+)", imported(options, member))[1] for member in cluster]
         cluster.start()
         for member in cluster:
             client = synced(member)
@@ -417,7 +436,8 @@ def main():
         for case in (life_cycle, interrupted, damage, first_format):
             report.run(f"files: {case.__name__}", case, options)
         report.run("zookeeper: round_trip", round_trip, options)
-        for name, case in (("cluster: majority", majority), ("cluster: foreign", foreign), ("zookeeper: live", live),
+        for name, case in (("cluster: majority", majority), ("cluster: foreign", foreign),
+                           ("cluster: three_of_five", three_of_five), ("zookeeper: live", live),
                            ("zookeeper: reconfigured", reconfigured)):
             report.run(name, case, options, before_failure=lambda: options.cluster.log_tails())
     report.finish()

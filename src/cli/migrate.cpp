@@ -82,6 +82,8 @@ void add_import(CLI::App& app, int& exit_code) {
                     "Import even if the tree differs from ZooKeeper's digest");
   command->add_flag("--trust-server-lines", options->trusts_server_lines,
                     "Take ZooKeeper's voters from the server lines alone, even if /zookeeper/config names others");
+  command->add_flag("--trust-ensemble", options->trusts_ensemble,
+                    "Count this server's data even if it is too far behind to share a transaction with the others'");
   const std::shared_ptr<ConfigArguments> config = add_config_arguments(*command);
   command->callback([config, options, &exit_code] { exit_code = run_import(*config, *options); });
 }

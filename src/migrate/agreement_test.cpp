@@ -84,10 +84,33 @@ TEST(import_comparison, refuses_copies_of_different_ensembles) {
   EXPECT_TRUE(find_objection(copies[2], copies[0]));
 }
 
+TEST(import_comparison, does_not_start_from_a_copy_that_no_majority_shares_a_transaction_with) {
+  std::vector<Copy> copies{copy_of(1, 7, zxid_at(7, 9)), copy_of(2, 1, 8), copy_of(3, 1, 7)};
+  copies[0].marks = {{zxid_at(7, 9), 900}};
+  copies[1].marks = {{4, 400}, {8, 800}};
+  copies[2].marks = {{4, 400}};
+  EXPECT_EQ(winner_of({copies[0], copies[1]}), 0);
+  EXPECT_EQ(winner_of(copies), 2);
+  copies[0].marks.clear();  // An ensemble that has had many elections and no client.
+  EXPECT_EQ(winner_of(copies), 2);
+  copies[1].marks.clear();  // --trust-ensemble
+  EXPECT_EQ(winner_of(copies), 1);
+}
+
+TEST(import_comparison, counts_a_partial_copy_but_never_starts_from_it) {
+  Copy ahead = copy_of(3, 1, 9);
+  ahead.is_partial = true;
+  const Copy partial = decode_copy(encode_copy(ahead).view()).value_or(Copy{});
+  EXPECT_EQ(winner_of({copy_of(1, 1, 9), partial}), 1);
+  EXPECT_EQ(winner_of({copy_of(1, 1, 8), partial}), 0);
+  EXPECT_EQ(winner_of({copy_of(1, 1, 8), copy_of(2, 1, 7), partial}), 1);
+}
+
 TEST(import_comparison, gives_up_unacknowledged_writes_but_not_those_of_a_later_epoch) {
   const Copy origin = copy_of(1, 2, zxid_at(2, 5));
   EXPECT_FALSE(find_objection(copy_of(3, 2, zxid_at(2, 6)), origin));
   EXPECT_FALSE(find_objection(copy_of(3, 3, zxid_at(2, 6)), origin));
+  EXPECT_FALSE(find_objection(copy_of(3, 3, zxid_at(3, 0)), origin));
   EXPECT_TRUE(find_objection(copy_of(3, 3, zxid_at(3, 1)), origin));
 }
 
@@ -177,9 +200,11 @@ TEST(import_comparison, keeps_every_acknowledged_write_whichever_servers_take_pa
       std::vector<Copy> copies;
       for (unsigned rest = subset; rest != 0; rest &= rest - 1) {
         copies.push_back(ensemble.copy(static_cast<std::size_t>(std::countr_zero(rest))));
+        copies.back().is_partial = prng.next_u64() % 8 == 0;
       }
       if (const Verdict verdict = compare(ids_up_to(count), copies); verdict.kind == Verdict::Kind::start) {
         ++starts;
+        ASSERT_FALSE(verdict.origin->is_partial) << "seed " << seed;
         ASSERT_TRUE(ensemble.has_all_acknowledged(verdict.origin->server)) << "seed " << seed;
         for (std::size_t other = 0; other < count; ++other) {
           ASSERT_FALSE(find_objection(ensemble.copy(other), *verdict.origin)) << "seed " << seed;
@@ -187,7 +212,7 @@ TEST(import_comparison, keeps_every_acknowledged_write_whichever_servers_take_pa
       }
     }
   }
-  EXPECT_GT(starts, 3000);
+  EXPECT_GT(starts, 2500);
 }
 
 // Servers that exchange messages with loss, delay and restarts. One that has decided answers offers, as a server does.

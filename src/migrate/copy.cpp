@@ -4,6 +4,7 @@
 #include <array>
 #include <bit>
 #include <fmt/format.h>
+#include <functional>
 #include <map>
 #include <ranges>
 #include <tuple>
@@ -31,15 +32,68 @@ std::string list_ids(std::span<const NodeId> ids) {
   return text.empty() ? "none" : text;
 }
 
-// What is missing for `present` to be a majority of `voters`; nullopt if nothing is.
-std::optional<std::string> find_shortfall(std::span<const NodeId> voters, std::span<const NodeId> present,
-                                          std::string_view named_by) {
-  const std::size_t majority = voters.size() / 2 + 1;
-  if (std::cmp_greater_equal(std::ranges::count_if(voters, [&](NodeId id) { return has_id(present, id); }), majority)) {
-    return std::nullopt;
+Verdict wait_for(std::span<const NodeId> voters, std::span<const NodeId> present, std::string_view named_by,
+                 std::string_view remarks) {
+  return {.kind = Verdict::Kind::wait,
+          .origin = nullptr,
+          .reason = fmt::format(
+              "waiting for the imported data of {} of ZooKeeper's voters ({}, by {}); compared so far: {}{}",
+              voters.size() / 2 + 1, list_ids(voters), named_by, list_ids(present), remarks)};
+}
+
+const Stamp* find_mark(const Copy& copy, std::int64_t zxid) {
+  const auto found = std::ranges::lower_bound(copy.marks, zxid, {}, &Stamp::zxid);
+  return found != copy.marks.end() && found->zxid == zxid ? &*found : nullptr;
+}
+
+// The servers among `ranked`, highest first, that show that the first has every write that they acknowledged. Adds to
+// `remarks` why others do not.
+std::vector<NodeId> find_supporters(std::span<const Copy* const> ranked, std::string& remarks) {
+  const Copy& candidate = *ranked.front();
+  std::vector<NodeId> supporters{candidate.server};
+  for (const Copy* copy : ranked.subspan(1)) {
+    if (is_related(*copy, candidate)) {
+      supporters.push_back(copy->server);
+    } else {
+      remarks += fmt::format(
+          "; servers {0} and {1} have no transaction in common, so they may be from different ensembles (if server {0} "
+          "is only far behind, stop it and run quorate import --replace --trust-ensemble there)",
+          raw(copy->server), raw(candidate.server));
+    }
   }
-  return fmt::format("waiting for the imported data of {} of ZooKeeper's voters ({}, by {}); compared so far: {}",
-                     majority, list_ids(voters), named_by, list_ids(present));
+  std::ranges::sort(supporters);
+  return supporters;
+}
+
+// Any majority has every acknowledged write, so a copy that cannot be used is passed over if the lower ones are one.
+Verdict choose(std::span<const NodeId> voters, std::span<const Copy* const> ranked, std::string remarks) {
+  std::vector<NodeId> present;
+  for (std::span<const Copy* const> rest = ranked; !rest.empty(); rest = rest.subspan(1)) {
+    const Copy& candidate = *rest.front();
+    present.push_back(candidate.server);
+    if (candidate.is_partial) {
+      remarks +=
+          fmt::format("; the logs of {} end before that zxid, so another server must have it", describe(candidate));
+      continue;
+    }
+    const std::vector<NodeId> supporters = find_supporters(rest, remarks);
+    if (supporters.size() <= voters.size() / 2) {
+      continue;
+    }
+    // The server lines may be older than the last reconfig, which the highest copy knows of if it was acknowledged.
+    const std::vector<NodeId>& recorded = candidate.recorded_voters;
+    const auto is_supporter = [&supporters](NodeId id) { return has_id(supporters, id); };
+    if (!recorded.empty() && std::cmp_less_equal(std::ranges::count_if(recorded, is_supporter), recorded.size() / 2)) {
+      return wait_for(recorded, supporters, fmt::format("/zookeeper/config on server {}", raw(candidate.server)),
+                      remarks);
+    }
+    return {.kind = Verdict::Kind::start,
+            .origin = &candidate,
+            .reason = fmt::format("of servers {}, {} has the newest data{}", list_ids(supporters), describe(candidate),
+                                  remarks)};
+  }
+  std::ranges::sort(present);
+  return wait_for(voters, present, "the server lines", remarks);
 }
 
 }  // namespace
@@ -100,8 +154,7 @@ bool counts(const Copy& copy) {
 // A zxid names one transaction for the whole life of an ensemble, and its time is the leader's.
 std::optional<std::string> find_conflict(const Copy& one, const Copy& other) {
   for (const Stamp& mark : one.marks) {
-    const auto twin = std::ranges::lower_bound(other.marks, mark.zxid, {}, &Stamp::zxid);
-    if (twin != other.marks.end() && twin->zxid == mark.zxid && twin->time != mark.time) {
+    if (const Stamp* twin = find_mark(other, mark.zxid); twin != nullptr && twin->time != mark.time) {
       return fmt::format(
           "the data of servers {} and {} is not from the same ensemble: they have different transactions at zxid "
           "0x{:x}",
@@ -111,20 +164,26 @@ std::optional<std::string> find_conflict(const Copy& one, const Copy& other) {
   return std::nullopt;
 }
 
+bool is_related(const Copy& copy, const Copy& newer) {
+  return copy.marks.empty() || std::ranges::any_of(copy.marks, [&newer](const Stamp& mark) {
+           const Stamp* twin = find_mark(newer, mark.zxid);
+           return twin != nullptr && twin->time == mark.time;
+         });
+}
+
 // A transaction of epoch e exists only after a majority has reached currentEpoch e, which the comparison would have
-// seen. Transactions of earlier epochs that the origin lacks were never acknowledged.
+// seen. Transactions of earlier epochs that the origin lacks were never acknowledged. A zxid with the counter 0 is
+// no transaction: it names the snapshot of a leader that may never have had a majority.
 std::optional<std::string> find_objection(const Copy& own, const Copy& origin) {
-  if (epoch_of(own.last_zxid) > origin.current_epoch) {
+  if (static_cast<std::uint32_t>(own.last_zxid) != 0 && epoch_of(own.last_zxid) > origin.current_epoch) {
     return fmt::format("ZooKeeper has run since {} was imported: {} has later writes", describe(origin), describe(own));
   }
   return find_conflict(own, origin);
 }
 
 Verdict compare(std::span<const NodeId> voters, std::span<const Copy> copies) {
-  const auto rank = [](const Copy* copy) { return std::tuple(copy->current_epoch, copy->last_zxid, copy->server); };
-  std::vector<NodeId> present;
+  std::vector<const Copy*> ranked;
   std::string uncounted;
-  const Copy* highest = nullptr;
   for (const Copy& copy : copies) {
     for (const Copy& other : copies.subspan(static_cast<std::size_t>(&copy - copies.data()) + 1)) {
       if (std::optional<std::string> conflict = find_conflict(copy, other)) {
@@ -138,23 +197,13 @@ Verdict compare(std::span<const NodeId> voters, std::span<const Copy> copies) {
       uncounted += fmt::format("; server {} does not count (an observer, empty, or imported with --accept-loss)",
                                raw(copy.server));
     } else {
-      present.push_back(copy.server);
-      highest = highest == nullptr || rank(&copy) > rank(highest) ? &copy : highest;
+      ranked.push_back(&copy);
     }
   }
-  std::ranges::sort(present);
-  std::optional<std::string> shortfall = find_shortfall(voters, present, "the server lines");
-  // The server lines may be older than the last reconfig, which the highest copy knows of if it was acknowledged.
-  if (!shortfall && highest != nullptr && !highest->recorded_voters.empty()) {
-    shortfall = find_shortfall(highest->recorded_voters, present,
-                               fmt::format("/zookeeper/config on server {}", raw(highest->server)));
-  }
-  if (shortfall || highest == nullptr) {
-    return {.kind = Verdict::Kind::wait, .origin = nullptr, .reason = shortfall.value_or("") + uncounted};
-  }
-  return {.kind = Verdict::Kind::start,
-          .origin = highest,
-          .reason = fmt::format("of servers {}, {} has the newest data", list_ids(present), describe(*highest))};
+  std::ranges::sort(ranked, std::ranges::greater(), [](const Copy* copy) {
+    return std::tuple(copy->current_epoch, copy->last_zxid, !copy->is_partial, copy->server);
+  });
+  return choose(voters, ranked, std::move(uncounted));
 }
 
 std::string describe(const Copy& copy) {

@@ -30,6 +30,7 @@ struct Copy {
   std::vector<NodeId> recorded_voters;  // By /zookeeper/config, ascending; empty if that names none.
   std::vector<Stamp> marks;             // A sample of its transactions, ascending; at most marks_max.
   bool has_loss = false;                // It was imported in spite of damage.
+  bool is_partial = false;              // It counts, but the cluster cannot start from it (Loaded::is_partial).
 };
 
 // Chooses transactions that other copies of the same ensemble are likely to know too.
@@ -43,6 +44,9 @@ struct Copy {
 
 // Why the two copies cannot be of one ensemble; nullopt if they can.
 [[nodiscard]] std::optional<std::string> find_conflict(const Copy& one, const Copy& other);
+
+// Whether `copy` is known to be of the ensemble of `newer`: their samples share a transaction, or `copy` has no sample.
+[[nodiscard]] bool is_related(const Copy& copy, const Copy& newer);
 
 // Why the server that holds `own` must not give it up for a cluster that starts from `origin`; nullopt if it may.
 [[nodiscard]] std::optional<std::string> find_objection(const Copy& own, const Copy& origin);

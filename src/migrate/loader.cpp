@@ -31,7 +31,7 @@ class Loader {
   Loader(const DataFiles& files, const LoadOptions& options) : files_(files), options_(options) {}
 
   Result<Loaded> run() {
-    for (const auto step : {&Loader::load_snapshot, &Loader::replay_logs, &Loader::check_digest,
+    for (const auto step : {&Loader::load_snapshot, &Loader::replay_logs, &Loader::check_log_end, &Loader::check_digest,
                             &Loader::check_skipped_snapshots, &Loader::check_completeness}) {
       if (const Result<void> done = (this->*step)(); !done) {
         return std::unexpected(done.error());
@@ -218,9 +218,42 @@ class Loader {
            checksums_[static_cast<std::size_t>(known - loaded_.history.begin())] == record.checksum;
   }
 
+  // The newest transaction that has left a trace in the tree.
+  [[nodiscard]] std::int64_t newest_applied() const {
+    // The stat of /zookeeper/config holds the configuration's version, which need not be a transaction's zxid.
+    std::int64_t newest = snapshot_digest_ ? snapshot_digest_->zxid : 0;
+    for (const Znode& znode : loaded_.tree->znodes()) {
+      if (!znode.is_deleted && znode.path != tree::members_path) {
+        newest = std::max({newest, znode.stat.czxid, znode.stat.mzxid, znode.stat.pzxid});
+      }
+    }
+    return newest;
+  }
+
+  // A member of an ensemble applies what a majority has logged, whether or not it has logged that itself, and a
+  // snapshot that its leader sent may be ahead of everything else. Such transactions are in the logs of other servers.
+  Result<void> check_log_end() {
+    const std::int64_t last = loaded_.last_zxid;
+    newest_ = newest_applied();
+    const bool is_unfinished = !skipped_.empty() && skipped_.front().zxid > std::max(last, newest_);
+    if (!options_.accepts_partial || loaded_.has_loss || (newest_ <= last && !is_unfinished)) {
+      return {};
+    }
+    const std::int64_t shown = is_unfinished ? skipped_.front().zxid : newest_;
+    loaded_.is_partial = true;
+    // A new leader names its snapshot after the start of its epoch, which is in no server's log.
+    loaded_.last_zxid = counter_of(shown) == 0 ? std::max(last, newest_) : shown;
+    loaded_.warnings.push_back(fmt::format(
+        "{} is at 0x{:x}, but the logs end at 0x{:x}. That is normal for a follower that stopped under load or while "
+        "it "
+        "synchronized; otherwise check that no log file is missing. This server will resync from another one",
+        is_unfinished ? skipped_.front().path : loaded_.snapshot, shown, last));
+    return {};
+  }
+
   // The digest covers the whole tree, so the last one vouches for every transaction before it.
   Result<void> check_digest() {
-    if (!digest_ || (snapshot_digest_ && digest_->zxid < snapshot_digest_->zxid)) {
+    if (loaded_.is_partial || !digest_ || (snapshot_digest_ && digest_->zxid < snapshot_digest_->zxid)) {
       return {};
     }
     progress("checking ZooKeeper's digest");
@@ -256,18 +289,11 @@ class Loader {
   }
 
   Result<void> check_completeness() {
-    // The stat of /zookeeper/config holds the configuration's version, which need not be a transaction's zxid.
-    std::int64_t newest = snapshot_digest_ ? snapshot_digest_->zxid : 0;
-    for (const Znode& znode : loaded_.tree->znodes()) {
-      if (!znode.is_deleted && znode.path != tree::members_path) {
-        newest = std::max({newest, znode.stat.czxid, znode.stat.mzxid, znode.stat.pzxid});
-      }
-    }
-    if (const std::int64_t last = loaded_.last_zxid; newest > last) {
-      loaded_.last_zxid = newest;
+    if (const std::int64_t last = loaded_.last_zxid; newest_ > last) {
+      loaded_.last_zxid = newest_;
       return loaded_.lose(options_, fmt::format("{} contains writes up to 0x{:x}, but the logs end at 0x{:x}: the "
                                                 "transactions in between would be partly lost",
-                                                loaded_.snapshot, newest, last));
+                                                loaded_.snapshot, newest_, last));
     }
     if (const auto& missing = loaded_.tree->missing_parents(); !missing.empty()) {
       return loaded_.lose(options_, fmt::format("the logs create children of {}, which {} does not contain: that znode "
@@ -281,7 +307,8 @@ class Loader {
   const LoadOptions& options_;
   Loaded loaded_;
   std::int64_t start_ = 0;                // The zxid in the name of the snapshot that was loaded.
-  std::vector<DataFile> skipped_;         // Newer snapshots, which are damaged.
+  std::int64_t newest_ = 0;               // newest_applied(), after the replay.
+  std::vector<DataFile> skipped_;         // Newer snapshots, which are damaged; the newest is first.
   std::vector<std::uint32_t> checksums_;  // One for each element of Loaded::history.
   std::optional<RecordedDigest> snapshot_digest_;
   std::optional<RecordedDigest> digest_;  // The newest one, if the tree has not changed since.
@@ -290,6 +317,9 @@ class Loader {
 }  // namespace
 
 Result<void> Loaded::lose(const LoadOptions& options, const std::string& what) {
+  if (is_partial) {
+    return {};
+  }
   if (!options.accepts_loss) {
     return failure(ErrorCode::corrupt, what);
   }

@@ -38,6 +38,7 @@ struct LoadOptions {
   bool ignores_digest = false;       // A digest mismatch is only a warning.
   bool trusts_empty = false;         // snapshot.trust.empty
   bool has_353_ttls = false;         // emulate353TTLNodes
+  bool accepts_partial = false;      // Other servers' data will be compared with it; see Loaded::is_partial.
   std::function<void(const std::string&)> progress = {};
 };
 
@@ -52,9 +53,13 @@ struct Loaded {
   std::vector<Stamp> history;  // Of all transactions that were read, ascending.
   DigestCheck digest = DigestCheck::none_recorded;
   bool has_loss = false;  // Damage was accepted.
+  // A snapshot shows transactions beyond the end of the logs, as on a follower that applies faster than it flushes.
+  // `last_zxid` is then the newest of those, and the tree is not a state that a cluster may start from.
+  bool is_partial = false;
   std::vector<std::string> warnings;
 
-  // Reports damage that may have cost writes: an error (corrupt), or a warning if `options` accept the loss.
+  // Reports damage that may have cost writes: an error (corrupt), or a warning if `options` accept the loss. In a
+  // partial tree, it is to be expected and is ignored.
   Result<void> lose(const LoadOptions& options, const std::string& what);
 };
 

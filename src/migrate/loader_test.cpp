@@ -7,6 +7,7 @@
 #include <map>
 #include <snappy.h>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -274,6 +275,45 @@ TEST_F(ZooKeeperFiles, are_refused_if_the_snapshot_is_ahead_of_the_logs_or_missi
   EXPECT_THAT(refusal(), HasSubstr("no usable snapshot"));
   add_snapshot(6, snapshot_with(stored("/late", {.czxid = 9, .mzxid = 9})));
   EXPECT_THAT(refusal(), HasSubstr("writes up to 0x9"));
+}
+
+TEST_F(ZooKeeperFiles, of_a_follower_may_end_inside_the_snapshot) {
+  options_.accepts_partial = true;
+  add_snapshot(6, snapshot_with(stored("/late", {.czxid = 9, .mzxid = 9}, 77)));
+  add_log(7, transaction(7, 1, create_body("/gone/x") + jint(2) + jlong(12345)));
+  (void)imported();
+  EXPECT_TRUE(loaded_.is_partial);
+  EXPECT_FALSE(loaded_.has_loss);
+  EXPECT_EQ(loaded_.last_zxid, 9);
+  EXPECT_THAT(loaded_.warnings, Contains(HasSubstr("snapshot.6 is at 0x9, but the logs end at 0x7")));
+  add_log(9, creates(9, 9));
+  EXPECT_THAT(refusal(), HasSubstr("before 0x9 are missing"));
+}
+
+TEST_F(ZooKeeperFiles, of_a_follower_may_end_before_an_unfinished_snapshot) {
+  options_.accepts_partial = true;
+  constexpr std::int64_t epoch_start = std::int64_t{2} << 32;
+  for (const auto& [name, last, is_partial] :
+       {std::tuple<std::int64_t, std::int64_t, bool>{4, 4, false}, {7, 7, true}, {epoch_start, 4, true}}) {
+    clear();
+    add_snapshot(0, snapshot_with());
+    add_snapshot(name, snapshot_with().substr(0, 100));
+    add_log(1, creates(1, 4));
+    (void)imported();
+    EXPECT_EQ(loaded_.is_partial, is_partial) << name;
+    EXPECT_EQ(loaded_.last_zxid, last) << name;
+  }
+}
+
+TEST_F(ZooKeeperFiles, may_have_a_whole_snapshot_from_the_leader_beyond_the_logs) {
+  options_.accepts_partial = true;
+  add_snapshot(9, snapshot_with(stored("/sent", {.czxid = 9, .mzxid = 9})));
+  add_log(1, creates(1, 4));
+  EXPECT_TRUE(imported().find("/sent"));
+  EXPECT_FALSE(loaded_.is_partial);
+  add_log(10, creates(10, 11));
+  EXPECT_TRUE(imported().find("/n11"));
+  EXPECT_FALSE(loaded_.is_partial);
 }
 
 TEST_F(ZooKeeperFiles, are_checked_against_the_last_digest) {

@@ -20,7 +20,7 @@ namespace {
 
 using namespace quorate;
 
-enum Mode : std::uint8_t { extension_bits = 3, adds_checksums = 4, accepts_loss = 8 };
+enum Mode : std::uint8_t { extension_bits = 3, adds_checksums = 4, accepts_loss = 8, accepts_partial = 16 };
 
 std::string make_snapshot(ByteView part, bool with_checksum) {
   std::string bytes(part);
@@ -76,8 +76,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       .snapshots = {{.path = names.at(mode & extension_bits), .zxid = 0}},
       .logs = {{.path = "log.1", .zxid = 1}},
       .read = [&](const std::string& path) -> Result<std::string> { return path == "log.1" ? log : snapshot; }};
-  const Result<migrate::Loaded> loaded = migrate::load(
-      files, {.bytes_max = 16U << 20, .accepts_loss = (mode & accepts_loss) != 0, .ignores_digest = true});
+  const Result<migrate::Loaded> loaded = migrate::load(files, {.bytes_max = 16U << 20,
+                                                               .accepts_loss = (mode & accepts_loss) != 0,
+                                                               .ignores_digest = true,
+                                                               .accepts_partial = (mode & accepts_partial) != 0});
   if (loaded) {
     load_converted(*loaded);
   }

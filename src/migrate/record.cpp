@@ -18,6 +18,8 @@ constexpr std::uint32_t record_version = 1;
 constexpr std::size_t record_bytes_max = 64U << 10;
 constexpr std::size_t record_checksum_bytes = 8;
 constexpr std::uint8_t copy_version = 1;
+constexpr std::uint8_t loss_flag = 1;
+constexpr std::uint8_t partial_flag = 2;
 
 void pack_ids(wire::Packer& packer, const std::vector<NodeId>& ids) {
   packer.write_varint(ids.size());
@@ -84,7 +86,7 @@ Blob encode_copy(const Copy& copy) {
   packer.write_fixed64(copy.cluster.low);
   packer.write_fixed32(copy.current_epoch);
   packer.write_zigzag(copy.last_zxid);
-  packer.write_byte(copy.has_loss ? 1 : 0);
+  packer.write_byte(static_cast<std::uint8_t>((copy.has_loss ? loss_flag : 0) | (copy.is_partial ? partial_flag : 0)));
   pack_ids(packer, copy.voters);
   pack_ids(packer, copy.recorded_voters);
   packer.write_varint(copy.marks.size());
@@ -103,15 +105,18 @@ std::optional<Copy> decode_copy(ByteView bytes) {
   copy.cluster = {.high = unpacker.read_fixed64(), .low = unpacker.read_fixed64()};
   copy.current_epoch = unpacker.read_fixed32();
   copy.last_zxid = unpacker.read_zigzag();
-  copy.has_loss = unpacker.read_byte() != 0;
+  const std::uint8_t flags = unpacker.read_byte();
+  copy.has_loss = (flags & loss_flag) != 0;
+  copy.is_partial = (flags & partial_flag) != 0;
   copy.voters = unpack_ids(unpacker);
   copy.recorded_voters = unpack_ids(unpacker);
   copy.marks.resize(unpacker.read_varint_up_to(marks_max));
   for (Stamp& mark : copy.marks) {
     mark = {.zxid = unpacker.read_zigzag(), .time = unpacker.read_zigzag()};
   }
-  const bool is_valid = version == copy_version && unpacker.finished() && is_server(copy.server) &&
-                        copy.cluster != paxos::ClusterId{} && std::ranges::is_sorted(copy.marks, {}, &Stamp::zxid);
+  const bool is_valid = version == copy_version && flags <= (loss_flag | partial_flag) && unpacker.finished() &&
+                        is_server(copy.server) && copy.cluster != paxos::ClusterId{} &&
+                        std::ranges::is_sorted(copy.marks, {}, &Stamp::zxid);
   return is_valid ? std::optional(std::move(copy)) : std::nullopt;
 }
 

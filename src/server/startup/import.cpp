@@ -195,16 +195,19 @@ class Importer {
     return former.source == source_.fingerprint && former.copy.voters == voter_ids(config_) &&
            former.copy.server == config_.node &&
            (!options_.trusts_server_lines || former.copy.recorded_voters.empty()) &&
-           !refuse_import_state(config_, disk_);
+           (!options_.trusts_ensemble || former.copy.marks.empty()) && !refuse_import_state(config_, disk_);
   }
 
   Result<void> load() {
+    const bool has_other_voters =
+        std::ranges::any_of(voter_ids(config_), [this](NodeId id) { return id != config_.node; });
     Result<migrate::Loaded> loaded = migrate::load(source_.files, {.secret = true_random(),
                                                                    .bytes_max = usable_memory(),
                                                                    .accepts_loss = options_.accepts_loss,
                                                                    .ignores_digest = options_.ignores_digest,
                                                                    .trusts_empty = config_.trusts_empty_snapshot,
                                                                    .has_353_ttls = config_.has_353_ttls,
+                                                                   .accepts_partial = has_other_voters,
                                                                    .progress = options_.progress});
     if (!loaded) {
       return std::unexpected(loaded.error());
@@ -216,8 +219,12 @@ class Importer {
                     .last_zxid = loaded_.last_zxid,
                     .voters = voter_ids(config_),
                     .recorded_voters = {},
-                    .marks = migrate::sample_history(loaded_),
-                    .has_loss = loaded_.has_loss};
+                    .marks = {},
+                    .has_loss = loaded_.has_loss,
+                    .is_partial = loaded_.is_partial};
+    if (!options_.trusts_ensemble) {
+      record_.copy.marks = migrate::sample_history(loaded_);
+    }
     if (!options_.trusts_server_lines) {
       record_.copy.recorded_voters = migrate::recorded_voters(*loaded_.tree);
     }

@@ -24,6 +24,7 @@ struct ImportOptions {
   bool accepts_loss = false;
   bool ignores_digest = false;
   bool trusts_server_lines = false;  // The voters that /zookeeper/config names are ignored.
+  bool trusts_ensemble = false;      // The data is not compared with the other servers' for signs of another ensemble.
   std::function<void(const std::string&)> progress;
   std::function<void(const std::string&)> warn;
 };

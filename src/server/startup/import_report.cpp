@@ -103,7 +103,8 @@ ImportReport report_import(const Config& config, const migrate::Source& source, 
   warn_of_voters(source, copy, report.warnings);
   const char* digest = loaded.digest == migrate::DigestCheck::matches   ? "matches ZooKeeper's"
                        : loaded.digest == migrate::DigestCheck::differs ? "DIFFERS from ZooKeeper's"
-                                                                        : "not checked, ZooKeeper recorded none";
+                       : loaded.is_partial ? "not checked, the logs end before the snapshot"
+                                           : "not checked, ZooKeeper recorded none";
   report.summary = fmt::format(
       "source: {} and {} transactions\n"
       "znodes: {} ({} ephemeral, {} container, {} TTL), with {} bytes of data\n"

@@ -132,8 +132,13 @@ Started<void> finish_import(const Config& config, storage::Disk& disk, std::vect
     }
     listeners = lane.take_listeners();
   }
-  log_info(fmt::format("import: the cluster starts from the data of {}; {}",
-                       migrate::describe((*record)->origin().value_or(migrate::Copy{})),
+  const migrate::Copy origin = (*record)->origin().value_or(migrate::Copy{});
+  if (!migrate::is_related((*record)->copy, origin)) {
+    log_warning(
+        "import: this server's ZooKeeper data has no transaction in common with the chosen data, so it is far "
+        "behind or from another ensemble. It is not used, and stays in version-2");
+  }
+  log_info(fmt::format("import: the cluster starts from the data of {}; {}", migrate::describe(origin),
                        (*record)->is_origin() ? "clients are served once a majority of the voters has it"
                                               : "this server resyncs from the leader"));
   const Result<void> concluded = conclude_import(*directory, **record);
