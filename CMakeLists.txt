@@ -38,7 +38,7 @@ target_include_directories(quorate_client PUBLIC ${CMAKE_SOURCE_DIR}/include)
 if(BUILD_TESTING)
   target_link_libraries(client_testing PUBLIC quorate_replica)  # Its tests run against the server's core.
 endif()
-quorate_room(admin TOGETHER DEPENDS base LINK fmt)
+quorate_room(admin TOGETHER DEPENDS base wire LINK fmt)
 quorate_room(sim TOGETHER DEPENDS base raft paxos tree wire replica storage client LINK boost)
 # The exhaustive search of the Raft core, scope by scope (docs/internals/raft.md).
 add_executable(explore src/sim/search/main.cpp)

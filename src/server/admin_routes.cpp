@@ -1,5 +1,6 @@
 #include "server/admin_routes.hpp"
 
+#include "server/console/cluster_routes.hpp"
 #include "server/console/console_api.hpp"
 #include "server/http/commands.hpp"
 #include "server/http/monitoring.hpp"
@@ -12,7 +13,8 @@ void add_all_routes(AdminRouter& router) {
   add_monitoring_routes(router);
   add_snapshot_command(router);
   if (router.config().admin.has_console) {
-    [[maybe_unused]] ConsoleApi& api = ConsoleApi::install(router);
+    ConsoleApi& api = ConsoleApi::install(router);
+    add_cluster_routes(api);
   }
 }
 

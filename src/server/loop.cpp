@@ -88,6 +88,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                                 .degradation = degradation_,
                                 .inbox = inbox_},
              descriptors_max, net::monotonic_now()),
+      cluster_(config_, {replica_, log_, degradation_, admin_, inbox_}, peers_),
       figures_(data.figures) {
   was_forming_ = replica_.is_forming();
   if (secure.context) {
@@ -375,7 +376,7 @@ void Loop::obey_wish(std::optional<NodeId> leader) {
   if (!leader || *leader == replica_.core().self()) {
     return;
   }
-  const Result<void> begun = replica_.transfer_leadership(*leader);
+  const Result<void> begun = cluster_.hand_over(*leader, admin::LeaderCause::requested);
   log_info(fmt::format("leadership transfer to server {} requested{}", raw(*leader),
                        begun ? "" : ", but refused: " + begun.error().message));
 }
@@ -500,6 +501,7 @@ void Loop::keep_time() {
       announce_service();
     }
   }
+  cluster_.turn(now_);
   if (now_ >= next_second_) {
     next_second_ = after_ms(now_, 1000);
     tick();

@@ -22,6 +22,7 @@
 #include "server/clients/client_port.hpp"
 #include "server/clients/sasl_verifier.hpp"
 #include "server/clients/tls_acceptor.hpp"
+#include "server/cluster/cluster_desk.hpp"
 #include "server/config/config.hpp"
 #include "server/disk/catch_up_desk.hpp"
 #include "server/disk/log_writer.hpp"
@@ -134,6 +135,7 @@ class Loop {
   std::unique_ptr<CatchUpDesk> catch_up_;
   DegradationControl degradation_;
   AdminDesk admin_;
+  ClusterDesk cluster_;
   ChangeLines changes_;
   StartFigures figures_;
   LoopLink* link_ = nullptr;

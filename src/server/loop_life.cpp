@@ -50,6 +50,7 @@ LoopView Loop::view() {
   return {.config = config_,
           .replica = replica_,
           .admin = admin_,
+          .cluster = cluster_,
           .degradation = degradation_,
           .snapshotter = snapshotter_,
           .snapshot_order = snapshot_order_,
@@ -237,7 +238,7 @@ bool Loop::hands_over() {
   const auto* leader = std::get_if<raft::Leader>(&replica_.core().role_state());
   if (leader != nullptr && !leader->transfer) {
     // If that comes to nothing (its disk is full, say), it is another one's turn.
-    successor_ = replica_.transfer_leadership(successor) ? successor : successor_;
+    successor_ = cluster_.hand_over(successor, admin::LeaderCause::shutdown) ? successor : successor_;
   }
   return now_ < *hand_over_ends_;
 }

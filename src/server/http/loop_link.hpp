@@ -20,11 +20,14 @@
 
 namespace quorate::server {
 
+class ClusterDesk;
+
 // What a task may use while it runs on the main loop. Reading the tree there needs no lock.
 struct LoopView {
   const Config& config;
   replica::Replica& replica;
   AdminDesk& admin;
+  ClusterDesk& cluster;
   DegradationControl& degradation;
   Snapshotter& snapshotter;
   SnapshotOrder& snapshot_order;

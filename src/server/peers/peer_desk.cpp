@@ -127,6 +127,7 @@ void PeerDesk::receive(MonoTime now) {
         break;
       case LinkChange::gone:
         replica_.process_is_gone(event.peer);
+        ended_processes_.insert(event.peer);
         hurries_until_ = after_ms(now, config_.cluster.election_ms);
         break;
     }
@@ -149,6 +150,12 @@ void PeerDesk::send(const std::vector<wire::PeerEnvelope>& messages) {
     pace_.sent(envelope.message, turn_);
   }
   port_.flush();
+}
+
+bool PeerDesk::send_status(NodeId to, ByteView payload) {
+  const bool is_queued = port_.send_status(to, payload);
+  port_.flush();
+  return is_queued;
 }
 
 // The newest configuration of the log rules from its append on.

@@ -7,7 +7,9 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -42,6 +44,12 @@ class PeerDesk {
   void receive(MonoTime now);
   // At once, with one system call a link.
   void send(const std::vector<wire::PeerEnvelope>& messages);
+
+  // See PeerPort. It is sent at once.
+  bool send_status(NodeId to, ByteView payload);
+  [[nodiscard]] std::vector<PeerPort::StatusReceived> take_status() { return port_.take_status(); }
+  // The servers whose processes were found to have ended since the last call.
+  [[nodiscard]] std::set<NodeId> take_ended_processes() { return std::exchange(ended_processes_, {}); }
 
   // Once a second: who the peers are, and who is missing.
   void tick(MonoTime now);
@@ -123,6 +131,7 @@ class PeerDesk {
   MonoTime look_for_others_{};
   MonoTime differs_since_{};
   bool is_difference_told_ = true;
+  std::set<NodeId> ended_processes_;
   std::vector<LinkEvent> events_;
   std::vector<PeerPort::Received> messages_;
   std::vector<PeerPort::FoundingReceived> questions_;

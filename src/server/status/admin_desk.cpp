@@ -139,6 +139,18 @@ void AdminDesk::visit(std::size_t front, std::unique_ptr<Collection> collection)
   });
 }
 
+// It is called on the loop of `front`.
+void AdminDesk::visit_from(std::size_t front, FrontVisitor visitor, Task done) {
+  visitor(sources_.clients[front].front);
+  if (front + 1 == sources_.clients.size()) {
+    done();
+    return;
+  }
+  sources_.clients[front + 1].loop->post([this, front, next = std::move(visitor), then = std::move(done)]() mutable {
+    visit_from(front + 1, std::move(next), std::move(then));
+  });
+}
+
 void AdminDesk::reset(admin::Effect effect) {
   for (const Clients& each : sources_.clients) {
     if (each.loop == nullptr) {

@@ -64,6 +64,10 @@ class AdminDesk {
   // Lets each client loop add its part between two of its turns, then calls `receiver` on the main loop.
   using Receiver = std::function<void(const std::shared_ptr<const admin::Snapshot>&)>;
   void collect(const admin::Parts& parts, Receiver receiver);
+  // Runs `visitor` on each front in turn, on that front's loop and between two of its turns, then `done` on the last of
+  // those loops.
+  using FrontVisitor = std::function<void(replica::Front&)>;
+  void visit_fronts(FrontVisitor visitor, Task done) { visit_from(0, std::move(visitor), std::move(done)); }
   // Each client loop resets its statistics before it runs any task that is posted later.
   void reset(admin::Effect effect);
   void set_trace_mask(std::int64_t mask) { trace_mask_ = mask; }
@@ -74,6 +78,7 @@ class AdminDesk {
     Receiver receiver;
   };
   void visit(std::size_t front, std::unique_ptr<Collection> collection);
+  void visit_from(std::size_t front, FrontVisitor visitor, Task done);
   admin::Snapshot gather(FrontReport& fronts) const;
   void gather_server(admin::ServerStatus& into) const;
   void gather_memory(admin::ServerStatus& into) const;

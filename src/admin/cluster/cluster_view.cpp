@@ -1,0 +1,209 @@
+#include "admin/cluster/cluster_view.hpp"
+
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+#include <optional>
+#include <ranges>
+#include <utility>
+#include <vector>
+
+#include "admin/cluster/json_fields.hpp"
+#include "admin/cluster/leader_history.hpp"
+#include "admin/json_writer.hpp"
+
+namespace quorate::admin {
+namespace {
+
+using Reach = MemberAnswer::Reach;
+
+bool is_reachable(const MemberAnswer& answer) {
+  return answer.reach == Reach::up || answer.reach == Reach::older_release;
+}
+
+// What is wrong with a member, as the end of a sentence about it; empty if nothing is.
+std::string ailment_of(const MemberAnswer& answer) {
+  if (!is_reachable(answer)) {
+    return answer.reach == Reach::down ? "is down or cut off" : "is not answering";
+  }
+  const std::optional<MemberReport>& report = answer.report.member;
+  if (report && !report->degradation.empty()) {
+    return "is degraded: " + report->degradation;
+  }
+  return report && !report->is_serving ? "is not serving clients" : "";
+}
+
+// A leader that can be asked must confirm it, because its followers may not have noticed its end yet.
+NodeId confirmed_leader(const Survey& survey, Term term) {
+  for (const MemberAnswer& answer : survey.members) {
+    const std::optional<MemberReport>& report = answer.report.member;
+    if (!report || report->term != term || report->leader == NodeId{}) {
+      continue;
+    }
+    const auto named = std::ranges::find(survey.members, report->leader, &MemberAnswer::server);
+    if (named == survey.members.end() || named->reach != Reach::up || report->leader == answer.server) {
+      return report->leader;
+    }
+  }
+  return NodeId{};
+}
+
+// Entries behind the leader, or without its report behind the highest commit index.
+std::optional<std::uint64_t> lag_of(const Survey& survey, const MemberAnswer& member, NodeId leader) {
+  if (member.server == leader) {
+    return 0;
+  }
+  Index commit{};
+  for (const MemberAnswer& answer : survey.members) {
+    if (const std::optional<MemberReport>& report = answer.report.member) {
+      const auto lag = std::ranges::find(report->lags, member.server, &FollowerLag::server);
+      if (answer.server == leader && lag != report->lags.end()) {
+        return lag->entries;
+      }
+      commit = std::max(commit, report->commit);
+    }
+  }
+  return member.report.member.transform([commit](const MemberReport& own) { return raw(commit) - raw(own.commit); });
+}
+
+void write_load(JsonWriter& json, const std::vector<LoadPoint>& points) {
+  json.key("load").begin_object();
+  json.array("second", std::views::transform(points, &LoadPoint::second));
+  for (const auto& [name, part] : {std::pair("read", &LoadPoint::reads), std::pair("write", &LoadPoint::writes),
+                                   std::pair("flush", &LoadPoint::flushes)}) {
+    for (const auto& [suffix, figure] : {std::pair("rate", &Latencies::rate), std::pair("p50_us", &Latencies::p50_us),
+                                         std::pair("p99_us", &Latencies::p99_us)}) {
+      json.key(fmt::format("{}_{}", name, suffix)).begin_array();
+      for (const LoadPoint& point : points) {
+        json.value(point.*part.*figure);
+      }
+      json.end();
+    }
+  }
+  json.end();
+}
+
+void write_member_report(JsonWriter& json, const MemberReport& report) {
+  json.key("report").begin_object();
+  json.field("version", report.version);
+  json.field("term", std::to_string(raw(report.term)));
+  json.field("commit_index", std::to_string(raw(report.commit)));
+  json.field("applied_index", std::to_string(raw(report.applied)));
+  json.field("serving", report.is_serving);
+  json.field("uptime_ms", report.uptime_ms);
+  json.field("connections", report.connections);
+  json.field("watches", report.watches);
+  json.field("znodes", report.znodes);
+  json.field("sessions", report.sessions);
+  report.flushes ? json.field("flush_p50_us", report.flushes->p50_us) : json.field("flush_p50_us", nullptr);
+  report.flushes ? json.field("flush_p99_us", report.flushes->p99_us) : json.field("flush_p99_us", nullptr);
+  write_load(json, report.load);
+  json.end();
+}
+
+void write_member(JsonWriter& json, const Survey& survey, const MemberAnswer& answer, NodeId leader) {
+  constexpr auto statuses = std::to_array<std::string_view>({"up", "down", "not_answering", "older_release"});
+  const std::optional<MemberReport>& report = answer.report.member;
+  json.begin_object();
+  server_field(json, "id", answer.server);
+  text_field(json, "address", answer.address);
+  json.field("voter", answer.is_voter);
+  json.field("status", statuses.at(std::to_underlying(answer.reach)));
+  std::string_view role = answer.server == leader ? "leader" : "";
+  if (role.empty() && answer.reach == Reach::older_release && leader != NodeId{}) {
+    role = answer.is_voter ? "follower" : "observer";
+  }
+  text_field(json, "role", report ? std::string_view(report->role) : role);
+  const std::string ailment = ailment_of(answer);
+  text_field(json, "problem", ailment.empty() ? "" : fmt::format("Server {} {}.", raw(answer.server), ailment));
+  text_field(json, "link_error", answer.trouble);
+  const std::optional<std::uint64_t> lag = lag_of(survey, answer, leader);
+  text_field(json, "lag", lag ? std::to_string(*lag) : "");
+  report ? write_member_report(json, *report) : json.field("report", nullptr);
+  json.end();
+}
+
+void write_health(JsonWriter& json, const Survey& survey, const ClusterHealth& health) {
+  survey_fields(json, survey);
+  json.field("state", health.state);
+  json.field("summary", health.summary);
+  server_field(json, "leader", health.leader);
+  json.field("term", std::to_string(raw(health.term)));
+}
+
+}  // namespace
+
+ClusterHealth assess_cluster(const Survey& survey) {
+  ClusterHealth health;
+  std::size_t voters = 0;
+  std::size_t reachable = 0;
+  std::string ailments;
+  for (const MemberAnswer& answer : survey.members) {
+    voters += answer.is_voter ? 1U : 0U;
+    reachable += answer.is_voter && is_reachable(answer) ? 1U : 0U;
+    health.term = std::max(health.term, answer.report.member ? answer.report.member->term : Term{});
+    if (const std::string ailment = ailment_of(answer); !ailment.empty()) {
+      ailments += fmt::format("Server {} {}. ", raw(answer.server), ailment);
+    }
+  }
+  const std::size_t quorum = (voters / 2) + 1;
+  health.leader = confirmed_leader(survey, health.term);
+  const std::optional<LeaderChange> vacancy = health.leader == NodeId{} ? merge_vacancies(survey) : std::nullopt;
+  const std::string loss = vacancy ? " " + explain(*vacancy) : "";
+  if (reachable < quorum) {
+    health.state = "no_quorum";
+    health.summary = fmt::format(
+        "Server {} reaches {} of {} voters, and a quorum is {}. Writes cannot commit until more are back, unless the "
+        "others have a quorum without this server.{}",
+        raw(survey.self), reachable, voters, quorum, loss);
+  } else if (health.leader == NodeId{}) {
+    health.state = "electing";
+    health.summary = "There is no leader, and writes wait until one is elected." + loss;
+  } else {
+    const std::size_t spare = reachable - quorum;
+    health.state = ailments.empty() ? "healthy" : "degraded";
+    health.summary = ailments;
+    if (survey.members.size() == 1) {
+      health.summary += "This server runs alone, so it tolerates no failure.";
+    } else {
+      health.summary += fmt::format("{} of {} voters {} up, so the cluster tolerates {} {}failure{}.", reachable, voters,
+                                    voters == 1 ? "is" : "are", spare == 0 ? "no" : std::to_string(spare),
+                                    reachable < voters ? "further " : "", spare > 1 ? "s" : "");
+    }
+  }
+  return health;
+}
+
+JsonWriter cluster_json(const Survey& survey) {
+  const ClusterHealth health = assess_cluster(survey);
+  JsonWriter json;
+  write_health(json, survey, health);
+  json.key("members").begin_array();
+  for (const MemberAnswer& answer : survey.members) {
+    write_member(json, survey, answer, health.leader);
+  }
+  return json;
+}
+
+JsonWriter leader_changes_json(const Survey& survey, std::size_t limit) {
+  JsonWriter json;
+  write_health(json, survey, assess_cluster(survey));
+  std::vector<LeaderChange> changes = merge_leader_changes(survey);
+  changes.resize(std::min(changes.size(), limit));
+  json.key("changes").begin_array();
+  for (const LeaderChange& change : changes) {
+    json.begin_object();
+    json.field("term", std::to_string(raw(change.term)));
+    server_field(json, "leader", change.leader);
+    server_field(json, "previous_leader", change.previous);
+    time_field(json, "time_ms", change.cause == LeaderCause::unknown ? 0 : change.time_ms);
+    change.previous == NodeId{} ? json.field("leaderless_ms", nullptr)
+                                : json.field("leaderless_ms", change.leaderless_ms);
+    json.field("cause", name_of(change.cause));
+    json.field("reason", explain(change));
+    json.end();
+  }
+  return json;
+}
+
+}  // namespace quorate::admin

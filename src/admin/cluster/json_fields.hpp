@@ -1,0 +1,38 @@
+#pragma once
+
+// How the cluster's views write their values. Numbers that may need 64 bits are strings, because JavaScript would round
+// them.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "admin/cluster/reports.hpp"
+#include "admin/json_writer.hpp"
+#include "base/ids.hpp"
+
+namespace quorate::admin {
+
+// What the caller of a request may be shown.
+struct Viewer {
+  bool sees_identities = false;
+  std::function<bool(std::string_view path)> sees_path;
+};
+
+[[nodiscard]] std::string hex_text(std::int64_t id);  // "0x100000000000002"
+
+// Each of these writes null for none, for 0 or for an empty text.
+void server_field(JsonWriter& json, std::string_view name, NodeId server);
+void time_field(JsonWriter& json, std::string_view name, std::uint64_t time_ms);
+void text_field(JsonWriter& json, std::string_view name, std::string_view text);
+
+// "server", "time_ms", and "unreachable": the ids of the members whose part of the answer is missing.
+void survey_fields(JsonWriter& json, const Survey& survey);
+// "address" and "identities", which is null if the viewer may not see them.
+void client_fields(JsonWriter& json, std::string_view address, std::string_view identities, const Viewer& viewer);
+
+// The latest connection of a session that any member has reported; null if there is none.
+[[nodiscard]] const ClientReport* latest_client(const Survey& survey, SessionId session);
+
+}  // namespace quorate::admin

@@ -1,0 +1,19 @@
+#pragma once
+
+// The payload of status frames. docs/internals/formats/peer.md has the bytes.
+
+#include <string>
+
+#include "admin/cluster/reports.hpp"
+#include "base/bytes.hpp"
+#include "base/result.hpp"
+
+namespace quorate::admin {
+
+[[nodiscard]] std::string encode_status(const StatusMessage& message);
+
+// Fields that an older release does not send keep their defaults, and those of a newer one are skipped. Enums may hold
+// values that this release does not know. Errors: corrupt, also for more than 4,096 list elements in all.
+Result<StatusMessage> decode_status(ByteView payload);
+
+}  // namespace quorate::admin

@@ -1,0 +1,263 @@
+#pragma once
+
+// What members tell each other so that any one of them can show the whole cluster. Each record lists its fields in
+// fields(), in the order of their encoding (report_codec.hpp). A later release may append fields and enumerators, but
+// must not change existing ones. Times are milliseconds since 1970 on the clock of the member that reports them.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.hpp"
+
+namespace quorate::admin {
+
+// Why a leader's term ended. Where members saw different things, the later enumerator explains the earlier ones.
+enum class LeaderCause : std::uint8_t {
+  unknown,      // The reporting server started afterwards.
+  startup,      // There was no leader before.
+  unexplained,  // It was not silent, and gave no reason.
+  timeout,
+  lost_quorum,
+  paused,
+  process_ended,
+  stalled_disk,
+  full_disk,
+  removed,
+  shutdown,
+  requested,
+};
+
+struct LeaderChange {
+  Term term{};
+  NodeId leader{};  // None while the election is not over.
+  Term previous_term{};
+  NodeId previous{};
+  LeaderCause cause = LeaderCause::unknown;
+  std::uint64_t time_ms = 0;
+  std::uint64_t leaderless_ms = 0;
+  std::uint64_t silence_ms = 0;  // For timeout, lost_quorum and paused.
+
+  static void fields(auto& it, auto& pass) {
+    pass(it.term, it.leader, it.previous_term, it.previous, it.cause, it.time_ms, it.leaderless_ms, it.silence_ms);
+  }
+};
+
+// A leader announces why it is giving up its term, because it may not be there to be asked afterwards.
+struct Abdication {
+  Term term{};
+  LeaderCause cause = LeaderCause::unknown;
+  NodeId successor{};  // If set, the cause holds only if this server is elected.
+
+  static void fields(auto& it, auto& pass) { pass(it.term, it.cause, it.successor); }
+};
+
+// The median and the 99th percentile of one second's operations, which were `rate` a second.
+struct Latencies {
+  std::uint64_t rate = 0;
+  std::uint64_t p50_us = 0;
+  std::uint64_t p99_us = 0;
+
+  static void fields(auto& it, auto& pass) { pass(it.rate, it.p50_us, it.p99_us); }
+};
+
+struct LoadPoint {
+  std::uint64_t second = 0;  // Since 1970.
+  Latencies reads = {};
+  Latencies writes = {};
+  Latencies flushes = {};
+
+  static void fields(auto& it, auto& pass) { pass(it.second, it.reads, it.writes, it.flushes); }
+};
+
+struct FollowerLag {
+  NodeId server{};
+  std::uint64_t entries = 0;  // Of the leader's log that it has not acknowledged.
+
+  static void fields(auto& it, auto& pass) { pass(it.server, it.entries); }
+};
+
+struct MemberReport {
+  std::string version = {};
+  std::string role = {};  // "leader", "follower", "candidate", "observer", "learner" or "standalone".
+  Term term{};
+  NodeId leader{};  // None unless it has been in contact with that leader lately.
+  Index commit{};
+  Index applied{};
+  bool is_serving = false;
+  std::string degradation = {};  // Empty at the normal level.
+  std::uint64_t uptime_ms = 0;
+  std::uint64_t connections = 0;
+  std::uint64_t watches = 0;
+  std::uint64_t znodes = 0;
+  std::uint64_t sessions = 0;
+  std::optional<Latencies> flushes = {};  // Of the latest second that had any.
+  std::vector<FollowerLag> lags = {};     // From a leader.
+  std::vector<LeaderChange> changes = {};
+  std::optional<LeaderChange> vacancy = {};
+  std::vector<LoadPoint> load = {};
+
+  static void fields(auto& it, auto& pass) {
+    pass(it.version, it.role, it.term, it.leader, it.commit, it.applied, it.is_serving, it.degradation, it.uptime_ms,
+         it.connections, it.watches, it.znodes, it.sessions, it.flushes, it.lags, it.changes, it.vacancy, it.load);
+  }
+};
+
+struct WatchReport {
+  std::string path = {};
+  std::string kind = {};
+
+  static void fields(auto& it, auto& pass) { pass(it.path, it.kind); }
+};
+
+// A session's connection, or its last one.
+struct ClientReport {
+  SessionId session{};
+  NodeId server{};
+  std::uint64_t generation = 0;
+  std::string address = {};
+  std::string identities = {};  // See replica::ClientNames.
+  std::uint64_t opened_ms = 0;
+  std::uint64_t heard_ms = 0;
+  std::uint64_t requests = 0;
+  std::uint64_t watch_count = 0;
+  std::vector<WatchReport> watches = {};
+  std::uint64_t closed_ms = 0;     // 0: it is open.
+  bool outlasted_session = false;  // It was open until the session ended.
+  std::string close_reason = {};   // Empty unless the server closed it for another reason.
+
+  static void fields(auto& it, auto& pass) {
+    pass(it.session, it.server, it.generation, it.address, it.identities, it.opened_ms, it.heard_ms, it.requests,
+         it.watch_count, it.watches, it.closed_ms, it.outlasted_session, it.close_reason);
+  }
+};
+
+enum class SessionCause : std::uint8_t { closed, expired, by_operator };
+
+// See replica::EndedSession.
+struct EndReport {
+  SessionId session{};
+  SessionCause cause = SessionCause::closed;
+  std::uint64_t time_ms = 0;
+  Zxid zxid{};
+  NodeId owner{};
+  NodeId ended_on{};
+  std::uint64_t timeout_ms = 0;
+  std::uint64_t heard_ms = 0;  // 0: unknown.
+  std::string closer_ip = {};
+  std::string closer_identities = {};
+  std::uint64_t ephemeral_count = 0;
+  std::vector<std::string> ephemerals = {};
+
+  static void fields(auto& it, auto& pass) {
+    pass(it.session, it.cause, it.time_ms, it.zxid, it.owner, it.ended_on, it.timeout_ms, it.heard_ms, it.closer_ip,
+         it.closer_identities, it.ephemeral_count, it.ephemerals);
+  }
+};
+
+// Estimated sums over the window of the traffic sample.
+struct RequestCounts {
+  std::uint64_t reads = 0;
+  std::uint64_t writes = 0;
+  std::uint64_t bytes = 0;
+
+  void add(const RequestCounts& other) {
+    reads += other.reads;
+    writes += other.writes;
+    bytes += other.bytes;
+  }
+  [[nodiscard]] std::uint64_t requests() const { return reads + writes; }
+  static void fields(auto& it, auto& pass) { pass(it.reads, it.writes, it.bytes); }
+};
+
+struct PathTraffic {
+  std::string path = {};
+  RequestCounts counts = {};
+
+  static void fields(auto& it, auto& pass) { pass(it.path, it.counts); }
+};
+
+struct SessionTraffic {
+  SessionId session{};
+  RequestCounts counts = {};
+
+  static void fields(auto& it, auto& pass) { pass(it.session, it.counts); }
+};
+
+struct TrafficReport {
+  RequestCounts total = {};
+  std::uint64_t samples = 0;
+  std::vector<PathTraffic> paths = {};  // Both busiest first.
+  std::vector<SessionTraffic> sessions = {};
+
+  static void fields(auto& it, auto& pass) { pass(it.total, it.samples, it.paths, it.sessions); }
+};
+
+// Rows of any one list that a member reports. With the limits on texts, a report fits into a status frame.
+inline constexpr std::size_t report_rows_max = 200;
+
+// What a member is asked for. The member enforces the limits.
+struct Inquiry {
+  bool wants_member = false;
+  std::uint64_t load_seconds = 0;
+  std::vector<SessionId> sessions = {};  // Their clients are wanted.
+  bool wants_details = false;            // Of the first of them: its watches, and its end.
+  std::uint64_t ended = 0;               // So many of the latest ends, with their clients.
+  bool with_closed = false;
+  bool wants_traffic = false;
+  std::uint64_t path_depth = 0;  // Traffic is summed by so many path components; 0: by whole paths.
+  NodeId transfer_to{};          // Asks the leader to hand over,
+  Term transfer_term{};  // unless the inquiry arrives in another term.
+
+  static void fields(auto& it, auto& pass) {
+    pass(it.wants_member, it.load_seconds, it.sessions, it.wants_details, it.ended, it.with_closed, it.wants_traffic,
+         it.path_depth, it.transfer_to, it.transfer_term);
+  }
+};
+
+struct Report {
+  std::optional<MemberReport> member = {};
+  std::vector<ClientReport> clients = {};
+  std::vector<EndReport> ends = {};
+  TrafficReport traffic = {};
+  std::string transfer_refusal = {};
+
+  static void fields(auto& it, auto& pass) { pass(it.member, it.clients, it.ends, it.traffic, it.transfer_refusal); }
+};
+
+// The payload of a status frame.
+struct StatusMessage {
+  std::uint64_t number = 0;  // A report repeats the number of its inquiry.
+  std::optional<Inquiry> inquiry = {};
+  std::optional<Report> report = {};
+  std::optional<Abdication> abdication = {};
+
+  static void fields(auto& it, auto& pass) { pass(it.number, it.inquiry, it.report, it.abdication); }
+};
+
+// What came of asking one member. It is not sent.
+struct MemberAnswer {
+  enum class Reach : std::uint8_t {
+    up,
+    down,           // There is no connection to it.
+    not_answering,  // It is connected, and sent no report in time.
+    older_release,  // It is connected, and cannot be asked.
+  };
+  NodeId server{};
+  bool is_voter = true;
+  std::string address = {};  // Where clients find it, or else its host; may be empty.
+  Reach reach = Reach::up;
+  std::string trouble = {};  // Why it is down, if that is known.
+  Report report = {};
+};
+
+// The answers of all members, by ascending id.
+struct Survey {
+  NodeId self{};
+  std::uint64_t time_ms = 0;
+  std::vector<MemberAnswer> members = {};
+};
+
+}  // namespace quorate::admin
