@@ -7,9 +7,9 @@
 #include <memory>
 #include <optional>
 
+#include "cli/backup/admin_flags.hpp"
 #include "cli/backup/backup.hpp"
 #include "cli/commands.hpp"
-#include "cli/connect/tls_flags.hpp"
 #include "cli/storage_exit.hpp"
 #include "server/process/exit_codes.hpp"
 #include "server/startup/rescue.hpp"
@@ -70,26 +70,8 @@ void add_backup(CLI::App& app, int& exit_code) {
       app.add_subcommand("backup", "Save a consistent snapshot of a running cluster to a file, and verify it");
   auto options = std::make_shared<backup::BackupOptions>();
   command->add_option("file", options->file, "The backup file; an existing one is replaced")->required();
-  CLI::Option* admin =
-      command
-          ->add_option("--admin", options->admin,
-                       "Admin ports to try, as host:port or https://host:port, comma-separated. Default: those of "
-                       "QUORATE_SERVER or of quorate up in ./data, or 127.0.0.1:8080")
-          ->type_name("URLS");
-  CLI::Option* servers = command
-                             ->add_option("--server,--servers", options->servers,
-                                          "Client ports of servers to ask for their admin ports, comma-separated")
-                             ->type_name("HOSTS")
-                             ->excludes(admin);
-  command->add_option("--data-dir", options->up_directory, "Back up the cluster that quorate up runs in this directory")
-      ->type_name("DIR")
-      ->excludes(admin)
-      ->excludes(servers);
-  command
-      ->add_option("--auth", options->auth,
-                   "The super user's credentials. Prefer QUORATE_AUTH, because other users can see command lines")
-      ->type_name("USER:PASSWORD");
-  add_tls_flags(*command, options->tls);
+  backup::add_admin_flags(*command, *options, "Back up the cluster that quorate up runs in this directory",
+                          "The super user's credentials");
   command->callback([options, &exit_code] { exit_code = run_backup(*options); });
 }
 

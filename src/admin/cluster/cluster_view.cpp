@@ -166,8 +166,8 @@ ClusterHealth assess_cluster(const Survey& survey) {
     if (survey.members.size() == 1) {
       health.summary += "This server runs alone, so it tolerates no failure.";
     } else {
-      health.summary += fmt::format("{} of {} voters {} up, so the cluster tolerates {} {}failure{}.", reachable, voters,
-                                    voters == 1 ? "is" : "are", spare == 0 ? "no" : std::to_string(spare),
+      health.summary += fmt::format("{} of {} voters {} up, so the cluster tolerates {} {}failure{}.", reachable,
+                                    voters, voters == 1 ? "is" : "are", spare == 0 ? "no" : std::to_string(spare),
                                     reachable < voters ? "further " : "", spare > 1 ? "s" : "");
     }
   }

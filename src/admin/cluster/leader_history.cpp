@@ -140,9 +140,9 @@ std::optional<LeaderChange> merge_vacancies(const Survey& survey) {
 }
 
 std::string_view name_of(LeaderCause cause) {
-  constexpr auto names =
-      std::to_array<std::string_view>({"unknown", "startup", "unexplained", "timeout", "lost_quorum", "paused",
-                                       "process_ended", "stalled_disk", "full_disk", "removed", "shutdown", "requested"});
+  constexpr auto names = std::to_array<std::string_view>({"unknown", "startup", "unexplained", "timeout", "lost_quorum",
+                                                          "paused", "process_ended", "stalled_disk", "full_disk",
+                                                          "removed", "shutdown", "requested"});
   return std::to_underlying(cause) < names.size() ? names.at(std::to_underlying(cause)) : names.front();
 }
 

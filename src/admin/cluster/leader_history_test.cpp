@@ -105,7 +105,8 @@ TEST(leader_history, merges_the_best_cause_with_the_earliest_time) {
   old_leader.see(15'000, 2, 2);
   Witness follower(2);
   follower.see(11'400, 2, 2);
-  const std::vector<LeaderChange> merged = merge_leader_changes({.members = {old_leader.answer(), {}, follower.answer()}});
+  const std::vector<LeaderChange> merged =
+      merge_leader_changes({.members = {old_leader.answer(), {}, follower.answer()}});
   ASSERT_EQ(merged.size(), 2U);
   EXPECT_EQ(merged[0].cause, LeaderCause::paused);
   EXPECT_EQ(merged[0].time_ms, 11'400U);

@@ -209,7 +209,7 @@ struct Inquiry {
   bool wants_traffic = false;
   std::uint64_t path_depth = 0;  // Traffic is summed by so many path components; 0: by whole paths.
   NodeId transfer_to{};          // Asks the leader to hand over,
-  Term transfer_term{};  // unless the inquiry arrives in another term.
+  Term transfer_term{};          // unless the inquiry arrives in another term.
 
   static void fields(auto& it, auto& pass) {
     pass(it.wants_member, it.load_seconds, it.sessions, it.wants_details, it.ended, it.with_closed, it.wants_traffic,

@@ -171,7 +171,7 @@ JsonWriter ended_sessions_json(const Survey& survey, std::size_t limit, const Vi
 }
 
 std::optional<JsonWriter> session_json(const Survey& survey, SessionId id, const std::optional<LiveSession>& live,
-                                        const Viewer& viewer) {
+                                       const Viewer& viewer) {
   JsonWriter json;
   survey_fields(json, survey);
   json.key("session").begin_object();

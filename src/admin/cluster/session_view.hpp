@@ -35,7 +35,7 @@ struct SessionPage {
 [[nodiscard]] JsonWriter ended_sessions_json(const Survey& survey, std::size_t limit, const Viewer& viewer);
 // `live` is the session as this server has it. nullopt: it has none, and no member remembers its end.
 [[nodiscard]] std::optional<JsonWriter> session_json(const Survey& survey, SessionId id,
-                                                      const std::optional<LiveSession>& live, const Viewer& viewer);
+                                                     const std::optional<LiveSession>& live, const Viewer& viewer);
 
 // Why a session ended, in whole sentences. `client` is its last connection; null if no member has a record of it.
 [[nodiscard]] std::string explain(const EndReport& end, const ClientReport* client, bool with_identities);

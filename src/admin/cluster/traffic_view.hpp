@@ -33,6 +33,6 @@ class TrafficSum {
 
 // At most `limit` paths and as many sessions. Paths that the viewer may not see are summed in one row.
 [[nodiscard]] JsonWriter traffic_json(const Survey& survey, std::int64_t window_ms, std::size_t limit,
-                                       const Viewer& viewer);
+                                      const Viewer& viewer);
 
 }  // namespace quorate::admin

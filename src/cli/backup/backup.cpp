@@ -1,8 +1,6 @@
 #include "cli/backup/backup.hpp"
 
-#include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 #include <filesystem>
 #include <fmt/format.h>
 #include <unistd.h>
@@ -11,95 +9,12 @@
 #include <vector>
 
 #include "cli/backup/download.hpp"
-#include "cli/connect/text.hpp"
-#include "cli/status/leader.hpp"
-#include "cli/up/access.hpp"
-#include "client/io/tls_connector.hpp"
 #include "storage/backup_file.hpp"
 #include "storage/posix_disk.hpp"
 
 namespace quorate::cli::backup {
 
 namespace {
-
-constexpr std::uint16_t standard_admin_port = 8080;
-
-std::string exported(const char* name) {
-  const char* const value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
-// Applies the defaults. The password of `quorate up` is sent to its own servers only.
-Result<BackupOptions> with_defaults(BackupOptions options) {
-  if (options.admin.empty() && options.servers.empty() && !options.up_directory) {
-    options.servers = exported("QUORATE_SERVER");
-  }
-  if (options.admin.empty() && options.servers.empty()) {
-    const std::string directory = options.up_directory.value_or("data");
-    if (const std::optional<up::Access> access = up::read_access(directory)) {
-      options.servers = access->servers;
-      options.auth = options.auth.empty() ? access->auth : options.auth;
-    } else if (options.up_directory || up::has_access(directory)) {
-      return failure(ErrorCode::invalid,
-                     fmt::format("{}/operator, which quorate up writes, cannot be read", directory));
-    } else {
-      options.admin = "127.0.0.1";
-    }
-  }
-  options.auth = options.auth.empty() ? exported("QUORATE_AUTH") : options.auth;
-  if (options.auth.starts_with("digest:") && std::ranges::count(options.auth, ':') > 1) {
-    options.auth.erase(0, options.auth.find(':') + 1);
-  }
-  if (!options.auth.contains(':') || std::ranges::any_of(options.auth, [](unsigned char c) { return c < ' '; })) {
-    return failure(ErrorCode::invalid, "a backup needs the super user: set QUORATE_AUTH or --auth to super:PASSWORD");
-  }
-  return options;
-}
-
-// The admin port of the server whose client port is `server`, in the form of --admin.
-Result<std::string> ask_admin_port(const BackupOptions& options, std::string_view server) {
-  const auto tls = client::TlsConnector::open(options.tls);
-  const auto destinations = tls ? client::resolve_servers(server, *tls) : std::unexpected(tls.error());
-  if (!destinations) {
-    return std::unexpected(destinations.error());
-  }
-  std::string why = "no answer on this client port";
-  for (const client::Destination& destination : *destinations) {
-    constexpr std::string_view key = "admin.serverPort=";
-    const std::string conf = ask_word(destination, "conf", &why);
-    why = conf.empty() ? why : "its admin port is not open, or conf is not enabled; use --admin";
-    for (const std::string_view line : pieces_of(conf, '\n')) {
-      if (const auto port =
-              line.starts_with(key) ? whole_number<std::uint16_t>(line.substr(key.size())) : std::nullopt) {
-        const std::string& host = destination.host;
-        return fmt::format("{}{}:{}", conf.contains("\nadmin.forceHttps=true") ? "https://" : "",
-                           host.contains(':') ? "[" + host + "]" : host, *port);
-      }
-    }
-  }
-  return failure(ErrorCode::refused, why);
-}
-
-Result<Download> plan_download(const BackupOptions& options, std::string_view admin) {
-  zk::TlsOptions https = admin.starts_with("http://") ? zk::TlsOptions{} : options.tls;
-  https.enabled = https.enabled || admin.starts_with("https://");
-  admin.remove_prefix(admin.starts_with("https://") || admin.starts_with("http://") ? admin.find("//") + 2 : 0);
-  const std::size_t slash = std::min(admin.find('/'), admin.size());
-  std::string_view prefix = admin.substr(slash);  // admin.commandURL
-  prefix.remove_suffix(prefix.ends_with('/') ? 1 : 0);
-  Result<net::HostPort> server = net::parse_host_port(admin.substr(0, slash), standard_admin_port);
-  if (!server || std::ranges::any_of(admin, [](unsigned char c) { return c <= ' '; })) {
-    return failure(ErrorCode::invalid, "--admin takes host:port or https://host:port");
-  }
-  auto tls = client::TlsConnector::open(https);
-  if (!tls) {
-    return std::unexpected(std::move(tls.error()));
-  }
-  return Download{.server = std::move(*server),
-                  .tls = std::move(*tls),
-                  .target = fmt::format("{}/snapshot", prefix.empty() ? "/commands" : prefix),
-                  .authorization = "digest " + options.auth};
-}
 
 // Reads the file back, and checks every checksum and item without building the tree.
 Result<std::string> verify_backup(const std::string& path) {
@@ -133,15 +48,15 @@ Result<std::string> fetch_backup(const Download& request, storage::File& file, c
   return contents ? fmt::format("{}, {} bytes", *contents, bytes) : contents;
 }
 
-Result<std::string> fetch_from_any(const BackupOptions& options, storage::File& file, const std::string& path) {
-  const bool is_named = !options.admin.empty();
-  const std::string list = is_named ? options.admin : options.servers.substr(0, options.servers.find('/'));
+Result<std::string> fetch_from_any(const AdminAccess& options, storage::File& file, const std::string& path) {
   Error last{.code = ErrorCode::invalid, .message = "no server is named"};
   std::string reasons;
-  for (const std::string_view server : pieces_of(list, ',')) {
-    const Result<std::string> admin =
-        is_named ? Result<std::string>(std::string(server)) : ask_admin_port(options, server);
-    const Result<Download> request = admin ? plan_download(options, *admin) : std::unexpected(admin.error());
+  for (const std::string& server : named_servers(options)) {
+    const Result<std::string> admin = admin_port_of(options, server);
+    Result<Download> request = admin ? plan_download(options, *admin) : std::unexpected(admin.error());
+    if (request) {
+      request->target.append(request->target.empty() ? "/commands" : "").append("/snapshot");
+    }
     const Result<std::string> contents =
         request ? fetch_backup(*request, file, path) : std::unexpected(request.error());
     if (contents) {
@@ -158,9 +73,12 @@ Result<std::string> fetch_from_any(const BackupOptions& options, storage::File& 
 }  // namespace
 
 Result<std::string> take_backup(const BackupOptions& given) {
-  const Result<BackupOptions> options = with_defaults(given);
+  const Result<AdminAccess> options = with_defaults(given);
   if (!options) {
     return std::unexpected(options.error());
+  }
+  if (!is_usable_login(options->auth)) {
+    return failure(ErrorCode::invalid, "a backup needs the super user: set QUORATE_AUTH or --auth to super:PASSWORD");
   }
   std::error_code ignored;
   const std::filesystem::path target = std::filesystem::absolute(given.file, ignored);

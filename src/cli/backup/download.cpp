@@ -102,7 +102,8 @@ std::unexpected<Error> refusal(unsigned status, std::string body) {
   return failure(ErrorCode::refused, fmt::format("HTTP status {}: {}", status, body));
 }
 
-Result<void> read_response(BlockingStream& stream, const std::function<Result<void>(std::string_view)>& take) {
+Result<void> read_response(BlockingStream& stream, bool takes_any_status,
+                           const std::function<Result<void>(std::string_view)>& take) {
   beast::http::response_parser<beast::http::buffer_body> parser;
   parser.body_limit(UINT64_MAX);
   std::vector<char> body(download_piece_bytes);
@@ -123,13 +124,14 @@ Result<void> read_response(BlockingStream& stream, const std::function<Result<vo
       return failure(ErrorCode::refused, "the answer is not HTTP; is this the admin port?");
     }
     const std::string_view piece(body.data(), body.size() - parser.get().body().size);
-    if (parser.get().result_int() != 200) {
+    if (parser.get().result_int() != 200 && !takes_any_status) {
       excuse += piece;
     } else if (Result<void> taken = take(piece); !taken) {
       return taken;
     }
   }
-  return parser.get().result_int() == 200 ? Result<void>() : refusal(parser.get().result_int(), std::move(excuse));
+  return parser.get().result_int() == 200 || takes_any_status ? Result<void>()
+                                                              : refusal(parser.get().result_int(), std::move(excuse));
 }
 
 }  // namespace
@@ -141,14 +143,15 @@ Result<void> download(const Download& request, const std::function<Result<void>(
   }
   const std::string& host = request.server.host;
   const std::string head =
-      fmt::format("GET {} HTTP/1.1\r\nHost: {}:{}\r\nAuthorization: {}\r\nConnection: close\r\n\r\n", request.target,
-                  host.contains(':') ? "[" + host + "]" : host, request.server.port, request.authorization);
+      fmt::format("GET {} HTTP/1.1\r\nHost: {}:{}\r\n{}Connection: close\r\n\r\n", request.target,
+                  host.contains(':') ? "[" + host + "]" : host, request.server.port,
+                  request.authorization.empty() ? "" : "Authorization: " + request.authorization + "\r\n");
   Result<void> outcome = failure(ErrorCode::not_found, "the name has no address");
   for (const net::Address& address : *addresses) {
     BlockingStream stream;
     if (outcome = stream.connect(address, request); outcome) {
       outcome = stream.send(head);
-      return outcome ? read_response(stream, take) : outcome;
+      return outcome ? read_response(stream, request.takes_any_status, take) : outcome;
     }
   }
   return outcome;

@@ -18,7 +18,8 @@ struct Download {
   net::HostPort server;
   std::shared_ptr<const client::TlsConnector> tls;  // Null: plain HTTP.
   std::string target;
-  std::string authorization;  // The value of that header; it must contain no control characters.
+  std::string authorization;      // The value of that header; it must contain no control characters.
+  bool takes_any_status = false;  // The body of a refusal goes to `take` as well, and is no error.
 };
 
 // Gives the body of a 200 response to `take`, whose errors end the download and are returned. Any other status is an

@@ -38,7 +38,8 @@ TEST(traffic_sample, takes_every_request_at_a_low_rate_but_never_credentials) {
 }
 
 TEST(traffic_sample, estimates_a_repeating_sequence_from_few_samples) {
-  const std::array frames{frame_with_text(wire::Opcode::get_data, "/hot"), frame_with_text(wire::Opcode::exists, "/cold")};
+  const std::array frames{frame_with_text(wire::Opcode::get_data, "/hot"),
+                          frame_with_text(wire::Opcode::exists, "/cold")};
   TrafficSample sample;
   constexpr std::int64_t a_second = 50'000;
   for (std::int64_t request = 1; request <= 8 * a_second; ++request) {

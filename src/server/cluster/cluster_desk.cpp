@@ -23,7 +23,8 @@ std::string client_address_of(const raft::Member& member) {
   }
   const bool has_host = line->has_client && !wire::is_wildcard(line->client_host);
   const std::string& host = has_host ? line->client_host : line->addresses.front().host;
-  return line->has_client ? fmt::format("{}:{}", host.contains(':') ? "[" + host + "]" : host, line->client_port) : host;
+  return line->has_client ? fmt::format("{}:{}", host.contains(':') ? "[" + host + "]" : host, line->client_port)
+                          : host;
 }
 
 }  // namespace
@@ -87,18 +88,19 @@ void ClusterDesk::survey(const admin::Inquiry& inquiry, Receiver receiver) {
 
 void ClusterDesk::answer(const admin::Inquiry& inquiry, MemberReporter::Receiver receiver) {
   const NodeId successor = inquiry.transfer_to;
-  if (successor == config_.node || inquiry.transfer_term != replica_.core().term() || replica_.core().role() != raft::Role::leader) {
+  if (successor == config_.node || inquiry.transfer_term != replica_.core().term() ||
+      replica_.core().role() != raft::Role::leader) {
     reporter_.report(inquiry, std::move(receiver));
     return;
   }
   const Result<void> begun = hand_over(successor, admin::LeaderCause::requested);
   log_info(fmt::format("leadership transfer to server {} requested{}", raw(successor),
                        begun ? "" : ", but refused: " + begun.error().message));
-  reporter_.report(inquiry,
-                   [refusal = begun ? "" : begun.error().message, then = std::move(receiver)](admin::Report report) mutable {
-                     report.transfer_refusal = refusal;
-                     then(std::move(report));
-                   });
+  reporter_.report(inquiry, [refusal = begun ? "" : begun.error().message,
+                             then = std::move(receiver)](admin::Report report) mutable {
+    report.transfer_refusal = refusal;
+    then(std::move(report));
+  });
 }
 
 void ClusterDesk::take_message(NodeId from, ByteView payload, MonoTime now) {

@@ -31,8 +31,7 @@ class ClusterDesk {
   using Receiver = std::move_only_function<void(const admin::Survey&)>;
 
   // `peers` is null on a standalone server. It may be set later, but before the first turn.
-  ClusterDesk(const Config& config, const MemberReporter::Sources& sources,
-              const std::unique_ptr<PeerDesk>& peers);
+  ClusterDesk(const Config& config, const MemberReporter::Sources& sources, const std::unique_ptr<PeerDesk>& peers);
 
   // Asks every member, and calls `receiver` in a later turn. Without room it is destroyed instead.
   void survey(const admin::Inquiry& inquiry, Receiver receiver);

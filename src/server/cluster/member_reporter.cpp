@@ -236,8 +236,8 @@ admin::MemberReport MemberReporter::describe_member(std::uint64_t load_seconds) 
   const replica::Replica& replica = sources_.replica;
   const raft::Core& core = replica.core();
   const bool is_alone = config_.cluster.is_alone();
-  const bool hears_leader = core.role() == raft::Role::leader ||
-                            after_ms(core.contact(), 2 * config_.cluster.election_ms) > now;
+  const bool hears_leader =
+      core.role() == raft::Role::leader || after_ms(core.contact(), 2 * config_.cluster.election_ms) > now;
   const admin::DegradationStatus degradation = sources_.degradation.status(now);
   admin::MemberReport report{.version = fmt::format("{} ({})", version(), commit()),
                              .role = std::string(is_alone ? "standalone" : role_name(replica)),

@@ -27,8 +27,8 @@ bool is_operator(const Caller& caller, const tree::Tree& tree) {
   return caller.identity && members && caller.may(tree, members->acl, tree::permission::write);
 }
 
-// Whether the caller could have found the path by listing from the root. The ACL of an ancestor that is gone is unknown,
-// so it counts as closed.
+// Whether the caller could have found the path by listing from the root. The ACL of an ancestor that is gone is
+// unknown, so it counts as closed.
 bool could_list(const Caller& caller, const tree::Tree& tree, std::string_view path) {
   for (std::size_t slash = 0; slash != std::string_view::npos; slash = path.find('/', slash + 1)) {
     const auto ancestor = tree.find(path.substr(0, std::max<std::size_t>(slash, 1)));
@@ -166,13 +166,13 @@ void describe_session(const ApiCall& call, const tree::Tree& tree, SessionId id,
   std::optional<admin::LiveSession> live;
   if (const tree::Session* session = tree.sessions().find(id)) {
     admin::LiveSession& found = live.emplace(live_session(tree, *session));
-    tree.for_each_ephemeral(id, [&found, budget = admin::GatherBudget(admin::report_rows_max)](
-                                    std::string_view path) mutable {
-      if (budget.spend(path.size())) {
-        found.ephemerals.emplace_back(path);
-      }
-      return !budget.is_spent();
-    });
+    tree.for_each_ephemeral(
+        id, [&found, budget = admin::GatherBudget(admin::report_rows_max)](std::string_view path) mutable {
+          if (budget.spend(path.size())) {
+            found.ephemerals.emplace_back(path);
+          }
+          return !budget.is_spent();
+        });
     std::ranges::sort(found.ephemerals);
   }
   if (std::optional<admin::JsonWriter> json = admin::session_json(survey, id, live, viewer)) {
@@ -278,8 +278,8 @@ void transfer_leadership(LoopView& loop, const OperatorChange& change, NodeId su
     change.fail(503, "Unavailable", "There is no leader that could hand over.");
     return;
   }
-  const MonoTime deadline = after_ms(net::monotonic_now(), ClusterDesk::answer_ms_max +
-                                                               (transfer_timeouts_max * loop.config.cluster.election_ms));
+  const MonoTime deadline = after_ms(
+      net::monotonic_now(), ClusterDesk::answer_ms_max + (transfer_timeouts_max * loop.config.cluster.election_ms));
   const auto is_over = [&core, change, successor, deadline] {
     if (core.leader() == successor) {
       change.succeed("leader", std::to_string(raw(successor)));

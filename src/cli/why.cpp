@@ -1,0 +1,219 @@
+// quorate why: asks a server's admin port why a session ended or the leader changed.
+
+#include <CLI/CLI.hpp>
+#include <cstdint>
+#include <ctime>
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "admin/cluster/leader_history.hpp"
+#include "cli/backup/admin_flags.hpp"
+#include "cli/commands.hpp"
+#include "cli/connect/terminal.hpp"
+#include "cli/connect/text.hpp"
+#include "server/process/exit_codes.hpp"
+
+namespace quorate::cli {
+
+namespace {
+
+using WhyJson = nlohmann::json;
+
+constexpr std::size_t why_answer_bytes_max = 4U << 20;
+constexpr std::size_t why_nesting_max = 64;
+
+struct WhyOptions : backup::AdminAccess {
+  std::string session;
+  std::size_t changes = 10;
+  bool as_json = false;
+};
+
+struct WhyAnswer {
+  std::string text;
+  WhyJson json;
+};
+
+// Missing members and those of another type read as empty, so that no answer can make the library throw.
+const WhyJson& member_of(const WhyJson& object, const char* name) {
+  static const WhyJson none;
+  const auto found = object.find(name);
+  return found == object.end() ? none : *found;
+}
+
+std::string text_of(const WhyJson& value) {
+  if (value.is_array()) {
+    std::string list;
+    for (const WhyJson& element : value) {
+      list.append(list.empty() ? "" : ", ").append(element.is_array() ? "" : text_of(element));
+    }
+    return list;
+  }
+  return value.is_string() ? value.get<std::string>() : (value.is_number() ? value.dump() : "");
+}
+
+std::string text_at(const WhyJson& object, const char* name) {
+  return text_of(member_of(object, name));
+}
+
+std::string duration_at(const WhyJson& object, const char* name) {
+  const auto milliseconds = whole_number<std::uint64_t>(text_at(object, name));
+  return milliseconds ? admin::duration_text(*milliseconds) : "";
+}
+
+std::string time_at(const WhyJson& object, const char* name) {
+  const auto milliseconds = whole_number<std::uint64_t>(text_at(object, name));
+  const auto seconds = static_cast<std::time_t>(milliseconds.value_or(0) / 1000);
+  std::tm parts{};
+  if (!milliseconds || ::gmtime_r(&seconds, &parts) == nullptr) {
+    return {};
+  }
+  return fmt::format("{:%Y-%m-%d %H:%M:%S}.{:03} UTC", parts, *milliseconds % 1000);
+}
+
+Result<WhyAnswer> ask_admin(const WhyOptions& options, std::string_view server, const std::string& route) {
+  const Result<std::string> port = backup::admin_port_of(options, server);
+  Result<backup::Download> request = port ? backup::plan_download(options, *port) : std::unexpected(port.error());
+  if (!request) {
+    return std::unexpected(std::move(request.error()));
+  }
+  request->target = "/api/v1/" + route;
+  request->takes_any_status = true;
+  std::string text;
+  const Result<void> done = backup::download(*request, [&text](std::string_view piece) {
+    text += piece;
+    return text.size() <= why_answer_bytes_max ? Result<void>() : failure(ErrorCode::refused, "the answer is too long");
+  });
+  if (!done) {
+    return std::unexpected(done.error());
+  }
+  const auto is_shallow = [](int depth, WhyJson::parse_event_t, WhyJson&) {
+    return std::cmp_less(depth, why_nesting_max);
+  };
+  WhyJson json = WhyJson::parse(text, is_shallow, false);
+  if (!member_of(json, "unreachable").is_array() && text_at(json, "message").empty()) {
+    return failure(ErrorCode::refused, "it does not serve /api/v1/: an older release, or admin.enableConsole=false");
+  }
+  return WhyAnswer{.text = std::move(text), .json = std::move(json)};
+}
+
+// Any one member answers for all. But one that is cut off may not know a session, so the next is tried then too.
+Result<WhyAnswer> ask_any_admin(WhyOptions options, const std::string& route) {
+  Result<backup::AdminAccess> access = backup::with_defaults(options);
+  if (!access) {
+    return std::unexpected(std::move(access.error()));
+  }
+  static_cast<backup::AdminAccess&>(options) = std::move(*access);
+  if (!options.auth.empty() && !backup::is_usable_login(options.auth)) {
+    return failure(ErrorCode::invalid, "QUORATE_AUTH and --auth take USER:PASSWORD");
+  }
+  std::string reasons = "no server answered:";
+  std::string unknown;
+  for (const std::string& server : backup::named_servers(options)) {
+    Result<WhyAnswer> answer = ask_admin(options, server, route);
+    if (answer ? !answer->json.contains("message") : answer.error().code == ErrorCode::invalid) {
+      return answer;
+    }
+    const std::string why = answer ? text_at(answer->json, "message") : answer.error().message;
+    unknown = answer && text_at(answer->json, "error") == "NoSession" ? why : unknown;
+    reasons += fmt::format("{} {}: {}", reasons.ends_with(':') ? "" : ";", server, why);
+  }
+  return failure(ErrorCode::refused, unknown.empty() ? reasons : unknown);
+}
+
+void print_fact(std::string_view name, const std::string& value) {
+  if (!value.empty()) {
+    print_line(fmt::format("  {:<14}{}", fmt::format("{}:", name), value));
+  }
+}
+
+void print_session(const WhyJson& answer) {
+  const WhyJson& session = member_of(answer, "session");
+  const std::string cause = text_at(session, "cause");
+  const std::string_view verb = cause == "expired" ? "expired" : (cause == "closed" ? "was closed" : "was ended");
+  print_line(fmt::format("Session {} {}. {}", text_at(session, "id"), cause.empty() ? "is alive" : verb,
+                         text_at(session, "reason")));
+  print_fact("Ended", time_at(session, "ended_ms"));
+  print_fact(cause == "expired" ? "Silent since" : "Last heard", time_at(session, "last_heard_ms"));
+  print_fact("Disconnected", time_at(session, "disconnected_ms"));
+  print_fact("Server", text_at(session, "server"));
+  print_fact("Client", text_at(session, "address"));
+  print_fact("Identity", text_at(session, "identities"));
+  print_fact("Timeout", duration_at(session, "timeout_ms"));
+  const std::string paths = text_at(session, "ephemerals");
+  const std::string count = text_at(session, "ephemeral_count");
+  const bool is_whole = std::to_string(member_of(session, "ephemerals").size()) == count;
+  print_fact("Ephemerals",
+             paths.empty() ? count : fmt::format("{}{}{}", count, is_whole ? ": " : ", including ", paths));
+}
+
+void print_leaders(const WhyJson& answer) {
+  const std::string leader = text_at(answer, "leader");
+  print_line(leader.empty() ? text_at(answer, "summary")
+                            : fmt::format("Server {} is the leader in term {}. {}", leader, text_at(answer, "term"),
+                                          text_at(answer, "summary")));
+  for (const WhyJson& change : member_of(answer, "changes")) {
+    const std::string time = time_at(change, "time_ms");
+    const std::string gap = duration_at(change, "leaderless_ms");
+    print_line("");
+    print_line(fmt::format("Term {}: server {} was elected{}{}.", text_at(change, "term"), text_at(change, "leader"),
+                           time.empty() ? "" : " at " + time,
+                           gap.empty() ? "" : ", after " + gap + " without a leader"));
+    print_line("  " + text_at(change, "reason"));
+  }
+}
+
+int run_why(const WhyOptions& options, const std::string& route, void (*print)(const WhyJson&)) {
+  const Result<WhyAnswer> answer = ask_any_admin(options, route);
+  if (!answer) {
+    report("why", answer.error().message);
+    const bool is_usage = answer.error().code == ErrorCode::invalid;
+    return static_cast<int>(is_usage ? server::ExitCode::invalid_config : server::ExitCode::unexpected);
+  }
+  if (options.as_json) {
+    print_line(std::string_view(answer->text).substr(0, answer->text.rfind('}') + 1), Lines::keep);
+  } else {
+    print(answer->json);
+  }
+  const zk::Result<void> flushed = flush_stdout();
+  if (const std::string missing = text_at(answer->json, "unreachable"); !missing.empty() && !options.as_json) {
+    report("why", "the records of these servers are missing: " + missing);
+  }
+  return flushed ? 0 : report_failure("why", flushed.error());
+}
+
+std::string check_session_id(const std::string& text) {
+  const bool is_id = text.starts_with("0x") ? whole_number<std::uint64_t>(text.substr(2), 16).has_value()
+                                            : whole_number<std::int64_t>(text).has_value();
+  return is_id ? "" : "a session id is 0x and up to 16 hexadecimal digits, or a decimal number";
+}
+
+}  // namespace
+
+void add_why(CLI::App& app, int& exit_code) {
+  CLI::App* command = app.add_subcommand("why", "Explain why a session ended, or why the leader changed");
+  command->require_subcommand(1)->fallthrough();  // Its options may follow the question.
+  auto options = std::make_shared<WhyOptions>();
+  backup::add_admin_flags(*command, *options, "Ask the cluster that quorate up runs in this directory",
+                          "A digest login; the super user also sees identities");
+  command->add_flag("--json", options->as_json, "Print the answer of the HTTP API");
+  CLI::App* session = command->add_subcommand("session", "Explain why a session ended, or show that it is alive");
+  session->add_option("id", options->session, "The session id, such as 0x100000000000002")
+      ->required()
+      ->check(CLI::Validator(check_session_id, ""));
+  session->callback(
+      [options, &exit_code] { exit_code = run_why(*options, "session?id=" + options->session, print_session); });
+  CLI::App* leader = command->add_subcommand("leader", "List the latest leader changes with their reasons");
+  leader->add_option("--limit", options->changes, "How many changes to list")
+      ->capture_default_str()
+      ->check(CLI::Range(std::size_t{1}, admin::LeaderHistory::changes_max).description(""));
+  leader->callback([options, &exit_code] {
+    exit_code = run_why(*options, fmt::format("leader/changes?limit={}", options->changes), print_leaders);
+  });
+}
+
+}  // namespace quorate::cli
