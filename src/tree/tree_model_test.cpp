@@ -209,6 +209,8 @@ class Twins {
     expect_same(tree_, model_);
   }
 
+  bool uses_keeper_extensions = false;
+  int subtrees_removed = 0;  // With more than one znode, outside a multi.
   int successes = 0;
   int failures = 0;
   int snapshots = 0;
@@ -346,6 +348,27 @@ class Twins {
   }
 
   Operation random_operation() {
+    Operation operation = random_zookeeper_operation();
+    if (!uses_keeper_extensions || prng_.chance(1, 2)) {
+      return operation;
+    }
+    if (auto* create = std::get_if<Create>(&operation)) {
+      create->if_absent = true;
+    } else if (auto* remove = std::get_if<Delete>(&operation)) {
+      remove->mode = prng_.chance(1, 2) ? DeleteMode::if_possible : DeleteMode::recursive;
+      remove->limit = static_cast<std::uint32_t>(prng_.below(10));
+      remove->version = remove->mode == DeleteMode::recursive ? -1 : remove->version;
+    } else if (auto* check = std::get_if<Check>(&operation)) {
+      check->wants_absent = prng_.chance(1, 2);
+      if (!check->wants_absent && model_.znodes.contains(check->path)) {
+        pattern_ = model_.stat(std::string(check->path));
+        check->stat = &pattern_;
+      }
+    }
+    return operation;
+  }
+
+  Operation random_zookeeper_operation() {
     const std::uint64_t kind = prng_.below(20);
     const std::string_view path = random_path();
     if (kind < 9) {
@@ -401,8 +424,10 @@ class Twins {
       while (std::holds_alternative<Check>(operation)) {
         operation = random_operation();
       }
+      const std::size_t znodes_before = model_.znodes.size();
       const OperationResult actual = apply(operation);
       expect_equal(actual, model_.apply(context_, operation));
+      subtrees_removed += model_.znodes.size() + 1 < znodes_before ? 1 : 0;
     } else if (kind < 78) {
       run_multi();
     } else if (kind < 90) {
@@ -573,6 +598,7 @@ class Twins {
   ApplyContext context_{.zxid = Zxid{100}, .time = WallTime{1'000'000}, .session = {}, .credentials = {}};
   std::vector<Identity> credentials_;
   std::vector<std::unique_ptr<std::string>> texts_;
+  Stat pattern_;  // Of every CheckStat in a multi.
   KeptItems kept_;
   TreeModel at_begin_;
   std::uint64_t digest_at_begin_ = 0;
@@ -613,6 +639,18 @@ TEST(TreeModelTest,
   EXPECT_GT(rolled_back, 25 * seeds);
   EXPECT_GT(events, 50 * seeds);
   EXPECT_GT(quota_refusals, seeds / 10);
+}
+
+TEST(TreeModelTest, equals_the_model_with_the_operations_of_clickhouse_keeper) {  // I-302, I-305, R-601
+  int subtrees_removed = 0;
+  for (int seed = 1; seed <= seeds / 2 && !HasFailure(); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    Twins twins(static_cast<std::uint64_t>(seed));
+    twins.uses_keeper_extensions = true;
+    twins.run(4000);
+    subtrees_removed += twins.subtrees_removed;
+  }
+  EXPECT_GT(subtrees_removed, 0);
 }
 
 }  // namespace

@@ -392,6 +392,8 @@ void draw_loops(const Plan& plan, Knobs& knobs) {
   if (!knobs.is_calm && prng.chance(1, 8)) {
     knobs.tree_bytes_max = 1'000 * static_cast<std::size_t>(prng.between(20, 200));
   }
+  knobs.has_keeper_extensions = plan.program == ProgramKind::replica && plan.seed % 5 == 4;
+  knobs.has_old_server = knobs.has_keeper_extensions && prng.chance(1, 5);
 }
 
 // What losses of power cut short.

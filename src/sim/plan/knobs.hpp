@@ -46,6 +46,9 @@ struct Knobs {
   bool allows_single_voter = false;  // standaloneEnabled=false
   std::size_t tree_bytes_max = 0;    // F-208: what would make the tree larger is refused; 0: nothing.
 
+  bool has_keeper_extensions = false;  // keeperExtensions=true on every server, and users send those requests.
+  bool has_old_server = false;         // With them: server 1 lacks their feature level until it is upgraded.
+
   raft::Timing timing;
   Term first_term{};  // F-405: founders begin there, as if they had been at it for ages.
   raft::Limits limits;

@@ -7,6 +7,7 @@
 #include "base/ensure.hpp"
 #include "tree/path.hpp"
 #include "wire/configuration.hpp"
+#include "wire/feature_level.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -152,6 +153,7 @@ void Chronicle::carry_out(const raft::Entry& entry, Written& written) {
       return end_change(members_.refuse(*wire::decode_change_refusal(command.request), entry.term), written);
     case wire::CommandKind::raise_level:
       written.level = *wire::decode_feature_level(command.request);
+      level_ = std::max(level_, written.level);
       break;
     case wire::CommandKind::client_request:
       return request(command, written);
@@ -210,6 +212,17 @@ void Chronicle::request(const wire::Command& command, Written& written) {
     written.status = Status::session_expired;
   } else {
     operate(command, written);
+    check_level(written);
+  }
+}
+
+// an older server could not apply Keeper's operations.
+void Chronicle::check_level(Written& written) {
+  written.is_extension =
+      wire::is_keeper_opcode(written.opcode) || std::ranges::any_of(written.opcodes, wire::is_keeper_opcode);
+  if (written.is_extension && level_ < wire::keeper_level) {
+    judges_.violate("R-121", fmt::format("entry {} needs feature level {}, which is not in force", raw(context_.zxid),
+                                         wire::keeper_level));
   }
 }
 
@@ -225,7 +238,7 @@ void Chronicle::judge_order(const wire::Command& command) {
 }
 
 void Chronicle::operate(const wire::Command& command, Written& written) {
-  written.status = wire::decode_request(command.opcode, command.request, scratch_, request_);
+  written.status = wire::decode_request(command.opcode, command.request, scratch_, request_, wire::Dialect::keeper);
   if (written.status != Status::ok) {
     return;
   }

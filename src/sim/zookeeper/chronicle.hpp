@@ -59,6 +59,7 @@ struct Written {
   std::vector<wire::Opcode> opcodes;                // Of a multi.
   std::int32_t timeout_ms = 0;                      // Of a session that expires.
   std::uint32_t level = 0;                          // What everybody is to write from now on.
+  bool is_extension = false;                        // It has one of ClickHouse Keeper's opcodes.
   std::vector<ZnodeChange> changes;                 // In order; those of a session's end in any (protocol 7.4).
   // Of a write out of turn: how far its server's stream is all the same, if it has one.
   std::optional<wire::StreamPosition> stays;
@@ -78,6 +79,8 @@ class Chronicle {
 
   // Expiries that came to nothing, for the session had been resumed behind the decision.
   [[nodiscard]] std::uint64_t outlived() const { return outlived_; }
+  // The highest feature level that an entry has raised the cluster to; 0: none.
+  [[nodiscard]] std::uint32_t level() const { return level_; }
   [[nodiscard]] Zxid last() const { return Zxid{static_cast<std::int64_t>(written_.size()) - 1}; }
   // Null where nothing is committed.
   [[nodiscard]] const Written* find(Zxid zxid) const;
@@ -117,6 +120,7 @@ class Chronicle {
   void operate(const wire::Command& command, Written& written);
   void resume(const wire::Command& command, Written& written);
   void expire(const wire::Command& command, const raft::Entry& entry, Written& written);
+  void check_level(Written& written);
   void judge_order(const wire::Command& command);
   void remember(Zxid zxid);
   void remember_version(const std::string& path, Zxid zxid);
@@ -130,6 +134,7 @@ class Chronicle {
   std::set<std::pair<std::int64_t, std::int32_t>> requests_;  // Session and xid of all in the log.
   std::map<std::int64_t, std::int32_t> newest_xid_;           // Of what was carried out, by session.
   std::uint64_t outlived_ = 0;
+  std::uint32_t level_ = 0;
   tree::ApplyContext context_;
   std::vector<tree::Identity> identities_;
   wire::DecodeScratch scratch_;

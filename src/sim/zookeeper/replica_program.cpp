@@ -63,6 +63,7 @@ void ReplicaProgram::begin(Restart restart) {
     replica::FrontConfig front;
     front.min_session_timeout_ms = 1;
     front.mail_a_call = knobs.mail_a_call;
+    front.keeper_extensions = knobs.has_keeper_extensions;
     front.super_digest = replica::digest_id(operator_secret, front.digest_algorithm);
     ClientLoop& made = loops_.emplace_back(std::move(front), replica_->tree(), Prng(restart.prng.next_u64()));
     replica_->attach(loop, made.mail, made.front.watches());

@@ -20,6 +20,8 @@ ReplicaWorkload::ReplicaWorkload(const Surroundings& around, std::uint64_t seed)
     } else if (written.level > 0) {
       judge_level(written.level);
     }
+    keeper_writes_ += written.is_extension ? 1U : 0U;
+    subtrees_removed_ += written.opcode == wire::Opcode::remove_recursive && written.changes.size() > 1 ? 1U : 0U;
   });
 }
 
@@ -136,6 +138,12 @@ void ReplicaWorkload::add_to(Report& report) const {
   report.goals["users' changes of members: overtaken"] += answered(tree::Status::bad_version);
   report.goals["users' changes of members: given up"] += answered(tree::Status::new_config_no_quorum);
   report.goals["writes refused"] += society_.refused;
+  report.goals["Keeper's writes"] += keeper_writes_;
+  report.goals["Keeper's writes: subtrees removed"] += subtrees_removed_;
+  for (const auto& user : users_) {
+    report.goals["Keeper's writes: refused before their feature level"] += user->witness().early_keeper_writes();
+    report.goals["Keeper's reads"] += user->witness().keeper_reads();
+  }
 }
 
 }  // namespace quorate::sim

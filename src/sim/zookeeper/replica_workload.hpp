@@ -47,6 +47,8 @@ class ReplicaWorkload final : public Workload {
   std::vector<std::unique_ptr<User>> users_;
   std::vector<std::unique_ptr<Visitor>> visitors_;
   std::uint64_t undecided_histories_ = 0;
+  std::uint64_t keeper_writes_ = 0;
+  std::uint64_t subtrees_removed_ = 0;  // With more than one znode.
 };
 
 }  // namespace quorate::sim

@@ -28,10 +28,6 @@ std::string register_path(std::size_t key) {
   return "/r" + std::to_string(key);
 }
 
-std::string_view describe(Opcode opcode) {
-  return wire::find_opcode(std::to_underlying(opcode))->name;
-}
-
 std::int64_t value_of(ByteView text) {
   std::int64_t value = initial_value;
   std::from_chars(text.data(), text.data() + text.size(), value);
@@ -68,6 +64,7 @@ User::User(Society& society, unsigned number, Prng prng)
       number_(number),
       prng_(prng),
       witness_(society.chronicle, society.around.judges, "user " + std::to_string(number)),
+      keeper_(society.chronicle, Prng(Prng(prng).next_u64())),
       client_(ClientId{number}),
       seen_(society.around.knobs.keys) {}
 
@@ -82,7 +79,7 @@ void User::tell(std::string_view what) const {
 void User::tell_heard(const Request* request, const UserReply& reply) const {
   if (society_.around.trace.is_on()) {
     const std::string what = request == nullptr ? "an event"
-                                                : fmt::format("{} {}{}", describe(request->opcode), request->path,
+                                                : fmt::format("{} {}{}", info_of(request->opcode).name, request->path,
                                                               request->watches ? ", watched" : "");
     society_.around.trace.event(server_->id(), "answer",
                                 fmt::format("{} hears of {} {}: {} at {}", number_, reply.xid, what,
@@ -250,6 +247,7 @@ void User::introduce_itself() {
   if (society_.around.knobs.spares > 0 && prng_.chance(1, 2)) {
     ask(Opcode::auth, "", auth_body("digest", operator_secret));
   }
+  keeper_.connected();
   reads_newest_ = false;
   if (prng_.chance(1, 3)) {
     const bool by_lease = society_.around.knobs.asks_for_leases && prng_.chance(1, 2);
@@ -260,7 +258,7 @@ void User::introduce_itself() {
 
 User::Request& User::ask(Opcode opcode, std::string_view path, const std::string& body) {
   const std::int32_t xid = opcode == Opcode::ping ? wire::ping_xid : opcode == Opcode::auth ? auth_xid : ++last_xid_;
-  const wire::OpClass op_class = wire::find_opcode(std::to_underlying(opcode))->op_class;
+  const wire::OpClass op_class = info_of(opcode).op_class;
   Request request;
   request.xid = xid;
   request.opcode = opcode;
@@ -303,6 +301,13 @@ void User::act() {
   }
   for (std::uint64_t left = 1 + prng_.below(4); left > 0; --left) {
     act_once();
+  }
+  if (society_.around.knobs.has_keeper_extensions) {
+    for (KeeperRequest& each : keeper_.draw(witness_.seen())) {
+      Request& request = ask(each.opcode, each.path, each.body);
+      request.mode = each.mode;
+      request.keeper_reads = std::move(each.reads);
+    }
   }
   if (society_.around.knobs.sets_acls) {
     set_acls();

@@ -14,6 +14,7 @@
 
 #include "base/prng.hpp"
 #include "sim/history/history.hpp"
+#include "sim/zookeeper/keeper_requests.hpp"
 #include "sim/zookeeper/replica_server.hpp"
 #include "sim/zookeeper/witness.hpp"
 
@@ -70,6 +71,7 @@ class User final : public ClientEnd {
   // It waits for something.
   [[nodiscard]] bool is_waiting() const;
   [[nodiscard]] SessionId session() const { return credentials_.session; }
+  [[nodiscard]] const Witness& witness() const { return witness_; }
   void judge_refusals() const { witness_.judge_refusals(); }
 
   void receive(ConnectionId connection, ByteView bytes) override;
@@ -134,6 +136,7 @@ class User final : public ClientEnd {
   unsigned number_;
   Prng prng_;
   Witness witness_;
+  KeeperRequests keeper_;
   Phase phase_ = Phase::away;
   bool is_asleep_ = false;  // Away for a while.
   ReplicaServer* server_ = nullptr;

@@ -1,5 +1,7 @@
 #include "sim/zookeeper/user_requests.hpp"
 
+#include <utility>
+
 #include "wire/client/requests.hpp"
 
 namespace quorate::sim {
@@ -15,6 +17,10 @@ std::vector<tree::AclEntry> open_acl_with(std::string_view guest) {
 }
 
 }  // namespace
+
+const wire::OpcodeInfo& info_of(wire::Opcode opcode) {
+  return *wire::find_opcode(std::to_underlying(opcode), wire::Dialect::keeper);
+}
 
 std::string connect_frame(std::int32_t timeout_ms, const Credentials& credentials, Zxid last_seen) {
   std::string frame;

@@ -19,6 +19,9 @@ struct Credentials {
   std::string password = std::string(16, '\0');
 };
 
+// Of ZooKeeper's opcodes and ClickHouse Keeper's.
+[[nodiscard]] const wire::OpcodeInfo& info_of(wire::Opcode opcode);
+
 [[nodiscard]] std::string connect_frame(std::int32_t timeout_ms, const Credentials& credentials, Zxid last_seen);
 
 // `body`: as the functions below make it; pings and closeSession have none.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "tree/path.hpp"
+#include "wire/feature_level.hpp"
 #include "wire/jute.hpp"
 #include "wire/replies.hpp"
 
@@ -22,12 +23,11 @@ constexpr std::size_t header_bytes = 16;
 constexpr std::size_t length_bytes = 4;
 
 bool is_write(Opcode opcode) {
-  const wire::OpcodeInfo* info = wire::find_opcode(std::to_underlying(opcode));
-  return info != nullptr && info->op_class == wire::OpClass::write;
+  return info_of(opcode).op_class == wire::OpClass::write;
 }
 
 std::string name_of(Opcode opcode) {
-  return std::string(wire::find_opcode(std::to_underlying(opcode))->name);
+  return std::string(info_of(opcode).name);
 }
 
 // What can be read of it, for people.
@@ -130,6 +130,13 @@ void Witness::reply(const Call& call, const UserReply& reply) {
     if (is_write(call.opcode)) {
       refused_.emplace_back(session_, call.xid);
     }
+    if (reply.status == Status::unimplemented) {
+      check_unimplemented(call);
+    }
+  } else if (!call.keeper_reads.empty()) {
+    check_keeper_reads(call, reply);
+  } else if (call.path == keeper_flags_path) {
+    check_keeper_flags(reply);
   } else if (is_write(call.opcode)) {
     judge_write(call, reply);
   } else if (call.opcode == Opcode::get_children) {
@@ -146,6 +153,8 @@ void Witness::reply(const Call& call, const UserReply& reply) {
   seen_ = std::max(seen_, reply.zxid);
   if (call.watches) {
     add_watch(call, reply);
+  } else if (!call.keeper_reads.empty() && !reply.is_refusal()) {
+    add_keeper_watches(call, reply);
   } else if (call.opcode == Opcode::add_watch) {
     put_watch({.path = call.path,
                .kind = call.mode == 0 ? WatchKind::persistent : WatchKind::persistent_recursive,
@@ -184,6 +193,9 @@ void Witness::judge_write(const Call& call, const UserReply& reply) {
   std::string expected;
   if (written->status != Status::ok || call.opcode == Opcode::close_session) {
     wire::encode_header_only(expected, header);
+  } else if (written->is_extension) {
+    wire::encode_header_only(expected, header);
+    expected += expected_write_body(*written);  // The length in front is not compared.
   } else if (call.opcode == Opcode::multi) {
     wire::encode_multi_reply(expected, header, written->opcodes, results);
   } else if (call.opcode == Opcode::reconfig) {
@@ -256,6 +268,54 @@ void Witness::judge_children(const Call& call, const UserReply& reply) {
   if (!is_right) {
     violate("I-302", fmt::format("getChildren {} at zxid {} is answered with {} {}", call.path, raw(reply.zxid),
                                  std::to_underlying(reply.status), printable(reply.body)));
+  }
+}
+
+// ---- ClickHouse Keeper's extensions.
+
+void Witness::check_keeper_reads(const Call& call, const UserReply& reply) {
+  ++keeper_reads_;
+  wire::Reader reader(reply.body);
+  const bool is_right =
+      call.opcode == Opcode::multi_read
+          ? reply.status == Status::ok && are_right_answers(chronicle_, call.keeper_reads, reply.zxid, reader)
+          : is_right_answer(chronicle_, call.keeper_reads.front(), reply.zxid, reply.status, reader);
+  if (!is_right || !reader.ok() || reader.remaining() > 0) {
+    violate("I-302",
+            fmt::format("{} {} at zxid {} is answered with {} {}", name_of(call.opcode), call.keeper_reads.front().path,
+                        raw(reply.zxid), std::to_underlying(reply.status), printable(reply.body)));
+  }
+}
+
+// a server may be late to offer the writes, but never early.
+void Witness::check_keeper_flags(const UserReply& reply) {
+  const ByteView flags = wire::Reader(reply.body).read_buffer();
+  const std::optional<bool> offers = offers_writes(flags);
+  if (reply.status != Status::ok || !offers || (*offers && chronicle_.level() < wire::keeper_level)) {
+    violate("R-121", fmt::format("the feature flags are {} {} at feature level {}", std::to_underlying(reply.status),
+                                 printable(flags), chronicle_.level()));
+  }
+  lacks_keeper_writes_ = offers != true;
+}
+
+void Witness::check_unimplemented(const Call& call) {
+  ++early_keeper_writes_;
+  const bool may_need_level =
+      call.opcode == Opcode::multi || (is_write(call.opcode) && wire::is_keeper_opcode(call.opcode));
+  if (!lacks_keeper_writes_ || !may_need_level) {
+    violate("I-302", fmt::format("{} {} is refused as unimplemented", name_of(call.opcode), call.path));
+  }
+}
+
+void Witness::add_keeper_watches(const Call& call, const UserReply& reply) {
+  for (const KeeperRead& read : call.keeper_reads) {
+    const bool exists = chronicle_.find(read.path, reply.zxid) != nullptr;
+    if (read.watches && (exists || read.opcode == Opcode::exists)) {
+      put_watch({.path = read.path,
+                 .kind = read.lists_children() ? WatchKind::child : WatchKind::data,
+                 .of_absent = !exists,
+                 .since = reply.zxid});
+    }
   }
 }
 

@@ -14,6 +14,7 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "sim/zookeeper/chronicle.hpp"
+#include "sim/zookeeper/keeper_model.hpp"
 #include "sim/zookeeper/user_requests.hpp"
 #include "tree/watch_table.hpp"
 #include "wire/opcodes.hpp"
@@ -28,6 +29,8 @@ struct Call {
   std::int32_t mode = 0;         // Of addWatch; the type of removeWatches.
   bool is_linearizable = false;  // A write, or a read behind a sync.
   Zxid floor{};                  // The newest state that anybody was told of by such a call before this one.
+
+  std::vector<KeeperRead> keeper_reads = {};  // A read of ClickHouse Keeper's, or the elements of a multiRead.
 };
 
 // A frame from a server behind its length.
@@ -38,9 +41,10 @@ struct UserReply {
   ByteView whole;  // With the header.
   ByteView body;
 
-  // The request was not executed.
+  // The request was not executed. Unimplemented: the cluster lacks the feature level for it.
   [[nodiscard]] bool is_refusal() const {
-    return status == tree::Status::operation_timeout || status == tree::Status::system_error;
+    return status == tree::Status::operation_timeout || status == tree::Status::system_error ||
+           status == tree::Status::unimplemented;
   }
 };
 [[nodiscard]] UserReply parse_reply(ByteView payload);
@@ -66,6 +70,10 @@ class Witness {
   // Of its newest state.
   [[nodiscard]] Zxid seen() const { return seen_; }
 
+  // Replies to ClickHouse Keeper's extensions, for the report.
+  [[nodiscard]] std::uint64_t keeper_reads() const { return keeper_reads_; }
+  [[nodiscard]] std::uint64_t early_keeper_writes() const { return early_keeper_writes_; }
+
   // At the end of a run: writes that were refused are not in the log (I-204).
   void judge_refusals() const;
 
@@ -89,6 +97,9 @@ class Witness {
   void judge_time(const Call& call, const UserReply& reply);
   void judge_write(const Call& call, const UserReply& reply);
   void judge_children(const Call& call, const UserReply& reply);
+  void check_keeper_reads(const Call& call, const UserReply& reply);
+  void check_keeper_flags(const UserReply& reply);
+  void check_unimplemented(const Call& call);
   void judge_bytes(const Call& call, const UserReply& reply, const std::string& expected);
   void judge_watches(Zxid zxid);
   void judge_lasting_watches(Zxid zxid);
@@ -97,6 +108,7 @@ class Witness {
   void missed_event(tree::EventType type, std::string_view path);
   [[nodiscard]] std::string expected_read(const Call& call, const UserReply& reply) const;
   void add_watch(const Call& call, const UserReply& reply);
+  void add_keeper_watches(const Call& call, const UserReply& reply);
   void put_watch(Watch&& watch);
   [[nodiscard]] std::optional<PathChange> first_change(const Watch& watch) const;
 
@@ -111,6 +123,10 @@ class Witness {
   Zxid judged_{};
   bool is_catching_up_ = false;
   std::vector<std::pair<SessionId, std::int32_t>> refused_;
+  // The feature flags that it read last lack Keeper's writes, so the server may refuse them.
+  bool lacks_keeper_writes_ = false;
+  std::uint64_t keeper_reads_ = 0;
+  std::uint64_t early_keeper_writes_ = 0;
 };
 
 }  // namespace quorate::sim

@@ -83,6 +83,16 @@ struct ModelResult {
   Stat stat{};
 };
 
+// CheckStat: a field of -1 matches any value.
+inline bool fits_pattern(const Stat& stat, const Stat& pattern) {
+  const auto fits = [&]<class Field>(Field Stat::* field) {
+    return pattern.*field == Field{-1} || pattern.*field == stat.*field;
+  };
+  return fits(&Stat::czxid) && fits(&Stat::mzxid) && fits(&Stat::ctime) && fits(&Stat::mtime) && fits(&Stat::version) &&
+         fits(&Stat::cversion) && fits(&Stat::aversion) && fits(&Stat::ephemeral_owner) && fits(&Stat::data_length) &&
+         fits(&Stat::num_children) && fits(&Stat::pzxid);
+}
+
 class TreeModel {
  public:
   TreeModel() {
@@ -268,6 +278,17 @@ class TreeModel {
   }
 
   ModelResult run(const ApplyContext& context, const Create& operation) {
+    if (operation.if_absent && is_sequential(operation.mode)) {
+      return {.status = Status::bad_arguments};
+    }
+    ModelResult result = create(context, operation);
+    if (operation.if_absent && result.status == Status::node_exists) {
+      result = {.status = Status::ok, .path = std::string(operation.path)};
+    }
+    return result;
+  }
+
+  ModelResult create(const ApplyContext& context, const Create& operation) {
     if (has_ttl(operation.mode) && !switches.extended_types) {
       return {.status = Status::unimplemented};
     }
@@ -345,7 +366,37 @@ class TreeModel {
     return result;
   }
 
+  // TryRemove and RemoveRecursive are a delete whose failures are reconsidered.
   ModelResult run(const ApplyContext& context, const Delete& operation) {
+    const Status status = remove(context, operation).status;
+    const bool is_excused =
+        (operation.mode != DeleteMode::plain && status == Status::no_node) ||
+        (operation.mode == DeleteMode::if_possible && (status == Status::bad_version || status == Status::not_empty));
+    return {.status = is_excused ? Status::ok : status};
+  }
+
+  Status remove_subtree(const ApplyContext& context, const std::string& top, std::size_t limit) {
+    std::vector<std::string> paths{top};
+    for (std::size_t i = 0; i < paths.size(); ++i) {
+      for (const std::string& name : children(paths[i])) {
+        paths.push_back(std::string(paths[i]).append("/").append(name));
+      }
+    }
+    if (paths.size() > limit) {
+      return Status::not_empty;
+    }
+    for (const std::string& path : paths) {
+      if (!allowed(znodes.at(path).acl, 8, context.credentials)) {
+        return Status::no_auth;
+      }
+    }
+    for (; !paths.empty(); paths.pop_back()) {
+      erase(context, paths.back());
+    }
+    return Status::ok;
+  }
+
+  ModelResult remove(const ApplyContext& context, const Delete& operation) {
     if (!sessions.contains(raw(context.session))) {
       return {.status = Status::session_expired};
     }
@@ -366,6 +417,9 @@ class TreeModel {
     const ModelZnode* znode = lookup(path);
     if (znode == nullptr) {
       return {.status = Status::no_node};
+    }
+    if (operation.mode == DeleteMode::recursive) {
+      return {.status = remove_subtree(context, path, operation.limit)};
     }
     if (operation.version != -1 && operation.version != znode->version) {
       return {.status = Status::bad_version};
@@ -456,13 +510,17 @@ class TreeModel {
     }
     const ModelZnode* znode = lookup(operation.path);
     if (znode == nullptr) {
-      return {.status = Status::no_node};
+      return {.status = operation.wants_absent ? Status::ok : Status::no_node};
     }
     if (!allowed(znode->acl, 1, context.credentials)) {
       return {.status = Status::no_auth};
     }
     const bool matches = operation.version == -1 || operation.version == znode->version;
-    return {.status = matches ? Status::ok : Status::bad_version};
+    if (operation.wants_absent) {
+      return {.status = matches ? Status::node_exists : Status::ok};
+    }
+    const bool has_stat = operation.stat == nullptr || fits_pattern(stat(std::string(operation.path)), *operation.stat);
+    return {.status = matches && has_stat ? Status::ok : Status::bad_version};
   }
 
   // Protocol 11, by looking at every prefix.

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/prng.hpp"
+#include "sim/zookeeper/chronicle.hpp"
+#include "sim/zookeeper/keeper_model.hpp"
+#include "wire/opcodes.hpp"
+
+namespace quorate::sim {
+
+// A request to send, with what the checker has to know about it.
+struct KeeperRequest {
+  wire::Opcode opcode{};
+  std::string path = {};
+  std::string body = {};
+  std::vector<KeeperRead> reads = {};  // Empty for writes.
+  std::int32_t mode = 0;               // Of addWatch.
+};
+
+// Draws one user's requests with ClickHouse Keeper's extensions. They work on a small tree under /k, and on the znodes
+// that other requests create and watch. It has its own random numbers, so the user's other choices do not depend on it.
+class KeeperRequests {
+ public:
+  KeeperRequests(const Chronicle& chronicle, Prng prng) : chronicle_(chronicle), prng_(prng) {}
+
+  // The user has a new connection.
+  void connected() { has_read_flags_ = false; }
+
+  // Requests to send in a row. Like ClickHouse, it first reads the feature flags and waits for them. Versions and stats
+  // are taken from the state at `seen`.
+  [[nodiscard]] std::vector<KeeperRequest> draw(Zxid seen);
+
+ private:
+  [[nodiscard]] std::string draw_path();
+  [[nodiscard]] std::int32_t draw_version(const std::string& path);
+  [[nodiscard]] tree::Stat draw_stat_pattern(const std::string& path);
+  [[nodiscard]] KeeperRead draw_check();
+  [[nodiscard]] KeeperRead draw_read(bool is_in_multi);
+  [[nodiscard]] KeeperRequest draw_write();
+  [[nodiscard]] KeeperRequest draw_multi();
+  [[nodiscard]] KeeperRequest draw_multi_read();
+  [[nodiscard]] KeeperRequest draw_branch();
+  [[nodiscard]] KeeperRequest create_if_absent(const std::string& path);
+
+  const Chronicle& chronicle_;
+  Prng prng_;
+  Zxid seen_{};
+  bool has_read_flags_ = false;
+};
+
+}  // namespace quorate::sim
