@@ -7,11 +7,11 @@ CONNECT = struct.pack(">iqiqi16sb", 0, 0, 30_000, 0, 16, bytes(16), 0)
 CREATE_SESSION_SECONDS_MAX = 5.0
 
 
-def _frame(payload):
+def frame(payload):
     return struct.pack(">i", len(payload)) + payload
 
 
-def _read_frame(stream):
+def read_frame(stream):
     header = stream.read(4)
     if len(header) < 4:
         raise ConnectionError("the server closed the connection")
@@ -28,15 +28,15 @@ def get(port, path):
         connection.settimeout(CREATE_SESSION_SECONDS_MAX)
         stream = connection.makefile("rb")
         name = path.encode()
-        connection.sendall(_frame(CONNECT))
-        _, timeout_ms, session = struct.unpack(">iiq", _read_frame(stream)[:16])
+        connection.sendall(frame(CONNECT))
+        _, timeout_ms, session = struct.unpack(">iiq", read_frame(stream)[:16])
         if session == 0 or timeout_ms <= 0:
             raise ConnectionError("the server refused the session")
-        connection.sendall(_frame(struct.pack(">iii", 1, 4, len(name)) + name + b"\0"))
-        reply = _read_frame(stream)
+        connection.sendall(frame(struct.pack(">iii", 1, 4, len(name)) + name + b"\0"))
+        reply = read_frame(stream)
         _, _, error = struct.unpack(">iqi", reply[:16])
         # closeSession, so that no session is left behind; its reply is not waited for.
-        connection.sendall(_frame(struct.pack(">ii", 2, -11)))
+        connection.sendall(frame(struct.pack(">ii", 2, -11)))
         if error != 0:
             return None
         (length,) = struct.unpack(">i", reply[16:20])

@@ -1,5 +1,6 @@
 """Starts and ends the two systems that are compared, with the same durability, on free loopback ports."""
 
+import json
 import os
 import pathlib
 import random
@@ -14,6 +15,7 @@ import probe
 ZOOKEEPER_JAR = pathlib.Path("/usr/share/java/zookeeper.jar")
 START_SECONDS_MAX = 300
 STOP_SECONDS_MAX = 60
+BENCH_SECONDS_MAX = 3600
 
 
 def free_port():
@@ -77,7 +79,7 @@ class Server:
             "clientPortAddress": "127.0.0.1",
             "maxClientCnxns": 0,
             "admin.enableServer": "false",
-            "snapCount": snap_count,
+            **({"snapCount": snap_count} if snap_count else {}),
             **settings,
         }
         if len(peers) > 1:
@@ -139,10 +141,10 @@ class System:
     def pids(self):
         return [server.process.pid for server in self.servers]
 
-    def launch(self, server, snap_count=100_000):
+    def launch(self, server, snap_count=None):
         server.launch(self.command(server.write_config(snap_count, self.listed, self.settings)))
 
-    def start(self, snap_count=100_000, wait=True):
+    def start(self, snap_count=None, wait=True):
         for server in self.servers:
             self.launch(server, snap_count)
         if wait:
@@ -229,3 +231,34 @@ class Quorate(System):
 
     def command(self, config):
         return [str(self.binary), "serve", "--config", str(config)]
+
+
+class Tool:
+    """`quorate bench` against one system, its JSON as a dictionary."""
+
+    def __init__(self, binary, folder):
+        self.binary = binary
+        self.file = pathlib.Path(folder) / "bench.json"
+
+    def run(self, system, *arguments, on=None, watched=None):
+        """The load goes to the servers `on`, or to all; the processor time is that of the `watched`, or of the same."""
+        load = self.begin(on or system.servers, *arguments, watched=watched)
+        outcome = self.finish(load)
+        if load.returncode != 0:
+            raise RuntimeError(f"{' '.join(load.args)}: exit code {load.returncode}: {outcome}")
+        return outcome
+
+    def begin(self, servers, *arguments, watched=None):
+        """The process, under way on these servers; finish() has what it measured."""
+        self.file.unlink(missing_ok=True)
+        command = [str(self.binary), "bench", "--servers", ",".join(server.address for server in servers)]
+        for server in watched or servers:
+            command += ["--server-pid", str(server.process.pid)]
+        command += [str(argument) for argument in arguments] + ["--json", str(self.file)]
+        return subprocess.Popen(tied(command), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    def finish(self, load):
+        output, _ = load.communicate(timeout=BENCH_SECONDS_MAX)
+        if not self.file.is_file():
+            raise RuntimeError(f"{' '.join(load.args)}\n{output}")
+        return json.loads(self.file.read_text())

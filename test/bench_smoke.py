@@ -6,6 +6,7 @@ import json
 import os
 import subprocess
 import tempfile
+from xml.etree import ElementTree
 
 from harness import cases, protocol, servers
 from harness.cases import check, same
@@ -51,6 +52,17 @@ def every_kind(generator):
     )[0]["load"]
     judge_load(load, KINDS, 100)
     return f"{load['operations_per_second']:.0f} operations a second"
+
+
+def long_multis(generator):
+    """Each multi sets ten keys, and leaves each of them with its own data."""
+    keys = ("--root", "/multis", "--keys", 20)
+    judge_load(generator.run(*keys, "--mix", "multi", "--multi-sets", 10, "--operations", 30)[0]["load"], {"multi"}, 30)
+    other = protocol.opened(generator.server.port)
+    versions = [other.get(f"/multis/d0000000/k{key:09d}").body[1].version for key in range(20)]
+    other.close_session()
+    same(sum(versions), 300, "sets")
+    judge_load(generator.run(*keys, "--existing-keys", "--mix", "get", "--operations", 200)[0]["load"], {"get"}, 200)
 
 
 def counted(generator):
@@ -129,17 +141,44 @@ def comparison(generator):
             check(values["Quorate"][0] > 0 or "CPU" in what, f"{what}: {values}")
 
 
+def costs(generator):
+    """The comparison's cells and chart, and bench/costs, as short as they go."""
+    with tempfile.TemporaryDirectory(dir=servers.ROOT / "build") as folder:
+        file, chart = os.path.join(folder, "figures.json"), os.path.join(folder, "chart.svg")
+        common = ["--only", "Quorate", "--quorate", generator.binary, "--servers", "1", "--rounds", "1"]
+        common += ["--seconds", "0.1", "--warmup", "0.1", "--folder", folder, "--json", file]
+
+        def figures(program, *arguments):
+            command = [servers.ROOT / "bench" / program, *common, *arguments]
+            done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+            same(done.returncode, 0, f"the exit code of bench/{program}:\n{done.stdout}{done.stderr}")
+            with open(file) as text:
+                return json.load(text)
+
+        load = figures("compare", "--part", "load", "--cells", "KiB|create|multi", "--chart", chart)["load"]["Quorate"]
+        same(set(load), {"set 16x16, 1 KiB", "create 16x16", "multi of 10 16x16"}, "the cells")
+        labels = {element.text for element in ElementTree.parse(chart).iter()}
+        check(set(load) <= labels, f"the chart lacks a cell: {labels}")
+        sizes = ["--sets", "1000", "--znodes", "1000", "--ephemerals", "1000", "--tree-sizes", "100,1000"]
+        measured = figures("costs", *sizes, "--connections", "2,20", "--settle", "0")
+    same(len(measured), 6, "parts")
+    for part, rows in measured.items():
+        check(rows and all(len(row["Quorate"]) == 1 for row in rows.values()), f"{part}: {rows}")
+
+
 def main():
     options = servers.arguments(__doc__.splitlines()[0]).parse_args()
     report = cases.Report(options.only)
     server = servers.tested(options)
     server.start()
     generator = Generator(options.quorate, server)
-    for case in (every_kind, counted, open_loop, threads, watches, idle, wrong_data_is_noticed, missing_keys_are_errors):
+    for case in (every_kind, long_multis, counted, open_loop, threads, watches, idle, wrong_data_is_noticed,
+                 missing_keys_are_errors):
         report.run(case.__name__.replace("_", " "), case, generator, before_failure=server.log_tail)
     report.run("cleaning", cleaning, generator)
     report.run("bad arguments", bad_arguments, generator)
     report.run("comparison", comparison, generator)
+    report.run("costs", costs, generator)
     server.destroy()
     report.finish()
 
