@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <malloc.h>
 #include <utility>
 
 #include "base/ensure.hpp"
@@ -520,6 +521,10 @@ void Loop::tick() {
     catch_up_->tick(now_);
     follow_client_port();
     log_.release(release_before());
+  }
+  // The log that the start replayed was in memory all at once, and the allocator would keep that space for good.
+  if (has_served_ && !std::exchange(has_trimmed_, true)) {
+    (void)::malloc_trim(0);
   }
   degradation_.tick(now_);
   tell_changes();

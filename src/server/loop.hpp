@@ -149,6 +149,7 @@ class Loop {
   bool barriers_passed_ = false;          // The front has not heard of it yet.
   bool has_served_ = false;               // Since this start.
   bool was_forming_ = false;              // At this start.
+  bool has_trimmed_ = false;              // The start's memory was given back.
   MonoTime contact_{};                    // With a leader, as the clients are to know it.
   MonoTime has_room_{};                   // When the log had room for clients' writes last.
   MonoTime others_began_{};               // Since then, when writes of others were seen first, without a long pause,
