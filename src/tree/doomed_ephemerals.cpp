@@ -13,6 +13,34 @@ DoomedEphemerals::DoomedEphemerals(const TreeState& state, SessionId session) {
   }
 }
 
+// In three stages, because each reads what the one before has loaded.
+void DoomedEphemerals::prefetch_beyond(const TreeState& state, std::size_t place) const {
+  constexpr std::size_t stage = 4;
+  if (place + 3 * stage >= items_.size()) {
+    return;
+  }
+  const ZnodeStore& znodes = state.znodes;
+  const Item& far = items_[place + 3 * stage];
+  state.index.prefetch(far.key);
+  znodes.prefetch(far.slot);
+  __builtin_prefetch(&path(far).back());
+  const SlotNumber middle = items_[place + 2 * stage].slot;
+  const Extra* extra = znodes.find_extra(middle);
+  __builtin_prefetch(extra);
+  __builtin_prefetch(&extra->list_next);
+  for (const SlotNumber sibling : {znodes.at(middle).previous, znodes.at(middle).next}) {
+    if (sibling != no_slot) {
+      __builtin_prefetch(&znodes.at(sibling).next);
+    }
+  }
+  const Extra* near = znodes.find_extra(items_[place + stage].slot);
+  for (const SlotNumber neighbour : {near->list_previous, near->list_next}) {
+    if (neighbour != no_slot) {
+      __builtin_prefetch(&znodes.find_extra(neighbour)->list_next);
+    }
+  }
+}
+
 void DoomedEphemerals::gather(const TreeState& state, const ZnodeList& list) {
   constexpr std::size_t usual_path_bytes = 64;
   items_.reserve(list.count);

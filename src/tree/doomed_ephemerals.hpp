@@ -32,6 +32,9 @@ class DoomedEphemerals {
   [[nodiscard]] std::string_view path(const Item& item) const {
     return {paths_.data() + item.path_offset, item.path_bytes};
   }
+  // Starts loading the memory that the deletions after item `place` will touch, which is scattered unless the znodes
+  // were created in the order of their paths. Those items must not have been deleted yet.
+  void prefetch_beyond(const TreeState& state, std::size_t place) const;
 
  private:
   void gather(const TreeState& state, const ZnodeList& list);

@@ -60,12 +60,8 @@ Status Tree::close_session(const ApplyContext& context, SessionId id) {
   state.session_digest -= session_term(*session);
   const DoomedEphemerals doomed(state, id);
   const std::span<const DoomedEphemerals::Item> items = doomed.items();
-  constexpr std::size_t ahead = 8;  // The index is met at random: its cache misses overlap.
   for (std::size_t i = 0; i < items.size(); ++i) {
-    if (i + ahead < items.size()) {
-      state.index.prefetch(items[i + ahead].key);
-      state.znodes.prefetch(items[i + ahead].slot);
-    }
+    doomed.prefetch_beyond(state, i);
     state.remove_checked(items[i].slot, items[i].key, items[i].parent, doomed.path(items[i]), context.zxid);
   }
   ensure(!state.ephemerals.contains(raw(id)), "no ephemeral outlives its session");
