@@ -89,4 +89,4 @@ def longest_ping_seconds(ports: Sequence[int], parent: str, names: Sequence[str]
                 owner.call(CLOSE_SESSION)
             finally:
                 closed.set()
-            return max(wait.result() for wait in waits)
+    return max(wait.result() for wait in waits)
