@@ -15,6 +15,7 @@ DoomedEphemerals::DoomedEphemerals(const TreeState& state, SessionId session) {
 
 // In three stages, because each reads what the one before has loaded.
 void DoomedEphemerals::prefetch_beyond(const TreeState& state, std::size_t place) const {
+  asm volatile("");  // GCC otherwise finds that the function has no effect, and removes calls to it.
   constexpr std::size_t stage = 4;
   if (place + 3 * stage >= items_.size()) {
     return;
