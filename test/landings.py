@@ -4,6 +4,7 @@ A landing is landings/<name>.tar.gz, a data directory whose server was killed, b
 cluster of three <name>-1.tar.gz and <name>-2.tar.gz, which are enough to go on.
     python3 test/landings.py --make NAME               makes them from the binary; done once for each landing that changes a format
     python3 test/landings.py --make NAME --servers 3   the same of a cluster
+    python3 test/landings.py --make NAME --keeper      with ClickHouse Keeper's writes, at feature level 4
 """
 
 import base64
@@ -64,6 +65,24 @@ def fill(server):
     return connection
 
 
+def fill_keeper(connection):
+    """Each of Keeper's writes, alone and in a multi, so that opening the sample has to replay them."""
+    def call(opcode, body):
+        connection.send(opcode, body)
+        payload = connection.receive()
+        cases.same(payload[12:16], bytes(4), f"the error of opcode {opcode}")
+
+    path_and = protocol.path_and_number
+    for path in ("/k", "/k", "/k/a", "/k/a/x", "/k/b", "/k/b/x", "/k/c", "/k/d"):
+        call(502, protocol.create_body(path, b"k"))
+    call(503, path_and("/k/a", 2))
+    call(505, path_and("/k/c", -1))
+    call(505, path_and("/k", -1))
+    call(14, protocol.multi_body([(501, path_and("/k/a", -1)), (504, path_and("/k", 0) + b"\xff" * 68), (503, path_and("/k/b", 2)),
+                                  (505, path_and("/k/d", 0)), (502, protocol.create_body("/k/e", b"e"))]))
+    cases.same(connection.children("/k").body[0], ["e"], "what Keeper's writes left")
+
+
 def begin(options, count, directories=()):
     """One server, or of a cluster of three the first `count`, started with these directories or with empty ones."""
     if count == 1:
@@ -78,12 +97,18 @@ def begin(options, count, directories=()):
 
 
 def make(options, name):
+    if options.keeper:
+        SETTINGS["keeperExtensions"] = "true"
     members = begin(options, options.servers)
     server = members[0]
     owner = fill(server)
+    if options.keeper:
+        fill_keeper(owner)
     reader = as_super(server.port)
     session = {"id": owner.session.id, "password": owner.session.password.hex()}
     expected = {"znodes": walk(reader), "session": session, "last_zxid": reader.ping().zxid}
+    # A sample is opened with the extensions off, and the discovery znodes are not stored.
+    expected["znodes"] = {path: znode for path, znode in expected["znodes"].items() if not path.startswith("/keeper")}
     for member in members:
         member.kill()
     HERE.mkdir(exist_ok=True)
@@ -131,6 +156,7 @@ def main():
     parser = servers.arguments(__doc__.splitlines()[0])
     parser.add_argument("--make", metavar="NAME", help="make the sample of this landing instead")
     parser.add_argument("--servers", type=int, choices=(1, 3), default=1, help="with --make: so many")
+    parser.add_argument("--keeper", action="store_true", help="with --make: use ClickHouse Keeper's writes too")
     options = parser.parse_args()
     if options.make:
         make(options, options.make)

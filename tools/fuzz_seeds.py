@@ -41,6 +41,20 @@ def requests():
                 frame = bytes.fromhex(step["hex"])[4:]
                 yield frame
                 yield frame[8:]
+    yield from keeper_requests()
+
+
+def keeper_requests() -> Iterator[bytes]:
+    """ClickHouse Keeper's operations, alone and inside their containers, as frames without their length."""
+    path = struct.pack(">i", 2) + b"/a"
+    create = path + struct.pack(">iiii5si6si", 0, 1, 31, 5, b"world", 6, b"anyone", 0)
+    number = path + struct.pack(">i", -1)
+    writes = {501: number, 502: create, 503: number, 504: number + b"\xff" * 68, 505: number}
+    reads = {3: path + b"\1", 12: path + b"\0", 500: path + b"\1\2", 506: path + b"\0\1\1\1", 507: number}
+    for container, bodies in ((14, writes), (22, reads)):
+        yield from (struct.pack(">ii", 1, opcode) + body for opcode, body in bodies.items())
+        elements = b"".join(struct.pack(">i?i", opcode, False, -1) + body for opcode, body in bodies.items())
+        yield struct.pack(">ii", 1, container) + elements + struct.pack(">i?i", -1, True, -1)
 
 
 def replies() -> Iterator[bytes]:
@@ -55,7 +69,8 @@ def replies() -> Iterator[bytes]:
 
 # What the first byte of a step asks of src/replica/front/front_fuzz.cpp, in its upper half.
 HEAL_DISK, LATER, HANG_UP, RUN, SEND = 1, 2, 3, 5, 7
-FRAMED = 1
+RAW, FRAMED = 0, 1
+KEEPER = 6  # As a script's first byte: keeperExtensions=true, at feature level 4.
 
 
 def step_byte(kind, actor):
@@ -79,7 +94,19 @@ def scripts():
             else:
                 script.append(step_byte(RUN, actor))
         yield bytes(script)
-    yield from made_scripts()
+    for script in made_scripts():
+        yield script
+        yield bytes([KEEPER]) + script[1:]
+    yield from keeper_scripts()
+
+
+def keeper_scripts() -> Iterator[bytes]:
+    """Each of Keeper's requests from a session with 32-bit xids, and from one with 64-bit xids."""
+    handshake = struct.pack(">ii?qiqi16s?", 45, 11, False, 0, 4000, 0, 16, b"", True)
+    for frame in keeper_requests():
+        wide = handshake + struct.pack(">ii", len(frame) + 4, 1) + frame
+        yield bytes([KEEPER, step_byte(SEND, 0), 0, FRAMED, len(frame)]) + frame
+        yield bytes([KEEPER, step_byte(HANG_UP, 0), step_byte(SEND, 0), 0, RAW, len(wide)]) + wide
 
 
 def made_scripts():

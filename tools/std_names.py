@@ -20,6 +20,7 @@ NAMES = {
     "cstdio": "snprintf FILE",
     "cstring": "memcpy memcmp",
     "deque": "deque",
+    "forward_list": "forward_list",
     "expected": "expected unexpected",
     "filesystem": "filesystem::directory_iterator filesystem::path filesystem::remove_all",
     "functional": "function move_only_function less hash",

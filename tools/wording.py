@@ -51,6 +51,7 @@ CHECKED_PAGES = [
     "docs/lab/raft.md",
     "docs/internals/formats/trace.md",
     "docs/internals/architecture.md",
+    "docs/internals/spec/keeper-extensions.md",
     "docs/internals/cost-model.md",
     "docs/internals/import.md",
     "docs/internals/formats/import.md",

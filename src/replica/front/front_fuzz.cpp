@@ -38,15 +38,28 @@ class Script {
 };
 
 std::string body_for(Script& script, wire::Opcode opcode) {
-  static const std::vector<std::string> paths = {"/a", "/a/b", "/", "/zookeeper", "/a/b/c", "/s-", "", "x"};
+  static const std::vector<std::string> paths = {"/a",  "/a/b", "/", "/zookeeper", "/a/b/c",
+                                                 "/s-", "",     "x", "/keeper",    "/keeper/feature_flags"};
   const std::string& path = paths[script.byte() % paths.size()];
   switch (opcode) {
     case wire::Opcode::create:
     case wire::Opcode::create2:
     case wire::Opcode::create_container:
+    case wire::Opcode::create_if_not_exists:
       return create_body(path, script.bytes(script.byte() % 8U), script.byte() % 8);
     case wire::Opcode::set_data:
       return set_body(path, script.bytes(script.byte() % 8U), script.byte() % 3 - 1);
+    case wire::Opcode::filtered_list:
+    case wire::Opcode::list_with_data:
+      return watch_body(path, script.byte() % 2 == 0) + script.bytes(3);
+    case wire::Opcode::check_stat:
+      return delete_body(path) + std::string(68, static_cast<char>(script.byte() - 1));
+    case wire::Opcode::remove_recursive:
+    case wire::Opcode::list_recursive:
+      return Body().text(path).number(script.byte() - 1).bytes;
+    case wire::Opcode::check:
+    case wire::Opcode::check_not_exists:
+    case wire::Opcode::try_remove:
     case wire::Opcode::remove:
       return delete_body(path, script.byte() % 3 - 1);
     case wire::Opcode::add_watch:
@@ -75,6 +88,9 @@ void send_something(Script& script, Actor& actor) {
   static const std::vector<wire::Opcode> opcodes = [] {
     std::vector<wire::Opcode> all;
     for (const wire::OpcodeInfo& info : wire::opcode_table()) {
+      all.push_back(info.opcode);
+    }
+    for (const wire::OpcodeInfo& info : wire::keeper_opcode_table()) {
       all.push_back(info.opcode);
     }
     return all;
@@ -118,7 +134,10 @@ void run_script(Script script) {
   options.front.outgoing_bytes_pause = 4096;
   options.switches.extended_types = true;
   options.container_check_ms = 1000;
-  options.front.throttled_op_wait_ms = script.byte() % 2 == 0 ? 0 : 500;
+  const std::uint8_t settings = script.byte();
+  options.front.throttled_op_wait_ms = (settings & 1U) == 0 ? 0 : 500;
+  options.front.keeper_extensions = (settings & 2U) != 0;
+  options.feature_level = (settings & 4U) == 0 ? wire::first_feature_level : wire::keeper_level;
   Server server(options);
   std::vector<Actor> actors;
   for (int i = 0; i < 3; ++i) {

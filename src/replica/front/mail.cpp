@@ -152,7 +152,8 @@ void Front::State::answer_refused_ones(Connection& connection) {
     const Unanswered write = pop_unanswered(connection);
     const std::size_t before = connection.output.bytes().size();
     const wire::ReplyHeader header{.xid = write.xid, .zxid = connection.last_zxid, .status = status_of(write.refusal)};
-    if (write.multi_operations > 0) {
+    // ClickHouse ends its session if an error has a body (K-501).
+    if (write.multi_operations > 0 && !connection.has_discovered_keeper) {
       wire::encode_refused_multi(connection.output.bytes(), header, write.multi_operations);
     } else {
       wire::encode_header_only(connection.output.bytes(), header);
