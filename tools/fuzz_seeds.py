@@ -300,6 +300,23 @@ def zookeeper_files() -> Iterator[bytes]:
         yield bytes([12]) + sized(unsealed) + b"".join(map(sized, renumbered))
 
 
+def status_frames() -> Iterator[bytes]:
+    """An inquiry, an abdication, and a report with one row in each list (docs/internals/formats/peer.md)."""
+
+    def sized(*fields: int | bytes) -> bytes:
+        body = b"".join(bytes([field]) if isinstance(field, int) else field for field in fields)
+        return bytes([len(body)]) + body
+
+    text, counts, change = sized(b"/a"), sized(5, 6, 7), sized(2, 1, 1, 2, 6, 9, 9, 9)
+    member = sized(text, text, 2, 1, 9, 8, 1, 0, 1, 1, 1, 1, 1, 0, 1, sized(2, 3), 1, change, 1, change, 1, sized(9, counts))
+    client = sized(1, 1, 1, text, text, 1, 2, 3, 1, 1, sized(text, text), 4, 0, text)
+    end = sized(1, 1, 9, 9, 1, 2, 9, 8, text, text, 1, 1, text)
+    traffic = sized(counts, 3, 1, sized(text, counts), 1, sized(1, counts))
+    yield bytes([1, 1]) + sized(1, 5, 1, 9, 1, 3, 1, 1, 2, 1, 2)
+    yield bytes([0, 0, 0, 1]) + sized(7, 10, 2)
+    yield bytes([1, 0, 1]) + sized(1, member, 1, client, 1, end, traffic)
+
+
 SEEDS = {
     "migrate_reader_fuzz": zookeeper_files,
     "auth_jks_fuzz": java_stores,
@@ -315,6 +332,7 @@ SEEDS = {
     "auth_jaas_fuzz": jaas_files,
     "server_config_fuzz": configurations,
     "admin_four_letter_words_fuzz": words,
+    "admin_report_codec_fuzz": status_frames,
 }
 
 

@@ -7,19 +7,22 @@ import "./shell/shell.css";
 import { LoginButton, LoginProvider, useLogin } from "./shell/login";
 import { link, useRoute } from "./shell/route";
 import { ErrorNotice } from "./shell/widgets";
+import { ClusterPage } from "./cluster/page";
+import { SessionsPage } from "./sessions/page";
+import { TrafficPage } from "./traffic/page";
 
 const Missing = (): JSX.Element => <p class="card empty">There is no such page.</p>;
 
 const PAGES: Record<string, { title: string; Page: () => JSX.Element }> = {
-  cluster: { title: "Cluster", Page: Missing },
+  cluster: { title: "Cluster", Page: ClusterPage },
 
   data: { title: "Data", Page: Missing },
 
-  sessions: { title: "Sessions", Page: Missing },
+  sessions: { title: "Sessions", Page: SessionsPage },
 
   locks: { title: "Locks", Page: Missing },
 
-  traffic: { title: "Traffic", Page: Missing },
+  traffic: { title: "Traffic", Page: TrafficPage },
 };
 
 function LoginRequired(): JSX.Element {

@@ -106,7 +106,13 @@ void write_member(JsonWriter& json, const Survey& survey, const MemberAnswer& an
   const std::optional<MemberReport>& report = answer.report.member;
   json.begin_object();
   server_field(json, "id", answer.server);
-  text_field(json, "address", answer.address);
+  text_field(json, "address",
+             answer.client_port == 0 ? answer.host : fmt::format("{}:{}", answer.host, answer.client_port));
+  const bool has_console = report && report->console_port != 0 && !answer.host.empty();
+  text_field(json, "console_url",
+             has_console
+                 ? fmt::format("{}://{}:{}/", report->is_https ? "https" : "http", answer.host, report->console_port)
+                 : "");
   json.field("voter", answer.is_voter);
   json.field("status", statuses.at(std::to_underlying(answer.reach)));
   std::string_view role = answer.server == leader ? "leader" : "";

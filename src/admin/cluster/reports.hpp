@@ -98,10 +98,13 @@ struct MemberReport {
   std::vector<LeaderChange> changes = {};
   std::optional<LeaderChange> vacancy = {};
   std::vector<LoadPoint> load = {};
+  std::uint64_t console_port = 0;  // 0: it serves no console.
+  bool is_https = false;
 
   static void fields(auto& it, auto& pass) {
     pass(it.version, it.role, it.term, it.leader, it.commit, it.applied, it.is_serving, it.degradation, it.uptime_ms,
-         it.connections, it.watches, it.znodes, it.sessions, it.flushes, it.lags, it.changes, it.vacancy, it.load);
+         it.connections, it.watches, it.znodes, it.sessions, it.flushes, it.lags, it.changes, it.vacancy, it.load,
+         it.console_port, it.is_https);
   }
 };
 
@@ -247,7 +250,8 @@ struct MemberAnswer {
   };
   NodeId server{};
   bool is_voter = true;
-  std::string address = {};  // Where clients find it, or else its host; may be empty.
+  std::string host = {};          // From its server line, with brackets around an IPv6 address; may be empty.
+  std::uint16_t client_port = 0;  // 0: the line names none.
   Reach reach = Reach::up;
   std::string trouble = {};  // Why it is down, if that is known.
   Report report = {};

@@ -16,15 +16,15 @@ namespace quorate::server {
 
 namespace {
 
-std::string client_address_of(const raft::Member& member) {
-  const auto line = wire::parse_server_line(fmt::format("server.{}", raw(member.id)), member.address);
-  if (!line) {
-    return {};
+admin::MemberAnswer unasked_member(const raft::Configuration& configuration, const raft::Member& member) {
+  admin::MemberAnswer answer{.server = member.id, .is_voter = raft::is_voter(configuration, member.id)};
+  if (const auto line = wire::parse_server_line(fmt::format("server.{}", raw(member.id)), member.address)) {
+    const bool has_host = line->has_client && !wire::is_wildcard(line->client_host);
+    const std::string& host = has_host ? line->client_host : line->addresses.front().host;
+    answer.host = host.contains(':') ? fmt::format("[{}]", host) : host;
+    answer.client_port = line->client_port;
   }
-  const bool has_host = line->has_client && !wire::is_wildcard(line->client_host);
-  const std::string& host = has_host ? line->client_host : line->addresses.front().host;
-  return line->has_client ? fmt::format("{}:{}", host.contains(':') ? "[" + host + "]" : host, line->client_port)
-                          : host;
+  return answer;
 }
 
 }  // namespace
@@ -46,9 +46,7 @@ std::vector<admin::MemberAnswer> ClusterDesk::members() const {
   std::vector<admin::MemberAnswer> answers;
   answers.reserve(configuration.members.size() + 1);
   for (const raft::Member& member : configuration.members) {
-    answers.push_back({.server = member.id,
-                       .is_voter = raft::is_voter(configuration, member.id),
-                       .address = client_address_of(member)});
+    answers.push_back(unasked_member(configuration, member));
   }
   if (raft::find_member(configuration, config_.node) == nullptr) {
     answers.insert(std::ranges::lower_bound(answers, config_.node, {}, &admin::MemberAnswer::server),

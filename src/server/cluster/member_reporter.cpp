@@ -15,6 +15,7 @@
 #include "replica/ended_sessions.hpp"
 #include "replica/front/session_clients.hpp"
 #include "replica/front/traffic_sample.hpp"
+#include "server/process/process_facts.hpp"
 #include "server/process/version.hpp"
 #include "server/status/ensemble_status.hpp"
 
@@ -254,6 +255,10 @@ admin::MemberReport MemberReporter::describe_member(std::uint64_t load_seconds) 
                              .changes = leaders_.changes(),
                              .vacancy = leaders_.vacancy(),
                              .load = load_.latest(load_seconds)};
+  report.console_port = config_.admin.has_console ? open_admin_port() : 0U;
+  report.is_https = std::ranges::any_of(config_.admin.ports, [](const HttpPortConfig& port) {
+    return port.has_commands && port.security == HttpPortConfig::Security::tls;
+  });
   for (const raft::Progress& peer : core.peers()) {
     if (peer.match() != Index{}) {  // Otherwise it has not answered in this term, and its position is unknown.
       report.lags.push_back({.server = peer.id(), .entries = raw(core.log().last().index) - raw(peer.match())});

@@ -1,0 +1,155 @@
+// The Cluster page: health, members, load and leader changes.
+
+import type { JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { usePoll } from "../shell/api";
+import { count, duration } from "../shell/format";
+import { ErrorNotice } from "../shell/widgets";
+import { Chart } from "./chart";
+import { SECONDS_KEPT, useHistory, valueAt } from "./history";
+import { Members } from "./members";
+import type { Cluster, LeaderChange, Measure } from "./model";
+import { type Column, compact, Figure, FoldingTable, latency, NONE, Segments, Time } from "./survey";
+import "./cluster.css";
+
+const POLL_MS = 500;
+
+const STATES: Record<Cluster["state"], [title: string, tone: string]> = {
+  healthy: ["Healthy", "good"],
+  degraded: ["Degraded", "warn"],
+  electing: ["Electing a leader", "warn"],
+  no_quorum: ["No quorum", "bad"],
+};
+
+const CAUSES: Record<string, [title: string, tone: string]> = {
+  requested: ["transfer", "accent"],
+  shutdown: ["shutdown", "accent"],
+  removed: ["removed", "accent"],
+  process_ended: ["crash", "bad"],
+  timeout: ["timeout", "bad"],
+  paused: ["paused", "bad"],
+  lost_quorum: ["lost quorum", "bad"],
+  stalled_disk: ["stalled disk", "warn"],
+  full_disk: ["full disk", "warn"],
+};
+
+const CHANGE_COLUMNS: Column<LeaderChange>[] = [
+  { title: "Time", cell: (change) => <Time ms={change.time_ms} /> },
+  { title: "Term", class: "number", cell: (change) => change.term },
+  { title: "New leader", cell: (change) => `Server ${change.leader}` },
+  { title: "Leaderless", class: "number", cell: ({ leaderless_ms: ms }) => (ms === null ? NONE : ms < 60_000 ? (ms < 1 ? "< 1 ms" : latency(ms * 1000)) : duration(ms)) },
+  {
+    title: "Reason",
+    class: "whole reason",
+    cell: ({ cause, reason }) => (
+      <>
+        <span class={`badge ${CAUSES[cause]?.[1] ?? ""}`}>{CAUSES[cause]?.[0] ?? cause}</span> {reason}
+      </>
+    ),
+  },
+];
+
+function Figures({ cluster }: { cluster: Cluster }): JSX.Element {
+  const reports = cluster.members.flatMap((member) => member.report ?? []);
+  const own = cluster.members.find((member) => member.id === cluster.server)?.report;
+  const sum = (figure: (report: (typeof reports)[number]) => number | undefined): number =>
+    reports.reduce((total, report) => total + (figure(report) ?? 0), 0);
+  return (
+    <dl class="figures">
+      <Figure label="Leader">
+        {cluster.leader === null ? "None" : `Server ${cluster.leader}`} <span class="muted">term {cluster.term}</span>
+      </Figure>
+      <Figure label="Reads per second">{compact(sum(({ load }) => load.read_rate.at(-1)))}</Figure>
+      <Figure label="Writes per second">{compact(sum(({ load }) => load.write_rate.at(-1)))}</Figure>
+      <Figure label="Sessions">{own ? count(own.sessions) : NONE}</Figure>
+      <Figure label="Znodes">{own ? count(own.znodes) : NONE}</Figure>
+      <Figure label="Watches">{count(sum((report) => report.watches))}</Figure>
+    </dl>
+  );
+}
+
+function Charts({ cluster, changes }: { cluster: Cluster; changes: LeaderChange[] }): JSX.Element {
+  const history = useHistory(cluster);
+  const [span, setSpan] = useState(60);
+  const [percentile, setPercentile] = useState<"p50" | "p99">("p99");
+  // The current second is left out, because not every member has reported it yet.
+  const end = Math.floor(cluster.time_ms / 1000) - 1;
+  const seconds = Array.from({ length: span }, (_, row) => end - span + 1 + row);
+  const members = cluster.members.map((member) => member.id);
+  const marks = changes.flatMap((change) => (change.time_ms === null ? [] : change.time_ms / 1000));
+  const chart = (title: string, measure: Measure, format: (value: number) => string, rate?: Measure): JSX.Element => {
+    // A second without requests has no latency.
+    const at = (id: string, second: number): number | null =>
+      rate && !valueAt(history, id, second, rate) ? null : (valueAt(history, id, second, measure) ?? null);
+    const lines = members.map((id) => seconds.map((second) => at(id, second)));
+    return <Chart {...{ title, members, seconds, lines, marks, format }} />;
+  };
+  return (
+    <section class="stack">
+      <div class="row">
+        <h2>Load</h2>
+        <span class="spacer" />
+        <Segments label="Latency percentile" options={[["p50", "p50"], ["p99", "p99"]]} value={percentile} onChange={setPercentile} />
+        <Segments label="Time span" options={[[60, "1 min"], [SECONDS_KEPT, "5 min"]]} value={span} onChange={setSpan} />
+      </div>
+      <div class="charts">
+        {chart("Reads per second", "read_rate", compact)}
+        {chart("Writes per second", "write_rate", compact)}
+        {chart(`Read latency, ${percentile}`, `read_${percentile}_us`, latency, "read_rate")}
+        {chart(`Write latency, ${percentile}`, `write_${percentile}_us`, latency, "write_rate")}
+      </div>
+    </section>
+  );
+}
+
+/** The page's own server is gone, so what it shows is old. The other members have consoles too. */
+function OtherConsoles({ cluster }: { cluster: Cluster }): JSX.Element {
+  return (
+    <p class="notice row">
+      <span>
+        This is the state as of <Time ms={cluster.time_ms} />.
+      </span>
+      {cluster.members.map(({ id, console_url }) => id !== cluster.server && console_url && <a href={console_url}>Open the console of server {id}</a>)}
+    </p>
+  );
+}
+
+export function ClusterPage(): JSX.Element {
+  const { data: cluster, error, reload } = usePoll<Cluster>("cluster", { seconds: 4 }, POLL_MS);
+  const leaders = usePoll<{ changes: LeaderChange[] }>("leader/changes", {}, 10_000);
+  // A member that comes back may know a better reason.
+  useEffect(leaders.reload, [cluster?.term, cluster?.leader, cluster?.unreachable.join()]);
+  if (!cluster) return error ? <ErrorNotice error={error} /> : <p class="empty">Asking the members…</p>;
+  const [title, tone] = STATES[cluster.state];
+  const changes = leaders.data?.changes ?? [];
+  return (
+    <div class="stack">
+      <div class="row">
+        <h1>Cluster</h1>
+        <span class="spacer" />
+        <span class="muted">as seen by server {cluster.server}</span>
+      </div>
+      <ErrorNotice error={error} />
+      {error ? (
+        <OtherConsoles cluster={cluster} />
+      ) : (
+        <p class={`notice health ${tone}`} role="status">
+          <strong>{title}</strong> <span>{cluster.summary}</span>
+        </p>
+      )}
+      <div class={error ? "stack stale" : "stack"}>
+        <Figures cluster={cluster} />
+        <Members cluster={cluster} onChange={reload} />
+        <Charts cluster={cluster} changes={changes} />
+        <section class="card">
+          <h2>Leader changes</h2>
+          {changes.length > 0 ? (
+            <FoldingTable label="Leader changes" columns={CHANGE_COLUMNS} rows={changes} id={(change) => change.term} />
+          ) : (
+            <p class="empty">{leaders.data ? "No reachable member has had a leader since it started." : "Asking the members…"}</p>
+          )}
+        </section>
+      </div>
+    </div>
+  );
+}

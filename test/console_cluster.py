@@ -1,0 +1,259 @@
+#!/usr/bin/python3
+"""What one member says about the whole cluster: /api/v1/ for members, leaders, sessions and traffic, and quorate why."""
+
+import base64
+import contextlib
+import hashlib
+import json
+import subprocess
+
+from harness import cases, protocol, servers, waiting, web
+from harness.cases import check, same
+from harness.cluster import Cluster
+
+EPHEMERAL = 1
+ALICE = {"Authorization": "digest alice:wonder"}
+ALICE_HASH = base64.b64encode(hashlib.sha1(b"alice:wonder").digest()).decode()
+ONLY_ALICE = [(31, "digest", f"alice:{ALICE_HASH}")]
+
+
+def call(server, route, headers=None, body=None):
+    """The status and the JSON of an answer; a POST if there is a body."""
+    headers = {"Content-Type": "application/json", **(headers or {})}
+    answer = web.get(server.admin_port, f"/api/v1/{route}", headers, "POST" if body else "GET", body and json.dumps(body))
+    check(ALICE_HASH.encode() not in answer.body, f"{route} shows a password hash")
+    return answer.status, json.loads(answer.body)
+
+
+def until(server, route, holds, what, headers=None):
+    """The first answer for which `holds` is true."""
+    seen = []
+
+    def found():
+        with contextlib.suppress(ConnectionError):
+            seen[:] = call(server, route, headers)
+            return seen[0] == 200 and holds(seen[1]) and seen[1]
+
+    try:
+        return waiting.until(found, 60, what, every=0.05)
+    except waiting.Deadline as error:
+        raise cases.Failure(f"{error}; the last answer was {seen}") from None
+
+
+def name_of(connection):
+    return f"0x{connection.session.id % 2**64:x}"
+
+
+def address_of(connection):
+    return "{}:{}".format(*connection.socket.getsockname())
+
+
+def ended(server, session, headers=None):
+    def is_whole(answer):
+        return answer["session"]["state"] == "ended" and not answer["unreachable"]
+
+    return until(server, f"session?id={session}", is_whole, f"{session} ends", headers)["session"]
+
+
+def why(options, server, *words):
+    command = [options.quorate, "why", *words, "--admin", f"127.0.0.1:{server.admin_port}"]
+    return subprocess.run(command, capture_output=True, text=True, timeout=120, cwd=server.home)
+
+
+def alice_at(server):
+    connection = protocol.opened(server.port)
+    same(connection.auth("digest", "alice:wonder").error, 0, "the login")
+    return connection
+
+
+# A standalone server, where no lost leader can disconnect a client first.
+
+
+def session_ends(server, options):
+    silent, vanished = protocol.opened(server.port, 1000), protocol.opened(server.port, 1000)
+    polite = protocol.opened(server.port)
+    address = address_of(silent)
+    vanished.close()
+    polite.close_session()
+    found = ended(server, name_of(silent))
+    same((found["cause"], found["address"], found["disconnected_ms"]), ("expired", address, None), "the silent one")
+    check("was silent on server 1" in found["reason"], found["reason"])
+    check(found["ended_ms"] - found["last_heard_ms"] >= 900, f"it was silent for its timeout: {found}")
+    found = ended(server, name_of(vanished))
+    check(found["cause"] == "expired" and "closed by the client or the network" in found["reason"], found)
+    same(ended(server, name_of(polite))["cause"], "closed", "the one that said goodbye")
+    for query, has_closed in (("", False), ("?closed=true", True)):
+        listed = [each["id"] for each in call(server, f"sessions/ended{query}")[1]["sessions"]]
+        same((name_of(silent) in listed, name_of(polite) in listed), (True, has_closed), f"the list{query}")
+    told = why(options, server, "session", str(silent.session.id))
+    check(told.returncode == 0 and f"Session {name_of(silent)} expired" in told.stdout and "Silent since" in told.stdout, told)
+    same(json.loads(why(options, server, "session", name_of(polite), "--json").stdout)["session"]["cause"], "closed", "--json")
+    unknown = why(options, server, "session", "0x77")
+    check(unknown.returncode == 1 and "does not exist" in unknown.stderr, unknown)
+    same(why(options, server, "session", "0x1 HTTP").returncode, 2, "the exit code for a malformed id")
+
+
+def acls(server):
+    alice = alice_at(server)
+    alice.create("/vault", acl=ONLY_ALICE)
+    alice.create("/vault/open")
+    for path in ("/vault/open/secret", "/public"):
+        same(alice.create(path, flags=EPHEMERAL).error, 0, path)
+        alice.get(path, watch=True)
+    alice.children("/", watch=True)
+    route = f"session?id={name_of(alice)}"
+    found = call(server, route)[1]["session"]
+    same((found["ephemeral_count"], found["ephemerals"], found["identities"]), (2, ["/public"], None), "anonymous")
+    same(sorted((each["path"], each["kind"]) for each in found["watches"]), [("/", "children"), ("/public", "data")], "watches")
+    found = call(server, route, ALICE)[1]["session"]
+    same((found["ephemerals"], found["identities"]), (["/public", "/vault/open/secret"], None), "as its owner")
+    same(call(server, route, web.SUPER)[1]["session"]["identities"], ["digest:alice"], "as the super user")
+
+    def shows_secret(answer):
+        alice.get("/vault/open/secret")
+        return "/vault/open/secret" in [each["path"] for each in answer["paths"]]
+
+    until(server, "traffic", shows_secret, "its owner sees the traffic", ALICE)
+    traffic = until(server, "traffic", lambda answer: alice.get("/vault/open/secret") and answer["hidden"]["reads"], "it is hidden")
+    check("secret" not in json.dumps(traffic), traffic)
+    for route, body in (("session/end", {"id": name_of(alice)}), ("leader/transfer", {"server": 1})):
+        same([call(server, route, login, body)[0] for login in (None, ALICE)], [401, 403], route)
+    same(call(server, "session/end", web.SUPER, {"id": name_of(alice)})[0], 200, "the super user")
+    found = ended(server, name_of(alice))
+    check(found["ephemerals"] == ["/public"] and "super" not in found["reason"], found)
+    waiting.until(lambda: f"console:endSession:{name_of(alice)}" in server.log_tail(200), 60, "the audit log has it")
+
+
+def paging_and_bad_input(server):
+    clients = [protocol.opened(server.port) for _ in range(5)]
+    found, after = [], ""
+    while after is not None:
+        page = call(server, f"sessions?limit=2{after and '&after=' + after}")[1]
+        check(len(page["sessions"]) <= 2, page)
+        found, after = found + [each["id"] for each in page["sessions"]], page["next"]
+    same([each for each in found if each in map(name_of, clients)], [name_of(each) for each in clients], "the pages")
+    for route in ("cluster?seconds=301", "sessions?after=x", "sessions?server=-1", "sessions?limit=0", "session", "traffic?depth=x",
+                  "sessions/ended?closed=1", "leader/changes?limit=65"):
+        same(call(server, route)[0], 400, route)
+    same(call(server, "session/end", web.SUPER, {"id": "0x77"})[0], 404, "ending an unknown session")
+    same(call(server, "leader/transfer", web.SUPER, {"server": 9})[1]["error"], "NotVoter", "an unknown successor")
+    same([each["role"] for each in call(server, "cluster")[1]["members"]], ["standalone"], "the members")
+
+
+# A cluster whose clients have loops of their own.
+
+
+def healthy(cluster):
+    """The leader, the followers and the term."""
+    answer = until(cluster.members[1], "cluster", lambda each: each["state"] == "healthy", "the cluster is healthy")
+    leader = cluster.members[int(answer["leader"])]
+    return leader, cluster.followers(leader), int(answer["term"])
+
+
+def everything_from_one_member(cluster):
+    leader, (here, there), _ = healthy(cluster)
+    alice = alice_at(there)
+    alice.create("/held", flags=EPHEMERAL)
+
+    def has_load(answer):
+        alice.get("/held", watch=True)
+        reports = {int(each["id"]): each["report"] for each in answer["members"]}
+        return all(reports.values()) and any(reports[there.number]["load"]["read_rate"]) and reports[there.number]["watches"]
+
+    members = until(here, "cluster?seconds=300", has_load, "the load of another member shows")["members"]
+    same([each["console_url"] for each in members], [f"http://127.0.0.1:{each.admin_port}/" for each in cluster], "the consoles")
+    listed = until(here, f"sessions?server={there.number}", lambda each: not each["unreachable"], "all answer", web.SUPER)
+    same({each["server"] for each in listed["sessions"]}, {str(there.number)}, "the filter")
+    row = next(each for each in listed["sessions"] if each["id"] == name_of(alice))
+    same([row[key] for key in ("state", "address", "identities", "ephemeral_count", "watch_count")],
+         ["connected", address_of(alice), ["digest:alice"], 1, 1], "the session")
+
+    def is_busiest(answer):
+        alice.get("/held/below")
+        return answer["paths"] and (answer["paths"][0]["path"], answer["clients"][0]["address"]) == ("/held", address_of(alice))
+
+    until(leader, "traffic?depth=1", is_busiest, "the traffic of another member shows")
+    same(call(here, "session/end", web.SUPER, {"id": name_of(alice)})[0], 200, "ending it")
+    alice.expect_closed()
+    found = ended(leader, name_of(alice), web.SUPER)
+    same((found["cause"], found["ephemerals"]), ("operator", ["/held"]), "its end")
+    same(found["reason"], f"An operator (digest:super) ended it through server {here.number}.", "the reason")
+    check(protocol.opened(leader.port).exists("/held").error == -101, "its ephemeral is gone")
+
+
+def explains(cluster, cause, depose):
+    """`depose(leader, follower)` ends a term. A busy machine may end it first for another reason, so this has four tries."""
+    for _ in range(4):
+        leader, (follower, _), term = healthy(cluster)
+        depose(leader, follower)
+
+        def has_change(answer):
+            return int(answer["changes"][0]["term"]) > term and (not answer["unreachable"] or not leader.is_running())
+
+        change = until(follower, "leader/changes", has_change, "a new leader is listed")["changes"][0]
+        if not leader.is_running():
+            leader.start()
+        if (change["cause"], change["previous_leader"]) == (cause, str(leader.number)):
+            return change["reason"]
+    raise cases.Failure(f"the cause is not {cause}: {change}")
+
+
+def transfer(_leader, follower):
+    def takes_over():
+        return call(follower, "leader/transfer", web.SUPER, {"server": follower.number}) == (200, {"leader": str(follower.number)})
+
+    waiting.until(takes_over, 60, "the follower takes over", every=0.2)
+
+
+def pause(leader, follower):
+    leader.pause()
+    try:
+        answer = until(follower, "cluster", lambda each: each["leader"] not in (None, str(leader.number)), "another one leads")
+        check(str(leader.number) in answer["unreachable"] and answer["state"] != "healthy", answer)
+    finally:
+        leader.resume()
+
+
+def without_quorum(cluster, options):
+    leader, (survivor, other), _ = healthy(cluster)
+    other.kill()
+    answer = until(survivor, "cluster", lambda each: each["state"] == "degraded" and len(each["unreachable"]) == 1, "one is missed")
+    check(f"Server {other.number} is down" in answer["summary"], answer["summary"])
+    leader.kill()
+    answer = until(survivor, "cluster", lambda each: each["state"] == "no_quorum" and not each["leader"], "the quorum is missed")
+    same(sorted(each["status"] for each in answer["members"]), ["down", "down", "up"], "the members")
+    for route in ("sessions", "sessions/ended", "traffic"):
+        same(len(call(survivor, route)[1]["unreachable"]), 2, route)
+    same(call(survivor, "leader/transfer", web.SUPER, {"server": survivor.number})[0], 503, "a transfer")
+    told = why(options, survivor, "leader")
+    check(told.returncode == 0 and "reaches 1 of 3 voters" in told.stdout and "was elected at" in told.stdout, told)
+
+
+def main():
+    options = servers.arguments(__doc__).parse_args()
+    report = cases.Report(options.only)
+    cluster = Cluster(options, settings={"clientLoops": "2"})
+    for member in cluster:
+        web.with_admin(member).launch()
+    server = web.with_admin(servers.tested(options, {"tickTime": "200", "maxSessionTimeout": "60000", "audit.enable": "true"})).start()
+    report.run("why sessions end", session_ends, server, options, before_failure=server.log_tail)
+    report.run("ACLs and logins", acls, server, before_failure=server.log_tail)
+    report.run("paging and bad input", paging_and_bad_input, server, before_failure=server.log_tail)
+    server.destroy()
+    for member in cluster:
+        member.wait_until_serving()
+    for name, case, *arguments in [
+        ("everything from one member", everything_from_one_member),
+        ("a transfer", explains, "requested", transfer),
+        ("a leader that stops", explains, "shutdown", lambda leader, _: leader.stop()),
+        ("a leader that is killed", explains, "process_ended", lambda leader, _: leader.kill()),
+        ("a leader that is paused", explains, "paused", pause),
+        ("without a quorum", without_quorum, options),
+    ]:
+        report.run(f"cluster: {name}", case, cluster, *arguments, before_failure=cluster.log_tails)
+    cluster.destroy()
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()
