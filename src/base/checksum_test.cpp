@@ -16,6 +16,15 @@ TEST(checksum, is_xxh3_by_its_published_values) {
   EXPECT_EQ(checksum("quorate", 1), 0x3766ED6B93B026C9U);
 }
 
+TEST(checksum, long_input_has_the_same_value_with_any_instruction_set) {
+  std::string bytes;
+  for (std::size_t index = 0; index < 5000; ++index) {
+    bytes.push_back(static_cast<char>(index * 7));
+  }
+  EXPECT_EQ(checksum(bytes), 0x6ABE8BE5ABCB2760U);
+  EXPECT_EQ(checksum(ByteView{bytes}.substr(1, 241), 9), 0x03147E89B8ECDC5CU);
+}
+
 TEST(checksum, null_and_empty_have_one_value) {
   EXPECT_EQ(checksum(null_bytes), checksum(empty_bytes));
 }
