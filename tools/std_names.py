@@ -10,7 +10,7 @@ NAMES = {
     "algorithm": "max min clamp equal ranges::find ranges::count_if ranges::lower_bound ranges::mismatch ranges::move ranges::sort",
     "array": "array",
     "atomic": "atomic memory_order_relaxed memory_order_acquire memory_order_release memory_order_acq_rel",
-    "bit": "endian byteswap bit_cast countl_zero rotl",
+    "bit": "bit_width endian byteswap bit_cast countl_zero rotl",
     "charconv": "from_chars to_chars errc",
     "chrono": "chrono",
     "compare": "strong_ordering weak_ordering",

@@ -3,9 +3,10 @@
 #include <cstddef>
 #include <xxhash.h>
 
-// The library has this function only if it was built for x86 with run-time dispatch, as Debian's is. Otherwise it is null.
-// NOLINTNEXTLINE(readability-identifier-naming): the library chose the name.
-extern "C" [[gnu::weak]] XXH64_hash_t XXH3_64bits_withSeed_dispatch(const void* input, std::size_t length, XXH64_hash_t seed);
+// The library has this function only if it was built for x86 with run-time dispatch, as Debian's is. Otherwise it is
+// null. NOLINTNEXTLINE(readability-identifier-naming): the library chose the name.
+extern "C" [[gnu::weak]] XXH64_hash_t XXH3_64bits_withSeed_dispatch(const void* input, std::size_t length,
+                                                                    XXH64_hash_t seed);
 
 namespace quorate {
 

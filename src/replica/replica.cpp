@@ -10,6 +10,7 @@
 #include "base/ensure.hpp"
 #include "base/limits.hpp"
 #include "replica/common/entry_credentials.hpp"
+#include "replica/common/prefetch.hpp"
 #include "replica/growth.hpp"
 #include "replica/replica_state.hpp"
 #include "wire/configuration.hpp"
@@ -292,6 +293,9 @@ bool Replica::State::mail_is_full() const {
 std::size_t Replica::State::apply_row(std::span<const raft::Entry> row) {
   std::size_t done = 0;
   while (done < row.size() && (done == 0 || !mail_is_full()) && !divergence) {
+    if (done % tree::PathPrefetch::paths_max == 0) {
+      prefetch_writes(tree, row.subspan(done));
+    }
     apply_entry(row[done]);
     ++done;
   }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/ensure.hpp"
+#include "tree/path_prefetch.hpp"
 #include "tree/state.hpp"
 #include "tree/tree.hpp"
 
@@ -118,6 +119,12 @@ void Tree::multi(const ApplyContext& context, std::span<const Operation> operati
   results.clear();
   state.multi_paths.clear();
   state.multi_offsets.clear();
+  if (PathPrefetch ahead(*this); ahead.is_worthwhile()) {
+    for (const Operation& operation : operations) {
+      std::visit([&ahead](const auto& one) { ahead.add(one.path); }, operation);
+    }
+    ahead.finish();
+  }
   state.begin_undo();
   for (const Operation& operation : operations) {
     const OperationResult result = std::visit(RunOne{state, context}, operation);

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "tree/block_store.hpp"
+#include "tree/prefetch.hpp"
 
 namespace quorate::tree {
 
@@ -47,7 +48,7 @@ class ZnodeIndex {
   // Starts loading the memory that find(key) would read.
   void prefetch(std::uint64_t key) const {
     const std::uint32_t tag = tag_of(key);
-    __builtin_prefetch(&directory_[tag >> (32 - depth_)]->entries[home_of(tag)]);
+    prefetch_line(&directory_[tag >> (32 - depth_)]->entries[home_of(tag)]);
   }
 
   [[nodiscard]] std::size_t size() const { return size_; }

@@ -13,6 +13,7 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "tree/block_store.hpp"
+#include "tree/prefetch.hpp"
 #include "tree/types.hpp"
 
 namespace quorate::tree {
@@ -87,9 +88,11 @@ class ZnodeStore {
 
   void prefetch(SlotNumber slot) const {
     const char* address = blocks_.address(slot);
-    __builtin_prefetch(address);
-    __builtin_prefetch(address + 64);
-    __builtin_prefetch(address + 128);
+    const std::size_t bytes = blocks_.block_bytes(slot);
+    for (std::size_t offset = 0; offset < bytes; offset += 64) {
+      prefetch_line(address + offset);
+    }
+    prefetch_line(address + bytes - 1);  // Blocks are not aligned to cache lines.
   }
 
   [[nodiscard]] std::size_t bytes() const;

@@ -76,11 +76,11 @@ void read_credentials(Unpacker& unpacker, std::vector<tree::Identity>& scratch) 
   }
 }
 
-std::unexpected<Error> corrupt(const char* what) {
+[[gnu::noinline]] std::unexpected<Error> corrupt(const char* what) {
   return failure(ErrorCode::corrupt, std::string("log entry: ") + what + " does not decode");
 }
 
-std::unexpected<Error> unsupported(const char* what, unsigned value) {
+[[gnu::noinline]] std::unexpected<Error> unsupported(const char* what, unsigned value) {
   return newer_than_known("log entry", std::string(what) + " " + std::to_string(value));
 }
 
@@ -154,7 +154,8 @@ void encode_command(std::string& out, const Command& command) {
   packer.write_raw(command.request);
 }
 
-Result<Command> decode_command(ByteView bytes, std::vector<tree::Identity>& scratch) {
+// Every server decodes every write twice. With all calls inlined, the unpacker stays in registers.
+[[gnu::flatten]] Result<Command> decode_command(ByteView bytes, std::vector<tree::Identity>& scratch) {
   scratch.clear();
   if (bytes.size() > limits::entry_bytes_max) {
     return corrupt("a command beyond the size limit");
@@ -186,6 +187,29 @@ Result<Command> decode_command(ByteView bytes, std::vector<tree::Identity>& scra
     return undecodable(unpacker, "log entry", "a command's field");
   }
   return command;
+}
+
+[[gnu::flatten]] ByteView peek_client_request(ByteView bytes) {
+  Unpacker unpacker(bytes);
+  const bool is_request = (unpacker.read_byte() & 0xFU) == std::to_underlying(CommandKind::client_request);
+  const std::uint8_t flags = unpacker.read_byte();
+  unpacker.read_varint();
+  unpacker.read_raw(sizeof(std::uint64_t));
+  unpacker.read_varint();
+  unpacker.read_varint();
+  if ((flags & has::session) != 0) {
+    read_session(unpacker);
+  }
+  for (const std::uint8_t field : {has::generation, has::xid, has::opcode}) {
+    if ((flags & field) != 0) {
+      unpacker.read_varint();
+    }
+  }
+  for (auto left = (flags & has::credentials) != 0 ? unpacker.read_varint() : 0; left > 0 && unpacker.ok(); --left) {
+    (void)unpack_scheme(unpacker);
+    unpacker.read_sized();
+  }
+  return is_request && unpacker.ok() ? unpacker.read_raw(unpacker.remaining()) : empty_bytes;
 }
 
 std::size_t credentials_bytes(tree::CredentialsView credentials) {

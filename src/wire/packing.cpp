@@ -1,8 +1,6 @@
 #include "wire/packing.hpp"
 
-#include <algorithm>
 #include <array>
-#include <limits>
 #include <string_view>
 
 namespace quorate::wire {
@@ -14,19 +12,6 @@ constexpr std::array<std::string_view, 8> well_known_schemes = {"",     "ip",   
                                                                 "sasl", "x509", "world",  "auth"};
 
 }  // namespace
-
-std::size_t varint_bytes(std::uint64_t value) {
-  return value == 0 ? 1 : (static_cast<std::size_t>(std::bit_width(value)) + 6) / 7;
-}
-
-char* put_varint(char* at, std::uint64_t value) {
-  while (value >= 0x80) {
-    *at++ = static_cast<char>((value & 0x7F) | 0x80);
-    value >>= 7;
-  }
-  *at++ = static_cast<char>(value);
-  return at;
-}
 
 void Packer::write_fixed32(std::uint32_t value) {
   append_filled(out_, sizeof value, [value](char* at) { put_little(at, value); });
@@ -61,55 +46,12 @@ std::uint32_t Unpacker::read_fixed32() {
   return ok_ ? get_little<std::uint32_t>(part.data()) : 0;
 }
 
-std::uint64_t Unpacker::read_fixed64() {
-  const ByteView part = read_raw(sizeof(std::uint64_t));
-  return ok_ ? get_little<std::uint64_t>(part.data()) : 0;
-}
-
-std::uint64_t Unpacker::read_long_varint() {
-  const std::size_t limit = ok_ ? std::min(remaining(), varint_bytes_max) : 0;
-  std::uint64_t value = 0;
-  for (std::size_t i = 0; i < limit; ++i) {
-    const auto byte = static_cast<std::uint8_t>(bytes_[position_ + i]);
-    const std::uint64_t bits = byte & 0x7FU;
-    // The tenth byte has room for one bit; a last byte of zero would be a longer form of a shorter number.
-    if ((i + 1 == varint_bytes_max && bits > 1) || (byte == 0 && i > 0)) {
-      break;
-    }
-    value |= bits << (7 * i);
-    if (byte < 0x80) {
-      position_ += i + 1;
-      return value;
-    }
-  }
-  ok_ = false;
-  return 0;
-}
-
-std::int32_t Unpacker::read_zigzag32() {
-  const std::int64_t value = read_zigzag();
-  if (value < std::numeric_limits<std::int32_t>::min() || value > std::numeric_limits<std::int32_t>::max()) {
-    ok_ = false;
-    return 0;
-  }
-  return static_cast<std::int32_t>(value);
-}
-
 ByteView Unpacker::read_nullable() {
   const std::uint64_t length = read_varint_up_to(std::uint64_t{remaining()} + 1);
   if (!ok_ || length == 0) {
     return null_bytes;
   }
   return read_raw(length - 1);
-}
-
-std::size_t Unpacker::read_count(std::size_t element_bytes_min) {
-  const std::uint64_t count = read_varint();
-  if (count > remaining() / element_bytes_min) {
-    ok_ = false;
-    return 0;
-  }
-  return count;
 }
 
 void pack_scheme(Packer& packer, std::string_view scheme) {

@@ -3,11 +3,13 @@
 // The small parts of our own formats (docs/internals/formats/): little-endian fixed numbers, LEB128 varints, zigzag
 // where negative values are common, length-prefixed bytes. And the big-endian ones of the clients' protocol.
 
+#include <algorithm>
 #include <bit>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <limits>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -74,9 +76,18 @@ constexpr std::int64_t unzigzag(std::uint64_t value) {
 }
 
 inline constexpr std::size_t varint_bytes_max = 10;
-[[nodiscard]] std::size_t varint_bytes(std::uint64_t value);
+[[nodiscard]] inline std::size_t varint_bytes(std::uint64_t value) {
+  return value == 0 ? 1 : (static_cast<std::size_t>(std::bit_width(value)) + 6) / 7;
+}
 // As put_little; at most varint_bytes_max bytes.
-char* put_varint(char* at, std::uint64_t value);
+inline char* put_varint(char* at, std::uint64_t value) {
+  while (value >= 0x80) {
+    *at++ = static_cast<char>((value & 0x7F) | 0x80);
+    value >>= 7;
+  }
+  *at++ = static_cast<char>(value);
+  return at;
+}
 
 // Appends to a string that the caller reuses.
 class Packer {
@@ -180,6 +191,49 @@ inline std::uint64_t Unpacker::read_varint_up_to(std::uint64_t limit) {
 
 inline ByteView Unpacker::read_sized() {
   return read_raw(read_varint_up_to(remaining()));
+}
+
+inline std::uint64_t Unpacker::read_fixed64() {
+  const ByteView part = read_raw(sizeof(std::uint64_t));
+  return ok_ ? get_little<std::uint64_t>(part.data()) : 0;
+}
+
+inline std::uint64_t Unpacker::read_long_varint() {
+  const std::size_t limit = ok_ ? std::min(remaining(), varint_bytes_max) : 0;
+  std::uint64_t value = 0;
+  for (std::size_t i = 0; i < limit; ++i) {
+    const auto byte = static_cast<std::uint8_t>(bytes_[position_ + i]);
+    const std::uint64_t bits = byte & 0x7FU;
+    // The tenth byte has room for one bit; a last byte of zero would be a longer form of a shorter number.
+    if ((i + 1 == varint_bytes_max && bits > 1) || (byte == 0 && i > 0)) {
+      break;
+    }
+    value |= bits << (7 * i);
+    if (byte < 0x80) {
+      position_ += i + 1;
+      return value;
+    }
+  }
+  ok_ = false;
+  return 0;
+}
+
+inline std::int32_t Unpacker::read_zigzag32() {
+  const std::int64_t value = read_zigzag();
+  if (value < std::numeric_limits<std::int32_t>::min() || value > std::numeric_limits<std::int32_t>::max()) {
+    ok_ = false;
+    return 0;
+  }
+  return static_cast<std::int32_t>(value);
+}
+
+inline std::size_t Unpacker::read_count(std::size_t element_bytes_min) {
+  const std::uint64_t count = read_varint();
+  if (count > remaining() / element_bytes_min) {
+    ok_ = false;
+    return 0;
+  }
+  return count;
 }
 
 // Formats that may grow end in extensions: for each a tag (varint, ascending) and sized bytes. None is known yet, so

@@ -139,7 +139,7 @@ struct Front::State {
   void consumed_frame(Connection& connection, std::size_t bytes);
   [[nodiscard]] const wire::OpcodeInfo* first_request(const Connection& connection) const;
   void answer_pings(const Mailbox& mail);
-  void look_ahead(const Connection& connection) const;
+  [[nodiscard]] std::size_t look_ahead() const;
   [[nodiscard]] bool may_go_on(Connection& connection);
   [[nodiscard]] std::optional<ByteView> next_frame(ByteView& input) const;
   [[nodiscard]] bool has_whole_frame(const Connection& connection) const;

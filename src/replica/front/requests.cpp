@@ -2,13 +2,13 @@
 // unanswered write waits, and what follows it waits too.
 
 #include <algorithm>
-#include <array>
 #include <string>
 #include <utility>
 
 #include "base/ensure.hpp"
 #include "base/limits.hpp"
 #include "base/utf8.hpp"
+#include "replica/common/prefetch.hpp"
 #include "replica/common/read_answers.hpp"
 #include "replica/front/amplification.hpp"
 #include "replica/front/front_state.hpp"
@@ -22,10 +22,9 @@ namespace {
 
 constexpr std::size_t slice_requests = 64;  // Of one connection, before others have their turn.
 constexpr std::size_t look_ahead_requests = 16;
-constexpr std::size_t look_ahead_znodes_min = 1U << 16;  // Fewer are in the processor's caches anyway.
-constexpr std::size_t slice_heavy_bytes = 1U << 20;      // Gathered for one connection, before others have their turn.
-constexpr std::size_t heavy_bytes_a_request = 256;       // What costs about as much as a request.
-constexpr std::int64_t refusals_last_us = 1'000'000;     // After one write was refused others may be.
+constexpr std::size_t slice_heavy_bytes = 1U << 20;   // Gathered for one connection, before others have their turn.
+constexpr std::size_t heavy_bytes_a_request = 256;    // What costs about as much as a request.
+constexpr std::int64_t refusals_last_us = 1'000'000;  // After one write was refused others may be.
 constexpr std::size_t small_write_bytes = 8192;
 
 // Null: it is none that is known.
@@ -38,7 +37,9 @@ const wire::OpcodeInfo* request_in(ByteView frame, wire::Dialect dialect) {
 
 bool Front::State::serve_ready() {
   std::size_t served = 0;
+  std::size_t prefetched = 0;
   while (!ready.empty() && served < config.requests_a_call) {
+    prefetched = (prefetched == 0 ? look_ahead() : prefetched) - 1;
     Connection& connection = *connections[ready.pop_front()];
     if (!std::exchange(connection.is_ready, false) || find(connection.self) == nullptr) {
       continue;  // The slot changed hands since it was noted.
@@ -54,43 +55,28 @@ bool Front::State::serve_ready() {
   return !ready.empty();
 }
 
-// Pipelined reads stand behind one another: what the later ones will touch is fetched while the first are answered.
-void Front::State::look_ahead(const Connection& connection) const {
-  if (connection.phase != Phase::serving || tree->znode_count() < look_ahead_znodes_min) {
-    return;
+// What the reads of the next ready connections will touch is fetched while the first are answered. Returns how many
+// connections that covers.
+std::size_t Front::State::look_ahead() const {
+  tree::PathPrefetch prefetch(*tree);
+  if (!prefetch.is_worthwhile()) {
+    return ready.size();
   }
-  std::array<tree::PathHint, look_ahead_requests> hints{};
-  std::size_t known = 0;
-  ByteView input = connection.input.view();
-  while (known < hints.size() && input.size() >= length_bytes) {
-    const std::int32_t length = wire::Reader(input).read_int();
-    if (length < 0 || static_cast<std::size_t>(length) > input.size() - length_bytes) {
-      break;
+  std::size_t covered = 0;
+  for (; covered < std::min(ready.size(), look_ahead_requests) && prefetch.size() < look_ahead_requests; ++covered) {
+    const Connection& connection = *connections[ready[covered]];
+    if (connection.phase == Phase::serving) {
+      add_reads(prefetch, connection.input.view(), look_ahead_requests);
     }
-    const ByteView frame = input.substr(length_bytes, static_cast<std::size_t>(length));
-    input.remove_prefix(length_bytes + frame.size());
-    wire::Reader reader(frame);
-    reader.read_int();  // The xid.
-    const wire::OpcodeInfo* info = wire::find_opcode(reader.read_int());
-    if (info == nullptr || info->op_class != wire::OpClass::read) {
-      break;  // What follows a write waits for it.
-    }
-    hints.at(known) = tree->prefetch(reader.read_string());
-    ++known;
   }
-  for (std::size_t i = 0; i < known && known > 1; ++i) {
-    tree->prefetch(hints.at(i));
-  }
+  prefetch.finish();
+  return covered;
 }
 
 // Serves a slice of what the connection has sent; how many requests that were.
 std::size_t Front::State::serve_connection(Connection& connection) {
   std::size_t served = 0;
-  bool goes_on = may_go_on(connection);
-  if (goes_on) {
-    look_ahead(connection);
-  }
-  for (; goes_on; goes_on = may_go_on(connection)) {
+  while (may_go_on(connection)) {
     if (served >= slice_requests || heavy_bytes >= slice_heavy_bytes) {
       make_ready(connection);
       break;
