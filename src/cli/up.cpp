@@ -23,6 +23,7 @@
 #include "server/process/exit_codes.hpp"
 #include "server/process/signals.hpp"
 #include "server/process/version.hpp"
+#include "web/assets.hpp"
 
 namespace quorate::cli {
 
@@ -84,6 +85,16 @@ server::Config config_of(const up::Layout& layout, const up::Place& place) {
       .config;
 }
 
+std::optional<net::Address> admin_address(const server::HttpPortConfig& port) {
+  return net::parse_address(port.host.empty() ? "127.0.0.1" : port.host, port.port);
+}
+
+std::string admin_url(const server::HttpPortConfig& port) {
+  const std::optional<net::Address> address = admin_address(port);
+  return fmt::format("{}://{}", port.security == server::HttpPortConfig::Security::tls ? "https" : "http",
+                     address ? net::describe(*address) : fmt::format("{}:{}", port.host, port.port));
+}
+
 // A line with each server's URL; empty if the admin server is off.
 std::string describe_admin_ports(const up::Layout& layout) {
   std::string urls;
@@ -93,13 +104,21 @@ std::string describe_admin_ports(const up::Layout& layout) {
       return "";
     }
     const server::HttpPortConfig& port = admin.ports.front();
-    const std::optional<net::Address> address =
-        net::parse_address(port.host.empty() ? "127.0.0.1" : port.host, port.port);
-    urls += fmt::format("{}://{}{} ", port.security == server::HttpPortConfig::Security::tls ? "https" : "http",
-                        address ? net::describe(*address) : fmt::format("{}:{}", port.host, port.port),
+    const std::optional<net::Address> address = admin_address(port);
+    urls += fmt::format("{}{} ", admin_url(port),
                         !address || net::Listener::open(*address, 1) ? "" : " (in use: choose another --admin-port)");
   }
   return fmt::format("  admin:   {}   (/metrics, /readyz, /commands)\n", urls);
+}
+
+// Empty if there is no console.
+std::string describe_console(const up::Layout& layout, const std::string& directory) {
+  const server::AdminConfig admin = config_of(layout, layout.servers.front()).admin;
+  if (admin.ports.empty() || !admin.ports.front().has_commands || !admin.has_console || web::assets().empty()) {
+    return "";
+  }
+  return fmt::format("  console: {}/    (to make changes, log in as super with the password in {})\n",
+                     admin_url(admin.ports.front()), (std::filesystem::path(directory) / "operator").string());
 }
 
 void say_how_to_use(const up::Layout& layout, const std::string& directory) {
@@ -111,17 +130,18 @@ void say_how_to_use(const up::Layout& layout, const std::string& directory) {
       count == 1 ? std::string()
                  : fmt::format("  members: {} members{} list    (members --help shows how to change them)\n",
                                own_path(), data_option);
-  std::fputs(fmt::format(
-                 "Quorate {}: {} on this machine, data in {}\n"
-                 "  connect: {}\n"
-                 "           /usr/share/zookeeper/bin/zkCli.sh -server {}    (package zookeeper, or any other client)\n"
-                 "  try:     {} up{} kill {}    (from another terminal; up --help lists more)\n"
-                 "{}"
-                 "  stop:    Ctrl-C\n",
-                 server::version(), count == 1 ? "one server" : fmt::format("{} servers", count), directory, servers,
-                 servers, own_path(), data_option, count, members + describe_admin_ports(layout))
-                 .c_str(),
-             stdout);
+  std::fputs(
+      fmt::format(
+          "Quorate {}: {} on this machine, data in {}\n"
+          "  connect: {}\n"
+          "           /usr/share/zookeeper/bin/zkCli.sh -server {}    (package zookeeper, or any other client)\n"
+          "  try:     {} up{} kill {}    (from another terminal; up --help lists more)\n"
+          "{}"
+          "  stop:    Ctrl-C\n",
+          server::version(), count == 1 ? "one server" : fmt::format("{} servers", count), directory, servers, servers,
+          own_path(), data_option, count, members + describe_admin_ports(layout) + describe_console(layout, directory))
+          .c_str(),
+      stdout);
   std::fflush(stdout);
 }
 

@@ -2,6 +2,9 @@
 
 #include "server/console/cluster_routes.hpp"
 #include "server/console/console_api.hpp"
+#include "server/console/lock_routes.hpp"
+#include "server/console/znode_changes.hpp"
+#include "server/console/znode_reads.hpp"
 #include "server/http/commands.hpp"
 #include "server/http/monitoring.hpp"
 #include "server/http/snapshot_command.hpp"
@@ -15,6 +18,9 @@ void add_all_routes(AdminRouter& router) {
   if (router.config().admin.has_console) {
     ConsoleApi& api = ConsoleApi::install(router);
     add_cluster_routes(api);
+    add_znode_reads(api);
+    add_znode_changes(api);
+    add_lock_routes(api);
   }
 }
 

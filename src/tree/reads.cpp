@@ -149,6 +149,12 @@ std::optional<std::int64_t> Tree::count_descendants(std::string_view path) const
   return family == nullptr ? 0 : std::int64_t{family->descendants};
 }
 
+Expiry Tree::expiry_of(std::string_view path) const {
+  const SlotNumber slot = state_->find(path).slot;
+  const std::int64_t owner = slot == no_slot ? 0 : state_->owner_of(slot);
+  return {.is_container = owner == container_owner, .ttl_ms = is_ttl_owner(owner) ? owner & ttl_bits : 0};
+}
+
 bool Tree::allows(AclId acl, std::int32_t wanted, CredentialsView credentials) const {
   return state_->allows(acl, wanted, credentials);
 }

@@ -54,6 +54,12 @@ struct ZnodeView {
   std::uint64_t child_name_bytes = 0;  // Of all children's names.
 };
 
+// Why the server itself may delete a znode, which its Stat does not show.
+struct Expiry {
+  bool is_container = false;
+  std::int64_t ttl_ms = 0;  // 0: it has none.
+};
+
 // A child as Tree::for_each_child_after() shows it; views are valid until the next change of the tree.
 struct ChildView {
   std::string_view name;
@@ -130,6 +136,7 @@ class Tree {
   [[nodiscard]] Status check(CredentialsView credentials, const Check& operation) const;
   // Descendants at any depth, the znode itself not counted (protocol 3.19). Kept or counted within the 1 ms rule.
   [[nodiscard]] std::optional<std::int64_t> count_descendants(std::string_view path) const;
+  [[nodiscard]] Expiry expiry_of(std::string_view path) const;
   // skipACL, then AclTable::allows.
   [[nodiscard]] bool allows(AclId acl, std::int32_t wanted, CredentialsView credentials) const;
   [[nodiscard]] const AclTable& acls() const;

@@ -3,17 +3,22 @@
 // The names of the recipes' znodes (docs/internals/spec/recipes.md, chapter 2).
 
 #include <cstdint>
-#include <optional>
 #include <quorate/error.hpp>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/prng.hpp"
+#include "wire/client/lock_line.hpp"
 
 namespace quorate::client::recipes {
 
-inline constexpr std::size_t sequence_digits = 10;
+using wire::curator_writer_mark;
+using wire::LineEntry;
+using wire::lock_mark;
+using wire::parse_line;
+using wire::reader_mark;
+using wire::sequence_digits;
+using wire::sequence_number;
 
 // A parent's counter has 32 bits (T-08). From `renew_at` on, a recipe replaces the parent when it finds it empty, which
 // starts the counter anew. From `refuse_at` on, it fails with limit_reached.
@@ -31,23 +36,5 @@ struct SequenceLimits {
 [[nodiscard]] std::string hex_digits(std::uint64_t value);  // Sixteen.
 [[nodiscard]] std::string draw_hex(Prng& prng);             // Thirty-two digits.
 [[nodiscard]] std::string draw_uuid(Prng& prng);
-
-// The ten digits that end a name; nullopt if it ends otherwise.
-[[nodiscard]] std::optional<std::int64_t> sequence_number(std::string_view name);
-
-// One child of a lock's path that counts.
-struct LineEntry {
-  std::string name{};
-  std::int64_t number = 0;
-  bool is_reader = false;
-  bool is_companion = false;  // The bare or the third znode of a contender whose named znode is in the line too.
-};
-
-// The children whose names end in ten digits, in the order of those numbers.
-[[nodiscard]] std::vector<LineEntry> parse_line(std::vector<std::string> names);
-
-inline constexpr std::string_view lock_mark = "__lock__";
-inline constexpr std::string_view reader_mark = "__rlock__";
-inline constexpr std::string_view curator_writer_mark = "__WRIT__";
 
 }  // namespace quorate::client::recipes

@@ -66,9 +66,9 @@ class ConsoleApi {
 
   AdminRouter& router_;
   std::vector<std::string> host_names_;
-  std::map<std::string, Route, std::less<>> routes_;
   LoginTable logins_;
   std::shared_ptr<const int> scan_count_ = std::make_shared<const int>();  // Each scan in progress holds a copy.
+  std::map<std::string, Route, std::less<>> routes_;  // Last: a handler may own a thread that uses the rest.
 };
 
 }  // namespace quorate::server

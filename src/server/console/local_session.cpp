@@ -1,0 +1,101 @@
+#include "server/console/local_session.hpp"
+
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <future>
+#include <memory>
+#include <poll.h>
+#include <span>
+#include <sys/socket.h>
+#include <utility>
+
+#include "net/clock.hpp"
+#include "wire/client/replies.hpp"
+#include "wire/client/requests.hpp"
+#include "wire/jute.hpp"
+
+namespace quorate::server {
+
+LocalSession::~LocalSession() {
+  if (is_usable_) {
+    (void)request(wire::Opcode::close_session, {});  // If that fails, the session expires.
+  }
+}
+
+bool LocalSession::open(const Caller& caller) {
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) {
+    return false;
+  }
+  stream_ = net::Stream(net::Descriptor(ends[0]));
+  // A refusal closes the server's end, which the handshake notices.
+  NewClient client{.stream = net::Stream(net::Descriptor(ends[1])), .host = caller.ip, .identity = caller.identity};
+  loop_.post([arriving = std::move(client)](LoopView& loop) mutable { loop.admit_client(std::move(arriving)); });
+  std::string frame;
+  wire::append_connect_frame(frame, {.timeout_ms = timeout_ms});
+  const std::optional<std::string> answer = exchange(frame);
+  const std::optional<wire::SessionGrant> grant = answer ? wire::decode_session_grant(*answer) : std::nullopt;
+  is_usable_ = grant && !grant->is_refusal();
+  return is_usable_;
+}
+
+std::optional<LocalSession::Reply> LocalSession::request(wire::Opcode opcode, ByteView body) {
+  std::string frame;
+  wire::append_request_frame(frame, ++xid_, opcode, body);
+  const std::optional<std::string> answer = is_usable_ ? exchange(frame) : std::nullopt;
+  const std::optional<wire::ServerMessage> message = answer ? wire::decode_server_message(*answer) : std::nullopt;
+  if (!message || message->xid != xid_) {
+    is_usable_ = false;
+    return std::nullopt;
+  }
+  return Reply{.status = tree::Status{message->error}, .body = std::string(message->body)};
+}
+
+bool LocalSession::on_loop(std::function<void(LoopView&)> task) {
+  // A task that is destroyed without running breaks the promise, which ends the wait too.
+  std::promise<void> promise;
+  const std::future<void> ended = promise.get_future();
+  const auto has_run = std::make_shared<bool>(false);
+  loop_.post([has_run, run = std::move(task), done = std::move(promise)](LoopView& loop) mutable {
+    run(loop);
+    *has_run = true;
+    done.set_value();
+  });
+  return ended.wait_for(std::chrono::milliseconds(timeout_ms)) == std::future_status::ready && *has_run;
+}
+
+std::optional<std::string> LocalSession::exchange(ByteView frame) {
+  const MonoTime deadline = after_ms(net::monotonic_now(), timeout_ms);
+  while (!frame.empty()) {
+    const net::Transfer sent = stream_.send(frame);
+    frame.remove_prefix(sent.bytes);
+    if (sent.ended || (!frame.empty() && !await(POLLOUT, deadline))) {
+      return std::nullopt;
+    }
+  }
+  const std::optional<std::string> header = receive(4, deadline);
+  const std::int32_t length = header ? wire::Reader(*header).read_int() : -1;
+  return length < 0 ? std::nullopt : receive(static_cast<std::size_t>(length), deadline);
+}
+
+std::optional<std::string> LocalSession::receive(std::size_t bytes, MonoTime deadline) {
+  std::string received(bytes, '\0');
+  for (std::size_t filled = 0; filled < bytes;) {
+    const net::Transfer read = stream_.read(std::span(received).subspan(filled));
+    filled += read.bytes;
+    if (filled < bytes && (read.ended || !await(POLLIN, deadline))) {
+      return std::nullopt;
+    }
+  }
+  return received;
+}
+
+bool LocalSession::await(short events, MonoTime deadline) const {
+  pollfd watched{.fd = stream_.number(), .events = events, .revents = 0};
+  const std::int64_t left_ms = elapsed_us(net::monotonic_now(), deadline) / 1000;
+  const int ready = left_ms > 0 ? ::poll(&watched, 1, static_cast<int>(left_ms)) : 0;
+  return ready > 0 || (ready < 0 && errno == EINTR);
+}
+
+}  // namespace quorate::server
