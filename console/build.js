@@ -13,6 +13,7 @@ const TYPES = {
   ".html": "text/html; charset=utf-8",
   ".js": "text/javascript; charset=utf-8",
   ".css": "text/css; charset=utf-8",
+  ".txt": "text/plain; charset=utf-8",
   ".svg": "image/svg+xml",
 };
 
@@ -30,10 +31,17 @@ const bundle = await esbuild.build({
   target: "es2022",
   outdir: "out",
   write: false,
+  metafile: true,
 });
+
+// Their licenses require the notice to accompany every copy.
+const bundled = Object.keys(bundle.metafile.inputs).flatMap((input) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input) ?? []);
+const licenses = [...new Set(bundled)].sort().map((folder) => `${basename(folder)}\n\n${readFileSync(resolve(here, folder, "LICENSE"), "utf8").trim()}\n`);
+
 const files = [
   ...bundle.outputFiles.map((file) => [basename(file.path), Buffer.from(file.contents)]),
   ...PAGES.map((page) => [`${page}.html`, readFileSync(join(here, `src/${page}/index.html`))]),
+  ["licenses.txt", Buffer.from(licenses.join(`\n${"-".repeat(80)}\n`))],
   ["icon.svg", readFileSync(join(here, "src/common/icon.svg"))],
 ].map(([name, bytes]) => ({ name, bytes, gzip: gzipSync(bytes, { level: 9 }) }));
 

@@ -4,6 +4,8 @@ import { type JSX, render } from "preact";
 import { useEffect } from "preact/hooks";
 import { Header } from "../common/header";
 import "./shell/shell.css";
+import { DataPage } from "./data/page";
+import { LocksPage } from "./locks/page";
 import { LoginButton, LoginProvider, useLogin } from "./shell/login";
 import { link, useRoute } from "./shell/route";
 import { ErrorNotice } from "./shell/widgets";
@@ -16,22 +18,22 @@ const Missing = (): JSX.Element => <p class="card empty">There is no such page.<
 const PAGES: Record<string, { title: string; Page: () => JSX.Element }> = {
   cluster: { title: "Cluster", Page: ClusterPage },
 
-  data: { title: "Data", Page: Missing },
+  data: { title: "Data", Page: DataPage },
 
   sessions: { title: "Sessions", Page: SessionsPage },
 
-  locks: { title: "Locks", Page: Missing },
+  locks: { title: "Locks", Page: LocksPage },
 
   traffic: { title: "Traffic", Page: TrafficPage },
 };
 
 function LoginRequired(): JSX.Element {
-  const { login, withLogin } = useLogin();
+  const { login, askForLogin } = useLogin();
   return (
     <div class="card empty">
       <h1>This server requires a login</h1>
       {login?.user === null ? (
-        <button class="primary" onClick={() => withLogin(() => undefined)}>
+        <button class="primary" onClick={askForLogin}>
           Log in
         </button>
       ) : (

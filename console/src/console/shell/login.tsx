@@ -19,9 +19,12 @@ interface LoginState {
   error?: ApiError;
   /** Runs `then` at once if there is a login, and otherwise after the user has logged in. */
   withLogin: (then: () => void) => void;
+  /** Opens the dialog, even if there is a login. */
+  askForLogin: () => void;
 }
 
-const Context = createContext<LoginState>({ withLogin: () => undefined });
+const nothing = (): void => undefined;
+const Context = createContext<LoginState>({ withLogin: nothing, askForLogin: nothing });
 export const useLogin = (): LoginState => useContext(Context);
 
 const SCHEME_NAMES: Record<string, string> = { digest: "Digest", sasl: "SASL", x509: "Client certificate" };
@@ -75,7 +78,7 @@ export function LoginProvider({ children }: { children: ComponentChildren }): JS
     pending?.then();
   };
   return (
-    <Context.Provider value={{ login, error, withLogin }}>
+    <Context.Provider value={{ login, error, withLogin, askForLogin: () => setPending({ then: nothing }) }}>
       {pending && <LoginDialog schemes={login?.schemes ?? []} onDone={done} onClose={() => setPending(undefined)} />}
       {children}
     </Context.Provider>
@@ -83,9 +86,9 @@ export function LoginProvider({ children }: { children: ComponentChildren }): JS
 }
 
 export function LoginButton(): JSX.Element | null {
-  const { login, withLogin } = useLogin();
+  const { login, askForLogin } = useLogin();
   if (!login) return null;
-  if (login.user === null) return <button onClick={() => withLogin(() => undefined)}>Log in</button>;
+  if (login.user === null) return <button onClick={askForLogin}>Log in</button>;
   // The tab forgets its token even if the server cannot be told.
   const forget = (): void => setToken(undefined);
   return (

@@ -12,6 +12,31 @@ export function ErrorNotice({ error }: { error?: ApiError }): JSX.Element | null
   ) : null;
 }
 
+export function StaleNotice(): JSX.Element {
+  return <p class="notice warn">This server has no leader or is catching up. What it shows may be out of date, and changes are refused.</p>;
+}
+
+interface SegmentsProps {
+  label: string;
+  options: string[];
+  enabled?: string[];
+  value: string;
+  onChange: (value: string) => void;
+}
+
+/** A row of buttons of which one is pressed. */
+export function Segments({ label, options, enabled = options, value, onChange }: SegmentsProps): JSX.Element {
+  return (
+    <div class="segments" role="group" aria-label={label}>
+      {options.map((each) => (
+        <button type="button" aria-pressed={each === value} disabled={!enabled.includes(each)} onClick={() => onChange(each)}>
+          {each}
+        </button>
+      ))}
+    </div>
+  );
+}
+
 interface DialogProps {
   title: string;
   /** The label of the submit button. */

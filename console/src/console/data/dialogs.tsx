@@ -1,0 +1,157 @@
+// The dialogs that edit, create and delete znodes. Each works on the znode as it was when the dialog opened.
+
+import type { JSX } from "preact";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { ApiError, asApiError, get, post } from "../shell/api";
+import { count, counted } from "../shell/format";
+import { useLogin } from "../shell/login";
+import { Dialog } from "../shell/widgets";
+import { Diff } from "./diff";
+import { draftOf, Editor, valueOf } from "./editor";
+import { bytesOf, isJson, toHex } from "./encoding";
+import { childPath, nameOf, parentOf, type Znode } from "./znode";
+
+export interface ChangeProps {
+  znode: Znode;
+  /** `next` is the znode to select. */
+  onDone: (message: string, next: string) => void;
+  onClose: () => void;
+}
+
+/** Posts a change. If the login has ended, it asks for a new one and keeps the dialog's input. */
+function useChange(): typeof post {
+  const { askForLogin } = useLogin();
+  return (route, body) =>
+    post<never>(route, body).catch((error) => {
+      if (asApiError(error).status === 401) askForLogin();
+      throw error;
+    });
+}
+
+export function EditDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element {
+  const change = useChange();
+  const [base, setBase] = useState(znode);
+  const before = useMemo(() => bytesOf(base), [base]);
+  const [draft, setDraft] = useState(() => draftOf(before));
+  const [isReviewing, setReviewing] = useState(false);
+  const after = useMemo(() => valueOf(draft), [draft]);
+  const isUnchanged = after?.length === before.length && after.every((byte, at) => byte === before[at]);
+  const { path, stat } = base;
+  const save = async (): Promise<void> => {
+    if (!isReviewing || !after) return setReviewing(true);
+    try {
+      const saved = await change<Pick<Znode, "stat">>("znode/set", { path, version: stat.version, data_hex: toHex(after) });
+      onDone(`Saved ${path} as version ${saved.stat.version}.`, path);
+    } catch (error) {
+      if (asApiError(error).code !== "BadVersion") throw error;
+      const current = await get<Znode>("znode", { path });
+      setBase(current);
+      const message = `Not saved: somebody else has changed this znode. The diff now shows what you would overwrite in version ${current.stat.version}.`;
+      throw new ApiError(409, "BadVersion", message);
+    }
+  };
+  const back = (
+    <button type="button" onClick={() => setReviewing(false)}>
+      Back
+    </button>
+  );
+  return (
+    <Dialog
+      wide
+      title={`Edit ${path}`}
+      action={isReviewing ? `Save over version ${stat.version}` : "Review changes"}
+      disabled={!after || isUnchanged}
+      extra={isReviewing && back}
+      onSubmit={save}
+      onClose={onClose}
+    >
+      {isReviewing && after ? <Diff before={before} after={after} /> : <Editor draft={draft} rows={14} wasJson={isJson(base.data ?? "")} onChange={setDraft} />}
+    </Dialog>
+  );
+}
+
+function Choice(props: { label: string; options: Record<string, string>; onChange: (value: string) => void }): JSX.Element {
+  return (
+    <label class="field spacer">
+      {props.label}
+      <select onChange={(event) => props.onChange(event.currentTarget.value)}>
+        {Object.entries(props.options).map(([value, words]) => (
+          <option value={value}>{words}</option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+export function CreateDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element {
+  const change = useChange();
+  const [name, setName] = useState("");
+  const [draft, setDraft] = useState(() => draftOf(new Uint8Array()));
+  const [mode, setMode] = useState("persistent");
+  const [acl, setAcl] = useState("parent");
+  const value = valueOf(draft);
+  const create = async (): Promise<void> => {
+    const { path } = await change<{ path: string }>("znode/create", { path: childPath(znode.path, name), data_hex: value && toHex(value), mode, acl });
+    onDone(`Created ${path}.`, path);
+  };
+  return (
+    <Dialog title={`Add a child to ${znode.path}`} action="Create" disabled={!value || name === ""} onSubmit={create} onClose={onClose}>
+      <label class="field">
+        Name
+        <input class="mono" autocapitalize="off" spellcheck={false} value={name} onInput={(event) => setName(event.currentTarget.value)} />
+      </label>
+      <Editor draft={draft} rows={5} onChange={setDraft} />
+      <div class="row">
+        <Choice label="Kind" options={{ persistent: "Persistent", sequential: "Sequential", container: "Container" }} onChange={setMode} />
+        <Choice label="Access" options={{ parent: "Same as the parent", creator: "Only my login", open: "Anyone" }} onChange={setAcl} />
+      </div>
+    </Dialog>
+  );
+}
+
+export function DeleteDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element {
+  const change = useChange();
+  const { path, stat } = znode;
+  const descendants = znode.descendants ?? stat.num_children;
+  const [typed, setTyped] = useState("");
+  const [deleted, setDeleted] = useState(0);
+  const isOpen = useRef(true);
+  useEffect(() => () => void (isOpen.current = false), []);
+  const remove = async (): Promise<void> => {
+    for (let total = deleted; isOpen.current; ) {
+      const step = await change<{ deleted: number; done: boolean }>("znode/delete", { path, version: stat.version, descendants: descendants - total });
+      total += step.deleted;
+      setDeleted(total);
+      if (step.done) return onDone(total === 1 ? `Deleted ${path}.` : `Deleted ${path} and ${counted(total - 1, "descendant")}.`, parentOf(path));
+    }
+  };
+  return (
+    <Dialog
+      danger
+      title={`Delete ${path}?`}
+      action={`Delete ${counted(descendants + 1, "znode")}`}
+      disabled={descendants > 0 && typed !== nameOf(path)}
+      onSubmit={remove}
+      onClose={onClose}
+    >
+      <p>
+        This deletes the znode{descendants > 0 && <strong> and its {counted(descendants, "descendant")}</strong>}, and cannot be undone.
+        {stat.ephemeral_owner !== null && " It is ephemeral, so its session may be using it to hold a lock."}
+      </p>
+      {descendants > 0 && (
+        <label class="field">
+          <span>
+            Type <code>{nameOf(path)}</code> to confirm
+          </span>
+          <input class="mono" autocapitalize="off" spellcheck={false} value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />
+        </label>
+      )}
+      {deleted > 0 && (
+        <label class="field">
+          {count(deleted)} deleted so far
+          <progress value={deleted} max={descendants + 1} />
+        </label>
+      )}
+    </Dialog>
+  );
+}

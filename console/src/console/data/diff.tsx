@@ -1,0 +1,55 @@
+// The lines that an edit removes and adds.
+
+import { diffArrays } from "diff";
+import type { JSX } from "preact";
+import { useMemo } from "preact/hooks";
+import { counted } from "../shell/format";
+import { hexLines, indentJson, isJson, toText } from "./encoding";
+
+const CONTEXT_LINES = 3;
+const CHANGED_LINES_MAX = 2000;
+
+function comparable(before: Uint8Array, after: Uint8Array): { texts: string[]; note?: string } {
+  const [old, next] = [toText(before), toText(after)];
+  if (old === undefined || next === undefined) return { texts: [before, after].map(hexLines), note: "The values are compared as hex." };
+  // JSON on a single line would be one large change. Indenting both sides hides nothing while neither has blanks of its own.
+  const isCompact = (text: string): boolean => isJson(text) && indentJson(text).replace(/\n */g, "").replaceAll('": ', '":') === text;
+  if (isCompact(old) && isCompact(next)) return { texts: [old, next].map(indentJson), note: "The JSON is indented for this comparison only." };
+  return { texts: [old, next].map((text) => text.replaceAll("\r", "␍")) };
+}
+
+function unchanged(lines: string[], isFirst: boolean, isLast: boolean): JSX.Element[] {
+  const [head, tail] = [isFirst ? 0 : CONTEXT_LINES, isLast ? 0 : CONTEXT_LINES];
+  const show = (some: string[]): JSX.Element[] => some.map((line) => <span>{line}</span>);
+  const hidden = lines.length - head - tail;
+  if (hidden <= 1) return show(lines);
+  return [...show(lines.slice(0, head)), <span class="muted">{counted(hidden, "unchanged line")}</span>, ...show(lines.slice(head + hidden))];
+}
+
+export function Diff({ before, after }: { before: Uint8Array; after: Uint8Array }): JSX.Element {
+  const { rows, note } = useMemo(() => {
+    const { texts, note } = comparable(before, after);
+    const [old = [], next = []] = texts.map((text) => (text === "" ? [] : text.split("\n")));
+    // A comparison that takes too long is shown as a replacement of everything.
+    const parts = diffArrays(old, next, { timeout: 1000 }) ?? [
+      { value: old, added: false, removed: true },
+      { value: next, added: true, removed: false },
+    ];
+    const rows = parts.flatMap(({ value, added, removed }, at) => {
+      if (!added && !removed) return unchanged(value, at === 0, at === parts.length - 1);
+      const Line = added ? "ins" : "del";
+      const more = value.length - CHANGED_LINES_MAX;
+      const shown = value.slice(0, CHANGED_LINES_MAX).map((line) => <Line>{line}</Line>);
+      return more > 0 ? [...shown, <Line>{`… and ${counted(more, "more line")}`}</Line>] : shown;
+    });
+    return { rows, note };
+  }, [before, after]);
+  return (
+    <>
+      <pre class="value diff" aria-label="Changes" tabIndex={0}>
+        {rows}
+      </pre>
+      {note && <p class="muted">{note}</p>}
+    </>
+  );
+}

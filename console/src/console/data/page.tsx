@@ -1,0 +1,127 @@
+// The Data page: the tree at the left, and the selected znode at the right.
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { type ApiError, usePoll } from "../shell/api";
+import { useLogin } from "../shell/login";
+import { link, navigate, useRoute } from "../shell/route";
+import { ErrorNotice, StaleNotice } from "../shell/widgets";
+import "./data.css";
+import { Acl, Stat, Value } from "./details";
+import { type ChangeProps, CreateDialog, DeleteDialog, EditDialog } from "./dialogs";
+import { Finder, type Search, SearchResults } from "./finder";
+import { Tree } from "./tree";
+import { type Child, lineage, nameOf, type Znode } from "./znode";
+
+type ChangeDialog = (props: ChangeProps) => JSX.Element;
+
+const KIND_NAMES = { persistent: undefined, ephemeral: "ephemeral", container: "container", ttl: "TTL" };
+
+function Breadcrumbs({ path }: { path: string }): JSX.Element {
+  const [, ...steps] = lineage(path);
+  return (
+    <h1 class="crumbs">
+      <a href={link("data")}>/</a>
+      {steps.map((each, at) => (
+        <>
+          {at > 0 && <span class="muted">/</span>}
+          <bdi>{at === steps.length - 1 ? nameOf(each) : <a href={link("data", { path: each })}>{nameOf(each)}</a>}</bdi>
+        </>
+      ))}
+    </h1>
+  );
+}
+
+function Actions({ znode, onOpen }: { znode: Znode; onOpen: (dialog: ChangeDialog) => void }): JSX.Element {
+  return (
+    <div class="row">
+      <button class="primary" disabled={znode.data_truncated || !znode.granted.includes("read")} onClick={() => onOpen(EditDialog)}>
+        Edit
+      </button>
+      <button disabled={znode.kind === "ephemeral"} onClick={() => onOpen(CreateDialog)}>
+        Add child
+      </button>
+      <button class="danger" disabled={znode.protected} onClick={() => onOpen(DeleteDialog)}>
+        Delete
+      </button>
+    </div>
+  );
+}
+
+function Unreadable({ error }: { error: ApiError }): JSX.Element {
+  const { login, askForLogin } = useLogin();
+  if (error.code === "NoNode") return <p class="card empty">This znode does not exist.</p>;
+  if (error.code !== "NoAuth") return <ErrorNotice error={error} />;
+  return (
+    <div class="card empty">
+      <p>The ACL of this znode does not allow {login?.user ?? "anonymous users"} to read it.</p>
+      <button onClick={askForLogin}>{login?.user ? "Log in as another user" : "Log in"}</button>
+    </div>
+  );
+}
+
+function asChild(path: string, znode?: Znode, error?: ApiError): Child | undefined {
+  if (error?.code === "NoNode" || error?.code === "BadArguments") return undefined;
+  return { name: nameOf(path), readable: error?.code !== "NoAuth", num_children: znode?.stat.num_children ?? 0, ephemeral: znode?.kind === "ephemeral" };
+}
+
+export function DataPage(): JSX.Element {
+  const path = useRoute().parameters.get("path") ?? "/";
+  const { withLogin } = useLogin();
+  // A large value is read less often: 1 MiB every 12 s.
+  const { data: znode, error, reload } = usePoll<Znode>("znode", { path }, ({ stat }) => 2000 + Math.min(stat.data_length, 2 ** 20) / 100);
+  const [search, setSearch] = useState<Search>();
+  const [revision, setRevision] = useState(0);
+  const [change, setChange] = useState<{ Dialog: ChangeDialog; znode: Znode }>();
+  const [outcome, setOutcome] = useState<{ message: string; path: string }>();
+  const open = (Dialog: ChangeDialog): void => {
+    setOutcome(undefined);
+    if (znode) withLogin(() => setChange({ Dialog, znode }));
+  };
+  // A dialog that is cancelled may have changed something too.
+  const close = (): void => {
+    setChange(undefined);
+    setRevision((old) => old + 1);
+    reload();
+  };
+  const done = (message: string, next: string): void => {
+    close();
+    setOutcome({ message, path: next });
+    navigate("data", { path: next });
+  };
+  return (
+    <div class="data-page">
+      <div class="card stack browser">
+        <Finder selected={path} onSearch={setSearch} />
+        {search ? (
+          <SearchResults search={search} selected={path} onSearch={setSearch} />
+        ) : (
+          <Tree selected={path} selectedChild={asChild(path, znode, error)} revision={revision} onSelect={(next) => navigate("data", { path: next })} />
+        )}
+      </div>
+      <div class="stack">
+        <div class="row heading">
+          <Breadcrumbs path={path} />
+          {znode && KIND_NAMES[znode.kind] && <span class="badge warn">{KIND_NAMES[znode.kind]}</span>}
+          <span class="spacer" />
+          {znode && <Actions znode={znode} onOpen={open} />}
+        </div>
+        {outcome?.path === path && (
+          <p class="notice good" role="status">
+            {outcome.message}
+          </p>
+        )}
+        {error && <Unreadable error={error} />}
+        {znode?.stale && <StaleNotice />}
+        {znode && <Value key={path} znode={znode} />}
+        {znode && (
+          <div class="pair">
+            <Stat znode={znode} />
+            <Acl znode={znode} />
+          </div>
+        )}
+      </div>
+      {change && <change.Dialog znode={change.znode} onDone={done} onClose={close} />}
+    </div>
+  );
+}
