@@ -4,6 +4,7 @@ include(GNUInstallDirs)
 
 install(TARGETS quorate RUNTIME)
 install(FILES README.md packaging/zoo.cfg TYPE DOC)
+install(FILES packaging/debian/copyright TYPE DOC)  # With the notices of the libraries that the web pages contain.
 install(DIRECTORY docs TYPE DOC)
 install(FILES packaging/monitoring/alerts.yml packaging/monitoring/grafana-dashboard.json
   DESTINATION ${CMAKE_INSTALL_DATADIR}/quorate/monitoring)

@@ -23,6 +23,8 @@ CHECKED_PAGES = [
     "docs/clients.md",
     "docs/command-line.md",
     "docs/client-library.md",
+    "docs/console.md",
+    "docs/http-api.md",
     "docs/install.md",
     "docs/lab/2pc.md",
     "docs/lab/best-effort.md",
