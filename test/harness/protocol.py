@@ -285,9 +285,9 @@ class Session:
 class Connection:
     """A socket that speaks frames. Every wait has a deadline."""
 
-    def __init__(self, port, seconds=20):
+    def __init__(self, port, seconds=20, host="127.0.0.1"):
         self.seconds = seconds
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=seconds)
+        self.socket = socket.create_connection((host, port), timeout=seconds)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.received = bytearray()
         self.events = []

@@ -1,0 +1,42 @@
+# Quorate's container image (docs/containers.md). Build it in the root of the repository:
+#   docker build -f packaging/docker/Dockerfile -t quorate:0.1.0 .
+
+FROM debian:12-slim AS build
+WORKDIR /src
+# The packages come first, so that a change of the sources does not install them again. npm needs the certificates.
+COPY tools/setup.sh tools/
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && tools/setup.sh run
+COPY . .
+# Compilers that run at once; by default, one for each CPU.
+ARG JOBS
+RUN cmake -S . -B build -G Ninja -DBUILD_TESTING=OFF \
+ && cmake --build build --target quorate --parallel "${JOBS:-$(nproc)}" \
+ && strip build/quorate
+
+FROM debian:12-slim
+# The libraries that the binary links, and the SASL mechanisms that it loads.
+RUN apt-get update \
+ && apt-get install -y --no-install-recommends \
+      libcom-err2 libedit2 libfmt9 libgssapi-krb5-2 libk5crypto3 libkrb5-3 libsasl2-2 libsasl2-modules \
+      libsasl2-modules-gssapi-mit libsnappy1v5 libspdlog1.10 libssl3 libstdc++6 libxxhash0 libzstd1 zlib1g \
+ && rm -rf /var/lib/apt/lists/*
+# The official ZooKeeper image has the same ids, so its volumes need no chown. Group 0 may write too, for platforms that
+# choose the user id themselves.
+RUN groupadd --gid 1000 quorate \
+ && useradd --uid 1000 --gid 1000 --no-create-home --home-dir /data --shell /usr/sbin/nologin quorate \
+ && install -d -o 1000 -g 0 -m 0770 /conf /data /datalog
+COPY --from=build /src/build/quorate /usr/local/bin/quorate
+COPY packaging/docker/docker-entrypoint.sh /docker-entrypoint.sh
+COPY LICENSE /usr/share/doc/quorate/LICENSE
+# A missing library fails the build here, not the first start.
+RUN quorate --version
+
+LABEL org.opencontainers.image.title="Quorate" \
+      org.opencontainers.image.description="A coordination service for ZooKeeper clients" \
+      org.opencontainers.image.licenses="Apache-2.0"
+USER 1000:1000
+WORKDIR /data
+VOLUME ["/data", "/datalog"]
+EXPOSE 2181 2888 8080
+ENTRYPOINT ["/docker-entrypoint.sh"]
+CMD ["quorate", "serve"]

@@ -1,0 +1,219 @@
+#!/usr/bin/python3
+"""The image's entry point and the compose file (docs/containers.md), run as processes. No image is built."""
+
+import os
+import pathlib
+import re
+import subprocess
+
+import yaml
+
+from harness import cases, containers, servers, waiting
+from harness.cases import check, same
+from harness.containers import Container
+from harness.zookeeper_volumes import has_sample, zookeeper_volumes
+
+SMALL_LOG = "preAllocSize=1024"
+NO_AUTH = -102
+
+
+def says(container, *phrases):
+    check(all(phrase in container.log() for phrase in phrases), f"not all of {phrases} in: {container.log()}")
+
+
+def new_volumes(engine, *owner):
+    return {"/data": engine.volume(*owner), "/datalog": engine.volume(*owner)}
+
+
+def effective(engine, environment, mounts=None):
+    """The settings that a container would run with, and the container."""
+    container = Container(engine, ["quorate", "check-config"], environment, mounts)
+    same(container.wait(), 0, "exit code of check-config")
+    return dict(re.findall(r"^([\w.]+)  +(\S+)", container.log(), re.M)), container
+
+
+def has_settings(found, wanted):
+    same({key: found.get(key) for key in wanted}, wanted, "settings")
+
+
+def defaults(engine):
+    volumes = new_volumes(engine)
+    first = Container(engine, mounts=volumes)
+    same(first.session().create("/kept", b"x").error, 0, "create")
+    same(first.get(8080, "/commands/ruok")[0], 200, "the admin server's status from outside")
+    same(os.stat(f"/proc/{first.pid}").st_uid, 1000, "the server's user")
+    same(first.stop(), 0, "exit code after SIGTERM to process 1")
+    check(any((volumes["/datalog"] / "log").iterdir()), "the log is not in /datalog")
+    check("entry point:" not in first.log(), "the entry point complains")
+    second = Container(engine, ["zkServer.sh", "start-foreground"], {"ZOO_PORT": "2999"}, volumes)
+    same(second.session(2999).get("/kept").body[0], b"x", "the data in a new container")
+
+
+def variables(engine):
+    found, _ = effective(engine, {"ZOO_PORT": "tcp://10.0.0.1:2181"})
+    has_settings(found, {"tickTime": "2000", "initLimit": "5", "syncLimit": "2", "clientPort": "2181"})
+    found, container = effective(engine, {
+        "ZOO_MY_ID": "2", "ZOO_TICK_TIME": "1500", "ZOO_INIT_LIMIT": "7", "ZOO_SYNC_LIMIT": "3",
+        "ZOO_MAX_CLIENT_CNXNS": "9", "ZOO_STANDALONE_ENABLED": "false", "ZOO_ADMINSERVER_ENABLED": "false",
+        "ZOO_AUTOPURGE_PURGEINTERVAL": "1", "ZOO_AUTOPURGE_SNAPRETAINCOUNT": "5", "ZOO_4LW_COMMANDS_WHITELIST": "*",
+        "ZOO_DATA_DIR": "/data/a b", "ZOO_DATA_LOG_DIR": "/data/log", "ZOO_CONF_DIR": "/tmp/conf",
+        "ZOO_SERVERS": "server.1=a:2888:3888;2181\nserver.2=b:2888:3888;2182 server.3=c:2888:3888;2183",
+        "ZOO_CFG_EXTRA": "snapCount=77 syncLimit=4 admin.serverAddress=127.0.0.1 superUser=$(id)",
+        "JVMFLAGS": "-Xmx1g -Djute.maxbuffer=2000000 -Dzookeeper.snapCount=88"})
+    has_settings(found, {
+        "myid": "2", "tickTime": "1500", "initLimit": "7", "syncLimit": "4", "maxClientCnxns": "9",
+        "standaloneEnabled": "false", "admin.enableServer": "false", "autopurge.purgeInterval": "1",
+        "autopurge.snapRetainCount": "5", "4lw.commands.whitelist": "*", "dataLogDir": "/data/log",
+        "clientPort": "2182", "snapCount": "77", "admin.serverAddress": "127.0.0.1", "superUser": "$(id)",
+        "jute.maxbuffer": "2000000"})
+    same((container.root / "data/a b/myid").read_text(), "2\n", "myid")
+    check((container.root / "tmp/conf/zoo.cfg").exists(), "ZOO_CONF_DIR is not used")
+    found, _ = effective(engine, {"ZOO_STANDALONE_ENABLED": "false", "ZOO_MY_ID": "4"})
+    has_settings(found, {"myid": "4", "clientPort": "2181"})
+
+
+def existing_files(engine):
+    conf, data = engine.volume(), engine.volume()
+    (conf / "zoo.cfg").write_text(f"dataDir=/data\nclientPort=2500\n{SMALL_LOG}\n")
+    option = f"-Dzookeeper.DigestAuthenticationProvider.superDigest={servers.SUPER_DIGEST}"
+    (conf / "java.env").write_text(f'SERVER_JVMFLAGS="$SERVER_JVMFLAGS {option}"')
+    (data / "myid").write_text("3\n")
+    container = Container(engine, ["--max-cnxns", "50"], {"ZOO_MY_ID": "1", "ZOO_TICK_TIME": "9"},
+                          {"/conf:ro": conf, "/data": data}, is_read_only=True)
+    client = container.session(2500)
+    same(client.create("/private", acl=[(31, "digest", "a:b")]).error, 0, "create")
+    same(client.get("/private").error, NO_AUTH, "a read without credentials")
+    client.auth("digest", "super:secret")
+    same(client.get("/private").error, 0, "a read as the super user of java.env")
+    says(container, "ignored: ZOO_TICK_TIME", "ZOO_MY_ID=1 is ignored")
+    same((data / "myid").read_text(), "3\n", "myid")
+
+
+def refusals(engine):
+    for name, value in (("ZOO_MY_ID", "one"), ("ZOO_SERVERS", "zoo1:2888:3888"), ("ZOO_PORT", "x"),
+                        ("ZOO_TICK_TIME", "1\nskipACL=yes"), ("ZOO_IMPORT_DATA", "no")):
+        container = Container(engine, environment={name: value})
+        same(container.wait(), 2, f"exit code for {name}")
+        says(container, f"{name} must")
+        same([*(container.root / "conf").iterdir(), *(container.root / "data").iterdir()], [], "files")
+    for options, folder in (({"mounts": new_volumes(engine, 0, 0)}, "/data"),
+                            ({"mounts": new_volumes(engine), "is_read_only": True}, "/conf")):
+        container = Container(engine, **options)
+        same(container.wait(), 3, "exit code")
+        says(container, f"{folder} is not writable")
+
+
+def other_commands(engine):
+    for command, code, phrase in ((["sh", "-c", "echo a  b; exit 7"], 7, "a b"), (["--version"], 0, "quorate "),
+                                  (["quorate", "serve", "--config", "/none"], 2, "/none")):
+        container = Container(engine, command)
+        same(container.wait(), code, f"exit code of {command}")
+        says(container, phrase)
+        same(list((container.root / "conf").iterdir()), [], "files in /conf")
+
+
+def other_users(engine):
+    environment = {"ZOO_CFG_EXTRA": SMALL_LOG}
+    for user, mounts, expected in (("0:0", new_volumes(engine, 0, 0, 0o700), 1000), ("54321:0", {}, 54321)):
+        container = Container(engine, environment=environment, mounts=mounts, user=user)
+        same(container.session().create("/a").error, 0, f"a write as {user}")
+        same(os.stat(f"/proc/{container.pid}").st_uid, expected, "the server's user")
+
+
+def standalone_import(engine):
+    volumes = zookeeper_volumes(engine, "plain")
+    refused = Container(engine, environment={"ZOO_IMPORT_DATA": "false"}, mounts=volumes)
+    same(refused.wait(), 3, "exit code with ZOO_IMPORT_DATA=false")
+    says(refused, "holds ZooKeeper data")
+    dry_run = Container(engine, ["quorate", "import", "--dry-run"], mounts=volumes)
+    same(dry_run.wait(), 0, "exit code of the dry run")
+    says(dry_run, "digest: matches")
+    environment = {"ZOO_CFG_EXTRA": SMALL_LOG}
+    first = Container(engine, environment=environment, mounts=volumes)
+    same(has_sample(first, "plain").create("/after-import").error, 0, "create")
+    first.kill()
+    second = Container(engine, environment=environment, mounts=volumes)
+    same(second.session().exists("/after-import").error, 0, "a write after the import, in the next container")
+
+
+def ensemble_import(engine):
+    """Each server has 0.0.0.0 in its own line, as many compose files for the official image do."""
+    started = []
+    for own in (1, 2, 3):
+        lines = [f"server.{n}={'0.0.0.0' if n == own else f'zoo{n}'}:2888:3888;2181" for n in (1, 2, 3)]
+        environment = {"ZOO_MY_ID": str(own), "ZOO_SERVERS": " ".join(lines), "ZOO_CFG_EXTRA": SMALL_LOG}
+        started.append(Container(engine, environment=environment, name=f"zoo{own}",
+                                 mounts=zookeeper_volumes(engine, "ensemble-member")))
+    same(has_sample(started[0], "ensemble-member").create("/after-import").error, 0, "create")
+    for container in started[1:]:
+        same(container.session().exists("/after-import").error, 0, f"the write at {container.name}")
+
+
+def compose(engine):
+    file = yaml.safe_load((containers.DOCKER / "compose.yaml").read_text())
+    volumes = {name: engine.volume(1000, 0, 0o770) for name in file["volumes"]}
+
+    def start(name):
+        service = file["services"][name]
+        mounts = {target: volumes[source] for source, target in (each.split(":", 1) for each in service["volumes"])}
+        return Container(engine, service.get("command"), service.get("environment"), mounts, name=name)
+
+    def up():
+        same(start("secret").wait(), 0, "exit code of the service that creates the secret")
+        started = [start(name) for name in file["services"] if name != "secret"]
+        for container in started:
+            _, *command = file["services"][container.name]["healthcheck"]["test"]
+            container.session()
+            waiting.until(lambda: container.execute(*command).returncode == 0, 60, f"{container.name} is healthy")
+        return started, (volumes["secret"] / "cluster-secret").read_text()
+
+    started, secret = up()
+    same(len(started), 3, "servers")
+    same(started[0].session().create("/kept").error, 0, "create")
+    for container in started:
+        same(container.stop(), 0, f"exit code of {container.name}")
+    started, same_secret = up()
+    same(same_secret, secret, "the secret after down and up")
+    same(started[2].session().exists("/kept").error, 0, "the data after down and up")
+
+
+def libraries(binary):
+    """The Dockerfile installs the package of every library that the binary names."""
+    installed = re.search(r"apt-get install .*recommends(.*?)&&", containers.image_stage())[1].split()
+    installed += ["libc6", "libgcc-s1"]  # Every Debian has these.
+    headers = subprocess.run(["objdump", "-p", binary], capture_output=True, text=True, check=True).stdout
+    needed = re.findall(r"NEEDED +(\S+)", headers)
+    check(needed, "the binary names no library")
+    files = subprocess.run(["dpkg-query", "-L", *installed], capture_output=True, text=True, check=True).stdout
+    same(set(needed) - {os.path.basename(line) for line in files.splitlines()}, set(), "libraries that the image lacks")
+
+
+def main():
+    options = servers.arguments(__doc__.splitlines()[0]).parse_args()
+    report = cases.Report(options.only)
+    if "bookworm" in pathlib.Path("/etc/os-release").read_text():
+        report.run("the image has the binary's libraries", libraries, options.quorate)
+    else:
+        report.skip("the image has the binary's libraries", "the image is Debian 12, and this machine is not")
+    engine = containers.Engine(options.quorate) if containers.isolate() else None
+    for name, case in (
+        ("a standalone server by default", defaults),
+        ("the official image's variables", variables),
+        ("existing zoo.cfg, java.env and myid take precedence", existing_files),
+        ("invalid variables and unwritable volumes are refused", refusals),
+        ("other commands run unchanged", other_commands),
+        ("as root and as any user of group 0", other_users),
+        ("a standalone ZooKeeper's volumes are imported", standalone_import),
+        ("an ensemble's volumes are imported", ensemble_import),
+        ("the compose file's three servers", compose),
+    ):
+        if engine:
+            report.run(name, case, engine, before_failure=engine.logs)
+            engine.remove_all()
+        else:
+            report.not_tested(name, containers.UNAVAILABLE)
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()
