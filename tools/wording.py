@@ -26,6 +26,8 @@ CHECKED_PAGES = [
     "docs/console.md",
     "docs/http-api.md",
     "docs/install.md",
+    "docs/containers.md",
+    "docs/kubernetes.md",
     "docs/lab/2pc.md",
     "docs/lab/best-effort.md",
     "docs/lab/common-errors.md",
