@@ -53,6 +53,7 @@ CHECKED_PAGES = [
     "docs/lab/zab.md",
     "docs/lab/README.md",
     "docs/lab/raft.md",
+    "docs/playground.md",
     "docs/internals/formats/trace.md",
     "docs/internals/architecture.md",
     "docs/internals/spec/keeper-extensions.md",

@@ -15,7 +15,7 @@
 
 namespace quorate::cli::play {
 
-inline constexpr std::size_t trace_bytes_max = 48U << 20;
+inline constexpr std::size_t trace_bytes_max = 64U << 20;
 inline constexpr std::uint64_t search_seeds_max = 2000;
 inline constexpr std::uint64_t search_steps_max = 10'000'000;
 

@@ -1,0 +1,131 @@
+// A run as the server replays it (src/cli/play/run_request.hpp), as a link, and the calls that compute it.
+
+import { LINES_MAX, linesOf, Trace } from "./trace";
+
+export const RUN_US_MAX = 600_000_000;
+export const SCENARIO_BYTES_MAX = 1 << 20;
+export const LINK_LENGTH_MAX = 500_000;
+const FILE_CHARACTERS_MAX = 400_000_000;
+
+export interface Moment { step: number; us: number }
+export interface Action extends Moment { command: string }
+export interface Run {
+  protocol?: string;
+  scenario?: string;
+  text?: string;
+  seed?: string;
+  servers?: string;
+  variant?: string;
+  set?: Record<string, string>;
+  actions?: Action[];
+  until?: number;
+}
+export interface Summary {
+  title: string;
+  seed: string;
+  servers: number;
+  us: number;
+  stopped: string;
+  expectations_met: number;
+  expectations_failed: string[];
+  end?: Moment;
+}
+export interface Named { name: string; summary: string }
+export interface Protocol extends Named {
+  promises: string[];
+  limits: string[];
+  servers_min: number;
+  servers_max: number;
+  invariants: Named[];
+  variants: Named[];
+  parameters: (Named & { values: string })[];
+  commands: (Named & { arguments: string })[];
+  scenarios: (Named & { variant: string; violates: boolean })[];
+}
+
+/** Makes a sentence of one of the binary's error messages. */
+function sentence(message: string): string {
+  return message.trim().replace(/^(the|there|a|an|line|servers)\b/, (word) => word.charAt(0).toUpperCase() + word.slice(1)).replace(/\.?$/, ".");
+}
+
+async function call(name: string, run?: Run): Promise<Response> {
+  const post = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(run) };
+  const response = await fetch(`/api/${name}`, run && post).catch(() => {
+    throw new Error("The playground's server does not answer. Start `quorate play` again.");
+  });
+  if (!response.ok) throw new Error(sentence(await response.text()));
+  return response;
+}
+
+export async function fetchProtocols(): Promise<Protocol[]> {
+  return ((await (await call("protocols")).json()) as { protocols: Protocol[] }).protocols;
+}
+
+export async function fetchTrace(run: Run): Promise<{ trace: Trace; summary: Summary }> {
+  const [head = "", ...lines] = (await (await call("trace", run)).text()).trimEnd().split("\n");
+  const trace = new Trace();
+  for (const line of lines) trace.add(line);
+  return { trace, summary: JSON.parse(head) as Summary };
+}
+
+export async function fetchScenario(run: Run): Promise<Blob> {
+  return (await call("save", run)).blob();
+}
+
+export async function searchViolation(run: Run): Promise<{ seeds: number; seed?: string }> {
+  return (await (await call("search", run)).json()) as { seeds: number; seed?: string };
+}
+
+/** Reads a trace file. Of one that is too long or ends within a line, it reads the beginning, and says so in `stopped`. */
+export async function readTrace(file: File): Promise<{ trace: Trace; summary: Summary }> {
+  const trace = new Trace();
+  let [count, characters, stopped, problem] = [0, 0, "", ""];
+  for await (const lines of linesOf(file.stream())) {
+    for (const line of lines) {
+      if (problem) throw new Error(problem);
+      count += 1;
+      characters += line.length;
+      try {
+        trace.add(line);
+      } catch (error) {
+        const isSyntax = error instanceof SyntaxError;
+        problem = `Line ${count} of ${file.name} cannot be read: ${isSyntax ? "it is not JSON" : (error as Error).message}.`;
+        if (!isSyntax || count === 1) throw new Error(problem);
+        stopped = "The file ends in the middle of a line."; // Unless another line follows.
+      }
+    }
+    if (count >= LINES_MAX || characters >= FILE_CHARACTERS_MAX) {
+      stopped = `Only the first ${count.toLocaleString("en")} lines of the file are shown.`;
+      break;
+    }
+  }
+  const us = trace.frames.at(-1)?.us ?? 0;
+  const summary = { title: file.name, seed: trace.seed, servers: trace.nodes.size, us, stopped, expectations_met: 0, expectations_failed: [] };
+  return { trace, summary };
+}
+
+const TEXT_KEYS = ["protocol", "scenario", "text", "seed", "servers", "variant"] as const;
+
+/** The fragment of a link, such as `#protocol=raft&do=12_40000_crash+2&at=30_52000`. */
+export function toLink(run: Run, at?: Moment): string {
+  const query = new URLSearchParams();
+  for (const key of TEXT_KEYS) if (run[key]) query.set(key, run[key]);
+  for (const [name, value] of Object.entries(run.set ?? {})) query.set(`set.${name}`, value);
+  for (const action of run.actions ?? []) query.append("do", `${action.step}_${action.us}_${action.command}`);
+  if (at) query.set("at", `${at.step}_${at.us}`);
+  return `#${query}`;
+}
+
+export function fromLink(fragment: string): { run: Run; at?: Moment } {
+  const query = new URLSearchParams(fragment.slice(1));
+  const parse = (value: string): Action => {
+    const match = /^(\d{1,9})_(\d{1,9})(?:_(.*))?$/.exec(value);
+    if (!match) throw new Error("The link is damaged: it has a step or a time that is not a number.");
+    return { step: Number(match[1]), us: Number(match[2]), command: match[3] ?? "" };
+  };
+  const run: Run = { actions: query.getAll("do").map(parse) };
+  for (const key of TEXT_KEYS) run[key] = query.get(key) ?? undefined;
+  run.set = Object.fromEntries([...query].filter(([key]) => key.startsWith("set.")).map(([key, value]) => [key.slice(4), value]));
+  const at = query.get("at");
+  return { run, at: at === null ? undefined : parse(at) };
+}

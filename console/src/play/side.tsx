@@ -1,0 +1,79 @@
+// The side panel: what has happened, in words, and which invariants hold at this moment.
+
+import type { JSX } from "preact";
+import { useMemo } from "preact/hooks";
+import type { Player } from "./player";
+import { countWhile } from "./trace";
+import { formatSeconds, formatTime } from "./words";
+
+const STORY_LINES_MAX = 60;
+
+function Story({ player }: { player: Player }): JSX.Element {
+  const { trace, cursor } = player;
+  const told = countWhile(trace.story, (line) => line.frame <= cursor.frame);
+  const first = Math.max(0, told - STORY_LINES_MAX);
+  // The lines are no tab stops: there are too many, and the timeline does the same for the keyboard.
+  const lines = useMemo(
+    () =>
+      trace.story.slice(first, told).map((line, index) => (
+        <li key={first + index} data-kind={line.kind} onClick={() => player.seek(trace.at(line.frame))}>
+          <time>{formatSeconds(trace.at(line.frame).us)}</time>
+          <span>{line.words}</span>
+        </li>
+      )).reverse(),
+    [trace, told],
+  );
+  return (
+    <section class="card story" aria-label="What happened">
+      <h2>What happened</h2>
+      <p class="cause" aria-live={player.isPlaying ? "off" : "polite"}>{trace.frames[cursor.frame]?.cause || "A node's state changes."}</p>
+      <ol tabindex={0}>{lines}</ol>
+    </section>
+  );
+}
+
+function WrongVariant({ player }: { player: Player }): JSX.Element | null {
+  const { trace, cursor } = player;
+  const coming = trace.violations.find((violation) => violation.frame > cursor.frame);
+  if (!trace.variant && !coming) return null;
+  return (
+    <div class="notice warn">
+      {trace.variant && <p><b>Wrong variant.</b> {player.protocol?.variants.find((one) => one.name === trace.variant)?.summary ?? trace.variant}</p>}
+      {!trace.variant && <p>This run violates an invariant.</p>}
+      {coming && <button onClick={() => player.seek(trace.at(coming.frame))}>Go to the violation at {formatTime(trace.at(coming.frame).us)}</button>}
+      {trace.violations.length === 0 && player.run && <button disabled={player.isBusy} onClick={() => void player.showViolation()}>Find a run that violates an invariant</button>}
+    </div>
+  );
+}
+
+function Invariants({ player }: { player: Player }): JSX.Element {
+  const { trace, cursor } = player;
+  const known = player.protocol?.invariants ?? [];
+  const unknown = trace.violations.filter((violation) => !known.some((one) => one.name === violation.invariant));
+  const invariants = [...known, ...unknown.map((violation) => ({ name: violation.invariant, summary: "" }))];
+  return (
+    <section class="card invariants" aria-label="Invariants">
+      <h2>Invariants</h2>
+      <WrongVariant player={player} />
+      {invariants.length === 0 && <p class="muted">This trace does not record its invariant checks. The command that wrote it has printed the result.</p>}
+      {invariants.map(({ name, summary }) => {
+        const violation = trace.violations.find((one) => one.invariant === name && one.frame <= cursor.frame);
+        return (
+          <details key={name} class={violation ? "bad" : "good"} open={!!violation}>
+            <summary><span>{name}</span> <span class="badge">{violation ? "violated" : "holds"}</span></summary>
+            <p class="muted">{summary}</p>
+          </details>
+        );
+      })}
+    </section>
+  );
+}
+
+export function Side({ player }: { player: Player }): JSX.Element {
+  return (
+    <aside>
+      <Story player={player} />
+      <Invariants player={player} />
+    </aside>
+  );
+}
