@@ -144,6 +144,8 @@ test("a killed leader shows up within 2 s, and the page survives the others too"
   await screenshot(page, "cluster-degraded");
   await cluster.order("kill", other);
   await page.getByRole("status").getByText("No quorum").waitFor();
+  await until("the last server to stop serving", async () => !(await fetch(`${cluster.url(survivor)}/readyz`)).ok);
+  assert.match(await cluster.run("why", "leader", "--data-dir", cluster.directory), /reaches 1 of 3 voters/);
   await cluster.order("kill", survivor);
   await page.getByRole("alert").getByText("does not answer").waitFor();
   assert.deepEqual(page.problems, []);

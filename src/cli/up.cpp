@@ -154,7 +154,10 @@ std::string digest_algorithm_of(const up::Layout& layout) {
 // The password of who may change members is drawn once for a data directory.
 Result<void> write_files(up::Layout& layout, const std::string& directory) {
   const std::optional<up::Access> former = up::read_access(directory);
-  const up::Access access{.servers = up::connection_string(layout), .auth = former ? former->auth : up::new_auth()};
+  up::Access access{.servers = up::connection_string(layout), .auth = former ? former->auth : up::new_auth()};
+  for (const up::Place& place : layout.servers) {
+    access.admin_ports += fmt::format("{}127.0.0.1:{}", access.admin_ports.empty() ? "" : ",", place.admin_port);
+  }
   layout.super_digest = replica::digest_id(access.auth, digest_algorithm_of(layout));
   Result<void> written = up::provide_secret(layout, directory);
   written = written ? up::write_files(layout) : written;

@@ -75,9 +75,20 @@ std::string time_at(const WhyJson& object, const char* name) {
   return fmt::format("{:%Y-%m-%d %H:%M:%S}.{:03} UTC", parts, *milliseconds % 1000);
 }
 
-Result<WhyAnswer> ask_admin(const WhyOptions& options, std::string_view server, const std::string& route) {
+// Without a quorum no server names its admin port, so those of `quorate up` are taken from its file. They get no
+// password, because nothing confirms who listens there.
+Result<backup::Download> plan_question(const WhyOptions& options, std::size_t position, std::string_view server) {
   const Result<std::string> port = backup::admin_port_of(options, server);
-  Result<backup::Download> request = port ? backup::plan_download(options, *port) : std::unexpected(port.error());
+  const std::vector<std::string_view> configured = pieces_of(options.up_admin_ports, ',');
+  if (!port && port.error().code == ErrorCode::not_found && position < configured.size()) {
+    backup::AdminAccess anonymous;
+    anonymous.tls = options.tls;
+    return backup::plan_download(anonymous, configured[position]);
+  }
+  return port ? backup::plan_download(options, *port) : std::unexpected(port.error());
+}
+
+Result<WhyAnswer> ask_admin(Result<backup::Download> request, const std::string& route) {
   if (!request) {
     return std::unexpected(std::move(request.error()));
   }
@@ -113,8 +124,9 @@ Result<WhyAnswer> ask_any_admin(WhyOptions options, const std::string& route) {
   }
   std::string reasons = "no server answered:";
   std::string unknown;
+  std::size_t position = 0;
   for (const std::string& server : backup::named_servers(options)) {
-    Result<WhyAnswer> answer = ask_admin(options, server, route);
+    Result<WhyAnswer> answer = ask_admin(plan_question(options, position++, server), route);
     if (answer ? !answer->json.contains("message") : answer.error().code == ErrorCode::invalid) {
       return answer;
     }
@@ -196,11 +208,8 @@ std::string check_session_id(const std::string& text) {
 
 void add_why(CLI::App& app, int& exit_code) {
   CLI::App* command = app.add_subcommand("why", "Explain why a session ended, or why the leader changed");
-  command->require_subcommand(1)->fallthrough();  // Its options may follow the question.
+  command->require_subcommand(1);
   auto options = std::make_shared<WhyOptions>();
-  backup::add_admin_flags(*command, *options, "Ask the cluster that quorate up runs in this directory",
-                          "A digest login; the super user also sees identities");
-  command->add_flag("--json", options->as_json, "Print the answer of the HTTP API");
   CLI::App* session = command->add_subcommand("session", "Explain why a session ended, or show that it is alive");
   session->add_option("id", options->session, "The session id, such as 0x100000000000002")
       ->required()
@@ -214,6 +223,11 @@ void add_why(CLI::App& app, int& exit_code) {
   leader->callback([options, &exit_code] {
     exit_code = run_why(*options, fmt::format("leader/changes?limit={}", options->changes), print_leaders);
   });
+  for (CLI::App* question : {session, leader}) {
+    backup::add_admin_flags(*question, *options, "Ask the cluster that quorate up runs in this directory",
+                            "A digest login; the super user also sees identities");
+    question->add_flag("--json", options->as_json, "Print the answer of the HTTP API");
+  }
 }
 
 }  // namespace quorate::cli

@@ -32,6 +32,7 @@ Result<AdminAccess> with_defaults(AdminAccess options) {
     const std::string directory = options.up_directory.value_or("data");
     if (const std::optional<up::Access> access = up::read_access(directory)) {
       options.servers = access->servers;
+      options.up_admin_ports = access->admin_ports;
       options.auth = options.auth.empty() ? access->auth : options.auth;
     } else if (options.up_directory || up::has_access(directory)) {
       return failure(ErrorCode::invalid,
@@ -70,6 +71,9 @@ Result<std::string> admin_port_of(const AdminAccess& options, std::string_view s
   for (const client::Destination& destination : *destinations) {
     constexpr std::string_view key = "admin.serverPort=";
     const std::string conf = ask_word(destination, "conf", &why);
+    if (conf.contains("not currently serving")) {
+      return failure(ErrorCode::not_found, "it is not serving, and so does not name its admin port; use --admin");
+    }
     why = conf.empty() ? why : "its admin port is not open, or conf is not enabled; use --admin";
     for (const std::string_view line : pieces_of(conf, '\n')) {
       if (const auto port =

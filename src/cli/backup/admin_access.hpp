@@ -19,6 +19,7 @@ struct AdminAccess {
   std::optional<std::string> up_directory;
   std::string auth;    // user:password. Empty: QUORATE_AUTH, or that of `quorate up`.
   zk::TlsOptions tls;  // If enabled, for the client ports and for admin ports without http://.
+  std::string up_admin_ports = {};  // Set by with_defaults(): where `quorate up` has told `servers` to listen.
 };
 
 // Applies the defaults; `auth` may remain empty. The password of `quorate up` is sent to its own servers only. Errors:
@@ -29,7 +30,8 @@ Result<AdminAccess> with_defaults(AdminAccess options);
 
 // The admin ports, or else the client ports, that the options name.
 [[nodiscard]] std::vector<std::string> named_servers(const AdminAccess& options);
-// The admin port of one of those, in the form of --admin. Errors: refused, and those of name resolution and TLS.
+// The admin port of one of those, in the form of --admin. Errors: refused, not_found (it runs, but is not serving
+// and so does not tell), and those of name resolution and TLS.
 Result<std::string> admin_port_of(const AdminAccess& options, std::string_view server);
 // A request to that port. Its target is the path in `admin`, without a final slash. Errors: invalid, and those of TLS.
 Result<Download> plan_download(const AdminAccess& options, std::string_view admin);
