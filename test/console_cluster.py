@@ -174,6 +174,7 @@ def everything_from_one_member(cluster):
 
     until(leader, "traffic?depth=1", is_busiest, "the traffic of another member shows")
     same(call(here, "session/end", web.SUPER, {"id": name_of(alice)})[0], 200, "ending it")
+    same(protocol.Event(alice.receive()).path, "/held", "the event of its watch")
     alice.expect_closed()
     found = ended(leader, name_of(alice), web.SUPER)
     same((found["cause"], found["ephemerals"]), ("operator", ["/held"]), "its end")

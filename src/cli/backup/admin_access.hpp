@@ -17,8 +17,8 @@ struct AdminAccess {
   std::string admin;    // Comma-separated admin ports, each with an optional http:// or https://.
   std::string servers;  // Comma-separated client ports, which are asked for their admin ports.
   std::optional<std::string> up_directory;
-  std::string auth;    // user:password. Empty: QUORATE_AUTH, or that of `quorate up`.
-  zk::TlsOptions tls;  // If enabled, for the client ports and for admin ports without http://.
+  std::string auth;                 // user:password. Empty: QUORATE_AUTH, or that of `quorate up`.
+  zk::TlsOptions tls;               // If enabled, for the client ports and for admin ports without http://.
   std::string up_admin_ports = {};  // Set by with_defaults(): where `quorate up` has told `servers` to listen.
 };
 

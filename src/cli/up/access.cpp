@@ -43,7 +43,8 @@ std::optional<Access> read_access(const std::string& directory) {
   }
   std::string ports;
   std::getline(file, ports);
-  return Access{.servers = servers.substr(servers_key.size()), .auth = auth.substr(auth_key.size()),
+  return Access{.servers = servers.substr(servers_key.size()),
+                .auth = auth.substr(auth_key.size()),
                 .admin_ports = ports.starts_with(admin_ports_key) ? ports.substr(admin_ports_key.size()) : ""};
 }
 
@@ -57,7 +58,9 @@ Result<void> write_access(const std::string& directory, const Access& access) {
     return std::unexpected(net::system_error(path.c_str(), errno));
   }
   std::ofstream file(path, std::ios::trunc);
-  file << servers_key << access.servers << '\n' << auth_key << access.auth << '\n' << admin_ports_key << access.admin_ports << '\n';
+  file << servers_key << access.servers << '\n'
+       << auth_key << access.auth << '\n'
+       << admin_ports_key << access.admin_ports << '\n';
   file.close();
   return file ? Result<void>() : failure(ErrorCode::io, fmt::format("{} cannot be written", path));
 }

@@ -11,8 +11,8 @@
 namespace quorate::cli::up {
 
 struct Access {
-  std::string servers;  // For clients: host:port,...
-  std::string auth;     // Of the super user, for scheme digest: super:password.
+  std::string servers;           // For clients: host:port,...
+  std::string auth;              // Of the super user, for scheme digest: super:password.
   std::string admin_ports = {};  // host:port,... in the order of `servers`. Empty in a file of an older release.
   bool operator==(const Access&) const = default;
 };

@@ -18,6 +18,9 @@ namespace quorate::server {
 namespace {
 
 constexpr std::size_t session_looks_max = 5000;  // For one page of one server's sessions; about a millisecond.
+// Looking up every ancestor takes quadratic time, so longer paths are shown to the super user only.
+constexpr std::size_t checked_path_bytes_max = 4096;
+constexpr std::ptrdiff_t checked_path_depth_max = 32;
 constexpr std::int64_t session_end_ms_max = 10'000;
 constexpr std::int64_t transfer_timeouts_max = 4;
 
@@ -30,6 +33,9 @@ bool is_operator(const Caller& caller, const tree::Tree& tree) {
 // Whether the caller could have found the path by listing from the root. The ACL of an ancestor that is gone is
 // unknown, so it counts as closed.
 bool could_list(const Caller& caller, const tree::Tree& tree, std::string_view path) {
+  if (path.size() > checked_path_bytes_max || std::ranges::count(path, '/') > checked_path_depth_max) {
+    return false;
+  }
   for (std::size_t slash = 0; slash != std::string_view::npos; slash = path.find('/', slash + 1)) {
     const auto ancestor = tree.find(path.substr(0, std::max<std::size_t>(slash, 1)));
     if (!ancestor || !caller.may(tree, ancestor->acl, tree::permission::read)) {

@@ -69,6 +69,38 @@ TEST(peer_port, links_all_members_and_carries_every_message) {
   EXPECT_EQ(one.messages.size() + three.messages.size(), 0U);
 }
 
+TEST(peer_port, carries_status_frames_between_members_only) {
+  PeerNode one(identity_of(1));
+  PeerNode two(identity_of(2));
+  one.know({two.as_peer()});  // To server 2, server 1 is a guest.
+  ASSERT_TRUE(run_until({&one, &two}, [&] { return one.is_connected(two); }));
+  EXPECT_FALSE(two.port().send_status(one.id(), "to a guest"));
+  EXPECT_FALSE(one.port().send_status(two.id(), std::string(wire::status_bytes_max + 1, 'x')));
+  ASSERT_TRUE(one.port().send_status(two.id(), "from a guest"));
+  one.send(two, heartbeat());
+  ASSERT_TRUE(run_until({&one, &two}, [&] { return !two.messages.empty(); }));
+  EXPECT_TRUE(two.port().take_status().empty());
+  two.know({one.as_peer()});
+  ASSERT_TRUE(one.port().send_status(two.id(), "from a member"));
+  std::vector<PeerPort::StatusReceived> received;
+  ASSERT_TRUE(run_until({&one, &two}, [&] { return !(received = two.port().take_status()).empty(); }));
+  EXPECT_EQ(received.front().second.view(), "from a member");
+}
+
+// it would close the link on a frame that it does not know.
+TEST(peer_port, sends_no_status_frame_to_an_older_release) {
+  PeerNode one(identity_of(1));
+  one.know({{.id = NodeId{2}, .incarnation = identity_of(2).incarnation, .host = {}}});
+  Stranger older(one);
+  std::string greeting;
+  wire::encode_hello(
+      greeting,
+      {.versions = {.lowest = 1, .highest = 2}, .sender = identity_of(2), .receiver = NodeId{1}, .connection = 1});
+  older.say(greeting);
+  ASSERT_TRUE(run_until({&one}, [&] { return one.port().is_connected(NodeId{2}); }));
+  EXPECT_FALSE(one.port().send_status(NodeId{2}, "status"));
+}
+
 // R-801, K-06, K-37: who connects is told why, and both sides have refused, also where a server of another cluster has
 // taken over an address.
 TEST(peer_port, refuses_every_mismatch) {

@@ -40,6 +40,10 @@ function drawMarks(plot: uPlot, marks: number[]): void {
   ctx.restore();
 }
 
+/** A label that the right edge would cut off is left out. */
+const timeLabels = (plot: uPlot, ticks: number[]): string[] =>
+  ticks.map((tick) => (plot.valToPos(tick, "x") > plot.bbox.width / devicePixelRatio - 24 ? "" : dateTime(tick * 1000).slice(11)));
+
 function optionsOf(current: () => ChartProps, onPoint: (row: number | null) => void): uPlot.Options {
   const axis = { font: FONT, stroke: themed("--muted"), ticks: { show: false } };
   return {
@@ -50,7 +54,7 @@ function optionsOf(current: () => ChartProps, onPoint: (row: number | null) => v
     cursor: { y: false, drag: { x: false }, sync: { key: "cluster" } },
     scales: { y: { range: (_plot, _min, max) => [0, Math.max(max ?? 0, 4) * 1.1] } },
     axes: [
-      { ...axis, size: 24, space: 70, grid: { show: false }, values: (_plot, ticks) => ticks.map((tick) => dateTime(tick * 1000).slice(11)) },
+      { ...axis, size: 24, space: 56, grid: { show: false }, values: timeLabels },
       { ...axis, size: 54, space: 28, grid: { stroke: themed("--line"), width: 1 }, values: (_plot, ticks) => ticks.map((tick) => (tick === 0 ? "0" : current().format(tick))) },
     ],
     series: [

@@ -56,9 +56,7 @@ function Figures({ cluster }: { cluster: Cluster }): JSX.Element {
     reports.reduce((total, report) => total + (figure(report) ?? 0), 0);
   return (
     <dl class="figures">
-      <Figure label="Leader">
-        {cluster.leader === null ? "None" : `Server ${cluster.leader}`} <span class="muted">term {cluster.term}</span>
-      </Figure>
+      <Figure label={`Leader in term ${cluster.term}`}>{cluster.leader === null ? "None" : `Server ${cluster.leader}`}</Figure>
       <Figure label="Reads per second">{compact(sum(({ load }) => load.read_rate.at(-1)))}</Figure>
       <Figure label="Writes per second">{compact(sum(({ load }) => load.write_rate.at(-1)))}</Figure>
       <Figure label="Sessions">{own ? count(own.sessions) : NONE}</Figure>
@@ -71,6 +69,7 @@ function Figures({ cluster }: { cluster: Cluster }): JSX.Element {
 function Charts({ cluster, changes }: { cluster: Cluster; changes: LeaderChange[] }): JSX.Element {
   const history = useHistory(cluster);
   const [span, setSpan] = useState(60);
+  const [kind, setKind] = useState<"write" | "read">("write");
   const [percentile, setPercentile] = useState<"p50" | "p99">("p99");
   // The current second is left out, because not every member has reported it yet.
   const end = Math.floor(cluster.time_ms / 1000) - 1;
@@ -89,14 +88,15 @@ function Charts({ cluster, changes }: { cluster: Cluster; changes: LeaderChange[
       <div class="row">
         <h2>Load</h2>
         <span class="spacer" />
+        <Segments label="Latency of" options={[["write", "Writes"], ["read", "Reads"]]} value={kind} onChange={setKind} />
         <Segments label="Latency percentile" options={[["p50", "p50"], ["p99", "p99"]]} value={percentile} onChange={setPercentile} />
         <Segments label="Time span" options={[[60, "1 min"], [SECONDS_KEPT, "5 min"]]} value={span} onChange={setSpan} />
       </div>
       <div class="charts">
         {chart("Reads per second", "read_rate", compact)}
         {chart("Writes per second", "write_rate", compact)}
-        {chart(`Read latency, ${percentile}`, `read_${percentile}_us`, latency, "read_rate")}
-        {chart(`Write latency, ${percentile}`, `write_${percentile}_us`, latency, "write_rate")}
+        {chart(`${kind === "write" ? "Write" : "Read"} latency, ${percentile}`, `${kind}_${percentile}_us`, latency, `${kind}_rate`)}
+        {chart(`Flush latency, ${percentile}`, `flush_${percentile}_us`, latency, "flush_rate")}
       </div>
     </section>
   );

@@ -83,8 +83,10 @@ export function TrafficPage(): JSX.Element {
       <div class="row">
         <h1>Traffic</h1>
         <span class="spacer" />
-        <span class="muted">Sum paths by</span>
-        <Segments label="Sum paths by" options={[[1, "Level 1"], [2, "2"], [3, "3"], [0, "Whole path"]]} value={depth} onChange={setDepth} />
+        <div class="row">
+          <span class="muted">Sum paths by</span>
+          <Segments label="Sum paths by" options={[[1, "Level 1"], [2, "2"], [3, "3"], [0, "Whole path"]]} value={depth} onChange={setDepth} />
+        </div>
       </div>
       <ErrorNotice error={error} />
       <MissingMembers data={traffic} what="the requests served there are not counted" />
@@ -97,7 +99,7 @@ export function TrafficPage(): JSX.Element {
             <Figure label="Writes per second">
               <span class="traffic-key writes" /> {compact(perSecond(traffic.total.writes))}
             </Figure>
-            <Figure label="Received per second">{bytes(Math.round(perSecond(traffic.total.request_bytes)))}</Figure>
+            <Figure label="Bytes per second">{bytes(Math.round(perSecond(traffic.total.request_bytes)))}</Figure>
             <Figure label={`Samples in ${traffic.window_ms / 1000} s`}>{count(traffic.samples)}</Figure>
           </dl>
           <div class="traffic-cards">
