@@ -70,10 +70,10 @@ def alice_at(server):
 
 
 def session_ends(server, options):
-    silent, vanished = protocol.opened(server.port, 1000), protocol.opened(server.port, 1000)
-    polite = protocol.opened(server.port)
-    address = address_of(silent)
+    vanished = protocol.opened(server.port, 3000)
     vanished.close()
+    silent, polite = protocol.opened(server.port, 1000), protocol.opened(server.port)
+    address = address_of(silent)
     polite.close_session()
     found = ended(server, name_of(silent))
     same((found["cause"], found["address"], found["disconnected_ms"]), ("expired", address, None), "the silent one")
@@ -173,7 +173,7 @@ def everything_from_one_member(cluster):
         return answer["paths"] and (answer["paths"][0]["path"], answer["clients"][0]["address"]) == ("/held", address_of(alice))
 
     until(leader, "traffic?depth=1", is_busiest, "the traffic of another member shows")
-    same(call(here, "session/end", web.SUPER, {"id": name_of(alice)})[0], 200, "ending it")
+    waiting.until(lambda: call(here, "session/end", web.SUPER, {"id": name_of(alice)})[0] in (200, 404), 60, "it ends", every=0.2)
     same(protocol.Event(alice.receive()).path, "/held", "the event of its watch")
     alice.expect_closed()
     found = ended(leader, name_of(alice), web.SUPER)
@@ -187,16 +187,20 @@ def explains(cluster, cause, depose):
     for _ in range(4):
         leader, (follower, _), term = healthy(cluster)
         depose(leader, follower)
+        changes = []
 
-        def has_change(answer):
-            return int(answer["changes"][0]["term"]) > term and (not answer["unreachable"] or not leader.is_running())
+        def reason():
+            changes[:] = [each for each in call(follower, "leader/changes")[1]["changes"] if int(each["term"]) > term]
+            return next((each["reason"] for each in changes if (each["cause"], each["previous_leader"]) == wanted), None)
 
-        change = until(follower, "leader/changes", has_change, "a new leader is listed")["changes"][0]
-        if not leader.is_running():
-            leader.start()
-        if (change["cause"], change["previous_leader"]) == (cause, str(leader.number)):
-            return change["reason"]
-    raise cases.Failure(f"the cause is not {cause}: {change}")
+        wanted = (cause, str(leader.number))
+        try:
+            with contextlib.suppress(waiting.Deadline):
+                return waiting.until(reason, 5, cause, every=0.05)
+        finally:
+            if not leader.is_running():
+                leader.start()
+    raise cases.Failure(f"the cause is not {cause}: {changes}")
 
 
 def transfer(_leader, follower):

@@ -131,6 +131,7 @@ test("a killed leader shows up within 2 s, and the page survives the others too"
   await page.getByText("Healthy").waitFor();
   await page.evaluate(sumPausesUntilDown, leader);
   await page.waitForFunction(() => window.pausedMs > 0);
+  await until("it to lead, even after an election", () => cluster.api("leader/transfer", { server: leader }));
   const began = Date.now();
   await cluster.order("kill", leader);
   await until("the process to end", () => fetch(`${cluster.url(leader)}/livez`).then(() => false, () => true));
