@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What one member says about the whole cluster: /api/v1/ for members, leaders, sessions and traffic, and quorate why."""
+"""What one member says about the whole cluster: members, leaders, sessions and traffic, and quorate why."""
 
 import base64
 import contextlib
@@ -20,7 +20,8 @@ ONLY_ALICE = [(31, "digest", f"alice:{ALICE_HASH}")]
 def call(server, route, headers=None, body=None):
     """The status and the JSON of an answer; a POST if there is a body."""
     headers = {"Content-Type": "application/json", **(headers or {})}
-    answer = web.get(server.admin_port, f"/api/v1/{route}", headers, "POST" if body else "GET", body and json.dumps(body))
+    method = "POST" if body else "GET"
+    answer = web.get(server.admin_port, f"/api/v1/{route}", headers, method, body and json.dumps(body))
     check(ALICE_HASH.encode() not in answer.body, f"{route} shows a password hash")
     return answer.status, json.loads(answer.body)
 
@@ -86,8 +87,10 @@ def session_ends(server, options):
         listed = [each["id"] for each in call(server, f"sessions/ended{query}")[1]["sessions"]]
         same((name_of(silent) in listed, name_of(polite) in listed), (True, has_closed), f"the list{query}")
     told = why(options, server, "session", str(silent.session.id))
-    check(told.returncode == 0 and f"Session {name_of(silent)} expired" in told.stdout and "Silent since" in told.stdout, told)
-    same(json.loads(why(options, server, "session", name_of(polite), "--json").stdout)["session"]["cause"], "closed", "--json")
+    check(told.returncode == 0 and f"Session {name_of(silent)} expired" in told.stdout, told)
+    check("Silent since" in told.stdout, told)
+    told = why(options, server, "session", name_of(polite), "--json")
+    same(json.loads(told.stdout)["session"]["cause"], "closed", "--json")
     unknown = why(options, server, "session", "0x77")
     check(unknown.returncode == 1 and "does not exist" in unknown.stderr, unknown)
     same(why(options, server, "session", "0x1 HTTP").returncode, 2, "the exit code for a malformed id")
@@ -104,7 +107,8 @@ def acls(server):
     route = f"session?id={name_of(alice)}"
     found = call(server, route)[1]["session"]
     same((found["ephemeral_count"], found["ephemerals"], found["identities"]), (2, ["/public"], None), "anonymous")
-    same(sorted((each["path"], each["kind"]) for each in found["watches"]), [("/", "children"), ("/public", "data")], "watches")
+    watches = sorted((each["path"], each["kind"]) for each in found["watches"])
+    same(watches, [("/", "children"), ("/public", "data")], "watches")
     found = call(server, route, ALICE)[1]["session"]
     same((found["ephemerals"], found["identities"]), (["/public", "/vault/open/secret"], None), "as its owner")
     same(call(server, route, web.SUPER)[1]["session"]["identities"], ["digest:alice"], "as the super user")
@@ -114,7 +118,7 @@ def acls(server):
         return "/vault/open/secret" in [each["path"] for each in answer["paths"]]
 
     until(server, "traffic", shows_secret, "its owner sees the traffic", ALICE)
-    traffic = until(server, "traffic", lambda answer: alice.get("/vault/open/secret") and answer["hidden"]["reads"], "it is hidden")
+    traffic = until(server, "traffic", lambda answer: not shows_secret(answer) and answer["hidden"]["reads"], "hidden")
     check("secret" not in json.dumps(traffic), traffic)
     for route, body in (("session/end", {"id": name_of(alice)}), ("leader/transfer", {"server": 1})):
         same([call(server, route, login, body)[0] for login in (None, ALICE)], [401, 403], route)
@@ -132,8 +136,8 @@ def paging_and_bad_input(server):
         check(len(page["sessions"]) <= 2, page)
         found, after = found + [each["id"] for each in page["sessions"]], page["next"]
     same([each for each in found if each in map(name_of, clients)], [name_of(each) for each in clients], "the pages")
-    for route in ("cluster?seconds=301", "sessions?after=x", "sessions?server=-1", "sessions?limit=0", "session", "traffic?depth=x",
-                  "sessions/ended?closed=1", "leader/changes?limit=65"):
+    for route in ("cluster?seconds=301", "sessions?after=x", "sessions?server=-1", "sessions?limit=0", "session",
+                  "traffic?depth=x", "sessions/ended?closed=1", "leader/changes?limit=65"):
         same(call(server, route)[0], 400, route)
     same(call(server, "session/end", web.SUPER, {"id": "0x77"})[0], 404, "ending an unknown session")
     same(call(server, "leader/transfer", web.SUPER, {"server": 9})[1]["error"], "NotVoter", "an unknown successor")
@@ -158,11 +162,14 @@ def everything_from_one_member(cluster):
     def has_load(answer):
         alice.get("/held", watch=True)
         reports = {int(each["id"]): each["report"] for each in answer["members"]}
-        return all(reports.values()) and any(reports[there.number]["load"]["read_rate"]) and reports[there.number]["watches"]
+        report = reports[there.number]
+        return all(reports.values()) and any(report["load"]["read_rate"]) and report["watches"]
 
     members = until(here, "cluster?seconds=300", has_load, "the load of another member shows")["members"]
-    same([each["console_url"] for each in members], [f"http://127.0.0.1:{each.admin_port}/" for each in cluster], "the consoles")
-    listed = until(here, f"sessions?server={there.number}", lambda each: not each["unreachable"], "all answer", web.SUPER)
+    consoles = [f"http://127.0.0.1:{each.admin_port}/" for each in cluster]
+    same([each["console_url"] for each in members], consoles, "the consoles")
+    listed = until(here, f"sessions?server={there.number}", lambda each: not each["unreachable"], "all answer",
+                   web.SUPER)
     same({each["server"] for each in listed["sessions"]}, {str(there.number)}, "the filter")
     row = next(each for each in listed["sessions"] if each["id"] == name_of(alice))
     same([row[key] for key in ("state", "address", "identities", "ephemeral_count", "watch_count")],
@@ -170,10 +177,12 @@ def everything_from_one_member(cluster):
 
     def is_busiest(answer):
         alice.get("/held/below")
-        return answer["paths"] and (answer["paths"][0]["path"], answer["clients"][0]["address"]) == ("/held", address_of(alice))
+        paths, clients = answer["paths"], answer["clients"]
+        return paths and (paths[0]["path"], clients[0]["address"]) == ("/held", address_of(alice))
 
     until(leader, "traffic?depth=1", is_busiest, "the traffic of another member shows")
-    waiting.until(lambda: call(here, "session/end", web.SUPER, {"id": name_of(alice)})[0] in (200, 404), 60, "it ends", every=0.2)
+    waiting.until(lambda: call(here, "session/end", web.SUPER, {"id": name_of(alice)})[0] in (200, 404), 60,
+                  "it ends", every=0.2)
     same(protocol.Event(alice.receive()).path, "/held", "the event of its watch")
     alice.expect_closed()
     found = ended(leader, name_of(alice), web.SUPER)
@@ -183,7 +192,7 @@ def everything_from_one_member(cluster):
 
 
 def explains(cluster, cause, depose):
-    """`depose(leader, follower)` ends a term. A busy machine may end it first for another reason, so this has four tries."""
+    """`depose(leader, follower)` ends a term. A busy machine may end it for another reason, hence four tries."""
     for _ in range(4):
         leader, (follower, _), term = healthy(cluster)
         depose(leader, follower)
@@ -191,7 +200,7 @@ def explains(cluster, cause, depose):
 
         def reason():
             changes[:] = [each for each in call(follower, "leader/changes")[1]["changes"] if int(each["term"]) > term]
-            return next((each["reason"] for each in changes if (each["cause"], each["previous_leader"]) == wanted), None)
+            return {(each["cause"], each["previous_leader"]): each["reason"] for each in changes}.get(wanted)
 
         wanted = (cause, str(leader.number))
         try:
@@ -205,7 +214,8 @@ def explains(cluster, cause, depose):
 
 def transfer(_leader, follower):
     def takes_over():
-        return call(follower, "leader/transfer", web.SUPER, {"server": follower.number}) == (200, {"leader": str(follower.number)})
+        answer = call(follower, "leader/transfer", web.SUPER, {"server": follower.number})
+        return answer == (200, {"leader": str(follower.number)})
 
     waiting.until(takes_over, 60, "the follower takes over", every=0.2)
 
@@ -213,7 +223,8 @@ def transfer(_leader, follower):
 def pause(leader, follower):
     leader.pause()
     try:
-        answer = until(follower, "cluster", lambda each: each["leader"] not in (None, str(leader.number)), "another one leads")
+        former = (None, str(leader.number))
+        answer = until(follower, "cluster", lambda each: each["leader"] not in former, "another one leads")
         check(str(leader.number) in answer["unreachable"] and answer["state"] != "healthy", answer)
     finally:
         leader.resume()
@@ -222,10 +233,11 @@ def pause(leader, follower):
 def without_quorum(cluster, options):
     leader, (survivor, other), _ = healthy(cluster)
     other.kill()
-    answer = until(survivor, "cluster", lambda each: each["state"] == "degraded" and len(each["unreachable"]) == 1, "one is missed")
+    answer = until(survivor, "cluster", lambda each: each["state"] == "degraded" and len(each["unreachable"]) == 1,
+                   "one is missed")
     check(f"Server {other.number} is down" in answer["summary"], answer["summary"])
     leader.kill()
-    answer = until(survivor, "cluster", lambda each: each["state"] == "no_quorum" and not each["leader"], "the quorum is missed")
+    answer = until(survivor, "cluster", lambda each: each["state"] == "no_quorum" and not each["leader"], "no quorum")
     same(sorted(each["status"] for each in answer["members"]), ["down", "down", "up"], "the members")
     for route in ("sessions", "sessions/ended", "traffic"):
         same(len(call(survivor, route)[1]["unreachable"]), 2, route)
@@ -240,7 +252,8 @@ def main():
     cluster = Cluster(options, settings={"clientLoops": "2"})
     for member in cluster:
         web.with_admin(member).launch()
-    server = web.with_admin(servers.tested(options, {"tickTime": "200", "maxSessionTimeout": "60000", "audit.enable": "true"})).start()
+    settings = {"tickTime": "200", "maxSessionTimeout": "60000", "audit.enable": "true"}
+    server = web.with_admin(servers.tested(options, settings)).start()
     report.run("why sessions end", session_ends, server, options, before_failure=server.log_tail)
     report.run("ACLs and logins", acls, server, before_failure=server.log_tail)
     report.run("paging and bad input", paging_and_bad_input, server, before_failure=server.log_tail)

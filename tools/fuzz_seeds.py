@@ -308,7 +308,8 @@ def status_frames() -> Iterator[bytes]:
         return bytes([len(body)]) + body
 
     text, counts, change = sized(b"/a"), sized(5, 6, 7), sized(2, 1, 1, 2, 6, 9, 9, 9)
-    member = sized(text, text, 2, 1, 9, 8, 1, 0, 1, 1, 1, 1, 1, 0, 1, sized(2, 3), 1, change, 1, change, 1, sized(9, counts))
+    lists = (1, sized(2, 3), 1, change, 1, change, 1, sized(9, counts))
+    member = sized(text, text, 2, 1, 9, 8, 1, 0, 1, 1, 1, 1, 1, 0, *lists)
     client = sized(1, 1, 1, text, text, 1, 2, 3, 1, 1, sized(text, text), 4, 0, text)
     end = sized(1, 1, 9, 9, 1, 2, 9, 8, text, text, 1, 1, text)
     traffic = sized(counts, 3, 1, sized(text, counts), 1, sized(1, counts))
