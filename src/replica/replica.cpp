@@ -60,6 +60,15 @@ bool goes_on(const Submission& submission, DiskSpace space) {
          (submission.kind == wire::CommandKind::client_request && submission.opcode == wire::Opcode::close_session);
 }
 
+// With a fixed count, the share of a snapshot that each write pays would grow with the tree. The count that follows
+// from its bytes is capped, because a restart replays that many entries.
+std::uint64_t entries_worth_a_snapshot(const tree::Tree& tree) {
+  constexpr std::uint64_t data_bytes_an_entry = 32;
+  constexpr std::uint64_t entries_by_bytes_max = 500'000;
+  const std::uint64_t by_bytes = static_cast<std::uint64_t>(tree.approximate_data_size()) / data_bytes_an_entry;
+  return std::max<std::uint64_t>(tree.znode_count() / 2, std::min(by_bytes, entries_by_bytes_max));
+}
+
 }  // namespace
 
 Replica::State::State(ReplicaConfig the_config, Restored restored, Prng the_prng)
@@ -407,9 +416,8 @@ std::uint64_t Replica::State::log_room() const {
 bool Replica::State::snapshot_is_due() const {
   const std::uint64_t sensible_bytes = std::min(
       std::max<std::uint64_t>(log_bytes_free, tree.live_bytes()) * snapshot_share / whole_share, log_room() / 2);
-  // With a fixed count, the share of a snapshot that each write pays would grow with the tree.
   const std::uint64_t tree_entries =
-      config.snapshot_entries_grow ? tree.znode_count() / 2 * snapshot_share / whole_share : 0;
+      config.snapshot_entries_grow ? entries_worth_a_snapshot(tree) * snapshot_share / whole_share : 0;
   return (entries_since_snapshot >= std::max(snapshot_after_entries, tree_entries) ||
           bytes_since_snapshot >= std::min(snapshot_after_bytes, sensible_bytes)) &&
          now >= snapshot_not_before && !tree.snapshot_running();

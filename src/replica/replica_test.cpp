@@ -426,6 +426,21 @@ TEST(Snapshots, of_a_large_tree_are_due_later_unless_the_count_is_fixed) {
   }
 }
 
+TEST(Snapshots, of_a_few_large_znodes_are_due_later_too) {
+  ServerOptions options;
+  options.snapshot_entries = 10;
+  options.snapshot_entries_grow = true;
+  Server server(options);
+  Client client = Client::with_session(server);
+  client.create("/large", std::string(6400, 'x'));
+  int writes = 0;
+  for (; !server.output.start_snapshot && writes < 1000; ++writes) {
+    client.create("/large");
+  }
+  EXPECT_GE(writes, 95);
+  EXPECT_LE(writes, 205);
+}
+
 TEST(Snapshots, are_due_between_half_and_the_whole_count) {
   ServerOptions options;
   options.snapshot_entries = 100;

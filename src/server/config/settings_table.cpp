@@ -64,7 +64,7 @@ constexpr std::array table = std::to_array<Setting>({
     {"fsync.warningthresholdms", "", Kind::integer, "1000", 1, int_max, "ms", Effect::active,
      "Log a warning when a flush takes longer than this.", true},
     {"snapCount", "", Kind::integer, "100000", -int_max, int_max, "entries", Effect::active,
-     "Log entries between snapshots. Each interval is chosen at random between half this value and all of it. Values below 2 are raised to 2. If it is not set, a tree of more than 200,000 znodes uses half its number of znodes."},
+     "Log entries between snapshots. Each interval is chosen at random between half this value and all of it. Values below 2 are raised to 2. If it is not set, the count grows with the tree: to one entry per 32 bytes of paths and data, up to 500,000, or to half the number of znodes if that is more."},
     {"snapSizeLimitInKb", "", Kind::integer, "4194304", -int_max, INT64_MAX / 1024, "KiB", Effect::active,
      "Log size between snapshots; 0 or less: no limit. A snapshot is also taken when the log since the last one exceeds 256 MiB and also exceeds the tree's size, half of the remaining memory or half of the remaining disk space."},
     {"treeMemoryLimitInMb", "", Kind::integer, "-1", -1, INT64_MAX >> 20, "MiB", Effect::active,
