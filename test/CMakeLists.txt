@@ -62,6 +62,8 @@ quorate_process_test(migration migration 600)
 quorate_process_test(bench_smoke bench 240)
 quorate_process_test(landings landings 120)
 quorate_process_test(lab lab 400)
+quorate_process_test(keeper keeper 400)
+quorate_process_test(clickhouse clickhouse 900)
 
 # The client library as it is installed, against Quorate and against ZooKeeper.
 quorate_process_test(client client 400 --tests $<TARGET_FILE:client_live_test>)

@@ -20,6 +20,7 @@ CHECKED_PAGES = [
     "docs/README.md",
     "docs/backups.md",
     "docs/bootstrap.md",
+    "docs/clickhouse.md",
     "docs/clients.md",
     "docs/command-line.md",
     "docs/client-library.md",
