@@ -1,0 +1,135 @@
+// The Data page and the Locks and elections page, against a real server.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { after, afterEach, before, test } from "node:test";
+import { launch, open, quorate, screenshot } from "./browser.js";
+import { logIn, startCluster, until } from "./cluster.js";
+
+let browser, cluster, page;
+
+const create = (path, data = "") => cluster.api("znode/create", { path, data });
+const read = (path) => cluster.api(`znode?path=${encodeURIComponent(path)}`);
+const client = (command, ...words) => cluster.run(command, "--server", `127.0.0.1:${cluster.clientPort()}`, ...words);
+const button = (name) => page.getByRole("button", { name, exact: true });
+const row = (name) => page.getByRole("treeitem", { name, exact: true });
+const heading = (path) => page.locator("h1", { hasText: new RegExp(`^${path}$`) });
+const value = () => page.getByRole("region", { name: "Value" });
+const field = () => page.getByRole("dialog").getByLabel("Value");
+const diff = (line) => page.locator(`.diff ${line}`).allTextContents();
+
+async function visit(path) {
+  await page.getByLabel("Path or search text").fill(path);
+  await page.keyboard.press("Enter");
+  await heading(path).waitFor();
+  await value().waitFor();
+}
+
+before(async () => {
+  [browser, cluster] = await Promise.all([launch(), startCluster({ servers: 1, settings: ["forceSync=no"] })]);
+  page = await open(browser, `${cluster.url()}/#/data`);
+});
+afterEach(() => assert.deepEqual(page.problems, []));
+after(() => Promise.all([browser?.close(), cluster?.stop()]));
+
+test("an edit asks for a login, shows a diff, and keeps large numbers exact", async () => {
+  await create("/config", '{"id":9007199254740993,"pool":8}');
+  await visit("/config");
+  await value().getByText('"id": 9007199254740993').waitFor();
+  await logIn(page, "super", cluster.password, button("Edit"));
+  await field().fill('{"id":9007199254740993,"pool":16}');
+  await button("Review changes").click();
+  await button("Save over version 0").waitFor();
+  assert.deepEqual([await diff("del"), await diff("ins")], [['  "pool": 8'], ['  "pool": 16']]);
+  await screenshot(page, "data-diff");
+  await button("Save over version 0").click();
+  await value().getByText('"pool": 16').waitFor();
+  assert.equal((await client("get", "/config")).trim(), '{"id":9007199254740993,"pool":16}');
+  await screenshot(page, "data");
+});
+
+test("an edit is refused if the znode has changed, and keeps its line ends", async () => {
+  await create("/shared", "first\r\n");
+  await visit("/shared");
+  await button("Edit").click();
+  await field().fill("mine\n");
+  await cluster.api("znode/set", { path: "/shared", data: "theirs\r\n", version: 0 });
+  await button("Review changes").click();
+  await button("Save over version 0").click();
+  await page.getByRole("alert").getByText("somebody else has changed").waitFor();
+  assert.deepEqual(await diff("del"), ["theirs␍"]);
+  assert.equal((await read("/shared")).data, "theirs\r\n");
+  await button("Save over version 1").click();
+  await page.getByText("Saved /shared as version 2.").waitFor();
+  assert.equal((await read("/shared")).data, "mine\r\n");
+});
+
+test("markup in a name and in a value stays text", async () => {
+  const markup = "<img src=x onerror=alert(1)>";
+  await create("/markup");
+  await visit("/markup");
+  await button("Add child").click();
+  await page.getByLabel("Name").fill(markup);
+  await field().fill(markup);
+  await button("Create").click();
+  await row(markup).waitFor();
+  await value().getByText(markup).waitFor();
+  await visit("/markup");
+  await page.getByLabel("Path or search text").fill("ONERROR");
+  await button("Search").click();
+  await page.getByRole("region", { name: "Search results" }).getByRole("link", { name: `/markup/${markup}` }).waitFor();
+  assert.equal(await page.locator("main img").count(), 0);
+  await button("Back to the tree").click();
+});
+
+test("a long list is paged, works by keyboard, and is deleted after a confirmation", async () => {
+  await create("/long");
+  const shell = spawn(quorate, ["shell", "--server", `127.0.0.1:${cluster.clientPort()}`], { stdio: ["pipe", "ignore", "ignore"] });
+  shell.stdin.end(Array.from({ length: 105 }, (_, at) => `create /long/n${100 + at}\n`).join(""));
+  await once(shell, "exit");
+  await visit("/long/n204");
+  await row("Show more (5 left)").waitFor();
+  assert.deepEqual([await row("n200").count(), await row("n204").count()], [0, 1]);
+  await row("Show more (5 left)").press("Enter");
+  await row("n200").waitFor();
+  for (const key of ["ArrowDown", "ArrowLeft", "Enter"]) await page.keyboard.press(key);
+  await heading("/long").waitFor();
+  await button("Delete").click();
+  assert.ok(await button("Delete 106 znodes").isDisabled());
+  await page.getByLabel("to confirm").fill("long");
+  await page.keyboard.press("Enter");
+  await page.getByText("Deleted /long and 105 descendants.").waitFor();
+  await assert.rejects(read("/long"), /NoNode/);
+});
+
+test("an edit that the ACL forbids is refused", async () => {
+  await client("create", "--auth", "ann:secret", "--acl", "auth::r", "/readonly", "old");
+  await button("Log out").click();
+  await logIn(page, "ann", "secret");
+  await visit("/readonly");
+  await page.getByText("User ann may read.").waitFor();
+  await button("Edit").click();
+  await field().fill("new");
+  await button("Review changes").click();
+  await button("Save over version 0").click();
+  await page.getByRole("alert").getByText("the access control list does not allow it").waitFor();
+  assert.equal((await read("/readonly")).data, "old");
+  await page.keyboard.press("Escape");
+  await button("Log out").click();
+  await page.getByText("does not allow anonymous users to read it").waitFor();
+});
+
+test("a lock shows its holder and its waiter", async (context) => {
+  for (const total of [1, 2]) {
+    const contender = spawn(quorate, ["lock", "--server", `127.0.0.1:${cluster.clientPort()}`, "/jobs/nightly", "--", "cat"]);
+    context.after(() => contender.kill());
+    await until("a contender to join", async () => (await cluster.api("locks")).locks[0].total === total);
+  }
+  const { contenders } = (await cluster.api("locks")).locks[0];
+  await page.getByRole("link", { name: "Locks" }).click();
+  const lock = page.getByRole("region", { name: "/jobs/nightly" });
+  await lock.getByRole("row").filter({ hasText: "Holds" }).getByText(contenders[0].session).waitFor();
+  await lock.getByRole("row").filter({ hasText: "#1 waits" }).getByText(contenders[1].session).waitFor();
+  await screenshot(page, "locks");
+});
