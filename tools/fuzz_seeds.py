@@ -104,9 +104,10 @@ def keeper_scripts() -> Iterator[bytes]:
     """Each of Keeper's requests from a session with 32-bit xids, and from one with 64-bit xids."""
     handshake = struct.pack(">ii?qiqi16s?", 45, 11, False, 0, 4000, 0, 16, b"", True)
     for frame in keeper_requests():
-        wide = handshake + struct.pack(">ii", len(frame) + 4, 1) + frame
+        pieces = (handshake, struct.pack(">ii", len(frame) + 4, 1), frame)
+        sends = b"".join(bytes([step_byte(SEND, 0), 0, RAW, len(piece)]) + piece for piece in pieces)
         yield bytes([KEEPER, step_byte(SEND, 0), 0, FRAMED, len(frame)]) + frame
-        yield bytes([KEEPER, step_byte(HANG_UP, 0), step_byte(SEND, 0), 0, RAW, len(wide)]) + wide
+        yield bytes([KEEPER, step_byte(HANG_UP, 0)]) + sends
 
 
 def made_scripts():
