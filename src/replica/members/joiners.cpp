@@ -216,10 +216,12 @@ Joiners::Step Joiners::admit(const raft::Configuration& current, const Joiner& j
                                     : "a learner until it has caught up and can vote, with data directory ") +
                      paxos::describe(joiner.seat.incarnation).substr(0, 8)};
   make_way(step.target, wire::canonical_value(line));
+  // The core adds a new voter as a learner, and promotes it by itself.
+  const bool is_learner = line.observer || is_forming_;
   step.target.push_back(raft::Member{.id = joiner.seat.id,
                                      .incarnation_high = joiner.seat.incarnation.high,
                                      .incarnation_low = joiner.seat.incarnation.low,
-                                     .role = line.observer ? raft::MemberRole::learner : raft::MemberRole::voter,
+                                     .role = is_learner ? raft::MemberRole::learner : raft::MemberRole::voter,
                                      .address = wire::canonical_value(line)});
   std::ranges::sort(step.target, {}, &raft::Member::id);
   return step;
