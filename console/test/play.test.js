@@ -239,7 +239,7 @@ describe("the playground", () => {
       /starts an election for term 1/,
       /becomes leader of term 1/,
       /commits the log up to index 2/,
-      /commits the log up to index 1$/,
+      /commits the log up to index 1\./,
       /Three servers are still a majority/,
       /The leader sends the returning servers/,
       /1 commits the log up to index 11/,
@@ -303,6 +303,7 @@ describe("the playground", () => {
     const phone = await open(browser, `${url}#protocol=raft&scenario=figure-7`, { viewport: { width: 375, height: 740 }, colorScheme: "dark" });
     await idle(phone);
     await phone.keyboard.press("End");
+    await phone.getByText("The run went as the scenario expects").waitFor();
     await phone.locator(".node").first().press("Enter");
     await phone.locator(".selected button:focus").waitFor();
     await phone.keyboard.press("Enter");

@@ -1,7 +1,7 @@
 // The controls of playback, and their keys.
 
 import type { JSX } from "preact";
-import { useEffect, useMemo } from "preact/hooks";
+import { useLayoutEffect, useMemo } from "preact/hooks";
 import type { Player } from "./player";
 import type { Trace } from "./trace";
 import { formatTime } from "./words";
@@ -39,7 +39,7 @@ export function Transport({ player }: { player: Player }): JSX.Element {
   const { trace, cursor, last } = player;
   const toggle = (): void => (player.isPlaying ? player.pause() : player.play());
   const rewind = (): void => player.seek(player.trace.at(0));
-  useEffect(() => {
+  useLayoutEffect(() => {
     const keys = new Map([[" ", toggle], ["ArrowLeft", () => player.step(-1)], ["ArrowRight", () => player.step(1)], ["Home", rewind], ["End", () => player.toEnd()]]);
     const onKey = (event: KeyboardEvent): void => {
       const owners = event.key === " " ? "input:not([type=range]), select, dialog, button, summary" : "input, select, dialog";
