@@ -311,7 +311,7 @@ def main():
     report = cases.Report(options.only)
     with alone(options, {"audit.enable": "true", "admin.consoleHosts": "zk.example", "clientLoops": "2"}) as server:
         if b"QUORATE_CONSOLE=OFF" in web.get(server.admin_port, "/").body:
-            report.not_tested("the page and its licenses", "this binary was built without the pages")
+            report.skip("the page and its licenses", "this binary was built without the pages")
         else:
             report.run("the page and its licenses", pages, server)
         for case in (guards, logins_and_acls, values_and_versions, pages_and_deletes, real_locks, lock_layouts):

@@ -1,7 +1,6 @@
 #include "server/console/local_session.hpp"
 
 #include <array>
-#include <cerrno>
 #include <chrono>
 #include <future>
 #include <memory>
@@ -62,7 +61,13 @@ bool LocalSession::on_loop(std::function<void(LoopView&)> task) {
     *has_run = true;
     done.set_value();
   });
-  return ended.wait_for(std::chrono::milliseconds(timeout_ms)) == std::future_status::ready && *has_run;
+  const MonoTime deadline = after_ms(net::monotonic_now(), timeout_ms);
+  while (ended.wait_for(std::chrono::milliseconds(look_interval_ms)) != std::future_status::ready) {
+    if (!may_wait(deadline)) {
+      return false;
+    }
+  }
+  return *has_run;
 }
 
 std::optional<std::string> LocalSession::exchange(ByteView frame) {
@@ -93,9 +98,14 @@ std::optional<std::string> LocalSession::receive(std::size_t bytes, MonoTime dea
 
 bool LocalSession::await(short events, MonoTime deadline) const {
   pollfd watched{.fd = stream_.number(), .events = events, .revents = 0};
-  const std::int64_t left_ms = elapsed_us(net::monotonic_now(), deadline) / 1000;
-  const int ready = left_ms > 0 ? ::poll(&watched, 1, static_cast<int>(left_ms)) : 0;
-  return ready > 0 || (ready < 0 && errno == EINTR);
+  ::poll(&watched, 1, look_interval_ms);
+  return may_wait(deadline);
+}
+
+// A loop that has ended answers nothing and may keep its sockets open, and the process waits for this thread.
+bool LocalSession::may_wait(MonoTime deadline) const {
+  const MonoTime now = net::monotonic_now();
+  return now < deadline && loop_.vitals(now).stage == admin::Stage::running;
 }
 
 }  // namespace quorate::server

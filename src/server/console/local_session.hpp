@@ -40,10 +40,14 @@ class LocalSession {
   [[nodiscard]] bool on_loop(std::function<void(LoopView&)> task);
 
  private:
+  static constexpr int look_interval_ms = 50;
+
   // Sends a frame, and returns the next one without its length.
   std::optional<std::string> exchange(ByteView frame);
   std::optional<std::string> receive(std::size_t bytes, MonoTime deadline);
+  // Waits for the socket, for at most `look_interval_ms`. False: give up.
   [[nodiscard]] bool await(short events, MonoTime deadline) const;
+  [[nodiscard]] bool may_wait(MonoTime deadline) const;
 
   LoopLink& loop_;
   net::Stream stream_;
