@@ -2,6 +2,7 @@
 """ClickHouse Keeper's extensions over the raw protocol: every operation, its errors and limits, and the setting."""
 
 import contextlib
+import subprocess
 
 from harness import cases, keeper, protocol, servers, waiting
 from harness.cases import check, same
@@ -333,6 +334,11 @@ def off_by_default(options):
             check(Client(server.port, wide=True).session.protocol != keeper.XID_64, "64-bit xids are accepted")
 
 
+def dump(options, server):
+    command = [options.quorate, "dump", "/", "--server", f"127.0.0.1:{server.port}"]
+    return subprocess.run(command, capture_output=True, text=True, timeout=120, check=True).stdout
+
+
 def stored_keeper_znode(options):
     with standalone(options, {"extendedTypesEnabled": "false"}) as server:
         make(Client(server.port), create("/keeper", b"mine"))
@@ -340,9 +346,12 @@ def stored_keeper_znode(options):
         server.settings.update(keeper.ON)
         client = Client(server.start().port)
         same(client.call(get("/keeper"))[1], b"mine", "the stored znode")
+        waiting.until(lambda: "its own znode /keeper" in server.log_tail(), 60, "the warning is logged (K-205)")
+        check('"/keeper"' in dump(options, server), "a dump lacks the stored /keeper")
         expect(client, (get(keeper.FLAGS), NO_NODE), (create("/keeper/x"), OK))
         waiting.until(lambda: client.call(remove_recursive("/keeper"))[0] == OK, 60, "RemoveRecursive is accepted")
         same(client.flags(), READ_FLAGS | WRITE_FLAGS, "flags without extended types")
+        check("/keeper" not in dump(options, server), "a dump holds the discovery znodes")
         expect(client, (get("/keeper/availability_zone"), NO_NODE))
 
 
