@@ -63,9 +63,6 @@ Server::Server(NodeId id, const Surroundings& around, const raft::Configuration&
     around_.judges.begins_at(id, around_.knobs.first_term);
   }
   set_version(1 + static_cast<std::uint32_t>(seed % 2));
-  if (around_.knobs.has_keeper_extensions && !(around_.knobs.has_old_server && id == NodeId{1})) {
-    set_version(wire::keeper_level);
-  }
   if (around_.knobs.mixes_priorities && seed % 3 == 0) {
     priority_ = 1 + static_cast<unsigned>(seed % raft::priority_default);
   }

@@ -369,33 +369,6 @@ void draw_spares(Prng& prng, Plan& plan) {
   plan.knobs.removed_looks = plan.seed % 3 == 0 ? 1000 : plan.knobs.removed_looks;
 }
 
-// Of the whole replica. By chance of their own, so that a seed has the same faults for both programs.
-void draw_loops(const Plan& plan, Knobs& knobs) {
-  Prng prng(plan.seed * 2);
-  knobs.client_loops = 1 + static_cast<unsigned>(prng.below(3));
-  const bool is_slow = prng.chance(1, 4);
-  knobs.loop_lag_us = is_slow ? prng.between(1, 50) * ms : prng.between(1, 2'000);
-  knobs.snapshot_items = 1 + prng.below(20);
-  if (!is_slow) {
-    knobs.mail_a_call = 1 + prng.below(20);
-  }
-  knobs.asks_for_leases = prng.chance(1, 2);
-  if (prng.chance(1, 4)) {
-    knobs.users = 1 + static_cast<unsigned>(prng.below(3));  // So that a server has a single one, or none.
-  }
-  // Not where so many writes come that whoever lags would need one snapshot after the other.
-  if (plan.program == ProgramKind::replica && !knobs.has_leases && prng.chance(1, 4)) {
-    knobs.shorten_logs();
-  }
-  knobs.sets_acls = prng.chance(1, 4);
-  knobs.reads_all_first = knobs.reads_all_first || prng.chance(1, 4);
-  if (!knobs.is_calm && prng.chance(1, 8)) {
-    knobs.tree_bytes_max = 1'000 * static_cast<std::size_t>(prng.between(20, 200));
-  }
-  knobs.has_keeper_extensions = plan.program == ProgramKind::replica && plan.seed % 5 == 4;
-  knobs.has_old_server = knobs.has_keeper_extensions && prng.chance(1, 5);
-}
-
 // What losses of power cut short.
 void draw_records(Prng& prng, Plan& plan) {
   const bool loses_power = std::ranges::any_of(
@@ -491,7 +464,7 @@ void draw_cluster(Prng& prng, Plan& plan) {
     }
   }
   draw_clones(plan);
-  draw_loops(plan, knobs);
+  draw_loops(plan.seed, plan.program == ProgramKind::replica, knobs);
   draw_first_term(plan.seed, knobs);
   if (plan.profile == "members" || plan.seed % 3 == 0) {
     knobs.snapshot_part_bytes = 40;  // They take so long that another one may overtake them, and parts come twice.

@@ -75,6 +75,32 @@ void draw_lease_knobs(Prng& prng, Knobs& knobs) {
   knobs.reads_percent = 95;
 }
 
+void draw_loops(std::uint64_t seed, bool has_users, Knobs& knobs) {
+  Prng prng(seed * 2);
+  knobs.client_loops = 1 + static_cast<unsigned>(prng.below(3));
+  const bool is_slow = prng.chance(1, 4);
+  knobs.loop_lag_us = is_slow ? prng.between(1, 50) * millisecond : prng.between(1, 2'000);
+  knobs.snapshot_items = 1 + prng.below(20);
+  if (!is_slow) {
+    knobs.mail_a_call = 1 + prng.below(20);
+  }
+  knobs.asks_for_leases = prng.chance(1, 2);
+  if (prng.chance(1, 4)) {
+    knobs.users = 1 + static_cast<unsigned>(prng.below(3));  // So that a server has a single one, or none.
+  }
+  // Not where so many writes come that whoever lags would need one snapshot after the other.
+  if (has_users && !knobs.has_leases && prng.chance(1, 4)) {
+    knobs.shorten_logs();
+  }
+  knobs.sets_acls = prng.chance(1, 4);
+  knobs.reads_all_first = knobs.reads_all_first || prng.chance(1, 4);
+  if (!knobs.is_calm && prng.chance(1, 8)) {
+    knobs.tree_bytes_max = 1'000 * static_cast<std::size_t>(prng.between(20, 200));
+  }
+  knobs.has_keeper_extensions = has_users && seed % 5 == 4;
+  knobs.has_old_server = knobs.has_keeper_extensions && prng.chance(1, 5);
+}
+
 void draw_first_term(std::uint64_t seed, Knobs& knobs) {
   Prng prng(seed * 2 + 7'000'000'001);
   if (prng.chance(1, 6)) {

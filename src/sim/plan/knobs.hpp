@@ -105,6 +105,9 @@ void draw_limits(std::uint64_t seed, raft::Limits& limits);
 // not so often that all of them wait already when a machine stands still: who asks it late in its pause must not read
 // what was true before.
 void draw_lease_knobs(Prng& prng, Knobs& knobs);
+// Of the whole replica. By chance of their own, so that a seed has the same faults for both programs.
+// `has_users`: the program is `replica`.
+void draw_loops(std::uint64_t seed, bool has_users, Knobs& knobs);
 // Now and then terms are about to outgrow 31 or 32 bits, or to come near the highest that newcomers believe (F-405,
 //
 void draw_first_term(std::uint64_t seed, Knobs& knobs);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/history/linearizability.hpp"
+#include "wire/feature_level.hpp"
 
 namespace quorate::sim {
 
@@ -53,6 +54,9 @@ ReplicaWorkload::~ReplicaWorkload() = default;
 std::unique_ptr<Server> ReplicaWorkload::make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
                                                      std::uint64_t seed) {
   auto server = std::make_unique<ReplicaServer>(id, around_, founding, is_founder, seed, servers_, chronicle_);
+  if (around_.knobs.has_keeper_extensions && !(around_.knobs.has_old_server && id == NodeId{1})) {
+    server->set_version(wire::keeper_level);
+  }
   servers_.push_back(server.get());
   return server;
 }
