@@ -396,8 +396,8 @@ class Reader {
       config.tree_bytes_max = static_cast<std::size_t>(budget) << 20;
     }
     config.segment_bytes = static_cast<std::uint64_t>(values_.number("preAllocSize")) * 1024;
-    config.is_segment_size_set = values_.find("preAllocSize") != nullptr;
-    config.is_snapshot_count_set = values_.find("snapCount") != nullptr;
+    config.segments_grow = values_.find("preAllocSize") == nullptr;
+    config.snapshot_entries_grow = values_.find("snapCount") == nullptr;
     if (const std::int64_t loops = values_.number("clientLoops"); loops >= 0) {
       config.client_loops = static_cast<std::size_t>(loops);
     }

@@ -77,8 +77,8 @@ struct Config {
   std::uint64_t memory_bytes = 0;             // What there is of it; 0: not asked.
   std::optional<std::size_t> tree_bytes_max;  // 0: no limit; none: by the machine's memory.
   std::uint64_t segment_bytes = 64U << 20;
-  bool is_segment_size_set = false;    // preAllocSize was given, so segments do not start small.
-  bool is_snapshot_count_set = false;  // snapCount was given, so it does not grow with the tree.
+  bool segments_grow = false;          // Up to segment_bytes, because preAllocSize was not given.
+  bool snapshot_entries_grow = false;  // With the tree, because snapCount was not given.
   std::size_t tail_entries_max = 500;
   bool skip_acl = false;
   bool enforce_quota = false;

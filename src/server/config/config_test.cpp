@@ -186,7 +186,7 @@ TEST(config, without_a_file_the_embedded_defaults_hold) {
   EXPECT_EQ(reading.config.frame_bytes_max, standard.frame_bytes_max);
   EXPECT_EQ(reading.config.snapshot_log_bytes, standard.snapshot_log_bytes);
   EXPECT_EQ(reading.config.segment_bytes, standard.segment_bytes);
-  EXPECT_FALSE(reading.config.is_segment_size_set);
+  EXPECT_TRUE(reading.config.segments_grow && reading.config.snapshot_entries_grow);
   EXPECT_EQ(reading.config.four_letter_words, standard.four_letter_words);
 }
 
@@ -493,7 +493,7 @@ TEST(config, values_reach_the_server_in_its_units) {
   EXPECT_EQ(config.snapshot_entries, 2U);
   EXPECT_EQ(config.snapshot_log_bytes, UINT64_MAX);
   EXPECT_EQ(config.segment_bytes, 2048U * 1024U);
-  EXPECT_TRUE(config.is_segment_size_set && config.is_snapshot_count_set);
+  EXPECT_FALSE(config.segments_grow || config.snapshot_entries_grow);
   EXPECT_EQ(config.tree_bytes_max, 3U << 20);
   EXPECT_EQ(config.tail_entries_max, 9U);
   EXPECT_TRUE(config.enforce_quota && config.extended_types && config.reconfig_enabled);

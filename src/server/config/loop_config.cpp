@@ -87,7 +87,7 @@ replica::ReplicaConfig replica_config(const Config& config, const storage::Ident
   made.container_never_used_ms = config.container_never_used_ms;
   made.containers_per_minute_max = config.containers_per_minute_max;
   made.snapshot_entries = config.snapshot_entries;
-  made.snapshot_entries_grow = !config.is_snapshot_count_set;
+  made.snapshot_entries_grow = config.snapshot_entries_grow;
   made.snapshot_log_bytes = config.snapshot_log_bytes;
   made.tree_bytes_max = config.tree_bytes_max.value_or(0);
   made.memory_bytes = config.memory_bytes;

@@ -246,7 +246,7 @@ std::optional<StartFailure> refuse(const Config& config, const storage::DataDire
 Started<std::unique_ptr<storage::Wal>> continue_log(const Config& config, storage::DataDirectory& directory,
                                                     const storage::Recovery& recovery) {
   storage::WalConfig wal_config{.segment_bytes = config.segment_bytes, .force_sync = config.force_sync};
-  if (!config.is_segment_size_set) {
+  if (config.segments_grow) {
     wal_config.segments_grow = true;
     // The 256 MiB of log that may lie between two snapshots. A segment that is deleted instead of recycled has to be
     // filled with zeros again, which doubles the bytes written for it.
