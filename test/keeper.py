@@ -386,6 +386,7 @@ def before_the_feature_level(options):
             member.stop()
             member.settings.update(keeper.ON)
             member.start()
+        observer.wait_until_serving()  # It may not have heard of the new leader yet.
         keeper.wait_for_extensions(observer)
         expect(Client(observer.port), (remove_recursive("/a"), OK), (exists("/a"), NO_NODE))
 

@@ -41,7 +41,9 @@ def isolate():
     """Moves this process, which must have no threads yet, to a network of its own. False if that is not permitted."""
     if not shutil.which("ip") or not may_mount() or ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
         return False
-    commands = "link set lo up\nlink add br0 up type bridge\naddress add 10.77.0.254/24 dev br0\n"
+    # Without a MAC address of its own, a bridge changes it as ports come and go, and replies to the old one are lost.
+    commands = ("link set lo up\nlink add br0 address 02:00:00:00:00:fe up type bridge\n"
+                "address add 10.77.0.254/24 dev br0\n")
     return subprocess.run(["ip", "-batch", "-"], input=commands, text=True, check=False).returncode == 0
 
 
