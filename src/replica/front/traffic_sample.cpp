@@ -35,7 +35,7 @@ void TrafficSample::take(ByteView frame, SessionId session, MonoTime now) {
   draw_gap();
   wire::Reader reader(frame);
   reader.read_int();  // The xid.
-  const wire::OpcodeInfo* info = wire::find_opcode(reader.read_int());
+  const wire::OpcodeInfo* info = wire::find_opcode(reader.read_int(), wire::Dialect::keeper);
   if (info == nullptr || info->opcode == wire::Opcode::close_session ||
       (info->op_class != wire::OpClass::read && info->op_class != wire::OpClass::write)) {
     return;

@@ -37,6 +37,13 @@ TEST(traffic_sample, takes_every_request_at_a_low_rate_but_never_credentials) {
   EXPECT_TRUE(sample.samples().empty());
 }
 
+TEST(traffic_sample, takes_keepers_requests) {
+  TrafficSample sample;
+  offer(sample, frame_with_text(wire::Opcode::filtered_list, "/a"), 0);
+  ASSERT_EQ(sample.samples().size(), 1U);
+  EXPECT_EQ(sample.samples()[0].path, "/a");
+}
+
 TEST(traffic_sample, estimates_a_repeating_sequence_from_few_samples) {
   const std::array frames{frame_with_text(wire::Opcode::get_data, "/hot"),
                           frame_with_text(wire::Opcode::exists, "/cold")};
