@@ -22,6 +22,13 @@ namespace {
 constexpr std::int64_t digest_interval = 128;
 constexpr std::size_t digests_max = 1024;
 
+// How many znodes below its top a delete may visit, whether or not it succeeds.
+std::int64_t removal_work_of(const tree::Tree& tree, const tree::Delete& operation) {
+  return operation.mode == tree::DeleteMode::recursive
+             ? std::min<std::int64_t>(tree.count_descendants(operation.path).value_or(0), operation.limit)
+             : 0;
+}
+
 }  // namespace
 
 void Replica::State::apply_entry(const raft::Entry& entry) {
@@ -212,10 +219,16 @@ tree::Status Replica::State::execute_operation(const wire::Command& command) {
   } else if (const auto* set_data = std::get_if<tree::SetData>(&request)) {
     result = tree.set_data(context, *set_data);
   } else if (const auto* remove = std::get_if<tree::Delete>(&request)) {
+    removal_work += removal_work_of(tree, *remove);
     result = tree.remove(context, *remove);
   } else if (const auto* set_acl = std::get_if<tree::SetAcl>(&request)) {
     result = tree.set_acl(context, *set_acl);
   } else if (const auto* multi = std::get_if<wire::MultiRequest>(&request)) {
+    for (const tree::Operation& operation : multi->operations) {
+      if (const auto* inner = std::get_if<tree::Delete>(&operation)) {
+        removal_work += removal_work_of(tree, *inner);
+      }
+    }
     tree.multi(context, multi->operations, results);
     return tree::Status::ok;  // Its failures travel in the body (protocol 3.14).
   } else {

@@ -299,9 +299,15 @@ bool Replica::State::mail_is_full() const {
   return std::ranges::any_of(fronts, [](const Attached& front) { return front.mailbox->is_full(); });
 }
 
+// A recursive delete that fails leaves its subtree for the next one, so a few small entries can take seconds together.
+bool Replica::State::must_yield() const {
+  constexpr std::int64_t removal_work_max = 4096;
+  return removal_work >= removal_work_max || mail_is_full();
+}
+
 std::size_t Replica::State::apply_row(std::span<const raft::Entry> row) {
   std::size_t done = 0;
-  while (done < row.size() && (done == 0 || !mail_is_full()) && !divergence) {
+  while (done < row.size() && (done == 0 || !must_yield()) && !divergence) {
     if (done % tree::PathPrefetch::paths_max == 0) {
       prefetch_writes(tree, row.subspan(done));
     }
@@ -313,12 +319,13 @@ std::size_t Replica::State::apply_row(std::span<const raft::Entry> row) {
 
 bool Replica::apply(std::size_t entries) {
   State& state = *state_;
+  state.removal_work = 0;
   do {
     const std::span<const raft::Entry> row = state.pump.committed();
     const std::size_t done = state.apply_row(row.first(std::min(row.size(), entries)));
     state.pump.applied(done);
     entries -= done;
-  } while (entries > 0 && state.pump.has_committed() && !state.mail_is_full() && !state.divergence);
+  } while (entries > 0 && state.pump.has_committed() && !state.must_yield() && !state.divergence);
   state.note_contact();  // Whoever asks next is not to wait for a tick.
   return state.pump.has_committed() && !state.divergence;
 }

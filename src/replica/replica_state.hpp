@@ -72,7 +72,9 @@ struct Replica::State {
   void note_leases(const raft::Entries& appended);
   void take_own_barrier(Output& into);
   [[nodiscard]] bool mail_is_full() const;
-  // Until the mail is full; how many they were.
+  // Whether this call of apply() must return before the next entry.
+  [[nodiscard]] bool must_yield() const;
+  // Until it must yield; how many they were.
   std::size_t apply_row(std::span<const raft::Entry> row);
   void draw_snapshot_thresholds();
   [[nodiscard]] std::uint64_t log_room() const;
@@ -291,6 +293,7 @@ struct Replica::State {
   wire::Request request;
   tree::OperationResult result;
   std::vector<tree::OperationResult> results;
+  std::int64_t removal_work = 0;  // Znodes that recursive deletes may have visited in this call of apply().
   tree::WatchEvents events;
 
   StateDigests state_digests;

@@ -318,6 +318,31 @@ TEST(KeeperSetting, create_if_not_exists_counts_against_the_memory_limit_only_if
   EXPECT_EQ(client.call(Opcode::create_if_not_exists, create_body("/zookeeper", data)).error, 0);
 }
 
+TEST_F(KeeperRequests, large_recursive_deletes_that_fail_are_applied_one_a_call) {
+  std::vector<std::pair<Opcode, std::string>> creates = {{Opcode::create, create_body("/a")}};
+  for (int child = 0; child < 5000; ++child) {
+    creates.emplace_back(Opcode::create, create_body("/a/" + std::to_string(child)));
+  }
+  ASSERT_EQ(client.call(Opcode::multi, elements(creates)).error, 0);
+  const std::string failing =
+      elements({{Opcode::remove_recursive, path_and("/a", -1)}, {Opcode::check, path_and("/absent", -1)}});
+  for (int count = 0; count < 3; ++count) {
+    client.post(Opcode::multi, failing);
+  }
+  (void)server.front.serve(server.mail, server.now);
+  for (const Submission& submission : server.front.submissions()) {
+    ASSERT_TRUE(server.replica.submit(0, submission));
+  }
+  server.front.clear_submissions();
+  server.replica.take_output(server.output);
+  server.replica.persisted(server.output.token.value_or(raft::PersistToken{}));
+  for (const bool has_more : {true, true, false}) {
+    const Index before = server.replica.applied();
+    EXPECT_EQ(server.replica.apply(64), has_more);
+    EXPECT_EQ(server.replica.applied(), next(before));
+  }
+}
+
 TEST(KeeperAudit, names_a_recursive_delete_and_omits_what_changed_nothing) {  // K-604
   Names lines;
   const AuditSink sink = [&lines](const AuditEvent& event) { lines.push_back(event.operation + " " + event.znode); };
