@@ -242,10 +242,13 @@ def foreign(options):
     for member in (one.launch(), two.launch()):
         logs(member, "not from the same ensemble")
     two.kill()
-    # Server 3 takes part in the decision, but cannot store a log.
-    three.wrapper = ("prlimit", "--fsize=100000", "--core=0")
+    # Server 3 takes part in the decision, but cannot store a log: its identity file just fits.
+    imported(options, three)
+    three.wrapper = ("prlimit", "--fsize=8192", "--core=0")
     three.launch()
     logs(one, "waiting for 2 of the 3 voters to have the data")
+    one.kill()
+    one.launch()
     empty.launch()
     waiting.until(lambda: list(empty.data.glob("snapshots/*.snapshot")), 60, "the empty server has the data")
     check(not one.answers_handshakes() and not empty.answers_handshakes(), "a single voter's cluster serves clients")
