@@ -289,6 +289,16 @@ def turned_off(options):
              "statuses")
 
 
+def create_despite_elections(member, path):
+    """The status of a create. One that is refused with 503 may have taken effect, so a repeat may find its znode."""
+    status = root(member).post("znode/create", path=path, data="x")["status"]
+    if status != 503:
+        return status
+    waiting.until(lambda: root(member).post("znode/create", path=path, data="x")["status"] in (200, 409), 60,
+                  "the create succeeds", every=0.2)
+    return 200
+
+
 def members(options):
     cluster = Cluster(options, 2, {"forceSync": "no"})
     try:
@@ -296,7 +306,7 @@ def members(options):
             web.with_admin(member)
         cluster.start()
         for number, member in enumerate(cluster):
-            same(root(member).post("znode/create", path=f"/{number}", data="x")["status"], 200, "a create")
+            same(create_despite_elections(member, f"/{number}"), 200, "a create")
             same(Api(member).get("znode", path=f"/{number}")["data"], "x", "the own write")
         cluster.members[1].kill()
         survivor = cluster.members[2]

@@ -168,8 +168,11 @@ def everything_from_one_member(cluster):
     members = until(here, "cluster?seconds=300", has_load, "the load of another member shows")["members"]
     consoles = [f"http://127.0.0.1:{each.admin_port}/" for each in cluster]
     same([each["console_url"] for each in members], consoles, "the consoles")
-    listed = until(here, f"sessions?server={there.number}", lambda each: not each["unreachable"], "all answer",
-                   web.SUPER)
+
+    def has_caught_up(answer):
+        return not answer["unreachable"] and any(each["ephemeral_count"] for each in answer["sessions"])
+
+    listed = until(here, f"sessions?server={there.number}", has_caught_up, "another member knows /held", web.SUPER)
     same({each["server"] for each in listed["sessions"]}, {str(there.number)}, "the filter")
     row = next(each for each in listed["sessions"] if each["id"] == name_of(alice))
     same([row[key] for key in ("state", "address", "identities", "ephemeral_count", "watch_count")],

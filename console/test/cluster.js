@@ -24,9 +24,9 @@ export async function until(what, condition) {
   throw new Error(`timed out waiting for ${what}${last}`);
 }
 
-// Below the ephemeral range, so that no outgoing connection takes one of the ports.
+// Below the ephemeral range, so that no outgoing connection takes one of the ports, and above 10080, which browsers refuse.
 async function startOnFreePorts(words, attempts = 10) {
-  const port = 10_000 + 30 * randomInt(300);
+  const port = 11_000 + 30 * randomInt(300);
   try {
     const ports = ["--client-port", port, "--peer-port", port + 10, "--admin-port", port + 20].map(String);
     const { child, output } = await start([...words, ...ports], /stop: +Ctrl-C/);

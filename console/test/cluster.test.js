@@ -141,7 +141,7 @@ test("a killed leader shows up within 2 s, and the page survives the others too"
   const pausedMs = await page.evaluate(() => Math.max(window.pausedMs, window.longestMs));
   assert.ok(pausedMs <= 2000, `the page paused for ${pausedMs} ms`);
   await rowOf(page, "Leader changes", new RegExp(`server ${leader} (ended|was silent)`, "i")).first().waitFor();
-  await page.getByText("Degraded").waitFor();
+  await page.getByText("Degraded", { exact: true }).waitFor();
   await screenshot(page, "cluster-degraded");
   await cluster.order("kill", other);
   await page.getByRole("status").getByText("No quorum").waitFor();
