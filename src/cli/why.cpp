@@ -105,11 +105,11 @@ Result<WhyAnswer> ask_admin(Result<backup::Download> request, const std::string&
   const auto is_shallow = [](int depth, WhyJson::parse_event_t, WhyJson&) {
     return std::cmp_less(depth, why_nesting_max);
   };
-  WhyJson json = WhyJson::parse(text, is_shallow, false);
-  if (!member_of(json, "unreachable").is_array() && text_at(json, "message").empty()) {
+  WhyJson parsed = WhyJson::parse(text, is_shallow, false);
+  if (!member_of(parsed, "unreachable").is_array() && text_at(parsed, "message").empty()) {
     return failure(ErrorCode::refused, "it does not serve /api/v1/: an older release, or admin.enableConsole=false");
   }
-  return WhyAnswer{.text = std::move(text), .json = std::move(json)};
+  return WhyAnswer{.text = std::move(text), .json = std::move(parsed)};
 }
 
 // Any one member answers for all. But one that is cut off may not know a session, so the next is tried then too.
