@@ -41,7 +41,7 @@ fi
 
 # A Node.js from elsewhere will do for the console, if it is new enough.
 node=$(node --version 2>/dev/null | tr -d v || true)
-if ! command -v npm >/dev/null || [ "${node%%.*}" -lt 18 ]; then
+if ! command -v npm >/dev/null || [ -z "$node" ] || [ "${node%%.*}" -lt 18 ]; then
   wanted+=(nodejs npm)
 fi
 
