@@ -27,7 +27,7 @@ RUN groupadd --gid 1000 quorate \
  && install -d -o 1000 -g 0 -m 0770 /conf /data /datalog
 COPY --from=build /src/build/quorate /usr/local/bin/quorate
 COPY packaging/docker/docker-entrypoint.sh /docker-entrypoint.sh
-COPY LICENSE /usr/share/doc/quorate/LICENSE
+COPY LICENSE packaging/debian/copyright /usr/share/doc/quorate/
 # A missing library fails the build here, not the first start.
 RUN quorate --version
 
