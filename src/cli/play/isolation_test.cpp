@@ -11,7 +11,7 @@ namespace {
 constexpr unsigned ample_seconds = 600;
 
 TEST(PlaygroundIsolation, results_larger_than_a_pipe_and_errors_reach_the_parent) {
-  const std::string large(1U << 20, 'x');
+  std::string large(1U << 20, 'x');
   EXPECT_EQ(run_isolated([&large]() -> Result<std::string> { return large; }, ample_seconds).value_or(""), large);
   const auto refused =
       run_isolated([]() -> Result<std::string> { return failure(ErrorCode::invalid, "no"); }, ample_seconds);

@@ -29,7 +29,8 @@ std::string_view sampled_path(wire::Opcode opcode, wire::Reader& body) {
 void TrafficSample::take(ByteView frame, SessionId session, MonoTime now) {
   const std::uint32_t weight = gap_;
   counted_ += weight;
-  if (++taken_ > samples_a_second && taken_ % samples_a_doubling == 0) {
+  ++taken_;
+  if (taken_ > samples_a_second && taken_ % samples_a_doubling == 0) {
     mean_gap_ = std::min(2 * mean_gap_, mean_gap_max);
   }
   draw_gap();
