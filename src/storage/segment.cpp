@@ -31,6 +31,8 @@ Result<void> write_zeros(File& file, std::uint64_t from, std::uint64_t bytes) {
       if (auto synced = file.sync(); !synced) {
         return synced;
       }
+      file.forget_contents();  // The next zeros reuse these pages. Fresh ones cost much more, above all in a virtual
+                               // machine.
     }
   }
   return file.sync();
