@@ -461,7 +461,7 @@ void Replica::abandon_snapshot() {
   state_->snapshot_under_way = false;
   state_->snapshot_failed = true;
   // It is still due, but what made it fail needs some time to go away.
-  state_->entries_since_snapshot = state_->snapshot_after_entries;
+  state_->entries_since_snapshot = UINT64_MAX / 2;  // Beyond any count, however large the tree is.
   state_->snapshot_not_before = after_ms(state_->now, snapshot_retry_ms);
 }
 

@@ -533,20 +533,23 @@ TEST(Snapshots, while_they_fail_the_log_grows_no_further_than_a_start_could_read
 }
 
 TEST(Snapshots, an_abandoned_one_is_due_again_after_a_while) {
-  ServerOptions options;
-  options.snapshot_entries = 10;
-  Server server(options);
-  Client client = Client::with_session(server, 40000);
-  while (!server.output.start_snapshot) {
-    client.create("/a");
+  for (const bool grows : {false, true}) {
+    ServerOptions options;
+    options.snapshot_entries = 10;
+    options.snapshot_entries_grow = grows;
+    Server server(options);
+    Client client = Client::with_session(server, 40000);
+    while (!server.output.start_snapshot) {
+      client.create("/a", std::string(6400, 'x'));
+    }
+    server.replica.begin_snapshot([](const tree::SnapshotItem&) {});
+    server.replica.abandon_snapshot();
+    server.turn();
+    EXPECT_FALSE(server.output.start_snapshot);
+    server.advance_ms(10001);
+    server.turn();
+    EXPECT_TRUE(server.output.start_snapshot);
   }
-  server.replica.begin_snapshot([](const tree::SnapshotItem&) {});
-  server.replica.abandon_snapshot();
-  server.turn();
-  EXPECT_FALSE(server.output.start_snapshot);
-  server.advance_ms(10001);
-  server.turn();
-  EXPECT_TRUE(server.output.start_snapshot);
 }
 
 TEST(Containers, one_among_thousands_goes_in_the_first_pass) {  // Protocol 9
