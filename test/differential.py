@@ -60,10 +60,12 @@ class Pair:
             except judge.Difference as difference:
                 found = (number, str(difference))
                 break
-        try:
-            dumps = [each.finish() for each in players]
-        except (OSError, player.protocol.Closed, player.protocol.Timeout) as error:
-            return found or (len(steps), f"the end of the script: {type(error).__name__} {error}")
+        dumps = []
+        for each in players:
+            try:
+                dumps.append(each.finish())
+            except (OSError, player.protocol.Closed, player.protocol.Timeout) as error:
+                return found or (len(steps), f"the end of the script on {each.servers[0].kind}: {type(error).__name__} {error}")
         if found is None and not enough:
             try:
                 court.dumps(*dumps)

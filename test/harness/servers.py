@@ -227,10 +227,13 @@ class ZooKeeper(Server):
             "log4j.rootLogger=WARN, A\nlog4j.appender.A=org.apache.log4j.ConsoleAppender\n"
             "log4j.appender.A.layout=org.apache.log4j.PatternLayout\nlog4j.appender.A.layout.ConversionPattern=%d %p %m%n\n"
         )
+        main = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
+        if any(key.startswith("server.") or key == "dynamicConfigFile" for key in self.settings):
+            main = str(ROOT / "test/harness/WakingQuorumPeer.java")
         return [
             "java", "-Xmx768m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:auto",
             f"-Dlog4j.configuration=file:{log4j}", "-Dzookeeper.jmx.log4j.disable=true", *properties,
-            "-cp", f"{self.home}:{self.JAR}", "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(self.config_path),
+            "-cp", f"{self.home}:{self.JAR}", main, str(self.config_path),
         ]  # fmt: skip
 
 

@@ -99,34 +99,46 @@ class Player:
         if owner is not None and self.links[owner].server is not server:
             self.drop({"c": owner}, seen)  # A real server would not notice for a while that the session has moved: V65.
             owner = None
-        connection = protocol.Connection(server.port, SECONDS)
         old = self.sessions.get(name) if "resume" in step else None
         password = (b"wrong password!!" if "password" in step else old.password) if old else b"\0" * 16
         flag = step.get("flag", False)
         last_zxid = self.last_zxid + (1 << 40) if step.get("ahead") else 0
-        connection.send_raw(
-            protocol.frame(protocol.connect_request(step["timeout"], old.id if old else 0, password, last_zxid, flag))
-        )
         items = seen.setdefault(c, [])
         try:
-            session = protocol.Session(connection.receive())
+            connection = self.handshake(server, step["timeout"], old.id if old else 0, password, last_zxid, flag)
         except protocol.Closed:
             items.append(("closed", None))
-            connection.close()
             return
         except (protocol.Malformed, protocol.Timeout) as error:
             items.append(("wrong", str(error)))
-            connection.close()
             return
+        session = connection.session
         items.append(("session", (session, name)))
         if session.id == 0:
             self.until_closed(connection, items, [])
             return
-        connection.session = session
         self.sessions[name] = session
         self.links[c] = Link(connection, name, server)
         if owner is not None:
             self.until_closed(self.links.pop(owner).connection, seen.setdefault(owner, []), [])
+
+    def handshake(self, server, timeout, session, password, last_zxid=0, read_only=False):
+        """Returns a connection whose handshake was answered.
+
+        A member that has not yet applied the session's previous move closes the connection (docs/differences.md, In a cluster).
+        It has applied the move by then, so a second attempt must succeed.
+        """
+        attempts = 2 if session and len(self.servers) > 1 else 1
+        while True:
+            attempts -= 1
+            connection = protocol.Connection(server.port, SECONDS)
+            try:
+                connection.connect(timeout, session, password, last_zxid, read_only)
+                return connection
+            except (protocol.Closed, protocol.Malformed, protocol.Timeout) as error:
+                connection.close()
+                if not attempts or not isinstance(error, protocol.Closed):
+                    raise
 
     def drop(self, step, seen):
         link = self.links.pop(step["c"], None)
@@ -262,8 +274,8 @@ class Player:
         for name, session in self.sessions.items():
             if name in self.closed:
                 continue
-            connection = protocol.Connection(self.servers[0].port, SECONDS)
-            if connection.connect(30000, session.id, session.password).id:
+            connection = self.handshake(self.servers[0], 30000, session.id, session.password)
+            if connection.session.id:
                 connection.close_session()
             connection.close()
         boss = protocol.opened(self.servers[0].port)
