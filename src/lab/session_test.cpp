@@ -118,6 +118,22 @@ TEST(LabSession, an_action_in_the_past_replaces_the_later_ones) {
   EXPECT_EQ(session->state(2).find("status"), "down");
 }
 
+TEST(LabSession, a_misspelt_message_type_is_an_error) {
+  for (const std::string line :
+       {"hold 1 2 apend", "cut 1 > 2 apend", "drop 1 2 apend", "deliver 1 2 apend", "expect messages.apend=0"}) {
+    const auto result = open_session("protocol raft\n" + line + "\n")->finish();
+    ASSERT_FALSE(result) << line;
+    EXPECT_TRUE(result.error().message.contains("no message type 'apend'; there are: ")) << result.error().message;
+  }
+}
+
+TEST(LabSession, only_a_counter_of_the_protocol_is_zero_before_it_is_counted) {
+  const auto session = open_session("protocol gossip\nexpect deaths=0 messages.ping-req=0\nexpect deths=0\n");
+  ASSERT_TRUE(session->finish());
+  ASSERT_EQ(session->failures().size(), 1U);
+  EXPECT_TRUE(session->failures()[0].contains("the run has no deths")) << session->failures()[0];
+}
+
 TEST(LabSession, a_saved_run_of_any_protocol_replays_to_the_same_state) {
   for (const Protocol& protocol : protocols()) {
     SCOPED_TRACE(protocol.name);

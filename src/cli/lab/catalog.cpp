@@ -139,6 +139,7 @@ std::string explain_lab_protocol(const lab::Protocol& protocol) {
   text +=
       fmt::format("Servers: {} to {}, by default {}.\n", protocol.servers_min, protocol.servers_max, protocol.servers);
   text += fmt::format("Random faults: {}.\n", faults.empty() ? "none" : lab::join(faults, 0, ", "));
+  text += fmt::format("Message types: {}.\n", fmt::join(protocol.message_types, ", "));
   text += catalog_section("What it promises", catalog_items(protocol.promises));
   text += catalog_section("What it does not promise", catalog_items(protocol.limits));
   text += catalog_section("Invariants", protocol.invariants);

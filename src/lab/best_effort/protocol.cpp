@@ -85,6 +85,7 @@ Protocol best_effort_protocol() {
       "Delivery is not promised. If a message is lost with probability p, about p^attempts of the events are missed.",
       "An event that was given up may have arrived: the sender cannot tell a lost notification from a lost answer.",
   };
+  p.message_types = types_of(best_effort::Message{});
   p.invariants = {
       {"bounded-attempts", "No event is sent more often than allowed."},
       {"processed-once", "The receiver processes an event at most once."},

@@ -186,10 +186,14 @@ Result<Route> Commands::parse_route(const Words& words, std::size_t from, bool i
   if (!senders || !receivers) {
     return std::unexpected(senders ? receivers.error() : senders.error());
   }
+  const std::string type = words.size() > from + 2 ? words[from + 2] : "";
+  if (const auto known = check_message_type(simulation_.protocol(), type); !type.empty() && !known) {
+    return std::unexpected(known.error());
+  }
   return Route{.from = as_set(*senders, simulation_.size()),
                .to = as_set(*receivers, simulation_.size()),
                .is_both_ways = is_both_ways,
-               .type = words.size() > from + 2 ? words[from + 2] : ""};
+               .type = type};
 }
 
 Result<void> Commands::at(const Words& words) {

@@ -53,12 +53,9 @@ bool holds(const Comparison& comparison, const std::string& found) {
 }
 
 // What the fields have in place of the first comparison that fails; empty if all hold.
-std::string mismatch(const Fields& fields, const std::vector<Comparison>& comparisons, bool are_counters) {
+std::string mismatch(const Fields& fields, const std::vector<Comparison>& comparisons) {
   for (const Comparison& comparison : comparisons) {
-    std::optional<std::string> found = fields.find(comparison.key);
-    if (!found && are_counters && as_quantity(comparison.value)) {
-      found = "0";  // A counter appears when it is first counted.
-    }
+    const std::optional<std::string> found = fields.find(comparison.key);
     if (!found) {
       return "no " + comparison.key;
     }
@@ -78,7 +75,7 @@ Result<std::string> evaluate_nodes(const Simulation& simulation, const std::stri
                                                     : std::unexpected(ids.error());
   }
   for (const Id id : *ids) {
-    const std::string found = mismatch(simulation.state(id), comparisons, false);
+    const std::string found = mismatch(simulation.state(id), comparisons);
     if (is_any && found.empty()) {
       return std::string();
     }
@@ -87,6 +84,27 @@ Result<std::string> evaluate_nodes(const Simulation& simulation, const std::stri
     }
   }
   return std::string(is_any ? "no node is in that state" : "");
+}
+
+// A counter appears among the facts when it is first counted, and is 0 until then. Any other missing key, such as a
+// misspelt one, satisfies no comparison.
+Result<std::string> evaluate_facts(const Simulation& simulation, const std::vector<Comparison>& comparisons) {
+  constexpr std::string_view by_type = "messages.";
+  const Protocol& protocol = simulation.protocol();
+  Fields facts = simulation.facts();
+  for (const Comparison& comparison : comparisons) {
+    const std::string& key = comparison.key;
+    if (key.starts_with(by_type)) {
+      if (const auto known = check_message_type(protocol, key.substr(by_type.size())); !known) {
+        return std::unexpected(known.error());
+      }
+    }
+    if (!facts.find(key) && (key.starts_with(by_type) || std::ranges::count(protocol.counters, key) > 0)) {
+      facts.add(key, 0);
+    }
+  }
+  const std::string found = mismatch(facts, comparisons);
+  return found.empty() ? found : "the run has " + found;
 }
 
 Result<std::string> evaluate_violation(const Simulation& simulation, const Words& words) {
@@ -126,8 +144,7 @@ Result<std::string> evaluate(const Simulation& simulation, const Words& words) {
   if (has_nodes) {
     return evaluate_nodes(simulation, words[0], comparisons);
   }
-  const std::string found = mismatch(simulation.facts(), comparisons, true);
-  return found.empty() ? found : "the run has " + found;
+  return evaluate_facts(simulation, comparisons);
 }
 
 }  // namespace quorate::lab

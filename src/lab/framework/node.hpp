@@ -165,6 +165,12 @@ class Node {
   Id id_;
 };
 
+// The types of a TypedNode's messages, for Protocol::message_types.
+template <class... Messages>
+[[nodiscard]] std::vector<std::string_view> types_of(const std::variant<Messages...>& /*any*/) {
+  return {Messages::type...};
+}
+
 // A node whose messages are the alternatives of the std::variant `Message`. Each alternative has
 //   static constexpr std::string_view type = "prepare";
 //   void describe(Fields& fields) const;

@@ -48,6 +48,14 @@ std::int64_t Setup::number(std::string_view parameter) const {
   return *value;
 }
 
+Result<void> check_message_type(const Protocol& protocol, std::string_view type) {
+  if (std::ranges::find(protocol.message_types, type) == protocol.message_types.end()) {
+    return invalid(fmt::format("{} has no message type '{}'; there are: {}", protocol.name, type,
+                               fmt::join(protocol.message_types, ", ")));
+  }
+  return {};
+}
+
 Result<Setup> complete_setup(const Protocol& protocol, Setup setup) {
   setup.servers = setup.servers == 0 ? protocol.servers : setup.servers;
   if (setup.servers < protocol.servers_min || setup.servers > protocol.servers_max) {

@@ -109,6 +109,8 @@ struct Protocol {
   std::vector<std::string> limits;    // What it does not promise.
   std::vector<Named> invariants;      // Every name that World::violate() gets.
   std::vector<Named> variants;
+  std::vector<std::string_view> message_types;  // Every Payload::type(). A scenario that names another is refused.
+  std::vector<std::string_view> counters;       // Every name that World::count() gets.
   std::vector<Parameter> parameters;
   std::vector<Command> commands;
   Id servers = 3;
@@ -121,6 +123,9 @@ struct Protocol {
   // together.
   Result<std::unique_ptr<Cluster>> (*create)(World& world, const Setup& setup) = nullptr;
 };
+
+// Fails, with a list of the protocol's message types, if `type` is not one of them.
+[[nodiscard]] Result<void> check_message_type(const Protocol& protocol, std::string_view type);
 
 // Fills in the defaults. Fails if the protocol has no such variant or parameter, or if a value is out of its range.
 [[nodiscard]] Result<Setup> complete_setup(const Protocol& protocol, Setup setup);

@@ -430,12 +430,14 @@ Fields Simulation::facts() const {
   Fields fields;
   cluster_->describe(fields);
   for (const auto& [counter, value] : counters.own) {
+    ensure(std::ranges::count(protocol().counters, counter) == 1, "a protocol lists its counters");
     fields.add(counter, value);
   }
   fields.add("messages", counters.messages).add("bytes", counters.bytes).add("lost", counters.lost);
   fields.add("disk_writes", counters.disk_writes).add("requests", counters.requests);
   fields.add("commits", counters.commits).add("reads", counters.reads);
   for (const auto& [type, sent] : counters.by_type) {
+    ensure(check_message_type(protocol(), type).has_value(), "a protocol lists its message types");
     fields.add(fmt::format("messages.{}", type), sent);
   }
   return fields;

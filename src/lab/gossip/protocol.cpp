@@ -89,6 +89,8 @@ Protocol gossip_protocol() {
       "The two sides of a partition declare each other dead. Never let gossip decide who votes or leads in a "
       "consensus group.",
   };
+  p.message_types = types_of(gossip::Message{});
+  p.counters = {"indirect_acks", "suspicions", "deaths", "refutations"};
   p.invariants = {
       {"newest-record-wins", "A view never takes a record that is older than one it has held or heard."},
       {"own-incarnation", "Only a member itself raises its incarnation."},

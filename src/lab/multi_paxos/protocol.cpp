@@ -108,6 +108,8 @@ Protocol multi_paxos_protocol() {
       "A leader's later command can survive while an earlier one becomes a no-op. There is no primary order as in Zab.",
       "A write that fails at a change of leader may still be chosen.",
       "This implementation has a fixed membership and no leases; reads go through the log."};
+  protocol.message_types = types_of(multi_paxos::Message{});
+  protocol.counters = {"phase-1", "phase-2", "no-ops"};
   protocol.invariants = Ledger::invariants();
   protocol.invariants.push_back(
       {"promise-kept", "An acceptor's promised ballot never decreases, and is never below an accepted one."});

@@ -1,7 +1,5 @@
 #include "lab/paxos/packet.hpp"
 
-#include <array>
-
 #include "lab/consensus/ledger.hpp"
 
 namespace quorate::lab::basic_paxos {
@@ -11,9 +9,7 @@ std::string proposal_text(const std::optional<paxos::Proposal>& proposal) {
 }
 
 std::string_view Packet::type() const {
-  static constexpr std::array<std::string_view, std::variant_size_v<paxos::Message>> names{
-      "prepare", "promise", "accept", "accepted", "refusal", "question", "chosen"};
-  return names[message.index()];
+  return types[message.index()];
 }
 
 std::size_t Packet::bytes() const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -14,6 +15,9 @@ namespace quorate::lab::basic_paxos {
 
 // A message of the decree core on the lab's network, with the number of the decree that it belongs to.
 struct Packet final : Payload {
+  static constexpr std::array<std::string_view, std::variant_size_v<paxos::Message>> types{
+      "prepare", "promise", "accept", "accepted", "refusal", "question", "chosen"};
+
   Packet(std::uint64_t number, paxos::Message content) : decree(number), message(std::move(content)) {}
 
   [[nodiscard]] std::string_view type() const override;

@@ -129,6 +129,8 @@ Protocol paxos_protocol() {
       "The chosen value may be another proposer's, and a value that a minority accepted may still win.",
       "It chooses one value. Each further value needs an instance of its own, with both phases.",
       "It does not survive an acceptor that loses its disk or lies."};
+  protocol.message_types = {basic_paxos::Packet::types.begin(), basic_paxos::Packet::types.end()};
+  protocol.counters = {"phase-1", "phase-2"};
   protocol.invariants = basic_paxos::Checker::invariants();
   protocol.invariants.push_back({"termination", "After the faults have ended, every proposer learns a value."});
   protocol.variants = basic_paxos::variants();

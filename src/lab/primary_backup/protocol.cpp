@@ -147,6 +147,8 @@ Protocol primary_backup_protocol() {
       "Asynchronous: backups return stale values, and a failover loses acknowledged writes.",
       "Nothing in the protocol chooses the primary. Doing that safely and automatically is consensus.",
   };
+  p.message_types = types_of(primary_backup::Message{});
+  p.counters = {"stale_reads"};
   p.invariants = {
       {"no-lost-write", "The newest primary has every acknowledged write."},
       {"every-copy",

@@ -9,6 +9,7 @@
 #include "lab/framework/commands.hpp"
 #include "lab/raft/server.hpp"
 #include "raft/testing/cluster.hpp"
+#include "sim/cluster/message_fields.hpp"
 
 namespace quorate::lab {
 namespace raft_lab {
@@ -265,6 +266,7 @@ Protocol raft_protocol() {
       "A write that was not acknowledged may still be committed. A client that retries needs deduplication.",
       "It does not survive servers that lie, or disks that lose synced data.",
   };
+  protocol.message_types = sim::raft_message_types();
   protocol.invariants = {
       {"election-safety", "At most one leader is elected in a term."},
       {"one-vote-per-term", "A server votes for at most one candidate in a term."},

@@ -93,6 +93,8 @@ Protocol redlock_protocol() {
       "RedLock issues no rising token, so the resource cannot tell a stale holder from the current one.",
       "A fenced lock can have two believed holders too. It protects only a resource that checks the token.",
   };
+  p.message_types = types_of(redlock::Message{});
+  p.counters = {"refusals"};
   p.invariants = {
       {"mutual-exclusion", "At most one client believes that it holds RedLock. The fenced lock does not promise this."},
       {"no-lost-update", "The resource's counter equals the number of increments that it accepted."},

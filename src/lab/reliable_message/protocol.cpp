@@ -115,6 +115,8 @@ Protocol reliable_message_protocol() {
       "The producer's transaction cannot be rolled back, only compensated by a new one.",
       "After an alarm, an operator has to act. The consumer may or may not have processed that message.",
   };
+  p.message_types = types_of(reliable_message::Message{});
+  p.counters = {"check_backs"};
   p.invariants = {
       {"no-phantom", "The consumer processes only messages whose transaction is committed at the producer."},
       {"processed-once", "The consumer processes a message at most once."},

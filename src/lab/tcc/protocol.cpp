@@ -100,6 +100,7 @@ Protocol tcc_protocol() {
       "Confirm and cancel must succeed in the end. They are repeated for ever.",
       "Reservations stay while the coordinator is down.",
   };
+  p.message_types = types_of(tcc::Message{});
   p.invariants = {
       {"all-or-nothing", "No order is confirmed at one service and cancelled at another."},
       {"conservation", "A service has reserved one unit for each tried order and spent one for each confirmed order."},

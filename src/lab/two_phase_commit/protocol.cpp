@@ -103,6 +103,8 @@ Protocol two_phase_commit_protocol() {
       "returns.",
       "A node that loses its log can break atomicity.",
   };
+  p.message_types = types_of(two_phase_commit::Message{});
+  p.counters = {"aborts"};
   p.invariants = {
       {"atomicity", "No transaction is committed at one node and aborted at another."},
       {"unanimity", "Every participant has a vote for a committed transaction."},

@@ -58,10 +58,7 @@ std::string_view state_name(State state) {
 }
 
 std::string_view Packet::type() const {
-  static constexpr std::array<std::string_view, std::variant_size_v<Message>> names{
-      "vote",     "followerinfo", "newepoch", "ackepoch", "trunc",  "diff",   "snap", "newleader", "acknewleader",
-      "uptodate", "request",      "proposal", "ack",      "commit", "inform", "ping", "close"};
-  return names[message.index()];
+  return types[message.index()];
 }
 
 // Estimated as for Raft: 32 bytes a message, and 16 bytes more than its value for a transaction.

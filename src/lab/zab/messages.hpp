@@ -3,6 +3,7 @@
 // The messages and the durable state of Zab. Names are those of Junqueira, Reed and Serafini, "Zab: High-performance
 // broadcast for primary-backup systems" (2011), and of ZooKeeper where the paper has none.
 
+#include <array>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -131,6 +132,10 @@ struct Channel {
 };
 
 struct Packet final : Payload {
+  static constexpr std::array<std::string_view, std::variant_size_v<Message>> types{
+      "vote",     "followerinfo", "newepoch", "ackepoch", "trunc",  "diff",   "snap", "newleader", "acknewleader",
+      "uptodate", "request",      "proposal", "ack",      "commit", "inform", "ping", "close"};
+
   Packet(std::uint64_t channel_id, std::uint64_t number, Message content)
       : channel(channel_id), sequence(number), message(std::move(content)) {}
 

@@ -117,6 +117,7 @@ Protocol zab_protocol() {
                      "A write that fails at a change of leader may still commit.",
                      "Channels here do not retransmit as TCP does, so steady loss causes frequent resynchronisation.",
                      "This implementation has a fixed membership and no weights."};
+  protocol.message_types = {zab::Packet::types.begin(), zab::Packet::types.end()};
   protocol.invariants = zab::Checker::invariants();
   protocol.invariants.push_back(
       {"progress", "After the faults have ended, every server serves clients and delivers all that is committed."});

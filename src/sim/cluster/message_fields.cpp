@@ -7,6 +7,10 @@
 namespace quorate::sim {
 namespace {
 
+constexpr std::array<std::string_view, std::variant_size_v<raft::Message>> plain_raft_types = {
+    "vote",     "vote-reply",     "append",      "append-reply", "heartbeat",       "heartbeat-reply",
+    "snapshot", "snapshot-reply", "timeout-now", "read-index",   "read-index-reply"};
+
 // All but the term.
 std::string raft_message_fields(const raft::Message& message) {
   if (const auto* request = std::get_if<raft::VoteRequest>(&message)) {
@@ -45,10 +49,13 @@ std::string raft_message_fields(const raft::Message& message) {
 
 }  // namespace
 
+std::vector<std::string_view> raft_message_types() {
+  std::vector<std::string_view> types = {"pre-vote", "pre-vote-reply", "commit"};
+  types.insert(types.end(), plain_raft_types.begin(), plain_raft_types.end());
+  return types;
+}
+
 std::string_view raft_message_type(const raft::Message& message) {
-  static constexpr std::array<std::string_view, std::variant_size_v<raft::Message>> types = {
-      "vote",     "vote-reply",     "append",      "append-reply", "heartbeat",       "heartbeat-reply",
-      "snapshot", "snapshot-reply", "timeout-now", "read-index",   "read-index-reply"};
   if (const auto* request = std::get_if<raft::VoteRequest>(&message); request != nullptr && request->is_pre) {
     return "pre-vote";
   }
@@ -58,7 +65,7 @@ std::string_view raft_message_type(const raft::Message& message) {
   if (const auto* append = std::get_if<raft::AppendRequest>(&message); append != nullptr && append->sequence == 0) {
     return "commit";  // It only announces the commit index, and gets no reply.
   }
-  return types.at(message.index());
+  return plain_raft_types.at(message.index());
 }
 
 std::string_view peer_message_type(const wire::PeerMessage& message) {

@@ -4,12 +4,15 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "raft/messages.hpp"
 #include "wire/peer_message.hpp"
 
 namespace quorate::sim {
 
+// Every result of raft_message_type().
+[[nodiscard]] std::vector<std::string_view> raft_message_types();
 [[nodiscard]] std::string_view raft_message_type(const raft::Message& message);
 [[nodiscard]] std::string_view peer_message_type(const wire::PeerMessage& message);
 // The members of a JSON object, without its braces.
