@@ -56,8 +56,17 @@ class Deliverer {
   void operator()(Task task) const;
   // Whether Options::max_queued_events tasks are waiting. A source of unlimited events must then merge or drop them.
   [[nodiscard]] bool is_backlogged() const;
+  // Returns a reference to a user's object for the I/O thread to hold. When its last copy goes, the object is released
+  // on the callback thread, because its destructor is the user's code too, and may wait for a callback.
+  template <class T>
+  [[nodiscard]] std::shared_ptr<T> lend(std::shared_ptr<T> object) const {
+    T* const address = object.get();
+    return {address, [queue = queue_, object = std::move(object)](T*) mutable { release(*queue, std::move(object)); }};
+  }
 
  private:
+  static void release(CallbackQueue& queue, std::shared_ptr<const void> object);
+
   std::shared_ptr<CallbackQueue> queue_;
   CallbackGate gate_;
 };
@@ -189,10 +198,12 @@ class Hosted {
   // Turns a user's callback into one that the machine can call on the I/O thread.
   template <class T>
   [[nodiscard]] zk::Callback<T> on_callback_thread(zk::Callback<T> done) const {
-    return [deliver = runtime_->deliverer(gate_), done = std::move(done)](zk::Result<T> result) mutable {
-      deliver([done = std::move(done), result = std::move(result)]() mutable {
-        if (done) {
-          done(std::move(result));
+    const Deliverer deliver = runtime_->deliverer(gate_);
+    return [deliver,
+            user = deliver.lend(std::make_shared<zk::Callback<T>>(std::move(done)))](zk::Result<T> result) mutable {
+      deliver([user = std::move(user), result = std::move(result)]() mutable {
+        if (user && *user) {
+          (*user)(std::move(result));
         }
       });
     };

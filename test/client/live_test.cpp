@@ -14,6 +14,7 @@
 #include <quorate/barrier.hpp>
 #include <quorate/client.hpp>
 #include <quorate/election.hpp>
+#include <quorate/group.hpp>
 #include <quorate/lock.hpp>
 #include <quorate/queue.hpp>
 #include <set>
@@ -436,6 +437,32 @@ TEST_F(Live, ACallbackMayDestroyTheClient) {
   must(other.create("/go"));
   destroyed->get_future().wait();
   EXPECT_EQ(events.take(1), (Events{{EventType::deleted, "/mine"}}));
+}
+
+// On the I/O thread, a capture that owns another recipe would wait for that one's running callback, which may itself
+// wait for the I/O thread.
+TEST_F(Live, TheCapturesOfARecipeAreDestroyedOnTheCallbackThread) {
+  Log<std::thread::id> threads;
+  Client client = connect();
+  const auto callback = [&threads] {
+    const auto record = [&threads](void*) { threads.recorder()(std::this_thread::get_id()); };
+    return [capture = std::shared_ptr<void>(nullptr, record)](const auto&) {};
+  };
+  must(client.sync_async("/", [&threads](const Result<void>&) { threads.recorder()(std::this_thread::get_id()); }));
+  const std::thread::id callback_thread = threads.take(1).at(0);
+  Mutex holder(client, "/lock");
+  must(holder.acquire());
+  {
+    const GroupMember member(client, "/group", "a", "", callback());
+    const GroupView view(client, "/group", callback());
+    const ElectionObserver observer(client, "/election", callback());
+    const DoubleBarrier barrier(client, "/barrier", 2, callback());
+    Mutex waiter(client, "/lock", {.callbacks = {.on_lost = callback()}});
+    must(waiter.acquire_async(callback()));
+    must(member.wait());
+    catch_up(client);
+  }
+  EXPECT_EQ(threads.take(6), std::vector(6, callback_thread));
 }
 
 TEST_F(Live, AnOversizedListFailsOnlyItsCall) {  // T-17

@@ -48,8 +48,8 @@ struct DoubleBarrier::Impl : client::Hosted<client::recipes::DoubleBarrier> {
 
 DoubleBarrier::DoubleBarrier(Client& client, std::string path, std::uint32_t members,
                              std::function<void(const Error&)> on_lost) {
-  const auto user = std::make_shared<std::function<void(const Error&)>>(std::move(on_lost));
   impl_ = std::make_unique<Impl>(client, [&](client::Session& session, const client::Deliverer& deliver) {
+    const auto user = deliver.lend(std::make_shared<std::function<void(const Error&)>>(std::move(on_lost)));
     return std::make_unique<Impl::Machine>(session, path, members, [user, deliver](const Error& loss) {
       if (*user) {
         deliver([user, loss] { (*user)(loss); });

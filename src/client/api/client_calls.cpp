@@ -17,26 +17,6 @@ std::uint64_t next_public_number() {
   return next++;
 }
 
-// A user's object as the I/O thread holds it. The reference is dropped on the callback thread, because the object's
-// destructor is the user's code too.
-template <class T>
-class Lent {
- public:
-  Lent(std::shared_ptr<T> object, CallbackQueue& queue) : object_(std::move(object)), queue_(&queue) {}
-  Lent(Lent&&) noexcept = default;
-  ~Lent() {
-    if (object_) {
-      queue_->push([last = std::move(object_)] {});
-    }
-  }
-
-  [[nodiscard]] const std::shared_ptr<T>& get() const { return object_; }
-
- private:
-  std::shared_ptr<T> object_;
-  CallbackQueue* queue_;
-};
-
 }  // namespace
 }  // namespace quorate::client
 
@@ -67,20 +47,20 @@ void ClientCalls::attach(Request& request, const zk::Watcher& watcher) const {
   // While callbacks are behind, the events of a persistent watch shrink to one resync. It runs after all of them have
   // happened, so the read that it causes sees them.
   auto is_resync_queued = is_persistent ? std::make_shared<std::atomic<bool>>(false) : nullptr;
+  const Deliverer deliver = runtime_.deliverer(watcher.shared_->gate);
   auto on_event =
-      [user = Lent(watcher.shared_, runtime_.callbacks()), deliver = runtime_.deliverer(watcher.shared_->gate),
-       is_resync_queued, load = &runtime_.loop().load,
+      [user = deliver.lend(watcher.shared_), deliver, is_resync_queued, load = &runtime_.loop().load,
        path = std::string(without_chroot(request.server_path(), request.chroot_bytes))](const zk::Event& event) {
         const bool is_last = event.type == zk::EventType::removed || event.type == zk::EventType::session_expired;
         if (!is_resync_queued || is_last || !deliver.is_backlogged()) {
-          deliver([shared = user.get(), event] { shared->function(event); });
+          deliver([user, event] { user->function(event); });
           return;
         }
         ++load->events_dropped;
         if (!is_resync_queued->exchange(true)) {
-          deliver([shared = user.get(), is_resync_queued, path] {
+          deliver([user, is_resync_queued, path] {
             *is_resync_queued = false;
-            shared->function({.type = zk::EventType::resync, .path = path});
+            user->function({.type = zk::EventType::resync, .path = path});
           });
         }
       };
@@ -129,10 +109,9 @@ zk::ListenerId ClientCalls::add_listener(StateHandler listener) {
     const std::lock_guard lock(mutex_);
     listeners_.emplace(zk::ListenerId{number}, gate);
   }
-  auto on_change = [user = Lent(std::make_shared<StateHandler>(std::move(listener)), runtime_.callbacks()),
-                    deliver = runtime_.deliverer(gate)](const zk::StateChange& change) {
-    deliver([shared = user.get(), change] { (*shared)(change); });
-  };
+  const Deliverer deliver = runtime_.deliverer(gate);
+  auto on_change = [user = deliver.lend(std::make_shared<StateHandler>(std::move(listener))),
+                    deliver](const zk::StateChange& change) { deliver([user, change] { (*user)(change); }); };
   runtime_.post([number, on_change = std::move(on_change)](Session& session) mutable {
     on_change(session.core().last_change());
     session.core().add_listener({.owner = number}, std::move(on_change));

@@ -26,8 +26,8 @@ ElectionObserver::ElectionObserver(Client& client, std::string path, Listener li
     std::mutex mutex;
     std::optional<Leader> leader;
   };
-  const auto user = std::make_shared<Listener>(std::move(listener));
   impl_ = std::make_unique<Impl>(client, [&](client::Session& session, const client::Deliverer& deliver) {
+    const auto user = deliver.lend(std::make_shared<Listener>(std::move(listener)));
     auto report = [user, deliver, last = std::make_shared<Pending>()](const Leader& leader) mutable {
       if (const std::scoped_lock guard(last->mutex); last->leader && deliver.is_backlogged()) {
         last->leader = leader;

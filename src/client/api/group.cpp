@@ -25,9 +25,10 @@ struct GroupMember::Impl : client::Hosted<client::recipes::Presence> {
 GroupMember::GroupMember(const Client& client, const std::string& group, const std::string& id, std::string data,
                          MembershipListener listener)
     : impl_(std::make_unique<Impl>(client, [&](client::Session& session, client::Deliverer deliver) {
-        auto report = [deliver = std::move(deliver), listener = std::move(listener)](const Result<void>& status) {
-          if (listener) {
-            deliver([listener, status] { listener(status); });
+        auto user = deliver.lend(std::make_shared<MembershipListener>(std::move(listener)));
+        auto report = [deliver = std::move(deliver), user = std::move(user)](const Result<void>& status) {
+          if (*user) {
+            deliver([user, status] { (*user)(status); });
           }
         };
         return std::make_unique<client::recipes::Presence>(session, group, id, std::move(data), std::move(report));

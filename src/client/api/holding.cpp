@@ -25,7 +25,7 @@ std::optional<zk::Grant> to_live_grant(const std::optional<recipes::Hold>& hold)
 }
 
 recipes::HoldEvents to_hold_events(zk::HolderCallbacks callbacks, const Deliverer& deliver) {
-  const auto user = std::make_shared<zk::HolderCallbacks>(std::move(callbacks));
+  const auto user = deliver.lend(std::make_shared<zk::HolderCallbacks>(std::move(callbacks)));
   recipes::HoldEvents events;
   if (user->on_deadline) {
     events.on_deadline = [user, deliver](const recipes::DeadlineTimes& times) {

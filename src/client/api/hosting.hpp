@@ -66,7 +66,7 @@ template <class T>
 class NewestOnly {
  public:
   NewestOnly(Deliverer deliver, std::function<void(const T&)> receive)
-      : deliver_(std::move(deliver)), shared_(std::make_shared<Shared>()) {
+      : deliver_(std::move(deliver)), shared_(deliver_.lend(std::make_shared<Shared>())) {
     shared_->receive = std::move(receive);
   }
 

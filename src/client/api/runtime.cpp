@@ -92,6 +92,10 @@ bool Deliverer::is_backlogged() const {
   return queue_->is_backlogged();
 }
 
+void Deliverer::release(CallbackQueue& queue, std::shared_ptr<const void> object) {
+  queue.push([last = std::move(object)] {});
+}
+
 struct Runtime::Threads {
   std::thread io;
   std::thread callbacks;
@@ -159,7 +163,7 @@ void Runtime::post(SessionTask task) {
 }
 
 zk::Result<void> Runtime::run(SessionTask task) {
-  // The I/O thread gets here if it destroys a user's callback that owns a recipe or the client.
+  // The I/O thread gets here if it destroys a user's callback after the callback thread has ended.
   if (!is_forked() && loop_->is_own_thread()) {
     task(loop_->session());
     return {};
