@@ -59,6 +59,7 @@ CHECKED_PAGES = [
     "docs/internals/architecture.md",
     "docs/internals/spec/keeper-extensions.md",
     "docs/internals/cost-model.md",
+    "docs/internals/founding.md",
     "docs/internals/import.md",
     "docs/internals/formats/import.md",
     "docs/internals/raft.md",
