@@ -8,6 +8,7 @@
 #include "base/ensure.hpp"
 #include "tree/acl.hpp"
 #include "wire/jute.hpp"
+#include "wire/stat.hpp"
 
 namespace quorate::wire {
 
@@ -215,25 +216,11 @@ Status decode_reconfig(Reader& reader, Request& into) {
 
 // --- ClickHouse Keeper's operations (K-301 to K-309) ---
 
-tree::Stat read_expected_stat(Reader& reader) {
-  return {.czxid = Zxid{reader.read_long()},
-          .mzxid = Zxid{reader.read_long()},
-          .ctime = WallTime{reader.read_long()},
-          .mtime = WallTime{reader.read_long()},
-          .version = reader.read_int(),
-          .cversion = reader.read_int(),
-          .aversion = reader.read_int(),
-          .ephemeral_owner = reader.read_long(),
-          .data_length = reader.read_int(),
-          .num_children = reader.read_int(),
-          .pzxid = Zxid{reader.read_long()}};
-}
-
 tree::Check read_keeper_check(Reader& reader, Opcode opcode, DecodeScratch& scratch) {
   tree::Check check = read_check(reader);
   check.wants_absent = opcode == Opcode::check_not_exists;
   if (opcode == Opcode::check_stat) {
-    check.stat = &scratch.stats.emplace_front(read_expected_stat(reader));
+    check.stat = &scratch.stats.emplace_front(read_stat(reader));
   }
   return check;
 }

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "wire/stat.hpp"
+
 namespace quorate::sim {
 namespace {
 
@@ -14,20 +16,6 @@ using wire::Opcode;
 
 std::string child_path(const std::string& parent, std::string_view name) {
   return std::string(parent).append(parent == "/" ? "" : "/").append(name);
-}
-
-tree::Stat take_stat(wire::Reader& reader) {
-  return {.czxid = Zxid{reader.read_long()},
-          .mzxid = Zxid{reader.read_long()},
-          .ctime = WallTime{reader.read_long()},
-          .mtime = WallTime{reader.read_long()},
-          .version = reader.read_int(),
-          .cversion = reader.read_int(),
-          .aversion = reader.read_int(),
-          .ephemeral_owner = reader.read_long(),
-          .data_length = reader.read_int(),
-          .num_children = reader.read_int(),
-          .pzxid = Zxid{reader.read_long()}};
 }
 
 std::vector<std::string> take_strings(wire::Reader& reader) {
@@ -61,7 +49,7 @@ bool is_right_list(const Chronicle& chronicle, const KeeperRead& read, Zxid zxid
   if (!std::ranges::is_permutation(names, expected)) {
     return false;
   }
-  if (read.opcode != Opcode::get_children && take_stat(reader) != chronicle.find(read.path, zxid)->stat) {
+  if (read.opcode != Opcode::get_children && wire::read_stat(reader) != chronicle.find(read.path, zxid)->stat) {
     return false;
   }
   if (read.opcode != Opcode::list_with_data) {
@@ -71,7 +59,8 @@ bool is_right_list(const Chronicle& chronicle, const KeeperRead& read, Zxid zxid
     return std::cmp_equal(reader.read_int(), is_wanted ? names.size() : 0) &&
            (!is_wanted || std::ranges::all_of(names, takes_element));
   };
-  return takes_vector(read.with_stats, [&](const auto& name) { return take_stat(reader) == child(name)->stat; }) &&
+  return takes_vector(read.with_stats,
+                      [&](const auto& name) { return wire::read_stat(reader) == child(name)->stat; }) &&
          takes_vector(read.with_data, [&](const auto& name) { return reader.read_buffer() == child(name)->data; });
 }
 
@@ -134,9 +123,9 @@ bool is_right_answer(const Chronicle& chronicle, const KeeperRead& read, Zxid zx
     case Opcode::list_recursive:
       return is_right_subtree(chronicle, read, zxid, reader);
     case Opcode::get_data:
-      return reader.read_buffer() == znode->data && take_stat(reader) == znode->stat;
+      return reader.read_buffer() == znode->data && wire::read_stat(reader) == znode->stat;
     case Opcode::exists:
-      return take_stat(reader) == znode->stat;
+      return wire::read_stat(reader) == znode->stat;
     default:
       return true;  // The checks have no body.
   }

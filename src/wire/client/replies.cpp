@@ -5,24 +5,10 @@
 
 #include "base/limits.hpp"
 #include "wire/jute.hpp"
+#include "wire/stat.hpp"
 
 namespace quorate::wire {
 namespace {
-
-tree::Stat read_reply_stat(Reader& reader) {
-  // The initializers of a braced list are evaluated in order.
-  return tree::Stat{.czxid = Zxid{reader.read_long()},
-                    .mzxid = Zxid{reader.read_long()},
-                    .ctime = WallTime{reader.read_long()},
-                    .mtime = WallTime{reader.read_long()},
-                    .version = reader.read_int(),
-                    .cversion = reader.read_int(),
-                    .aversion = reader.read_int(),
-                    .ephemeral_owner = reader.read_long(),
-                    .data_length = reader.read_int(),
-                    .num_children = reader.read_int(),
-                    .pzxid = Zxid{reader.read_long()}};
-}
 
 tree::Identity read_reply_identity(Reader& reader) {
   return tree::Identity{.scheme = reader.read_string(), .id = reader.read_string()};
@@ -80,7 +66,7 @@ void read_reply_fields(Opcode opcode, Reader& reader, ReplyFields& fields) {
     default:
       return;
   }
-  fields.stat = read_reply_stat(reader);
+  fields.stat = read_stat(reader);
 }
 
 }  // namespace
