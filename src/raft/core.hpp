@@ -237,6 +237,7 @@ class Core {
   void count_loss(bool doubles_wait);
   void count_uncommitted();
   void become_leader();
+  void end_haste(const Leader& leader);
   Result<void> follow(NodeId leader, Term term);
   [[nodiscard]] bool may_campaign() const;
   [[nodiscard]] bool may_vote_for(LogId last) const;

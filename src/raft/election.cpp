@@ -278,11 +278,11 @@ void Core::become_leader() {
   ensure(hard_state_.vote == config_.self, "a leader has voted for itself");
   leave_role();
   lost_campaigns_ = 0;
-  wait_doublings_ = 0;
-  gone_leader_ = NodeId{};
+  ++wait_doublings_;  // Until end_haste(), in case it is deposed at once.
   doubt_.reset();  // Its log is the one that counts now.
   count_uncommitted();
   Leader leader;
+  leader.since = now_;
   leader.term_start = next(log_.last().index);
   leader.flush_us = std::get<Candidate>(role_).flush_us;
   leader.next_heartbeat = after_us(now_, config_.timing.heartbeat_us);
@@ -291,6 +291,16 @@ void Core::become_leader() {
   align_peers(std::get<Leader>(role_));  // Before the no-op: nextIndex is the one behind the last entry (RAFT-10).
   append(EntryKind::noop, {&noop_payload_, 1}, newest_time_);  // exempt from limits.
   ensure(commit_ < std::get<Leader>(role_).term_start, "nothing of a term is committed before its no-op (R-310)");
+}
+
+// a second candidate that got its pre-votes just before this election ended can still depose the winner, but may
+// be unable to win itself. The winner therefore keeps the short election timeout at first, and would campaign again.
+void Core::end_haste(const Leader& leader) {
+  ensure(leader.since <= now_, "a leader was not elected in the future");
+  if (leader.transfer || elapsed_us(leader.since, now_) >= config_.timing.election_us) {
+    gone_leader_ = NodeId{};
+    wait_doublings_ = 0;
+  }
 }
 
 // A leader of the current term has spoken. Nobody but a member can be a second one (S-301).

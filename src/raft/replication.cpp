@@ -30,6 +30,7 @@ std::size_t count_for_message(const Entries& entries, const Limits& limits) {
 
 void Core::tick_leader(Leader& leader) {
   ensure(leader.term_start <= log_.last().index, "a leader's no-op stays in its log (I-103)");
+  end_haste(leader);
   if (config_.has_check_quorum && !has_live_quorum(leader)) {
     become_follower(hard_state_.term, NodeId{});
     return;

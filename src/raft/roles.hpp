@@ -67,6 +67,7 @@ struct MemberChange {
 };
 
 struct Leader {
+  MonoTime since{};             // When it was elected.
   Index term_start{};           // The no-op.
   std::vector<Progress> peers;  // Every other member, and who was removed lately; by id.
   MonoTime next_heartbeat{};
