@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "base/ensure.hpp"
+#include "replica/common/prefetch.hpp"
 #include "replica/common/read_answers.hpp"
 #include "replica/replica_state.hpp"
 #include "tree/status.hpp"
@@ -198,6 +199,7 @@ void Replica::State::answer_reads(const wire::Command& command, const Origin* or
   // long as nothing has, an entry finds room (Mailbox::is_full).
   constexpr std::size_t mail_bytes_max = 2 * Mailbox::bytes_max;
   std::string& bytes = fronts[origin->front].mailbox->bytes;
+  prefetch_reads(tree, origin->reads);
   for (ByteView frames = origin->reads; !frames.empty();) {
     const std::size_t offset = bytes.size();
     answer_next(bytes, tree, command.credentials, context.zxid, frames,

@@ -46,4 +46,11 @@ void add_reads(tree::PathPrefetch& prefetch, ByteView input, std::size_t reads_m
   }
 }
 
+void prefetch_reads(const tree::Tree& tree, ByteView frames) {
+  if (tree::PathPrefetch prefetch(tree); prefetch.is_worthwhile()) {
+    add_reads(prefetch, frames, tree::PathPrefetch::paths_max);
+    prefetch.finish();
+  }
+}
+
 }  // namespace quorate::replica

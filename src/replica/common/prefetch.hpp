@@ -17,4 +17,7 @@ void prefetch_writes(const tree::Tree& tree, std::span<const raft::Entry> entrie
 // Adds the paths of the reads with which a connection's unserved `input` begins, at most `reads_max` of them.
 void add_reads(tree::PathPrefetch& prefetch, ByteView input, std::size_t reads_max);
 
+// Starts loading the znodes of the reads with which `frames` begins.
+void prefetch_reads(const tree::Tree& tree, ByteView frames);
+
 }  // namespace quorate::replica

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "base/ensure.hpp"
+#include "replica/common/prefetch.hpp"
 #include "wire/jute.hpp"
 #include "wire/requests.hpp"
 
@@ -93,6 +94,9 @@ ReadsBehind reads_behind(ByteView input, const tree::Tree& tree, std::string_vie
       break;
     }
     const std::optional<PlainRead> read = plain_read(rest.substr(length_bytes, static_cast<std::size_t>(length)));
+    if (read && found.count == 0) {
+      prefetch_reads(tree, input);
+    }
     const std::optional<std::size_t> reply = read ? reply_bytes(tree, *read, written) : std::nullopt;
     if (!reply || (!excluded.empty() && read->path.starts_with(excluded))) {
       break;
