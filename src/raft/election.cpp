@@ -279,7 +279,7 @@ void Core::become_leader() {
   leave_role();
   lost_campaigns_ = 0;
   ++wait_doublings_;  // Until end_haste(), in case it is deposed at once.
-  doubt_.reset();  // Its log is the one that counts now.
+  doubt_.reset();     // Its log is the one that counts now.
   count_uncommitted();
   Leader leader;
   leader.since = now_;
