@@ -142,5 +142,21 @@ class KeeperReadReply {
 };
 
 void write_stat(Writer& writer, const tree::Stat& stat);
+// If the input is too short, `reader` fails and the missing fields are 0. Inline, because the client library needs it
+// without the rest of this module.
+[[nodiscard]] inline tree::Stat read_stat(Reader& reader) {
+  // The initializers of a braced list are evaluated in order.
+  return {.czxid = Zxid{reader.read_long()},
+          .mzxid = Zxid{reader.read_long()},
+          .ctime = WallTime{reader.read_long()},
+          .mtime = WallTime{reader.read_long()},
+          .version = reader.read_int(),
+          .cversion = reader.read_int(),
+          .aversion = reader.read_int(),
+          .ephemeral_owner = reader.read_long(),
+          .data_length = reader.read_int(),
+          .num_children = reader.read_int(),
+          .pzxid = Zxid{reader.read_long()}};
+}
 
 }  // namespace quorate::wire

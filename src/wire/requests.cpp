@@ -8,7 +8,7 @@
 #include "base/ensure.hpp"
 #include "tree/acl.hpp"
 #include "wire/jute.hpp"
-#include "wire/stat.hpp"
+#include "wire/replies.hpp"
 
 namespace quorate::wire {
 

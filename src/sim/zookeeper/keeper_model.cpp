@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "wire/stat.hpp"
+#include "wire/replies.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "base/limits.hpp"
 #include "wire/jute.hpp"
-#include "wire/stat.hpp"
+#include "wire/replies.hpp"
 
 namespace quorate::wire {
 namespace {
