@@ -11,12 +11,18 @@ import subprocess
 import sys
 
 import std_names
+from cpp_outline import closing, outline_of
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 FILE_LINES_MAX = 600
 TEST_LINES_MAX = 1000
 FUNCTION_LINES_MAX = 70
-FOLDER_FILES_MAX = 70
+FOLDER_FILES_MAX = 45
+DATA_MEMBERS_MAX = 25
+LARGE_CLASSES = "tools/large_classes.txt"
+SMALL_CLASSES_ONLY = ("replica/", "server/")  # The list of large classes may not name these modules.
+# A plain record of statistics or settings may have any number of members.
+RECORD = re.compile(r"(Stats|Statistics|Counters|Counts|Metrics|Config|Settings|Options|Limits)$")
 
 # Spelled in halves, so that this file does not find itself.
 BANNED = re.compile(r"\b(TO" + r"DO|FIX" + r"ME|XX" + r"X|HA" + r"CK)\b")
@@ -75,29 +81,71 @@ def read_layers():
     return allowed, pure, subfolders
 
 
-def subfolder_of(path):
-    """The subfolder of a path below src/, or "." for a file directly in its module."""
-    parts = path.split("/")
-    return parts[1] if len(parts) > 2 else "."
+def subfolder_of(path, folder):
+    """The subfolder of `folder` that holds a path, or "." for a file directly in it."""
+    name, slash, _ = path[len(folder) + 1 :].partition("/")
+    return name if slash else "."
 
 
 def check_subfolders(graph, subfolders, report):
-    """Includes within a module follow the order of its subfolders, and no folder holds too many files."""
+    """Includes within a folder follow the order of its subfolders, at every level."""
     for file, includes in graph.items():
-        module = file.split("/")[0]
-        order = subfolders.get(module, ["."])
         if is_test(pathlib.Path("src", file)):
             continue
-        if subfolder_of(file) not in order:
-            report(f"src/{file}", 1, f"the subfolder {module}/{subfolder_of(file)} is not listed in tools/layers.txt")
+        parts = file.split("/")
+        for folder in ("/".join(parts[:depth]) for depth in range(1, len(parts))):
+            order, own = subfolders.get(folder, ["."]), subfolder_of(file, folder)
+            if own not in order:
+                report(f"src/{file}", 1, f"the subfolder {folder}/{own} is not listed in tools/layers.txt")
+                break
+            below = order[: order.index(own) + 1]
+            for target in includes:
+                if target.startswith(folder + "/") and subfolder_of(target, folder) not in below:
+                    report(f"src/{file}", 1, f"may not include {target}, which is in a higher subfolder (tools/layers.txt)")
+
+
+def check_folder_sizes(report):
+    for folder, files in collections.Counter(path.relative_to(ROOT).parent for path in tracked_files()).items():
+        if folder.is_relative_to("src") and files > FOLDER_FILES_MAX:
+            report(folder, 1, f"{files} files in one folder, at most {FOLDER_FILES_MAX}")
+
+
+def class_sizes(outlines):
+    """{(file, class, measure): (size, line)} of every class. The measures are "members" and "files", the .cpp files with its methods."""
+    sizes, in_headers = {}, {}
+    for file, outline in outlines.items():
+        for found in outline.classes:
+            if not (found.is_struct and RECORD.search(found.name)):
+                sizes[file, found.name, "members"] = (found.data_members, found.line)
+            if file.endswith(".hpp"):
+                in_headers[found.namespace, found.name] = (file, found.line)
+    for file, outline in outlines.items():
+        owners = {(function.namespace, function.owner) for function in outline.functions if file.endswith(".cpp")}
+        for namespace, name in owners & in_headers.keys():
+            header, line = in_headers[namespace, name]
+            sizes[header, name, "files"] = (sizes.get((header, name, "files"), (0, line))[0] + 1, line)
+    return sizes
+
+
+def check_classes(outlines, report):
+    """A class is small, unless the list of large classes names it with its exact size. So the list has to shrink with the classes."""
+    limits = {"members": DATA_MEMBERS_MAX, "files": 1}
+    sizes, listed = class_sizes(outlines), {}
+    for number, line in enumerate((ROOT / LARGE_CLASSES).read_text().splitlines(), 1):
+        if not line or line.startswith("#"):
             continue
-        below = order[: order.index(subfolder_of(file)) + 1]
-        for target in includes:
-            if target.split("/")[0] == module and subfolder_of(target) not in below:
-                report(f"src/{file}", 1, f"may not include {target}, which is in a higher subfolder (tools/layers.txt)")
-    for folder, files in collections.Counter(file.rpartition("/")[0] for file in graph).items():
-        if files > FOLDER_FILES_MAX:
-            report(f"src/{folder}", 1, f"{files} files in one folder, at most {FOLDER_FILES_MAX}")
+        file, name, size, measure = line.split()
+        listed[file, name, measure] = int(size)
+        actual = sizes.get((file, name, measure), (0, 0))[0]
+        if file.startswith(SMALL_CLASSES_ONLY):
+            report(LARGE_CLASSES, number, f"no class of {file.split('/')[0]} may be listed")
+        elif actual < int(size):
+            report(LARGE_CLASSES, number, f"{name} has shrunk: " + (f"write {actual}" if actual > limits[measure] else "remove this line"))
+    for (file, name, measure), (size, line) in sizes.items():
+        limit = listed.get((file, name, measure), limits[measure])
+        if size > limit:
+            what = f"{size} data members" if measure == "members" else f"methods in {size} .cpp files"
+            report(f"src/{file}", line, f"{name} has {what}, at most {limit}: split off a class")
 
 
 def strip_comments_and_strings(text):
@@ -108,48 +156,6 @@ def strip_comments_and_strings(text):
 
     pattern = r'//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\\n])*"|(?<![0-9A-Fa-f])\'(?:\\.|[^\'\\\n])+\''
     return re.sub(pattern, blank, text, flags=re.S)
-
-
-def function_spans(text):
-    """Yields (first line, length) of each function body: a brace opened by something that ends a declarator."""
-    code = re.sub(r"^\s*#[^\n]*(?:\\\n[^\n]*)*", lambda m: re.sub(r"[^\n]", " ", m.group(0)), strip_comments_and_strings(text), flags=re.M)
-    stack = []  # (is_function, line)
-    line = 1
-    start = 0
-    for position, character in enumerate(code):
-        if character == "\n":
-            line += 1
-        elif character == "{":
-            head = code[start:position].strip()
-            inside = any(function for function, _ in stack)
-            opens = (
-                not inside
-                and re.search(r"\)\s*(const|noexcept|override|final|mutable|->[^;{}]*|:[^;]*|requires[^;{}]*|\s)*$", head) is not None
-                and re.match(r"(class|struct|enum|union|namespace)\b(?!.*\))", head) is None
-            )
-            stack.append((opens, line))
-            start = position + 1
-        elif character == "}":
-            if stack:
-                function, first = stack.pop()
-                if function:
-                    yield first, line - first + 1
-            start = position + 1
-        elif character == ";":
-            start = position + 1
-
-
-def closing(code, opened):
-    """The position of the bracket that closes the one at `opened`; the end of the text if none does."""
-    depth = 0
-    for position in range(opened, len(code)):
-        if code[position] in "([{":
-            depth += 1
-        elif code[position] in ")]}":
-            depth -= 1
-            if depth == 0:
-                return position
-    return len(code)
 
 
 def without_lambdas(code):
@@ -198,7 +204,7 @@ def unordered_draws(text):
             yield code.count("\n", 0, first.start()) + 1
 
 
-def check_source(path, relative, allowed, pure, report):
+def check_source(path, relative, outline, allowed, pure, report):
     text = path.read_text()
     lines = text.splitlines()
     test = is_test(relative)
@@ -208,9 +214,9 @@ def check_source(path, relative, allowed, pure, report):
     if path.suffix == ".hpp" and "#pragma once" not in text:
         report(relative, 1, "a header starts with #pragma once")
     if not test:
-        for first, length in function_spans(text):
-            if length > FUNCTION_LINES_MAX:
-                report(relative, first, f"a function of {length} lines, at most {FUNCTION_LINES_MAX}")
+        for function in outline.functions:
+            if function.length > FUNCTION_LINES_MAX:
+                report(relative, function.line, f"a function of {function.length} lines, at most {FUNCTION_LINES_MAX}")
 
     for line in sorted(set(unordered_draws(text))):
         report(relative, line, "two draws of a Prng in an order that is the compiler's to choose: name them, or use braces")
@@ -302,7 +308,7 @@ def main():
         findings.append(f"{path}:{line}: {rule}")
 
     allowed, pure, subfolders = read_layers()
-    graph, headers = {}, {}
+    graph, headers, outlines = {}, {}, {}
     assertions = {room: [0, 0] for room in ASSERTING}
     for path in tracked_files():
         relative = path.relative_to(ROOT)
@@ -316,10 +322,13 @@ def main():
             if BANNED.search(line) and relative.suffix in (".cpp", ".hpp", ".c", ".py", ".sh", ".cmake", ""):
                 report(relative, number, "unfinished work has an issue, not a note in the code")
         if relative.suffix in (".cpp", ".hpp"):
-            check_source(path, relative, allowed, pure, report)
+            outline = outline_of(strip_comments_and_strings(text))
+            check_source(path, relative, outline, allowed, pure, report)
+            if relative.parts[0] == "src" and not is_test(relative):
+                outlines[str(relative)[4:]] = outline
             if relative.parts[0] == "src" and relative.parts[1] in ASSERTING and relative.suffix == ".cpp" and not is_test(relative):
                 counts = assertions[relative.parts[1]]
-                counts[0] += len(list(function_spans(text)))
+                counts[0] += len(outline.functions)
                 counts[1] += len(ASSERTION.findall(strip_comments_and_strings(text)))
             if relative.parts[0] == "src":
                 graph[str(relative)[4:]] = INCLUDE_ALL.findall(text)
@@ -327,10 +336,13 @@ def main():
                     headers[str(relative)[4:]] = text
             elif relative.parts[0] == "include":
                 headers[f"../{relative}"] = text
+                outlines[f"../{relative}"] = outline
     for room, (functions, ensured) in assertions.items():
         if ensured < functions:
             report(f"src/{room}", 1, f"{ensured} assertions in {functions} functions, at least one each on average (R-007)")
     check_subfolders(graph, subfolders, report)
+    check_folder_sizes(report)
+    check_classes(outlines, report)
     check_names(headers, report)
     check_known_bugs(report)
     for cycle in find_cycles(graph):

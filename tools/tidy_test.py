@@ -9,6 +9,29 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 
+
+def class_of(name, members, more="", keyword="class"):
+    fields = "".join(f"  int m{n}_ = {n};\n" for n in range(members))
+    return f"#pragma once\nnamespace a {{\n{keyword} {name} {{\n public:\n  void f();\n{more}{fields}}};\n}}\n"
+
+
+# Seven data members, among declarations that are none.
+MIXED = """  using B = C<int, int>;
+  struct D;
+  enum class E { a, b };
+  struct F { int a, b; };
+  static constexpr int limit = 1 << 3;
+  bool operator==(const A&) const = default;
+  explicit A(int b) : b_{b}, c_(g([] { return 1; })) {}
+  template <typename T, typename U> void h(T, U) { int local; }
+  [[nodiscard]] C<int, int> i() const { return {}; }
+  C<void(int, int), int> call_;
+  int b_{g(1, 2)}, c_ = g(3);
+  int shifted_ = 1 << 2, table_[2];
+  alignas(64) C<C<int, int>, int> map_ = C<int, int>(1);
+  F f_{1, 2};
+"""
+
 # path of the planted file, its text, a piece of the finding
 CASES = [
     ("src/client/recipes/a.cpp", "#include <thread>\n", "hash order in src/client/recipes"),
@@ -21,7 +44,7 @@ CASES = [
     ("src/base/planted.cpp", '#include "nowhere.hpp"\n', "not rooted at src/"),
     ("src/sim/kernel/planted.cpp", '#include "sim/world.hpp"\n', "may not include sim/world.hpp, which is in a higher subfolder"),
     ("src/sim/nowhere/planted.cpp", "int f();\n", "sim/nowhere is not listed"),
-    ("src/paxos/planted.cpp", "int f();\n", "71 files in one folder"),
+    ("src/paxos/planted.cpp", "int f();\n", "46 files in one folder"),
     ("src/base/planted.hpp", "int f();\n", "#pragma once"),
     ("src/base/planted.hpp", "#pragma once\nstd::vector<int> f();\n", "std::vector without <vector>"),
     ("src/base/planted.hpp", "#pragma once\n#include <vector>\nstd::nowhere f();\n", "std::nowhere is not known"),
@@ -29,6 +52,17 @@ CASES = [
     ("src/base/planted.cpp", "int f() {\n" + "  ;\n" * 70 + "}\n", "a function of 72 lines"),
     ("src/base/planted.cpp", "void A::f() const {\n" + "  ;\n" * 70 + "}\n", "a function of 72 lines"),
     ("src/base/planted.cpp", "A::A(int b) : b_(b) {\n" + "  ;\n" * 70 + "}\n", "a function of 72 lines"),
+    ("src/base/planted.cpp", "A::A()\n    : a_{1},\n" + "      b_(B{1}),\n" * 40 + "      c_{} {\n" + "  ;\n" * 30 + "}\n", "a function of 73 lines"),
+    ("src/base/planted.hpp", class_of("A", 26), "A has 26 data members, at most 25"),
+    ("src/base/planted.hpp", class_of("A", 19, MIXED), "A has 26 data members"),
+    ("src/base/planted.hpp", class_of("AStats", 26), "AStats has 26 data members"),
+    ("src/base/planted.cpp", "namespace a {\nC<int> Large::g(int) const {}\n}\n", "Large has methods in 2 .cpp files, at most 1"),
+    ("src/base/large.hpp", class_of("Large", 28), "Large has 28 data members, at most 27"),
+    ("src/base/large.hpp", class_of("Large", 26), "Large has shrunk: write 26"),
+    ("src/base/large.hpp", class_of("Large", 25), "Large has shrunk: remove this line"),
+    ("tools/large_classes.txt", "server/loop.hpp Loop 58 members\n", "no class of server may be listed"),
+    ("src/client/recipes/common/a.cpp", '#include "client/recipes/locks/lock.hpp"\n', "which is in a higher subfolder"),
+    ("src/client/recipes/nowhere/a.cpp", "int f();\n", "client/recipes/nowhere is not listed"),
     ("src/base/planted.cpp", "// TO" + "DO later\n", "unfinished work"),
     ("src/base/planted_test.cpp", "void f() { usleep(1); }\n", "a sleep in a test"),
     ("src/net/planted.cpp", "std::thread t;\n", "threads start in server, cli"),
@@ -44,6 +78,9 @@ CASES = [
 ]
 # and what must not be found
 CLEAN = [
+    ("src/base/planted.hpp", class_of("A", 18, MIXED)),
+    ("src/base/planted.hpp", class_of("AStats", 40, keyword="struct")),
+    ("src/base/planted.cpp", "namespace b {\nvoid Large::f() {}\n}\n"),
     ("src/sim/planted.cpp", '#include "sim/kernel/clock.hpp"\n'),
     ("src/sim/kernel/planted_test.cpp", '#include "sim/world.hpp"\n'),
     ("docs/internals/spec/raft-and-faults.md", "| K-91 | where | what | L-304, R-606 |\n"),
@@ -74,22 +111,26 @@ def main():
         scratch = pathlib.Path(directory)
         subprocess.run(["git", "init", "-q"], cwd=scratch, check=True)
         (scratch / "tools").mkdir()
-        for name in ("tidy.py", "layers.txt", "std_names.py"):
+        for name in ("tidy.py", "cpp_outline.py", "layers.txt", "std_names.py"):
             shutil.copy(ROOT / "tools" / name, scratch / "tools" / name)
-        for header in ("base/ids.hpp", "raft/types.hpp", "sim/world.hpp", "sim/kernel/clock.hpp", *(f"paxos/{n}.hpp" for n in range(70))):
+        (scratch / "tools/large_classes.txt").write_text("base/large.hpp Large 27 members\n")
+        for header in ("base/ids.hpp", "raft/types.hpp", "sim/world.hpp", "sim/kernel/clock.hpp", *(f"paxos/{n}.hpp" for n in range(45))):
             (scratch / "src" / header).parent.mkdir(parents=True, exist_ok=True)
             (scratch / "src" / header).write_text("#pragma once\n")
         (scratch / "src/base/text.hpp").write_text("#pragma once\n#include <string>\n")
+        (scratch / "src/base/large.hpp").write_text(class_of("Large", 27))
+        (scratch / "src/base/large.cpp").write_text("namespace a {\nvoid Large::f() {}\n}\n")
 
         for path, text, finding in CASES:
             planted = scratch / path
             planted.parent.mkdir(parents=True, exist_ok=True)
+            before = planted.read_text() if planted.exists() else None
             planted.write_text(text)
             result = run_tidy(scratch)
             if result.returncode != 1 or finding not in result.stdout:
                 failures += 1
                 print(f"not found: {finding!r} in {path}:\n{result.stdout}")
-            planted.unlink()
+            planted.unlink() if before is None else planted.write_text(before)
         for path, text in CLEAN:
             planted = scratch / path
             planted.parent.mkdir(parents=True, exist_ok=True)
