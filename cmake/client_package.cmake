@@ -23,7 +23,8 @@ target_link_libraries(quorate_client_package INTERFACE Threads::Threads OpenSSL:
 add_dependencies(quorate quorate_client_package)  # Building the binary is enough for `cmake --install`.
 
 set(package_folder ${CMAKE_INSTALL_LIBDIR}/cmake/Quorate)
-write_basic_package_version_file(QuorateConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+# The interface only grows, so a program that asks for an earlier version, such as 0.1, accepts this one.
+write_basic_package_version_file(QuorateConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(TARGETS quorate_client_package EXPORT QuorateTargets ARCHIVE COMPONENT client)
 install(DIRECTORY include/quorate TYPE INCLUDE COMPONENT client)
 install(EXPORT QuorateTargets NAMESPACE Quorate:: DESTINATION ${package_folder} COMPONENT client)
