@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the documentation: standard terms in the pages of CHECKED_PAGES, and relative links in every Markdown file.
+"""Checks the documentation: standard terms and relative links, in every Markdown file.
 
 Prints one line per finding (file:line: message) and exits with 1 if there is any.
 """
@@ -12,60 +12,6 @@ import urllib.parse
 from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-
-# Add a page here when it is written or rewritten.
-CHECKED_PAGES = [
-    "README.md",
-    "CONTRIBUTING.md",
-    "docs/README.md",
-    "docs/backups.md",
-    "docs/bootstrap.md",
-    "docs/clickhouse.md",
-    "docs/clients.md",
-    "docs/command-line.md",
-    "docs/client-library.md",
-    "docs/console.md",
-    "docs/http-api.md",
-    "docs/install.md",
-    "docs/containers.md",
-    "docs/kubernetes.md",
-    "docs/lab/2pc.md",
-    "docs/lab/best-effort.md",
-    "docs/lab/common-errors.md",
-    "docs/lab/consistency.md",
-    "docs/lab/gossip.md",
-    "docs/lab/primary-backup.md",
-    "docs/lab/redlock.md",
-    "docs/lab/reliable-message.md",
-    "docs/lab/tcc.md",
-    "docs/recipes.md",
-    "docs/differences.md",
-    "docs/exit-codes.md",
-    "docs/migration.md",
-    "docs/monitoring.md",
-    "docs/operations.md",
-    "docs/performance.md",
-    "docs/reads.md",
-    "docs/security.md",
-    "docs/settings.md",
-    "docs/upgrading.md",
-    "docs/lab/comparison.md",
-    "docs/lab/multi-paxos.md",
-    "docs/lab/paxos.md",
-    "docs/lab/zab.md",
-    "docs/lab/README.md",
-    "docs/lab/raft.md",
-    "docs/playground.md",
-    "docs/internals/formats/trace.md",
-    "docs/internals/architecture.md",
-    "docs/internals/spec/keeper-extensions.md",
-    "docs/internals/cost-model.md",
-    "docs/internals/founding.md",
-    "docs/internals/import.md",
-    "docs/internals/formats/import.md",
-    "docs/internals/raft.md",
-    "docs/internals/simulator.md",
-]
 
 # A pattern of whole words, and the term to use instead. A space also matches a line break.
 TERMS = {
@@ -144,22 +90,22 @@ def check_links(page: pathlib.Path, text: str) -> Iterator[Finding]:
             yield line_of(match), f"broken link {link}: no such heading"
 
 
-def markdown_files() -> list[str]:
-    """Returns the Markdown files that git tracks or would track, relative to ROOT."""
+def markdown_files(root: pathlib.Path) -> list[str]:
+    """Returns the Markdown files that git tracks or would track, relative to `root`."""
     command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard", "*.md"]
-    listed = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True).stdout
-    return sorted({name for name in listed.split("\0") if (ROOT / name).is_file()})
+    listed = subprocess.run(command, cwd=root, stdout=subprocess.PIPE, text=True, check=True).stdout
+    return sorted({name for name in listed.split("\0") if (root / name).is_file()})
+
+
+def check_pages(root: pathlib.Path) -> Iterator[str]:
+    for name in markdown_files(root):
+        text = (root / name).read_text(encoding="utf-8")
+        for line, message in sorted([*check_links(root / name, text), *check_terms(text)]):
+            yield f"{name}:{line}: {message}"
 
 
 def main() -> int:
-    names = markdown_files()
-    report = [f"{name}:1: listed in CHECKED_PAGES but missing" for name in CHECKED_PAGES if name not in names]
-    for name in names:
-        text = (ROOT / name).read_text(encoding="utf-8")
-        findings = list(check_links(ROOT / name, text))
-        if name in CHECKED_PAGES:
-            findings += check_terms(text)
-        report += [f"{name}:{line}: {message}" for line, message in sorted(findings)]
+    report = list(check_pages(ROOT))
     for finding in report:
         print(finding)
     return 1 if report else 0

@@ -2,6 +2,7 @@
 """Tests that tools/wording.py reports nonstandard terms and broken links, and nothing else."""
 
 import pathlib
+import subprocess
 import tempfile
 import unittest
 
@@ -26,6 +27,19 @@ class Wording(unittest.TestCase):
             page = pathlib.Path(folder) / "page.md"
             page.write_text(text)
             self.assertEqual([line for line, _ in wording.check_links(page, text)], [3, 4, 5])
+
+    def test_checks_every_page_that_git_does_not_ignore(self):
+        files = {"tracked.md": "A door.\n", "sub/new.md": "Fine.\nA room.\n", "ignored.md": "A door.\n",
+                 "notes.txt": "A door.\n", ".gitignore": "ignored.md\n"}
+        with tempfile.TemporaryDirectory() as folder:
+            root = pathlib.Path(folder)
+            (root / "sub").mkdir()
+            for name, text in files.items():
+                (root / name).write_text(text)
+            subprocess.run(["git", "init", "--quiet"], cwd=root, check=True)
+            subprocess.run(["git", "add", "tracked.md"], cwd=root, check=True)
+            places = [finding.split(": ")[0] for finding in wording.check_pages(root)]
+            self.assertEqual(places, ["sub/new.md:2", "tracked.md:1"])
 
 
 if __name__ == "__main__":
