@@ -14,6 +14,7 @@ in front of the libraries of the release build. Exit code 1: one survived, or do
 import argparse
 import concurrent.futures
 import dataclasses
+import hashlib
 import json
 import math
 import os
@@ -144,9 +145,12 @@ class Build:
         if not (directory / "build.ninja").is_file():
             subprocess.run(["cmake", "--preset", "release"], cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
         subprocess.run(["ninja", "-C", directory, "-j", str(ninja_jobs), *targets], check=True, stdout=subprocess.DEVNULL)
-        self.commands = {
-            entry["file"]: entry["command"] for entry in json.loads((directory / "compile_commands.json").read_text())
-        }
+        self.units = {}  # For each source file, its compiler command and all files of its unity batch.
+        for entry in json.loads((directory / "compile_commands.json").read_text()):
+            unit = pathlib.Path(entry["file"])
+            names = re.findall(r'^#include "(.+)"', unit.read_text(), re.M) if unit.parts[-3] == "unity" else [unit]
+            batch = [ROOT / "src" / name for name in names]
+            self.units.update({path: (entry["command"], batch) for path in batch})
         self.links = {target: self.link_command(target) for target in targets}
         self.launcher = ["ccache"] if subprocess.run(["which", "ccache"], capture_output=True).returncode == 0 else []
 
@@ -157,7 +161,7 @@ class Build:
         return re.sub(r"^: && (.*) && :$", r"\1", listed[-1])
 
     def sources(self, mutant, scratch):
-        """What has to be compiled anew: the broken sources, and all of a room whose header is broken."""
+        """What has to be compiled anew: the broken sources, and all of a folder whose header is broken."""
         sources = {}
         for file in mutant.files():
             path = ROOT / file
@@ -170,15 +174,27 @@ class Build:
         return sources
 
     def compile(self, mutant, scratch):
+        """Objects that replace whole unity batches, since a sound batch may have inlined the function that is broken.
+
+        The sound rest of a batch is compiled apart from the broken files, so that mutants of one file share it in the compiler cache.
+        """
+        sources = self.sources(mutant, scratch)
+        headers = [f"-I{scratch / 'src'}"] if any(file.endswith(".hpp") for file in mutant.files()) else []
+        jobs = {source: self.units[original][0] for original, source in sources.items()}
+        for command, batch in (self.units[original] for original in sources):
+            text = "".join(f'#include "{path}"\n' for path in batch if path not in sources)
+            if text:
+                rest = scratch.parent / f"rest_{hashlib.sha256(text.encode()).hexdigest()[:16]}.cpp"
+                if not rest.is_file():
+                    (scratch / rest.name).write_text(text)
+                    (scratch / rest.name).replace(rest)
+                jobs[rest] = command
         objects = []
-        for original, source in self.sources(mutant, scratch).items():
-            result = scratch / (original.stem + ".o")
-            words = shlex.split(self.commands[str(original)])
-            words = words[: words.index("-o")]
-            words.insert(1, f"-I{scratch / 'src'}")  # Before the sound headers.
-            words.append("-Wno-error")  # What a mutant leaves unused is no matter.
-            self.run([*self.launcher, *words, "-o", str(result), "-c", str(source)])
-            objects.append(str(result))
+        for source, command in jobs.items():
+            objects.append(str(scratch / (source.stem + ".o")))
+            compiler, *flags = shlex.split(command)
+            flags = [*headers, *flags[: flags.index("-o")], "-Wno-error"]  # What a mutant leaves unused is no matter.
+            self.run([*self.launcher, compiler, *flags, "-o", objects[-1], "-c", str(source)])
         return objects
 
     def link(self, target, objects, scratch):
@@ -357,10 +373,10 @@ def cell(text):
 
 
 def row_of(verdict):
-    tests = "; ".join(f"{group}: {what}" for group, what in verdict.tests.items() if what)
+    tests = "; ".join(f"{group}: `{what}`" for group, what in verdict.tests.items() if what)
     seed = str(verdict.seed) if verdict.seed is not None else f"none of {verdict.seeds}" if verdict.seeds else ""
-    mutant = verdict.mutant
-    return f"| `{mutant.name}` | {mutant.rule} | {cell(mutant.breaks)} | {cell(tests)} | {seed} | {cell(verdict.invariant)} |"
+    mutant, invariant = verdict.mutant, re.sub(r", (.+)", r", `\1`", verdict.invariant)
+    return f"| `{mutant.name}` | {mutant.rule} | {cell(mutant.breaks)} | {cell(tests)} | {seed} | {cell(invariant)} |"
 
 
 def rows_of(path):
@@ -377,8 +393,8 @@ def write_table(verdicts, path):
     lines = [
         "# Mutants",
         "",
-        "What [they are](../../docs/internals/raft.md#mutants), and who notices. Written by `tools/mutants.py --table`; each row is of the last time",
-        "that its mutant was judged. Seed: the first run of `quorate sim` that fails with it and not without, or how many it passed.",
+        "A [mutant](../../docs/internals/raft.md#mutants) is a deliberate bug. `tools/mutants.py --table` writes this page, and each row is the",
+        "mutant's latest result. The seed is the first run of `quorate sim` that fails only with the mutant, or the number of runs that passed.",
         "",
         "| mutant | rule | what it breaks | tests | seed | seen there as |",
         "|---|---|---|---|---|---|",
@@ -386,7 +402,7 @@ def write_table(verdicts, path):
     ]
     unjudged = [name for name in mutants if name not in rows]
     if unjudged:
-        lines += ["", "Not judged yet: " + ", ".join(f"`{name}`" for name in unjudged) + "."]
+        lines += ["", "Not run yet: " + ", ".join(f"`{name}`" for name in unjudged) + "."]
     path.write_text("\n".join(lines) + "\n")
 
 

@@ -45,7 +45,7 @@ def main():
             table(),
             [
                 "| `vote_for_any_log` | kept |",
-                "| `vote_twice` | R-205 | a server votes for whoever asks, also twice in a term | tables: Log.is_short | none of 7 |  |",
+                "| `vote_twice` | R-205 | a server votes for whoever asks, also twice in a term | tables: `Log.is_short` | none of 7 |  |",
             ],
         ),
     ]
