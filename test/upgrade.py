@@ -9,9 +9,10 @@ import os
 import re
 import subprocess
 
+import landings
 from harness import cases, servers, waiting
 from harness.cases import check
-from harness.cluster import Cluster, figures
+from harness.cluster import Cluster, figures, synced
 from harness.cluster_load import ClusterLoad
 
 ANSWERS = 300  # That each writer gets before and after a server is replaced.
@@ -33,11 +34,27 @@ class Upgrade:
     def founded(self):
         self.cluster.start()
         self.before = level(self.cluster.leader())
+        # A history that only the old version wrote, with snapshots of it.
+        load = ClusterLoad(self.cluster, "before")
+        load.go_on(4 * ANSWERS)
+        load.end()
+        said = load.judge(self.options.next)
+        self.old_tree = self.tree_at(self.cluster.leader(), "/before")
+        return f"{len(self.old_tree)} znodes, {said}"
+
+    @staticmethod
+    def tree_at(member, path):
+        reader = synced(member)
+        tree = landings.walk(reader, path)
+        reader.close_session()
+        return tree
 
     def one_after_the_other(self):
         leader = self.cluster.leader()
         said = []
-        for member in [*self.cluster.followers(leader), leader]:
+        for replaced, member in enumerate([*self.cluster.followers(leader), leader]):
+            if replaced > 0 and self.options.leader == "new":
+                self.elect_a_new_version()
             check(level(self.cluster.leader()) == self.before, "the level was raised while old servers take part")
             load = ClusterLoad(self.cluster, f"during-{member.number}", struck=[member])
             load.go_on(ANSWERS)
@@ -46,8 +63,26 @@ class Upgrade:
             member.start()
             load.go_on(ANSWERS)
             load.end()
-            said.append(load.judge(self.options.quorate))
+            said.append(load.judge(self.options.next))
         return "; ".join(said)
+
+    def elect_a_new_version(self):
+        for _ in range(40):
+            leader = self.cluster.leader()
+            if leader.binary == self.options.next:
+                return
+            leader.stop()
+            leader.start()
+        raise cases.Failure("no server of the new version was elected")
+
+    def nothing_is_lost(self):
+        """Every server holds what the old version wrote, also when all have started again from their disks."""
+        for member in self.cluster:
+            member.stop()
+        self.cluster.start()
+        for member in self.cluster:
+            check(self.tree_at(member, "/before") == self.old_tree, f"server {member.number} has another tree than before")
+        return f"feature level {self.before} before, {level(self.cluster.leader())} after"
 
     def level_rises(self):
         def is_raised():
@@ -89,12 +124,14 @@ def simulated(options):
 def main():
     parser = servers.arguments(__doc__.splitlines()[0])
     parser.add_argument("--next", required=True, metavar="BIN", help="the version that takes over")
-    parser.add_argument("--same-level", action="store_true", help="it writes nothing that the old one cannot read")
+    parser.add_argument("--same-level", action="store_true", help="do not expect a higher feature level afterwards")
+    parser.add_argument("--leader", choices=("old", "new"), default="old", help="which version leads while both run")
     options = parser.parse_args()
     options.next = os.path.abspath(options.next)
     report = cases.Report(options.only)
     upgrade = Upgrade(options)
     steps = [("three old servers found a cluster", upgrade.founded), ("they are replaced under load", upgrade.one_after_the_other)]
+    steps.append(("the old data is whole after a restart", upgrade.nothing_is_lost))
     if not options.same_level:
         steps += [("then more may be written", upgrade.level_rises), ("and the old version is refused", upgrade.old_one_is_refused)]
     for name, case in steps:

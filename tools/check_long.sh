@@ -14,7 +14,7 @@
 #   ./check --long mutants         every single-rule breakage of the core, against its tests and 1,000 simulated runs
 #   ./check --long headers         each header compiled alone, and each source file
 #   ./check --long analyze         clang's static analyzer over the product
-#   ./check --long upgrade         servers of an earlier commit (QUORATE_BEFORE, or the newest landing) replaced under load
+#   ./check --long upgrade         a loaded cluster of each release (or of the commit QUORATE_BEFORE) is upgraded one server at a time
 #   ./check --long bench           the whole comparison with Debian's ZooKeeper, of one server and of three
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -111,13 +111,20 @@ long_analyze() {
   python3 tools/lint.py --only-clang build/asan-ubsan \
     --checks 'clang-analyzer-core.*,clang-analyzer-cplusplus.*,clang-analyzer-deadcode.*'
 }
-# Another commit's binary takes a tree of its own, which stays for the next time.
+# Each release is built from its commit in a clone of its own, which stays for the next time. Each version leads once while
+# both run.
 long_upgrade() {
-  local before=${QUORATE_BEFORE:-$(cat test/landings/newest)} tree
-  tree=build/before-$before
-  [ -d "$tree" ] || git worktree add --detach "$tree" "$before" || return 1
-  (cd "$tree" && ./run --build) || return 1
-  /usr/bin/python3 test/upgrade.py --quorate "$tree/build/release/quorate" --next "$quorate" --same-level
+  local commit tree leader
+  for commit in ${QUORATE_BEFORE:-$(cat test/landings/releases)}; do
+    tree=build/release-$commit
+    [ -d "$tree" ] || git clone --quiet --shared --no-checkout . "$tree" || return 1
+    git -C "$tree" checkout --quiet --detach "$commit" || { echo "commit $commit is missing; try git fetch --unshallow" >&2; return 1; }
+    (cd "$tree" && ./run --build) || return 1
+    for leader in old new; do
+      echo "from $("$tree/build/release/quorate" --version), with the $leader version leading"
+      /usr/bin/python3 test/upgrade.py --quorate "$tree/build/release/quorate" --next "$quorate" --same-level --leader "$leader" || return 1
+    done
+  done
 }
 long_bench() { bench/compare && bench/compare --servers 3; }
 
