@@ -1,10 +1,13 @@
 #pragma once
 
-// One server without I/O: the raft core, the tree, the streams, session expiry, containers and snapshots. Everything
-// that decides is here; the shell (server, or sim) obeys Output in the order of its fields.
+// Replica is one server without its I/O. It connects the Raft core to the state machine and to the parts that admit and
+// forward writes, route replies, expire sessions, time snapshots and carry out reconfigs. The parts make those
+// decisions. Replica fixes the order in which they run, and decides when the server starts serving and when it halts
+// because its state has diverged. Its caller, the server or the simulator, carries out Output in the order of its
+// fields.
 //
-// Clients' writes go into this server's stream, which it hands to whoever leads, itself or a peer, until they are
-// applied here (design chapter 6): a change of leader is a pause, not an error.
+// Clients' writes are resent to each new leader until they are applied here, so a change of leader is a pause and not
+// an error (design chapter 6).
 
 #include <cstddef>
 #include <cstdint>
@@ -14,92 +17,34 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "base/histogram.hpp"
 #include "base/ids.hpp"
 #include "base/prng.hpp"
 #include "base/result.hpp"
 #include "raft/core.hpp"
-#include "raft/types.hpp"
-#include "replica/common/audit.hpp"
 #include "replica/common/mailbox.hpp"
+#include "replica/common/replica_types.hpp"
 #include "replica/common/submission.hpp"
 #include "replica/expiry.hpp"
 #include "replica/pump.hpp"
-#include "tree/tree.hpp"
-#include "wire/command.hpp"
 #include "wire/peer_message.hpp"
 #include "wire/server_line.hpp"
-#include "wire/snapshot_format.hpp"
 
 namespace quorate::replica {
 
 class EndedSessions;
-
-// For the log: enough; only what is open already, and the reserve; nothing, a flush waits for space.
-enum class DiskSpace : std::uint8_t { enough, low, none };
-
-struct ReplicaConfig {
-  raft::Config raft;
-  wire::StreamId stream;        // This server's writes of this start.
-  wire::TermStart term_start;   // Stamped into each term that this server leads.
-  std::int32_t tick_ms = 2000;  // tickTime: granularity of session expiry (protocol 8.2).
-  std::int64_t container_check_ms = 60000;
-  std::int64_t container_never_used_ms = 0;
-  std::size_t containers_per_minute_max = 10000;
-  std::uint64_t snapshot_entries = 100000;  // snapCount; drawn anew from [half, whole] after every snapshot.
-  bool snapshot_entries_grow = false;       // To half the number of znodes, where that is more.
-  std::uint64_t snapshot_log_bytes = 4ULL << 30;
-  std::size_t tree_bytes_max =
-      0;  // treeMemoryLimitInMb: what would take Tree::live_bytes() over it is refused; 0: off.
-  std::uint64_t memory_bytes = 0;             // Of the machine or the process' group; 0: enough.
-  std::vector<std::string> acl_schemes = {};  // Which of sasl and x509 this server's clients may name in ACLs.
-  // Gets the writes of this start's own clients as they are applied, and the expiries that it decided. May be empty.
-  AuditSink audit = {};
-};
-
-// The state as storage restored it.
-struct Restored {
-  raft::Recovered log;
-  tree::Tree tree;
-  Zxid zxid_base{};
-  std::vector<wire::StreamPosition> streams;
-  std::uint32_t feature_level = wire::first_feature_level;  // Of the state.
-  std::uint64_t cluster_high = 0;
-  std::uint64_t cluster_low = 0;
-  std::optional<wire::PendingChange> pending_change = {};
-  bool is_forming = false;  // See Replica::is_forming().
-};
-
-// Figures that admin shows (operations 2.4, 2.9).
-struct ReplicaStats {
-  // Of what this term proposed: from an entry's time to its being applied here, and whom each watch event was told.
-  Histogram propagation_ms;
-  Histogram created_watches;
-  Histogram deleted_watches;
-  Histogram changed_watches;
-  Histogram children_watches;
-  std::uint64_t log_syncs = 0;          // Followers that this server, as the leader, synchronized without a snapshot.
-  std::uint64_t forwarded_resumes = 0;  // Requests to resume a session that it received from followers.
-  std::uint64_t proposals = 0;          // Commands that it appended as the leader, forwarded ones included.
-  std::int64_t proposal_bytes_last = -1;
-  std::int64_t proposal_bytes_min = -1;
-  std::int64_t proposal_bytes_max = -1;
-  std::uint64_t refused = 0;             // Submissions refused before they had a number.
-  std::uint64_t refused_for_memory = 0;  // Those of them that the tree's budget has no room for.
-  std::uint64_t refused_for_log = 0;     // Those for which snapshots would have to shorten the log first, and fail.
-  Index newest_foreign_write{};          // Applied here, and asked for at another server.
-  std::uint64_t void_entries = 0;        // Entries without effect: another generation, a gap, a repetition.
-  std::uint64_t sessions_expired = 0;
-  SessionId last_expired{};  // The newest of them ...
-  std::int32_t last_expired_timeout_ms = 0;
-  std::uint64_t containers_deleted = 0;
-  std::uint64_t elections = 0;  // Times at which nobody led, as far as this server knew, the start included,
-  Histogram election_us;        // and how long each lasted.
-  // behind this entry no majority of the voters has the same state. Writes are refused; somebody has to look.
-  std::optional<Index> disputed_at;
-};
+class LeaderContact;
+class LogClock;
+class ReconfigDriver;
+class ReplyRouter;
+class SessionExpirer;
+class SnapshotPolicy;
+class StateDigests;
+class StateMachine;
+class WriteAdmission;
+class WriteForwarder;
 
 class Replica {
  public:
@@ -128,7 +73,7 @@ class Replica {
   // Closes the turn's batch: everything submitted since becomes one proposal with one time. What the core refuses for
   // now stays queued (design chapter 6).
   void take_output(Output& into);
-  void persisted(raft::PersistToken token);
+  void persisted(raft::PersistToken token) { pump_->persisted(token); }
   // Whether take_output() would bring something now, without any further input: after apply() often the answers of read
   // barriers.
   [[nodiscard]] bool has_output() const;
@@ -144,17 +89,19 @@ class Replica {
   void connected(NodeId peer);
   // Messages to `peer` were lost: the link has ended, or a lane was full.
   // `is_undelivered`: what was sent does not get through, though `peer` may be there (F-108).
-  void unreachable(NodeId peer, bool is_undelivered = true);
+  void unreachable(NodeId peer, bool is_undelivered = true) { core_->unreachable(peer, is_undelivered); }
   // The process of `peer` is proved gone; see raft::Core.
-  void process_is_gone(NodeId peer);
+  void process_is_gone(NodeId peer) { core_->process_is_gone(peer); }
 
   // Answers to Output::log_reads, snapshot_reads and snapshot_writes, as raft::Core takes them.
-  void log_read(NodeId peer, raft::LogId before, raft::Entries entries);
-  void log_unavailable(NodeId peer);
-  void snapshot_chunk(NodeId peer, raft::SnapshotChunk chunk);
-  void snapshot_unavailable(NodeId peer);
-  void snapshot_stored(const raft::SnapshotId& id, std::uint64_t offset);
-  void snapshot_failed(const raft::SnapshotId& id);
+  void log_read(NodeId peer, raft::LogId before, raft::Entries entries) {
+    core_->log_read(peer, before, std::move(entries));
+  }
+  void log_unavailable(NodeId peer) { core_->log_unavailable(peer); }
+  void snapshot_chunk(NodeId peer, raft::SnapshotChunk chunk) { core_->snapshot_chunk(peer, std::move(chunk)); }
+  void snapshot_unavailable(NodeId peer) { core_->snapshot_unavailable(peer); }
+  void snapshot_stored(const raft::SnapshotId& id, std::uint64_t offset) { core_->snapshot_stored(id, offset); }
+  void snapshot_failed(const raft::SnapshotId& id) { core_->snapshot_failed(id); }
 
   // The good answer to Output::snapshot_install: the snapshot `id` has its name on disk, the log there was reset to its
   // point (R-606 steps 1 and 2), and this is what it holds; it replaces the whole state. Every client's connection
@@ -173,13 +120,15 @@ class Replica {
   // ---- Members.
 
   // See raft::Core: the end of a change comes in Output::change.
-  Result<void> change_members(std::vector<raft::Member> target);
-  Result<void> change_members_at_once(std::vector<raft::Member> target);
-  Result<void> transfer_leadership(NodeId target);
+  Result<void> change_members(std::vector<raft::Member> target) { return core_->change_members(std::move(target)); }
+  Result<void> change_members_at_once(std::vector<raft::Member> target) {
+    return core_->change_members_at_once(std::move(target));
+  }
+  Result<void> transfer_leadership(NodeId target) { return core_->transfer_leadership(target); }
   // This server is the only voter of a cluster that must have more before it serves (docs/internals/import.md). Until
   // it applies a configuration with another voter, it takes no client's write, lets no peer begin to serve, and expires
   // no session or container.
-  [[nodiscard]] bool is_forming() const;
+  [[nodiscard]] bool is_forming() const { return is_forming_; }
   // A server that is no member speaks to this one, with this data directory: a reconfig that names it admits that one
   // . May be called at any time, and again.
   void set_candidate(NodeId server, raft::Incarnation incarnation);
@@ -219,19 +168,19 @@ class Replica {
   // `room`: bytes that the log still takes when that is not enough.
   void set_disk_space(DiskSpace space, std::uint64_t room = 0);
   // See raft::Core::set_overwrites_fail().
-  void set_overwrites_fail(bool do_fail);
+  void set_overwrites_fail(bool do_fail) { core_->set_overwrites_fail(do_fail); }
 
   // Snapshots: header and state are those of the applied index now; items follow from step_snapshot().
   [[nodiscard]] wire::SnapshotHeader snapshot_header() const;
   void begin_snapshot(std::function<void(const tree::SnapshotItem&)> write);
-  bool step_snapshot(std::size_t items);
+  bool step_snapshot(std::size_t items) { return tree().step_snapshot(items); }
   void abandon_snapshot();
   void snapshot_durable(raft::LogId point);
   // The log since the newest snapshot is longer than what a start has memory for: writes wait for the next one.
   [[nodiscard]] bool needs_snapshot() const;
 
   // This start has once caught up with its cluster; it goes on through changes of leader, and while there is none.
-  [[nodiscard]] bool is_serving() const;
+  [[nodiscard]] bool is_serving() const { return is_serving_; }
   // When this server was last in contact with a leader, itself with a quorum behind it included. Clients whose sessions
   // are at risk are let go by it.
   [[nodiscard]] MonoTime leader_contact() const;
@@ -247,10 +196,10 @@ class Replica {
   [[nodiscard]] bool is_outdated() const;
   [[nodiscard]] tree::Tree& tree();
   [[nodiscard]] const tree::Tree& tree() const;
-  [[nodiscard]] const raft::Core& core() const;
+  [[nodiscard]] const raft::Core& core() const { return *core_; }
   [[nodiscard]] Index applied() const;
   [[nodiscard]] Zxid zxid_of(Index index) const;
-  [[nodiscard]] const ReplicaStats& stats() const;
+  [[nodiscard]] const ReplicaStats& stats() const { return *stats_; }
   [[nodiscard]] const SessionExpiry& expiry() const;  // For `dump`.
   [[nodiscard]] const EndedSessions& ended_sessions() const;
   // For `hash` (operations 2.10): digests of the tree at zxids that are multiples of 128, oldest first, of this start.
@@ -259,8 +208,49 @@ class Replica {
   [[nodiscard]] WallTime log_time() const;
 
  private:
-  struct State;
-  std::unique_ptr<State> state_;
+  [[nodiscard]] bool is_following() const { return leader_ != NodeId{} && leader_ != core_->self(); }
+  // This server's state, or every server's, cannot be trusted.
+  [[nodiscard]] bool is_halted() const { return divergence_ || stats_->disputed_at; }
+  void notice_leader();
+  void take_startup_barrier(Output& into);
+  Result<void> receive(NodeId from, raft::Message&& message);
+  Result<void> receive(NodeId from, wire::StreamWrites&& writes);
+  Result<void> receive(NodeId from, const wire::StreamExpected& expected);
+  Result<void> receive(NodeId from, const wire::SessionTouches& touches);
+  Result<void> receive(NodeId from, const wire::StateDigest& digest);
+  std::int64_t apply_entry(const raft::Entry& entry);
+  void finish_forming();
+  void broadcast_digest();
+  void compare_digests(Index index);
+
+  // A part refers only to those above it. They are on the heap so that a Replica can be moved, and so that its users do
+  // not include their headers.
+  std::unique_ptr<const ReplicaConfig> config_;
+  std::unique_ptr<ReplicaStats> stats_;
+  std::unique_ptr<StateMachine> machine_;
+  std::unique_ptr<raft::Core> core_;
+  std::unique_ptr<Pump> pump_;
+  std::unique_ptr<LogClock> clock_;
+  std::unique_ptr<SnapshotPolicy> snapshots_;
+  std::unique_ptr<ReplyRouter> router_;
+  std::unique_ptr<WriteForwarder> forwarder_;
+  std::unique_ptr<WriteAdmission> admission_;
+  std::unique_ptr<SessionExpirer> expirer_;
+  std::unique_ptr<LeaderContact> contact_;
+  std::unique_ptr<ReconfigDriver> reconfig_;
+  std::unique_ptr<StateDigests> digests_;
+
+  std::vector<wire::PeerEnvelope> outbox_;  // Messages besides Raft's, for the next Output.
+  Term term_{};                             // This and `leader_` are as of the last notice_leader().
+  NodeId leader_{};
+  bool is_ready_leader_ = false;  // This server leads, and has applied an entry of its term.
+  Term leases_term_{};            // The newest term whose lease setting the core has been given.
+  bool is_forming_;
+  bool is_serving_ = false;
+  bool is_barrier_pending_ = false;  // The read barrier that a follower passes before it starts serving.
+  MonoTime barrier_not_before_{};
+  std::optional<std::string> divergence_;
+  bool is_divergence_reported_ = false;
 };
 
 }  // namespace quorate::replica

@@ -1,0 +1,94 @@
+#pragma once
+
+// ReconfigDriver carries out a client's reconfig (protocol 12), and proposes the raises of the feature level.
+//
+// A reconfig is an ordinary write that leaves a pending change in the replicated state. Each leader tries to carry that
+// change out through Raft, so it survives a change of leader (F-502). It ends when the final configuration or a
+// leader's refusal is applied, and only then does the client get its reply. Nothing in this class is replicated: it
+// knows only of the entries that were applied since the process started.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "replica/writes/reply_router.hpp"
+#include "replica/writes/write_forwarder.hpp"
+
+namespace quorate::replica {
+
+class ReconfigDriver {
+ public:
+  ReconfigDriver(raft::Core& core, const StateMachine& machine, WriteForwarder& forwarder, ReplyRouter& router,
+                 const AuditSink& audit)
+      : core_(core), machine_(machine), forwarder_(forwarder), router_(router), audit_(audit) {}
+
+  // Queues a client's reconfig, after a raise of the feature level if it needs one.
+  void submit(wire::Command command, const Origin& origin);
+  // Follows an applied entry, and answers the client if the entry ends its change.
+  void on_applied(const Outcome& outcome, const Origin& origin);
+  void on_installed();
+  // Call it on each tick of a leader that has applied an entry of its term.
+  void tick_as_leader(MonoTime now);
+  // Raft has ended a membership change. If it gave up the pending one, the leader proposes a refusal.
+  void on_change_ended(const raft::ChangeOutcome& outcome);
+
+  // Replica's functions of the same names describe these.
+  void set_candidate(NodeId server, raft::Incarnation incarnation) { candidates_[server] = incarnation; }
+  void allow_single_voter(bool is_allowed) { allows_single_voter_ = is_allowed; }
+  void set_common_level(std::uint32_t level) { common_level_ = level; }
+  void set_member_level(NodeId member, std::uint32_t level);
+  [[nodiscard]] std::optional<std::string> take_change_refusal() { return std::exchange(refusal_, std::nullopt); }
+  [[nodiscard]] std::vector<wire::ServerLine> wanted_members() const;
+  [[nodiscard]] const std::map<NodeId, std::string>& departed() const { return departed_; }
+  [[nodiscard]] const std::set<NodeId>& refused_joiners() const { return refused_joiners_; }
+
+ private:
+  // The client of this server that waits for the pending change.
+  struct Caller {
+    Origin origin;
+    std::int32_t xid = 0;
+    AuditEvent who;
+  };
+  // What this server, as the leader of `term`, has done about the change that the entry `asked` requested.
+  struct Attempt {
+    Term term{};
+    Index asked{};
+    MonoTime since{};
+    bool is_begun = false;  // Raft has the change, or a refusal is queued.
+  };
+
+  [[nodiscard]] bool needs_higher_level(const wire::Command& command) const;
+  void propose_level(std::uint32_t level);
+  void on_accepted(const Outcome& outcome, const Origin& origin);
+  void on_configuration(const Outcome& outcome);
+  void forget_returned();
+  void answer_caller(const Outcome& outcome);
+  void audit(AuditEvent event, tree::Status status) const;
+  void drive_change(const wire::PendingChange& change, MonoTime now);
+  void refuse(std::string reason);
+  [[nodiscard]] std::optional<std::vector<raft::Member>> target_members(const wire::PendingChange& change) const;
+  [[nodiscard]] const raft::Incarnation* find_candidate(NodeId id) const;
+
+  raft::Core& core_;
+  const StateMachine& machine_;
+  WriteForwarder& forwarder_;
+  ReplyRouter& router_;
+  const AuditSink& audit_;
+  bool allows_single_voter_ = false;
+  std::optional<Caller> caller_;
+  std::vector<std::uint64_t> leaving_;  // The servers that the request removes, whether or not clients see them.
+  Attempt attempt_;
+  std::optional<std::string> refusal_;
+  std::map<NodeId, raft::Incarnation> candidates_;
+  std::map<NodeId, std::string> departed_;
+  std::set<NodeId> refused_joiners_;
+  std::uint32_t common_level_ = 0;
+  std::pair<Term, std::uint32_t> proposed_level_{};  // Each level is proposed once per term.
+  std::map<NodeId, std::uint32_t> member_levels_;
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,178 @@
+#include "replica/sessions/session_expirer.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <span>
+#include <utility>
+
+namespace quorate::replica {
+namespace {
+
+constexpr std::size_t sessions_per_tick_max = 4096;     // Checking more would hold up the loop.
+constexpr std::size_t sessions_per_message_max = 4096;  // Heartbeats wait behind a report.
+constexpr std::int64_t report_interval_us_max = 250'000;
+
+}  // namespace
+
+SessionExpirer::SessionExpirer(const ReplicaConfig& config, const raft::Core& core, tree::Tree& tree,
+                               const LogClock& clock, WriteForwarder& forwarder)
+    : config_(config),
+      core_(core),
+      tree_(tree),
+      clock_(clock),
+      forwarder_(forwarder),
+      expiry_(config.tick_ms),
+      cleaner_(config.container_check_ms, config.containers_per_minute_max) {
+  load_sessions();
+}
+
+void SessionExpirer::load_sessions() {
+  expiry_ = SessionExpiry(config_.tick_ms);
+  tree_.sessions().for_each([this](const tree::Session& each) { expiry_.set(each.id, each.timeout_ms, clock_.now()); });
+}
+
+void SessionExpirer::on_applied(const Outcome& outcome, bool is_own) {
+  using enum Outcome::Kind;
+  const wire::Command& command = outcome.command;
+  if (outcome.kind == session_created || outcome.kind == session_resumed) {
+    expiry_.set(outcome.session->id, outcome.session->timeout_ms, clock_.now());
+  } else if (outcome.kind == expiry_skipped && tree_.sessions().find(command.session) != nullptr) {
+    expiry_.not_closing(command.session);
+  } else if (outcome.kind == session_closed || outcome.kind == session_expired || outcome.kind == expiry_skipped) {
+    expiry_.remove(command.session);
+  } else if (outcome.kind == container_checked && is_own && !forwarder_.is_of_earlier_term(command.number)) {
+    cleaner_.settled();
+  }
+}
+
+void SessionExpirer::record_end(const wire::Command& command) {
+  const bool is_own = forwarder_.is_next(command);
+  const bool is_expiry = command.kind == wire::CommandKind::expire_session;
+  const std::optional<MonoTime> heard = is_own && is_expiry ? expiry_.heard(command.session) : std::nullopt;
+  ended_.record(tree_, command, heard.transform([this](MonoTime at) {
+    return WallTime{raw(clock_.log_time()) - (elapsed_us(at, clock_.now()) / 1000)};
+  }));
+  if (is_own && config_.audit) {
+    audit_session_end(config_.audit, audit_event_of(command.session, command.credentials), tree_);
+  }
+}
+
+void SessionExpirer::on_new_leader() {
+  if (core_.leader() != core_.self()) {
+    repeat_touches();
+    return;
+  }
+  cleaner_ = ContainerCleaner(config_.container_check_ms, config_.containers_per_minute_max);
+  // Every timeout restarts, so the queued touches are obsolete. Those that follow this term count as new.
+  touched_.clear();
+  reported_at_ = clock_.now();
+}
+
+void SessionExpirer::queue_touch(SessionId session) {
+  if (expiry_.is_new_in_report(session, reported_at_, clock_.now())) {
+    touched_.push_back(session);
+  }
+}
+
+// At most a quarter of the shortest session timeout, which is two ticks.
+std::int64_t SessionExpirer::report_interval_us() const {
+  return std::min(std::int64_t{config_.tick_ms} * 1000 / 2, report_interval_us_max);
+}
+
+void SessionExpirer::report_touches(NodeId leader, Term term, std::vector<wire::PeerEnvelope>& out) {
+  if (touched_.empty() || elapsed_us(reported_at_, clock_.now()) < report_interval_us()) {
+    return;
+  }
+  reported_at_ = clock_.now();
+  for (std::size_t start = 0; start < touched_.size(); start += sessions_per_message_max) {
+    const auto part = std::span(touched_).subspan(start, std::min(touched_.size() - start, sessions_per_message_max));
+    out.emplace_back(leader, wire::SessionTouches{.term = term, .sessions = {part.begin(), part.end()}});
+  }
+  touched_.clear();
+}
+
+// After a slow flush or a stopped process, requests wait unread in the sockets. They get one turn to be read.
+void SessionExpirer::begin_tick(std::int64_t interval_us) {
+  is_deferred_ = interval_us > SessionExpiry::report_lag_ms * 1000 && !is_deferred_;
+}
+
+void SessionExpirer::tick_as_leader(bool may_expire) {
+  discount_pauses();
+  if (may_expire) {
+    if (!is_deferred_) {
+      propose_expiries();
+    }
+    propose_container_deletions();
+  }
+}
+
+// A session that is silent here may be active on another server, so a follower only keeps its queue from growing.
+void SessionExpirer::tick_as_follower() {
+  due_.clear();
+  expiry_.take_expired(clock_.now(), due_, sessions_per_tick_max);
+  for (const SessionId id : due_) {
+    expiry_.renew(id, clock_.now());
+  }
+}
+
+// Clients cannot be heard while the process is paused. They also seem silent while the log is stalled, because they
+// wait for a reply or for their session to be resumed.
+void SessionExpirer::discount_pauses() {
+  const MonoTime now = clock_.now();
+  if (std::exchange(must_restart_, false)) {
+    expiry_.restart(now);
+    responsive_at_ = now;
+  }
+  const Index commit = core_.commit_index();
+  const bool is_log_stalled = std::exchange(previous_commit_, commit) == commit &&
+                              (commit < core_.log().last().index || forwarder_.has_waiting());
+  const bool is_pause = elapsed_us(responsive_at_, now) > SessionExpiry::pause_ms * 1000;
+  if (is_log_stalled) {
+    is_deferred_ = is_deferred_ || is_pause;
+    has_discounted_ = false;
+    return;
+  }
+  // Never on two ticks in a row: a server that is always slow must still expire sessions.
+  has_discounted_ = is_pause && !has_discounted_;
+  if (has_discounted_) {
+    expiry_.leave_out(responsive_at_, now);
+  }
+  responsive_at_ = now;
+}
+
+void SessionExpirer::propose_expiries() {
+  const bool is_alone = core_.configuration().members.size() == 1;
+  const std::int64_t report_delay_us = is_alone ? 0 : report_interval_us() + config_.raft.timing.election_us / 2;
+  due_.clear();
+  expiry_.take_expired(after_us(clock_.now(), -report_delay_us), due_, sessions_per_tick_max);
+  std::string term;
+  wire::encode_term(term, core_.term());
+  for (const SessionId id : due_) {
+    const tree::Session* session = tree_.sessions().find(id);
+    if (session == nullptr) {
+      expiry_.remove(id);
+    } else if (!forwarder_.has_room(term.size())) {
+      expiry_.not_closing(id);
+    } else {
+      // The term and the generation fence the expiry against a change of leader and against a resume.
+      forwarder_.decide(wire::CommandKind::expire_session, term, id, session->generation);
+    }
+  }
+}
+
+void SessionExpirer::propose_container_deletions() {
+  const std::size_t allowed = cleaner_.allowance(clock_.now());
+  if (allowed == 0) {
+    return;
+  }
+  std::vector<std::string> paths;
+  const auto scan = tree_.find_expired(clock_.log_time(), config_.container_never_used_ms, allowed, paths);
+  std::size_t proposed = 0;
+  for (; proposed < paths.size() && forwarder_.has_room(paths[proposed].size()); ++proposed) {
+    forwarder_.decide(wire::CommandKind::delete_container, paths[proposed]);
+  }
+  // If the queue was full, the scan does not count, so that the pass finds the remaining paths again.
+  cleaner_.proposed(proposed, proposed == paths.size() ? scan.looked : 0, scan.listed);
+}
+
+}  // namespace quorate::replica

@@ -1,0 +1,78 @@
+#pragma once
+
+// SessionExpirer decides when a session expires, and when a container or TTL node is due for deletion. Only the leader
+// decides, by proposing a command. Followers report to it which sessions they have heard from.
+//
+// A session expires only after its client has been silent for a whole timeout during which it could have been heard.
+// A new leader therefore restarts every timeout, a pause of the leader or of its log does not count, and expiry waits
+// for reports that may still be in transit.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "replica/containers.hpp"
+#include "replica/ended_sessions.hpp"
+#include "replica/expiry.hpp"
+#include "replica/writes/write_forwarder.hpp"
+
+namespace quorate::replica {
+
+class SessionExpirer {
+ public:
+  SessionExpirer(const ReplicaConfig& config, const raft::Core& core, tree::Tree& tree, const LogClock& clock,
+                 WriteForwarder& forwarder);
+
+  // Starts over with the sessions of the tree, each with its full timeout. Call it after installing a snapshot.
+  void load_sessions();
+  // Follows an applied entry. `is_own` says that this server submitted it.
+  void on_applied(const Outcome& outcome, bool is_own);
+  // Records and audits a closeSession or an expiry. Call it just before the command takes effect.
+  void record_end(const wire::Command& command);
+  // Call it whenever the term or the leader has changed.
+  void on_new_leader();
+  // Gives every session its full timeout on the leader's next tick.
+  void restart_timeouts() { must_restart_ = true; }
+
+  // On the leader: the session's client was heard at `at`, here or on a follower.
+  void touch(SessionId session, MonoTime at) { expiry_.touch(session, at); }
+  // On other servers: the session's client was heard, and the next report will say so.
+  void queue_touch(SessionId session);
+  // Sends the report if one is due.
+  void report_touches(NodeId leader, Term term, std::vector<wire::PeerEnvelope>& out);
+  // Reports may have been lost, so the next one repeats every session that was heard within its timeout (I-206).
+  void repeat_touches() { expiry_.list_again(clock_.now(), touched_); }
+
+  // Call begin_tick() on every tick, with the microseconds since the previous one, and then the function for the role.
+  void begin_tick(std::int64_t interval_us);
+  void tick_as_leader(bool may_expire);
+  void tick_as_follower();
+
+  [[nodiscard]] const SessionExpiry& expiry() const { return expiry_; }
+  [[nodiscard]] const EndedSessions& ended_sessions() const { return ended_; }
+
+ private:
+  void discount_pauses();
+  void propose_expiries();
+  void propose_container_deletions();
+  [[nodiscard]] std::int64_t report_interval_us() const;
+
+  const ReplicaConfig& config_;
+  const raft::Core& core_;
+  tree::Tree& tree_;
+  const LogClock& clock_;
+  WriteForwarder& forwarder_;
+  SessionExpiry expiry_;
+  ContainerCleaner cleaner_;
+  EndedSessions ended_;
+  std::vector<SessionId> touched_;  // Not reported yet.
+  MonoTime reported_at_{};
+  bool must_restart_ = false;
+  bool is_deferred_ = false;     // No session expires on this tick.
+  bool has_discounted_ = false;  // The previous tick discounted a pause.
+  MonoTime responsive_at_{};     // The last tick at which clients could be heard and answered.
+  Index previous_commit_{};      // As of the previous tick.
+  std::vector<SessionId> due_;   // Kept to reuse its memory.
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,372 @@
+#include "replica/state/state_machine.hpp"
+
+#include <algorithm>
+#include <string>
+#include <variant>
+
+#include "base/ensure.hpp"
+#include "raft/membership.hpp"
+#include "wire/configuration.hpp"
+
+namespace quorate::replica {
+namespace {
+
+constexpr std::int64_t tree_digest_interval = 128;
+constexpr std::size_t tree_digests_max = 1024;
+
+// How many znodes below its path a delete may visit, whether or not it succeeds.
+std::int64_t removal_work_of(const tree::Tree& tree, const tree::Delete& operation) {
+  return operation.mode == tree::DeleteMode::recursive
+             ? std::min<std::int64_t>(tree.count_descendants(operation.path).value_or(0), operation.limit)
+             : 0;
+}
+
+// The servers that clients will see once joint consensus, if any, has ended.
+ServerList final_servers(const raft::Configuration& configuration) {
+  return servers_of(raft::is_joint(configuration) ? raft::after_joint(configuration) : configuration);
+}
+
+// Whether `current` adds a server that the pending change does not list. Carrying the change out would remove that
+// server for good. /zookeeper/config cannot replace `former`: a superuser may overwrite it (protocol 5.2).
+bool adds_unlisted_server(const raft::Configuration& former, const raft::Configuration& current, ByteView pending) {
+  const ServerList known = final_servers(former);
+  const ServerList wanted = parse_servers(pending);
+  return std::ranges::any_of(final_servers(current), [&](const wire::ServerLine& line) {
+    return !has_line(known, line.id) && !has_line(wanted, line.id);
+  });
+}
+
+}  // namespace
+
+bool has_line(const ServerList& servers, std::uint64_t id) {
+  return std::ranges::find(servers, id, &wire::ServerLine::id) != servers.end();
+}
+
+StateMachine::StateMachine(const wire::SnapshotHeader& header, tree::Tree tree, ReplicaStats& stats)
+    : tree_(std::move(tree)), stats_(stats) {
+  load(header);
+}
+
+void StateMachine::attach(tree::WatchTable& watches) {
+  watch_tables_.push_back(&watches);
+  tree_.attach(watches);
+}
+
+tree::Tree StateMachine::install(const wire::SnapshotHeader& header, tree::Tree tree) {
+  ensure(header.point.index > applied_.index, "a snapshot never takes back what is applied (R-607)");
+  ensure(!tree_.snapshot_running(), "a snapshot of the old state is abandoned before that goes");
+  load(header);
+  return replace_tree(std::move(tree));
+}
+
+void StateMachine::load(const wire::SnapshotHeader& header) {
+  streams_ = StreamTable(header.streams);
+  configuration_ = header.configuration;
+  configuration_entry_ = header.configuration_entry;
+  pending_change_ = header.pending_change;
+  feature_level_ = std::max(feature_level_, header.feature_level);
+  applied_ = header.point;
+  zxid_base_ = header.zxid_base;
+  cluster_high_ = header.cluster_high;
+  cluster_low_ = header.cluster_low;
+}
+
+wire::SnapshotHeader StateMachine::snapshot_header() const {
+  return wire::SnapshotHeader{.cluster_high = cluster_high_,
+                              .cluster_low = cluster_low_,
+                              .point = applied_,
+                              .zxid_base = zxid_base_,
+                              .feature_level = feature_level_,
+                              .configuration = configuration_,
+                              .configuration_entry = configuration_entry_,
+                              .streams = streams_.positions(),
+                              .pending_change = pending_change_};
+}
+
+tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
+  tree::Tree replaced = std::exchange(tree_, std::move(replacement));
+  for (tree::WatchTable* watches : watch_tables_) {
+    replaced.detach(*watches);
+    tree_.attach(*watches);
+  }
+  return replaced;
+}
+
+const Outcome& StateMachine::apply(const raft::Entry& entry) {
+  ensure(entry.index == next(applied_.index), "entries are applied in order, each once (R-312)");
+  applied_ = raft::LogId{.term = entry.term, .index = entry.index};
+  outcome_.zxid = context_.zxid = zxid_of(entry.index);
+  outcome_.removal_work = 0;
+  context_.time = entry.time;
+  if (entry.kind == raft::EntryKind::noop) {
+    start_term(entry);  // It may replace the tree, so it precedes advance().
+  }
+  tree_.advance(context_.zxid, entry.time);
+  if (entry.kind == raft::EntryKind::command) {
+    outcome_.kind = apply_command(entry);
+  } else if (entry.kind == raft::EntryKind::configuration) {
+    apply_configuration(entry);
+  }
+  if (raw(context_.zxid) % tree_digest_interval == 0) {
+    if (tree_digests_.size() == tree_digests_max) {
+      tree_digests_.pop_front();
+    }
+    tree_digests_.push_back({context_.zxid, tree_.digest()});
+  }
+  return outcome_;
+}
+
+void StateMachine::start_term(const raft::Entry& entry) {
+  const Result<wire::TermStart> start = wire::decode_term_start(entry.command.view());
+  ensure(start.has_value(), "a no-op in the log is of this program's making (R-121)");
+  outcome_.kind = Outcome::Kind::feature_level;
+  feature_level_ = std::max(feature_level_, start->feature_level);
+  // A cluster's first entry carries the key of the path hash. The tree is still empty then.
+  if (entry.index == Index{1}) {
+    replace_tree(tree::Tree(start->hash_secret));
+  }
+  tree_.set_switches(start->switches);
+}
+
+// Raft uses a configuration as soon as it is appended. Clients see it only when it is applied and not joint,
+// with the zxid of its entry as the version.
+void StateMachine::apply_configuration(const raft::Entry& entry) {
+  Result<raft::Configuration> decoded = wire::decode_configuration(entry.command.view());
+  ensure(decoded.has_value(), "a configuration in the log is of this program's making (R-121)");
+  outcome_.kind = Outcome::Kind::configuration;
+  outcome_.former = std::exchange(configuration_, std::move(*decoded));
+  outcome_.ended_change.reset();
+  configuration_entry_ = applied_;
+  streams_.keep_members(configuration_);
+  const std::string servers = raft::is_joint(configuration_) ? std::string() : describe(servers_of(configuration_));
+  const bool is_requested = pending_change_ && pending_change_->servers == servers;
+  if (!servers.empty() && (is_requested || split_version(tree_.find(tree::members_path)->data).servers != servers)) {
+    outcome_.result.stat = tree_.publish_members(context_, with_version(servers, context_.zxid));
+    if (is_requested) {
+      end_change(tree::Status::ok);
+    }
+  }
+  if (pending_change_ && adds_unlisted_server(outcome_.former, configuration_, pending_change_->servers)) {
+    end_change(tree::Status::new_config_no_quorum);
+  }
+}
+
+Outcome::Kind StateMachine::apply_command(const raft::Entry& entry) {
+  const Result<wire::Command> decoded = wire::decode_command(entry.command.view(), identities_);
+  ensure(decoded.has_value(), "a command in the log is of this program's making (R-121)");
+  const wire::Command& command = outcome_.command = *decoded;
+  // Before the first configuration entry, no server can have been removed.
+  const bool is_member = raw(configuration_entry_.index) == 0 || is_of_member(configuration_, command.stream);
+  if (!is_member || streams_.judge(command.stream, command.number) != StreamVerdict::execute) {
+    return skip();
+  }
+  context_.session = command.session;
+  context_.credentials = command.credentials;
+  switch (command.kind) {
+    case wire::CommandKind::abandoned:
+      break;
+    case wire::CommandKind::client_request:
+      return execute_request(command);
+    case wire::CommandKind::create_session:
+      return create_session(command);
+    case wire::CommandKind::resume_session:
+      return resume_session(command);
+    case wire::CommandKind::expire_session:
+      return expire_session(command);
+    case wire::CommandKind::delete_container:
+      stats_.containers_deleted += tree_.delete_container(context_, command.request) == tree::Status::ok ? 1U : 0U;
+      return Outcome::Kind::container_checked;
+    case wire::CommandKind::refuse_change:
+      return refuse_change(command);
+    case wire::CommandKind::raise_level: {
+      const Result<std::uint32_t> level = wire::decode_feature_level(command.request);
+      ensure(level.has_value(), "a feature level in the log is one that this program knows (R-121)");
+      feature_level_ = std::max(feature_level_, *level);
+      return Outcome::Kind::feature_level;
+    }
+  }
+  return Outcome::Kind::none;
+}
+
+Outcome::Kind StateMachine::skip() {
+  ++stats_.void_entries;
+  return Outcome::Kind::skipped;
+}
+
+Outcome::Kind StateMachine::execute_request(const wire::Command& command) {
+  const tree::Session* session = tree_.sessions().find(command.session);
+  if (session != nullptr && session->generation != command.generation) {
+    return skip();  // The session has moved to another connection.
+  }
+  if (command.opcode == wire::Opcode::close_session) {
+    end_session(command);
+    outcome_.status = tree::Status::ok;  // Even if the session was already gone (protocol 3.22).
+    return Outcome::Kind::session_closed;
+  }
+  if (command.opcode == wire::Opcode::reconfig && session != nullptr) {
+    const bool allows_local = feature_level_ >= wire::local_addresses_level;
+    outcome_.change = check_reconfig(command, allows_local ? AddressRule::machine_only : AddressRule::strict);
+    outcome_.status = outcome_.change.status;
+    if (outcome_.status != tree::Status::ok) {
+      return Outcome::Kind::reconfig_rejected;
+    }
+    pending_change_ = wire::PendingChange{.asked = applied_.index, .servers = describe(outcome_.change.servers)};
+    return Outcome::Kind::reconfig_accepted;
+  }
+  // A write that follows the end of its session in the log fails on every replica.
+  outcome_.status = session == nullptr ? tree::Status::session_expired : execute_write(command);
+  return Outcome::Kind::write;
+}
+
+tree::Status StateMachine::execute_write(const wire::Command& command) {
+  // Keeper's requests are decoded whatever this server's setting is: the client's server has allowed them (K-602).
+  wire::Request& request = outcome_.request;
+  const tree::Status decoded =
+      wire::decode_request(command.opcode, command.request, decode_scratch_, request, wire::Dialect::keeper);
+  if (decoded != tree::Status::ok) {
+    return decoded;
+  }
+  if (const auto* create = std::get_if<tree::Create>(&request)) {
+    outcome_.result = tree_.create(context_, *create);
+  } else if (const auto* set_data = std::get_if<tree::SetData>(&request)) {
+    outcome_.result = tree_.set_data(context_, *set_data);
+  } else if (const auto* remove = std::get_if<tree::Delete>(&request)) {
+    outcome_.removal_work = removal_work_of(tree_, *remove);
+    outcome_.result = tree_.remove(context_, *remove);
+  } else if (const auto* set_acl = std::get_if<tree::SetAcl>(&request)) {
+    outcome_.result = tree_.set_acl(context_, *set_acl);
+  } else if (const auto* multi = std::get_if<wire::MultiRequest>(&request)) {
+    for (const tree::Operation& operation : multi->operations) {
+      if (const auto* inner = std::get_if<tree::Delete>(&operation)) {
+        outcome_.removal_work += removal_work_of(tree_, *inner);
+      }
+    }
+    tree_.multi(context_, multi->operations, outcome_.results);
+    return tree::Status::ok;  // A multi reports its failures in the body of the reply (protocol 3.14).
+  } else {
+    return tree::Status::unimplemented;
+  }
+  return outcome_.result.status;
+}
+
+Outcome::Kind StateMachine::create_session(const wire::Command& command) {
+  const Result<wire::SessionRequest> wanted = wire::decode_session_request(command.request);
+  ensure(wanted.has_value(), "a session request in the log is of this program's making");
+  const auto id = tree_.create_session(context_, command.stream.server, wanted->timeout_ms, wanted->password);
+  outcome_.session = id ? tree_.sessions().find(*id) : nullptr;
+  return id ? Outcome::Kind::session_created : Outcome::Kind::session_id_taken;
+}
+
+Outcome::Kind StateMachine::resume_session(const wire::Command& command) {
+  const Result<wire::SessionRequest> wanted = wire::decode_session_request(command.request);
+  ensure(wanted.has_value(), "a session request in the log is of this program's making");
+  const tree::Session* session = tree_.sessions().find(command.session);
+  if (session != nullptr && command.generation != 0 && session->generation != command.generation) {
+    return skip();  // A later resume overtook this one, and its connection must keep the session.
+  }
+  const tree::Status status =
+      tree_.resume_session(context_, command.session, wanted->password, command.stream.server, wanted->timeout_ms);
+  outcome_.session = tree_.sessions().find(command.session);
+  return status == tree::Status::ok ? Outcome::Kind::session_resumed : Outcome::Kind::resume_rejected;
+}
+
+// An expiry counts only in the term that decided it, and only if the session was not resumed since.
+Outcome::Kind StateMachine::expire_session(const wire::Command& command) {
+  const Result<Term> decided = wire::decode_term(command.request);
+  ensure(decided.has_value(), "an expiry in the log is of this program's making");
+  const tree::Session* session = tree_.sessions().find(command.session);
+  if (session == nullptr) {
+    return Outcome::Kind::expiry_skipped;
+  }
+  if (*decided != applied_.term || session->generation != command.generation) {
+    ++stats_.void_entries;
+    return Outcome::Kind::expiry_skipped;
+  }
+  ++stats_.sessions_expired;
+  stats_.last_expired = command.session;
+  stats_.last_expired_timeout_ms = session->timeout_ms;
+  end_session(command);
+  return Outcome::Kind::session_expired;
+}
+
+void StateMachine::end_session(const wire::Command& command) {
+  if (before_session_end_) {
+    before_session_end_(command);
+  }
+  tree_.close_session(context_, command.session);
+}
+
+// The checks of protocol 12.2, in its order. Whether enough of the new members are up is left to the leader.
+Reconfiguration StateMachine::check_reconfig(const wire::Command& command, AddressRule rule) const {
+  const auto rejected = [](tree::Status why) { return Reconfiguration{.status = why, .servers = {}, .leaving = {}}; };
+  wire::DecodeScratch scratch;
+  wire::Request request;
+  const tree::Status decoded = wire::decode_request(command.opcode, command.request, scratch, request);
+  if (decoded != tree::Status::ok) {
+    return rejected(decoded);
+  }
+  if (!tree_.switches().reconfig_enabled) {
+    return rejected(tree::Status::reconfig_disabled);
+  }
+  // A standalone server has an address as soon as its configuration file names one. Every replay must decide alike, so
+  // it counts as standalone until a configuration entry says otherwise.
+  const bool is_standalone = raw(configuration_entry_.index) == 0 && configuration_.members.size() == 1;
+  const ServerList current = is_standalone ? ServerList{} : servers_of(configuration_);
+  if (current.empty()) {
+    return rejected(tree::Status::unimplemented);
+  }
+  if (pending_change_ || raft::is_joint(configuration_)) {
+    return rejected(tree::Status::reconfig_in_progress);
+  }
+  const auto& wanted = std::get<wire::ReconfigRequest>(request);
+  const auto znode = tree_.find(tree::members_path);
+  if (wanted.current_config != -1 && Zxid{wanted.current_config} != split_version(znode->data).version) {
+    return rejected(tree::Status::bad_version);
+  }
+  // Parsing a long request takes seconds on every server, so for those the ACL is checked first.
+  constexpr std::size_t long_bytes = 4096;
+  const bool may_change = tree_.allows(znode->acl, tree::permission::write, command.credentials);
+  if (!may_change && command.request.size() > long_bytes) {
+    return rejected(tree::Status::no_auth);
+  }
+  Reconfiguration change = reconfigure(current, wanted, permits_single_voter(command.credentials) ? 1 : 2, rule);
+  // ZooKeeper accepts any id, so ids are checked last. Feature level 1 rejects extended ids, in every replay too.
+  const bool allows_extended = feature_level_ >= wire::extended_ids_level || wire::has_extended_ids(configuration_);
+  if (change.status == tree::Status::ok && !may_change) {
+    change.status = tree::Status::no_auth;
+  } else if (change.status == tree::Status::ok && !has_possible_ids(change.servers, allows_extended)) {
+    change.status = tree::Status::bad_arguments;
+  }
+  return change;
+}
+
+Outcome::Kind StateMachine::refuse_change(const wire::Command& command) {
+  const Result<wire::ChangeRefusal> refusal = wire::decode_change_refusal(command.request);
+  ensure(refusal.has_value(), "a refusal in the log is of this program's making");
+  if (refusal->decided != applied_.term || !pending_change_ || pending_change_->asked != refusal->asked) {
+    return skip();
+  }
+  end_change(tree::Status::new_config_no_quorum);
+  return Outcome::Kind::change_refused;
+}
+
+void StateMachine::end_change(tree::Status status) {
+  outcome_.status = status;
+  outcome_.ended_change = std::exchange(pending_change_, std::nullopt);
+}
+
+Zxid StateMachine::zxid_of(Index index) const {
+  return Zxid{raw(zxid_base_) + static_cast<std::int64_t>(raw(index))};
+}
+
+wire::StateDigest StateMachine::digest() const {
+  return {.index = applied_.index, .digest = tree_.digest() ^ streams_.digest()};
+}
+
+void StateMachine::for_each_digest(const std::function<void(Zxid zxid, std::uint64_t digest)>& visit) const {
+  for (std::size_t position = 0; position < tree_digests_.size(); ++position) {
+    visit(tree_digests_[position].first, tree_digests_[position].second);
+  }
+}
+
+}  // namespace quorate::replica

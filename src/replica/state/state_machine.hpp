@@ -1,0 +1,139 @@
+#pragma once
+
+// StateMachine is the replicated state, and decides what each committed entry does to it. The state is what a snapshot
+// holds: the tree with its sessions, the position of each server's write stream, the configuration, the feature level,
+// the pending membership change and the applied index.
+//
+// The effect of an entry depends only on the entry and the state before it, so all replicas, and every replay of a log,
+// reach the same state. Requests are therefore validated here, and a rejected write is an entry with an error
+// result. The class knows nothing of Raft's roles, clocks or connections: apply() reports what happened, and the caller
+// sends the replies.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "replica/common/replica_types.hpp"
+#include "replica/common/ring.hpp"
+#include "replica/members/server_list.hpp"
+#include "replica/stream/streams.hpp"
+#include "wire/peer_message.hpp"
+
+namespace quorate::replica {
+
+// What one entry did. Each kind names the fields that it sets. Views are valid until the next entry is applied.
+struct Outcome {
+  enum class Kind : std::uint8_t {
+    none,               // The command only holds its place in its stream.
+    skipped,            // It was a duplicate, followed a gap, or came from a former member, connection or leader.
+    write,              // `status`; unless the session is gone, also `request` and `result`, or a multi's `results`.
+    session_created,    // `session`.
+    session_id_taken,   // An imported session has the id that this entry would have assigned.
+    session_resumed,    // `session`.
+    resume_rejected,    // The session is unknown, or the password is wrong.
+    session_closed,     // By its client or an operator, perhaps not for the first time.
+    session_expired,    // By the leader.
+    expiry_skipped,     // The session was resumed or closed first, or the deciding term is over.
+    container_checked,  // A container or TTL node was deleted if it was still due.
+    feature_level,      // A term started or a raise was applied, so the level may be higher.
+    reconfig_rejected,  // `status`.
+    reconfig_accepted,  // `change`, which is now pending.
+    change_refused,     // `ended_change` and `status`: the leader gave up the pending change.
+    configuration,      // `former` and `ended_change`; with the latter, `status` and `result.stat`.
+  };
+
+  Kind kind = Kind::none;
+  Zxid zxid{};
+  wire::Command command;  // Set for every entry that carries a command.
+  tree::Status status = tree::Status::ok;
+  std::int64_t removal_work = 0;  // How many znodes the entry's recursive deletes may have visited.
+  wire::Request request;
+  tree::OperationResult result;
+  std::vector<tree::OperationResult> results;
+  const tree::Session* session = nullptr;
+  Reconfiguration change;
+  raft::Configuration former;
+  std::optional<wire::PendingChange> ended_change;
+};
+
+[[nodiscard]] bool has_line(const ServerList& servers, std::uint64_t id);
+
+class StateMachine {
+ public:
+  // Starts from a snapshot, or from an empty tree at index 0. Counts skipped entries, expiries and deleted containers
+  // in `stats`, which must outlive it.
+  StateMachine(const wire::SnapshotHeader& header, tree::Tree tree, ReplicaStats& stats);
+
+  // Fires these watches on every change, also after a snapshot has replaced the tree.
+  void attach(tree::WatchTable& watches);
+  // Calls `hook` with each closeSession or expiry just before it takes effect, while the ephemerals still exist.
+  void before_session_end(std::function<void(const wire::Command&)> hook) { before_session_end_ = std::move(hook); }
+
+  // Applies the entry that follows applied(). It must have passed wire::check_entry().
+  const Outcome& apply(const raft::Entry& entry);
+  // Replaces the whole state with a later one. Returns the old tree, because destroying a large one is slow.
+  [[nodiscard]] tree::Tree install(const wire::SnapshotHeader& header, tree::Tree tree);
+  // Everything that a snapshot of the current state holds besides the tree.
+  [[nodiscard]] wire::SnapshotHeader snapshot_header() const;
+  // Validates a reconfig against the current state, and changes nothing.
+  [[nodiscard]] Reconfiguration check_reconfig(const wire::Command& command, AddressRule rule) const;
+
+  // The tree keeps its address for the life of this object.
+  [[nodiscard]] tree::Tree& tree() { return tree_; }
+  [[nodiscard]] const tree::Tree& tree() const { return tree_; }
+  [[nodiscard]] Index applied() const { return applied_.index; }
+  [[nodiscard]] Zxid zxid_of(Index index) const;
+  [[nodiscard]] const StreamTable& streams() const { return streams_; }
+  [[nodiscard]] const raft::Configuration& configuration() const { return configuration_; }
+  // The entry that configuration() came from. Its index is 0 while the bootstrap configuration is in force.
+  [[nodiscard]] raft::LogId configuration_entry() const { return configuration_entry_; }
+  [[nodiscard]] const std::optional<wire::PendingChange>& pending_change() const { return pending_change_; }
+  // It never decreases.
+  [[nodiscard]] std::uint32_t feature_level() const { return feature_level_; }
+  // What servers compare to detect divergence.
+  [[nodiscard]] wire::StateDigest digest() const;
+  // Visits the tree's digests at the most recent zxids that are multiples of 128, oldest first (operations 2.10).
+  void for_each_digest(const std::function<void(Zxid zxid, std::uint64_t digest)>& visit) const;
+
+ private:
+  void load(const wire::SnapshotHeader& header);
+  tree::Tree replace_tree(tree::Tree&& replacement);
+  void start_term(const raft::Entry& entry);
+  void apply_configuration(const raft::Entry& entry);
+  Outcome::Kind apply_command(const raft::Entry& entry);
+  Outcome::Kind execute_request(const wire::Command& command);
+  tree::Status execute_write(const wire::Command& command);
+  Outcome::Kind create_session(const wire::Command& command);
+  Outcome::Kind resume_session(const wire::Command& command);
+  Outcome::Kind expire_session(const wire::Command& command);
+  Outcome::Kind refuse_change(const wire::Command& command);
+  Outcome::Kind skip();
+  void end_session(const wire::Command& command);
+  void end_change(tree::Status status);
+
+  tree::Tree tree_;
+  StreamTable streams_;
+  raft::Configuration configuration_;
+  raft::LogId configuration_entry_;
+  std::optional<wire::PendingChange> pending_change_;
+  std::uint32_t feature_level_ = 0;
+  raft::LogId applied_;
+  Zxid zxid_base_{};
+  std::uint64_t cluster_high_ = 0;
+  std::uint64_t cluster_low_ = 0;
+
+  // The rest is not replicated, and no outcome depends on it.
+  ReplicaStats& stats_;
+  std::vector<tree::WatchTable*> watch_tables_;
+  std::function<void(const wire::Command&)> before_session_end_;
+  Ring<std::pair<Zxid, std::uint64_t>> tree_digests_;
+  // These describe the current entry, and are members so that applying a write reuses their memory.
+  Outcome outcome_;
+  tree::ApplyContext context_;
+  std::vector<tree::Identity> identities_;
+  wire::DecodeScratch decode_scratch_;
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,191 @@
+#include "replica/writes/reply_router.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "base/ensure.hpp"
+#include "replica/common/prefetch.hpp"
+#include "replica/common/read_answers.hpp"
+#include "replica/common/submission.hpp"
+#include "wire/replies.hpp"
+
+namespace quorate::replica {
+namespace {
+
+Histogram& watchers_notified(ReplicaStats& stats, tree::EventType type) {
+  switch (type) {
+    case tree::EventType::created:
+      return stats.created_watches;
+    case tree::EventType::deleted:
+      return stats.deleted_watches;
+    case tree::EventType::data_changed:
+      return stats.changed_watches;
+    case tree::EventType::children_changed:
+      return stats.children_watches;
+  }
+  fail("an event has a type");
+}
+
+}  // namespace
+
+void ReplyRouter::attach(Mailbox& mailbox, tree::WatchTable& watches) {
+  fronts_.push_back(Recipient{.mailbox = &mailbox, .watches = &watches});
+  mailbox.feature_level = machine_.feature_level();
+}
+
+bool ReplyRouter::is_full() const {
+  return std::ranges::any_of(fronts_, [](const Recipient& front) { return front.mailbox->is_full(); });
+}
+
+// Posts `item` to the origin's connection, if it has one, with the bytes that `encode` appends to the mailbox.
+template <class Encode>
+void ReplyRouter::post(const Origin& origin, MailItem item, Encode encode) {
+  if (origin.front == Origin::nobody) {
+    return;
+  }
+  Mailbox& mailbox = *fronts_[origin.front].mailbox;
+  item.connection = origin.connection;
+  item.offset = mailbox.bytes.size();
+  encode(mailbox.bytes);
+  item.length = mailbox.bytes.size() - item.offset;
+  mailbox.items.push_back(item);
+}
+
+void ReplyRouter::route(const Outcome& outcome, const Origin& origin) {
+  post_events();
+  switch (outcome.kind) {
+    case Outcome::Kind::write:
+      post_reply(outcome, origin);
+      post_reads(outcome, origin);
+      break;
+    case Outcome::Kind::reconfig_rejected:
+      post_reply(outcome, origin);
+      break;
+    case Outcome::Kind::skipped:
+      post(origin, {.kind = MailItem::Kind::close, .zxid = outcome.zxid}, [](std::string&) {});
+      break;
+    case Outcome::Kind::session_resumed:
+      post_to_all({.kind = MailItem::Kind::session_moved,
+                   .session = outcome.session->id,
+                   .generation = outcome.session->generation});
+      [[fallthrough]];
+    case Outcome::Kind::session_created:
+    case Outcome::Kind::resume_rejected:
+      post_connect_reply(outcome, origin);
+      break;
+    case Outcome::Kind::session_closed:
+      post_reply(outcome, origin);
+      [[fallthrough]];
+    case Outcome::Kind::session_expired:
+      post_to_all({.kind = MailItem::Kind::session_gone, .session = outcome.command.session});
+      break;
+    case Outcome::Kind::feature_level:
+      publish_feature_level();
+      break;
+    default:
+      break;
+  }
+}
+
+void ReplyRouter::post_events() {
+  for (const Recipient& front : fronts_) {
+    if (!front.watches->has_events()) {
+      continue;
+    }
+    events_.clear();
+    front.watches->take_events(events_);
+    std::string& bytes = front.mailbox->bytes;
+    for (const tree::WatchEvents::Event& event : events_.events) {
+      watchers_notified(stats_, event.type).record(event.count);
+      const std::size_t offset = bytes.size();
+      wire::encode_event(bytes, event.zxid, event.type, events_.path_of(event));
+      const std::span<const tree::WatcherId> watchers = events_.watchers_of(event);
+      std::ranges::transform(watchers, std::back_inserter(front.mailbox->watchers),
+                             [](tree::WatcherId watcher) { return std::to_underlying(watcher); });
+      front.mailbox->items.push_back(MailItem{.kind = MailItem::Kind::event,
+                                              .zxid = event.zxid,
+                                              .offset = offset,
+                                              .length = bytes.size() - offset,
+                                              .watchers = watchers.size()});
+    }
+  }
+}
+
+void ReplyRouter::post_reply(const Outcome& outcome, const Origin& origin) {
+  const bool closes = outcome.kind == Outcome::Kind::session_closed;
+  const MailItem::Kind kind = closes ? MailItem::Kind::reply_then_close : MailItem::Kind::reply;
+  post(origin, {.kind = kind, .zxid = outcome.zxid}, [&](std::string& out) {
+    const wire::ReplyHeader header{.xid = outcome.command.xid, .zxid = outcome.zxid, .status = outcome.status};
+    if (outcome.status != tree::Status::ok || closes) {
+      wire::encode_header_only(out, header);
+    } else if (outcome.command.opcode == wire::Opcode::multi) {
+      wire::encode_multi_reply(out, header, std::get<wire::MultiRequest>(outcome.request).opcodes, outcome.results);
+    } else {
+      wire::encode_write_reply(out, header, outcome.command.opcode, outcome.result);
+    }
+  });
+}
+
+// Answers the reads that were pipelined directly after the write, from the state that it left.
+void ReplyRouter::post_reads(const Outcome& outcome, const Origin& origin) {
+  if (origin.reads.empty()) {
+    return;
+  }
+  // The znodes were small when the reads arrived, but other writes may have grown them since (S-203). If none has, the
+  // replies stay below this bound, because no entry is applied to a full mailbox.
+  constexpr std::size_t mail_bytes_max = 2 * Mailbox::bytes_max;
+  prefetch_reads(machine_.tree(), origin.reads);
+  for (ByteView frames = origin.reads; !frames.empty();) {
+    post(origin, {.kind = MailItem::Kind::reply, .zxid = outcome.zxid}, [&](std::string& out) {
+      answer_next(out, machine_.tree(), outcome.command.credentials, outcome.zxid, frames,
+                  out.size() > mail_bytes_max ? status_of(Refusal::busy) : tree::Status::ok);
+    });
+  }
+}
+
+void ReplyRouter::post_connect_reply(const Outcome& outcome, const Origin& origin) {
+  MailItem item{.kind = MailItem::Kind::refused, .zxid = outcome.zxid};
+  wire::ConnectReply reply{.with_read_only_flag = origin.with_read_only_flag};
+  if (outcome.kind != Outcome::Kind::resume_rejected) {
+    item.kind = MailItem::Kind::connected;
+    item.session = reply.session = outcome.session->id;
+    item.timeout_ms = reply.timeout_ms = outcome.session->timeout_ms;
+    item.generation = outcome.session->generation;
+    reply.password = outcome.session->password;
+  }
+  post(origin, item, [&reply](std::string& out) { wire::encode_connect_reply(out, reply); });
+}
+
+void ReplyRouter::reply_to_reconfig(const Outcome& outcome, const Origin& origin, std::int32_t xid) {
+  post(origin, {.kind = MailItem::Kind::reply, .zxid = outcome.zxid}, [&](std::string& out) {
+    const wire::ReplyHeader header{.xid = xid, .zxid = outcome.zxid, .status = outcome.status};
+    if (outcome.status == tree::Status::ok) {
+      wire::encode_data_reply(out, header, machine_.tree().find(tree::members_path)->data, outcome.result.stat);
+    } else {
+      wire::encode_header_only(out, header);
+    }
+  });
+}
+
+void ReplyRouter::on_installed() {
+  publish_feature_level();
+  post_to_all({.kind = MailItem::Kind::state_replaced});
+}
+
+void ReplyRouter::post_to_all(const MailItem& item) {
+  for (const Recipient& front : fronts_) {
+    front.mailbox->items.push_back(item);
+  }
+}
+
+void ReplyRouter::publish_feature_level() {
+  for (const Recipient& front : fronts_) {
+    front.mailbox->feature_level = machine_.feature_level();
+  }
+}
+
+}  // namespace quorate::replica

@@ -1,0 +1,58 @@
+#pragma once
+
+// ReplyRouter turns the outcome of each applied entry into replies, watch events and session notices, and decides which
+// front gets them. A reply goes to the front that submitted the write, an event to each front that has a watcher, and a
+// notice to all fronts.
+//
+// An entry's events are posted before its reply, so no client sees a change before the event that announces it
+// (protocol 2.4 rule 4, R-719).
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "replica/state/state_machine.hpp"
+#include "replica/stream/own_stream.hpp"
+#include "tree/watch_table.hpp"
+
+namespace quorate::replica {
+
+class ReplyRouter {
+ public:
+  ReplyRouter(const StateMachine& machine, ReplicaStats& stats) : machine_(machine), stats_(stats) {}
+
+  // Adds the next front. Fronts are numbered from 0.
+  void attach(Mailbox& mailbox, tree::WatchTable& watches);
+  [[nodiscard]] std::size_t front_count() const { return fronts_.size(); }
+  // Back-pressure: applying pauses while any front's mailbox is full.
+  [[nodiscard]] bool is_full() const;
+
+  // Call it right after each entry is applied. `origin` names no front unless a client of this server sent the write.
+  void route(const Outcome& outcome, const Origin& origin);
+  // Answers a reconfig whose change `outcome` has ended. On success the reply is that of getData (protocol 12.2).
+  void reply_to_reconfig(const Outcome& outcome, const Origin& origin, std::int32_t xid);
+  // A snapshot has skipped changes, so the fronts must close every client's connection.
+  void on_installed();
+
+ private:
+  struct Recipient {
+    Mailbox* mailbox = nullptr;
+    tree::WatchTable* watches = nullptr;
+  };
+
+  void post_events();
+  void post_reply(const Outcome& outcome, const Origin& origin);
+  void post_reads(const Outcome& outcome, const Origin& origin);
+  void post_connect_reply(const Outcome& outcome, const Origin& origin);
+  void post_to_all(const MailItem& item);
+  void publish_feature_level();
+  template <class Encode>
+  void post(const Origin& origin, MailItem item, Encode encode);
+
+  const StateMachine& machine_;
+  ReplicaStats& stats_;
+  std::vector<Recipient> fronts_;
+  tree::WatchEvents events_;  // Kept to reuse its memory.
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,89 @@
+#pragma once
+
+// WriteForwarder gets writes into the leader's log. On a follower, it forwards this server's writes and decides when to
+// resend them. On the leader, it proposes them together with those that the followers have forwarded.
+//
+// Each write has a number in this server's stream and is kept until it is applied here. It can therefore be resent to
+// every new leader, and the state machine executes it exactly once and in order. What a leader decides
+// by itself, such as an expiry, is never sent to another leader (R-716, K-18).
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "raft/core.hpp"
+#include "replica/state/log_clock.hpp"
+#include "replica/state/state_machine.hpp"
+#include "replica/stream/stream_intake.hpp"
+#include "replica/sync_counter.hpp"
+
+namespace quorate::replica {
+
+class WriteForwarder {
+ public:
+  WriteForwarder(const wire::StreamId& stream, raft::Core& core, const StateMachine& machine, const LogClock& clock,
+                 ReplicaStats& stats)
+      : core_(core), machine_(machine), clock_(clock), stats_(stats), own_(stream) {}
+
+  // Whether the queue takes another command with this many bytes of request and credentials. An empty queue does.
+  [[nodiscard]] bool has_room(std::size_t bytes) const;
+  // Queues a command, and sets its stream and number.
+  void enqueue(wire::Command& command, const Origin& origin);
+  // Queues a command that this server has decided by itself, and that no client waits for.
+  void decide(wire::CommandKind kind, ByteView request, SessionId session = {}, std::uint32_t generation = 0);
+  // The connection has closed, so its writes need not be sent again.
+  void withdraw(std::uint32_t front, ConnectionRef connection) { own_.withdraw(front, connection); }
+  // How many bytes the writes that are not applied yet may add to the tree.
+  [[nodiscard]] std::size_t pending_growth() const { return pending_growth_; }
+  // Whether any write, local or forwarded, waits to be proposed.
+  [[nodiscard]] bool has_waiting() const { return own_.waiting() > 0 || intake_.has_waiting(); }
+
+  // Whether `command` is this server's oldest unapplied write. A second copy of it in the log is not.
+  [[nodiscard]] bool is_next(const wire::Command& command) const {
+    return command.stream == own_.id() && command.number == own_.first_unresolved();
+  }
+  // Forgets that write once it has been applied, and returns who waits for it.
+  Origin resolve();
+  // Whether this server queued its write `number` before it last stopped leading.
+  [[nodiscard]] bool is_of_earlier_term(std::uint64_t number) const { return own_.is_of_earlier_term(number); }
+  // Forgets the writes that an installed snapshot includes. Their results are unknown.
+  void on_installed();
+  // Call it whenever the term or the leader has changed.
+  void on_new_leader(bool was_leader);
+
+  // Ends the turn's batch. A leader then proposes as much as its log has room for, unless `must_wait`.
+  void propose(bool must_wait);
+  // Validates forwarded writes, so that nothing enters the log that a replica could not apply (S-301).
+  Result<void> check(NodeId from, const wire::StreamWrites& writes);
+  // Queues validated writes on the leader. If they leave a gap, asks their sender for the missing ones.
+  void accept(wire::StreamWrites&& writes, std::vector<wire::PeerEnvelope>& out);
+
+  // Sends a follower's waiting writes, as far as the window allows.
+  void forward(NodeId leader, Term term, std::vector<wire::PeerEnvelope>& out);
+  // The next forward() starts again at the oldest unapplied write.
+  void resend_all();
+  // It starts at the write that the leader asks for. Fails with ErrorCode::invalid if that one was never sent.
+  Result<void> resend_from(const wire::StreamExpected& expected);
+  // Call it on each tick of a follower. Resends if no write has been applied for too long.
+  void resend_if_stalled();
+
+ private:
+  [[nodiscard]] StreamTable streams_in_log();
+
+  raft::Core& core_;
+  const StateMachine& machine_;
+  const LogClock& clock_;
+  ReplicaStats& stats_;
+  OwnStream own_;
+  std::size_t pending_growth_ = 0;
+  StreamIntake intake_;
+  SyncCounter syncs_;
+  std::uint64_t oldest_unapplied_ = 0;  // As of `progress_at_`.
+  MonoTime progress_at_{};
+  std::int64_t resend_timeout_us_ = 0;
+  std::uint64_t last_expected_ = 0;  // What the leader last asked for, or 0 after resend_all().
+  std::vector<Blob> proposal_;       // This and `identities_` are kept to reuse their memory.
+  std::vector<tree::Identity> identities_;
+};
+
+}  // namespace quorate::replica
