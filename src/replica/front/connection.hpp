@@ -1,6 +1,6 @@
 #pragma once
 
-// What a front knows of one connection. Private to this room.
+// The state of one client connection, and the queues that it is made of.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,6 +20,7 @@
 #include "replica/front/read_level.hpp"
 #include "replica/front/wide_xids.hpp"
 #include "tree/types.hpp"
+#include "tree/watch_table.hpp"
 #include "wire/requests.hpp"
 
 namespace quorate::replica {
@@ -100,129 +101,160 @@ class OutputQueue {
   ByteQueue newest_;
 };
 
-// A write under way, or one that was refused and waits for its turn to be answered.
+// A request in flight: a write, a read that was submitted with it, or a refused write whose error is not sent yet.
 struct Unanswered {
   MonoTime received{};
   std::int32_t xid = 0;
-  std::uint32_t bytes = 0;             // Of its body and its credentials.
-  std::uint32_t large_bytes = 0;       // Counted against the limit of protocol 14.4; 0: not large.
-  std::uint32_t multi_operations = 0;  // 0: it is no multi, or an empty one.
+  std::uint32_t bytes = 0;             // Of its body, its credentials and the reads that go with it.
+  std::uint32_t large_bytes = 0;       // Counted against largeRequestMaxBytes (protocol 14.4); 0 unless it is large.
+  std::uint32_t multi_operations = 0;  // 0 unless it is a multi.
   std::uint32_t ephemeral_bytes = 0;   // Of the paths of the ephemerals that it creates.
   bool is_refused = false;
-  Refusal refusal = Refusal::busy;  // Why, if it is refused.
-  // A reconfig: nothing that follows it is begun. Whether reconfigs are allowed may change before it is applied.
-  bool takes_long = false;
-  bool is_read = false;    // It went with the write before it.
-  bool has_reads = false;  // Refused, with the reads that were to go with it.
+  Refusal refusal = Refusal::busy;
+  bool is_reconfig = false;
+  bool is_read = false;
+  bool has_reads = false;  // It was refused together with the reads behind it.
 };
 
 enum class Phase : std::uint8_t {
-  free,        // The slot is nobody's.
-  handshake,   // Nothing but ConnectRequest or a four-letter word is understood.
-  connecting,  // A session is being created or resumed; frames wait (protocol 1.5 step 7).
+  free,        // The slot is unused.
+  handshake,   // Only a ConnectRequest or a four-letter word is understood.
+  connecting,  // A session is being created or resumed; requests wait (protocol 1.5 step 7).
   serving,
   admin,    // A four-letter word waits for its answer.
   closing,  // What is queued is sent, then the connection closes.
   dead,     // The socket is gone; the slot becomes free when no event for it can be on its way.
 };
 
-// A setWatches that is answered in slices. With a copy of its bytes: the connection's input moves.
+// A setWatches that is executed in slices. It has a copy of its bytes, because the connection's input moves.
 struct WatchesBeingSet {
   std::string body;
   wire::DecodeScratch scratch;
   wire::Request request;
   std::size_t done = 0;  // Paths, in the order of the lists.
-  bool does_not_fit = false;
 };
 
-// How far a connection has come with SASL.
-struct SaslProgress {
-  std::uint32_t requests = 0;
-  std::int32_t xid = 0;              // Of the newest request.
-  bool awaits_answer = false;        // From the shell. Nothing else of the connection is served meanwhile.
-  std::optional<MonoTime> deadline;  // Set while an exchange is under way.
+struct ConnectionDeadline {
+  ConnectionRef connection;
+  MonoTime at{};
 };
 
+// Each nested struct belongs to the part of the front that its comment names. An input offset counts bytes from the
+// start of the connection.
 struct Connection {
-  // Where a receive ended, and when it was: only kept while waits are limited (protocol 14.3).
+  struct Queued {  // ConnectionTable: the queues in which the connection stands.
+    bool is_ready = false;
+    bool has_action = false;
+    bool is_touched = false;
+    MonoTime touched{};  // When the session last showed a sign of life.
+  };
+  struct Flow {                // FlowControl
+    bool is_paused = false;    // It waits for writes in flight to be answered.
+    bool awaits_room = false;  // It waits for other clients to read their replies.
+    bool has_waited = false;   // It has waited for room, and may submit writes for one slice.
+    bool is_reading = true;    // The value of wants_input() that the shell was last told.
+    bool is_listed_unread = false;
+    std::size_t counted_input = 0;  // Its share of the front's totals.
+    std::size_t counted_output = 0;
+    std::size_t large_read_bytes = 0;   // Reserved for an oversized first frame.
+    std::uint64_t packets_checked = 0;  // Packets sent as of the last check for idle buffers.
+  };
+  struct Closing {  // ConnectionCloser
+    CloseReason reason = CloseReason::none;
+    std::int32_t refused_length = 0;  // Of the frame that was too large.
+  };
+  struct Sending {                      // ReplyWriter
+    MonoTime progressed{};              // When the client last took output, or there was none.
+    MonoTime behind_since{};            // When the output was last empty.
+    std::uint64_t sent_since = 0;       // Bytes sent since then.
+    std::size_t large_reply_bytes = 0;  // The largest reply that was allowed to exceed the output limit since then.
+  };
   struct Arrival {
-    std::uint64_t end = 0;
+    std::uint64_t end = 0;  // An input offset.
     MonoTime at{};
   };
+  struct Receiving {                   // RequestReader
+    bool is_closed = false;            // A closeSession was submitted; further input is dropped.
+    bool is_half_closed = false;       // The client has shut down its sending side, and may still read.
+    MonoTime received{};               // When the newest bytes arrived.
+    Ring<Arrival> arrivals;            // Kept only if the waiting time of requests is limited (protocol 14.2, 14.3).
+    std::uint64_t consumed = 0;        // The input offset of the first request that has not been executed.
+    std::uint64_t pings_answered = 0;  // Pings before this input offset were answered out of turn.
+  };
+  struct Session {  // SessionHandshake
+    SessionId id{};
+    std::uint32_t generation = 0;
+    std::int32_t timeout_ms = 0;
+    bool with_read_only_flag = true;  // The form of the ConnectResponse.
+    bool is_read_only = false;        // The session is local to this server (protocol 8.7).
+    std::string request;              // The create or resume in flight.
+  };
+  struct Auth {  // Authenticator
+    Credentials credentials;
+    std::size_t credentials_bytes = 0;  // Their size in each log entry.
+    bool is_authenticated = true;       // False while it lacks an enforced scheme (protocol 2.5 step 4).
+    bool awaits_login = false;          // Its login is delayed; only pings are answered meanwhile.
+    bool awaits_sasl = false;           // The shell has a token of it; nothing is answered meanwhile.
+    std::uint32_t sasl_requests = 0;
+    std::int32_t sasl_xid = 0;              // Of the newest SASL request.
+    std::optional<MonoTime> sasl_deadline;  // Set during an exchange.
+  };
+  struct Barrier {  // ReadBarriers
+    ReadLevel level = ReadLevel::session;
+    bool is_waiting = false;
+    MonoTime waiting_since{};
+    std::uint64_t covered_until = 0;        // Its latest barrier covers requests that begin before this input offset.
+    std::optional<MonoTime> refused_since;  // Since when all its writes have been refused for lack of disk space.
+  };
+  struct Writes {  // WriteSubmitter appends, ReplyDelivery removes.
+    Ring<Unanswered> unanswered;
+    std::uint64_t first_ordinal = 0;         // Of unanswered[0].
+    std::size_t ephemeral_bytes = 0;         // The sum over `unanswered`.
+    std::size_t reads_attached = 0;          // Frames behind the current write that were submitted with it.
+    std::uint64_t large_writes_end = 0;      // The ordinal after the newest large write.
+    std::vector<std::string> refused_reads;  // The frames that were attached to refused writes, in order.
+  };
+  struct Reads {                         // ReadExecutor
+    bool has_discovered_keeper = false;  // The client has read which of Keeper's extensions it may use (K-402).
+    std::unique_ptr<WatchesBeingSet> watches_being_set;
+  };
+  struct Stats {  // For `cons`.
+    Traffic traffic;
+    std::string_view last_operation = "NA";
+    std::int32_t last_xid = 0;
+    MonoTime last_reply{};
+    std::int64_t last_latency_us = 0;
+    LatencySpan latency;
+  };
+
+  [[nodiscard]] bool is_open() const { return phase != Phase::free && phase != Phase::dead; }
+  [[nodiscard]] bool is_serving() const { return phase == Phase::serving; }
+  // Whether it has a session, or has asked the cluster for one.
+  [[nodiscard]] bool is_client() const { return phase == Phase::serving || phase == Phase::connecting; }
+  [[nodiscard]] tree::WatcherId watcher() const { return tree::WatcherId{self.slot}; }
+  [[nodiscard]] tree::CredentialsView credentials() const { return auth.credentials.view(); }
 
   ConnectionRef self;
   Phase phase = Phase::free;
-  CloseReason close_reason = CloseReason::none;
-  bool input_closed = false;  // After closeSession: what follows is dropped.
-  bool has_finished = false;  // Its client says no more; it may still listen.
-  bool is_ready = false;      // Stands in the front's queue of connections with something to do.
-  bool is_paused = false;     // Stands in the front's list of those held back by outstanding_max.
-  bool has_action = false;
-  bool is_touched = false;
-  bool reported_wants_input = true;
-  bool is_unheard = false;       // Stands in the front's list of those.
-  bool is_authenticated = true;  // False while enforced schemes are missing (2.5 step 4).
-  bool with_read_only_flag = true;
-  bool is_read_only = false;    // Its session is this server's alone (protocol 8.7).
-  bool awaits_barrier = false;  // Nothing of its input is served until a read barrier has passed.
-  bool awaits_login = false;    // Its login waits for its turn; only pings are answered until then.
-  ReadLevel read_level = ReadLevel::session;
-  bool has_discovered_keeper = false;   // It has read which of Keeper's extensions it may use (K-402).
-  std::unique_ptr<WideXids> wide_xids;  // Null unless its handshake asked for 64-bit xids.
-
-  ByteQueue input;
-  std::size_t large_read_bytes = 0;  // What LargeReads has reserved for the first frame of `input`.
-  OutputQueue output;
-  std::optional<MonoTime> refused_since;  // The first of its writes that had no room; none was carried out since.
-  std::size_t counted_input = 0;          // As the front's sums have them.
-  std::size_t counted_output = 0;
-  MonoTime listened{};                  // When output was taken last, or there was none yet.
-  MonoTime behind_since{};              // When there was none last,
-  std::uint64_t sent_while_behind = 0;  // and how many bytes have left since.
-  std::size_t large_reply_bytes = 0;    // The largest one among them that was let in over the bound.
-  bool has_waited = false;              // For room, and may go on once.
-  bool awaits_room = false;             // Stands in the front's list of those who wait because others do not read.
-  Ring<Unanswered> unanswered;
-  std::uint64_t first_ordinal = 0;      // Of unanswered[0].
-  std::size_t ephemeral_bytes = 0;      // The sum over `unanswered`.
-  std::size_t reads_under_way = 0;      // Frames behind the one that is handled: they went with it.
-  std::uint64_t large_writes_end = 0;   // The ordinal behind the newest large write.
-  std::vector<std::string> left_reads;  // Frames behind the refused writes, in their order.
-
-  SessionId session{};
-  std::uint32_t generation = 0;
-  std::int32_t timeout_ms = 0;
-  std::string session_request;  // Of the create or resume under way.
-  Credentials credentials;
-  std::size_t credentials_bytes = 0;  // In each entry (wire::credentials_bytes).
-  SaslProgress sasl;
-  std::unique_ptr<WatchesBeingSet> watches_being_set;
-
-  std::int32_t refused_length = 0;  // Of the frame that was too large.
-
-  MonoTime opened{};
-  MonoTime received{};  // The newest bytes.
-  MonoTime touched{};
-  Ring<Arrival> arrivals;
-  std::uint64_t input_end = 0;       // Bytes ever received ...
-  std::uint64_t input_consumed = 0;  // ... and executed.
-  std::uint64_t pings_answered = 0;  // Up to here, though not in their turn.
-  std::uint64_t covered_until = 0;   // How far the read barrier reaches that it waits for, or passed last.
-  MonoTime barrier_since{};          // While it awaits one.
-
-  std::string ip;
   std::uint16_t port = 0;
-  Traffic traffic;
-  std::uint64_t packets_looked_at = 0;  // When it was last seen whether it is quiet.
-  std::string_view last_operation = "NA";
-  std::int32_t last_xid = 0;
-  Zxid last_zxid{};
-  MonoTime last_reply{};
-  std::int64_t last_latency_us = 0;
-  std::int64_t latency_min_us = 0;
-  std::int64_t latency_max_us = 0;
-  std::int64_t latency_sum_us = 0;
-  std::uint64_t latency_count = 0;
+  std::string ip;
+  MonoTime opened{};
+  Zxid last_zxid{};                     // The newest that the client was told. It never goes back (I-201).
+  std::unique_ptr<WideXids> wide_xids;  // Null unless its handshake asked for 64-bit xids.
+  ByteQueue input;                      // Always in ZooKeeper's framing.
+  OutputQueue output;
+
+  Queued queued;
+  Flow flow;
+  Closing closing;
+  Sending sending;
+  Receiving receiving;
+  Session session;
+  Auth auth;
+  Barrier barrier;
+  Writes writes;
+  Reads reads;
+  Stats stats;
 };
 
 }  // namespace quorate::replica

@@ -4,505 +4,538 @@
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "replica/front/front_state.hpp"
-#include "wire/command.hpp"
+#include "replica/common/prefetch.hpp"
+#include "replica/common/read_answers.hpp"
+#include "replica/front/connections/frames.hpp"
+#include "replica/front/requests/read_executor.hpp"
+#include "replica/front/requests/reply_delivery.hpp"
+#include "replica/front/requests/request_reader.hpp"
+#include "replica/front/requests/write_submitter.hpp"
+#include "wire/jute.hpp"
 
 namespace quorate::replica {
 namespace {
 
-constexpr std::size_t arrivals_max = 1024;  // Of one connection.
-
-std::string draw_secret(Prng& prng) {
-  std::string secret;
-  for (int word = 0; word < 4; ++word) {
-    const std::uint64_t drawn = prng.next_u64();
-    for (unsigned shift = 0; shift < 64; shift += 8) {
-      secret.push_back(static_cast<char>(drawn >> shift));
-    }
-  }
-  return secret;
-}
-
-// No connection's: what is still done for the client of one that has closed.
-constexpr ConnectionRef who_has_left{.slot = UINT32_MAX};
+// One connection gets a slice of this many requests, or of this much ReadExecutor::cost(), before the next one's turn.
+constexpr std::size_t slice_requests = 64;
+constexpr std::size_t slice_cost_bytes = 1U << 20;
+constexpr std::size_t cost_bytes_a_request = 256;
+constexpr std::size_t prefetched_requests = 16;
+constexpr std::size_t watches_dropped_a_call = 4096;  // One connection can leave a hundred thousand.
 
 }  // namespace
 
-Front::State::State(FrontConfig the_config, tree::Tree& the_tree, Prng prng)
-    : config(std::move(the_config)),
-      tree(&the_tree),
-      keeper_tree(the_tree, {.is_enabled = config.keeper_extensions,
-                             .request_bytes_max = config.sizes.keeper_request_bytes_max,
-                             .zone = config.keeper_zone}),
-      large_reads(config.keeper_extensions ? config.sizes.keeper_request_bytes_max : 0),
-      watches(prng.next_u64()),
-      password_secret(config.password_secret.empty() ? draw_secret(prng) : config.password_secret),
-      connection_throttle(config.connection_throttle, Prng(prng.next_u64())) {
-  watches.set_limits(config.watches);
-}
-
 Front::Front(FrontConfig config, tree::Tree& tree, Prng prng)
-    : state_(std::make_unique<State>(std::move(config), tree, prng)) {}
+    : tree_(&tree),
+      config_(std::make_unique<const FrontConfig>(std::move(config))),
+      stats_(std::make_unique<FrontStats>()),
+      clock_(std::make_unique<FrontClock>()),
+      submissions_(std::make_unique<std::vector<Submission>>()),
+      table_(std::make_unique<ConnectionTable>(*clock_)),
+      flow_(std::make_unique<FlowControl>(*config_, *stats_, *table_)),
+      closer_(std::make_unique<ConnectionCloser>(*config_, *stats_, *clock_, *table_, *flow_, *submissions_)),
+      replies_(std::make_unique<ReplyWriter>(*config_, *stats_, *clock_, *table_, *flow_, *closer_)),
+      reader_(std::make_unique<RequestReader>(*config_, *stats_, *clock_, *table_, *flow_, *replies_)),
+      decoder_(std::make_unique<RequestDecoder>(*config_, tree)),
+      reads_(std::make_unique<ReadExecutor>(*config_, *stats_, tree, *decoder_, *closer_, prng.next_u64())),
+      writes_(std::make_unique<WriteSubmitter>(*config_, *clock_, reads_->view(), *flow_, *decoder_, *submissions_)),
+      barriers_(std::make_unique<ReadBarriers>(*config_, *clock_, *table_, *closer_)),
+      authenticator_(std::make_unique<Authenticator>(*config_, *stats_, *clock_, tree, reads_->watches(), *table_,
+                                                     *closer_, *replies_)),
+      handshake_(std::make_unique<SessionHandshake>(*config_, *stats_, *clock_, tree, *table_, *closer_, *replies_,
+                                                    *barriers_, *authenticator_, *submissions_, prng)),
+      delivery_(std::make_unique<ReplyDelivery>(*config_, tree, *table_, *flow_, *closer_, *replies_, *barriers_,
+                                                *handshake_)) {}
+
 Front::~Front() = default;
 Front::Front(Front&&) noexcept = default;
 Front& Front::operator=(Front&&) noexcept = default;
 
-Connection* Front::State::find(ConnectionRef ref) const {
-  if (ref.slot >= connections.size()) {
-    return nullptr;
-  }
-  Connection& connection = *connections[ref.slot];
-  const bool is_here = connection.self == ref && connection.phase != Phase::free && connection.phase != Phase::dead;
-  return is_here ? &connection : nullptr;
-}
-
-tree::WatcherId Front::State::watcher_of(const Connection& connection) const {
-  return tree::WatcherId{connection.self.slot};
-}
-
-// The input holds ZooKeeper's framing, whatever the connection's dialect is.
-void Front::State::append_input(Connection& connection, ByteView bytes) const {
-  if (connection.wide_xids) [[unlikely]] {
-    connection.wide_xids->narrow(bytes, connection.input.bytes());
-    return;
-  }
-  connection.input.bytes().append(bytes);
-  if (connection.phase == Phase::handshake && config.keeper_extensions &&
-      WideXids::is_requested(connection.input.view())) {
-    const std::string received(connection.input.view());
-    connection.input.clear();
-    connection.wide_xids = std::make_unique<WideXids>();
-    connection.wide_xids->narrow(received, connection.input.bytes());
-  }
-}
-
-ConnectionRef Front::open(std::string_view peer_ip, std::uint16_t peer_port, MonoTime now) {
-  State& state = *state_;
-  state.now = std::max(state.now, now);
-  std::uint32_t slot = 0;
-  std::uint32_t life = 1;
-  if (state.free_slots.empty()) {
-    slot = static_cast<std::uint32_t>(state.connections.size());
-    state.connections.push_back(std::make_unique<Connection>());
-  } else {
-    slot = state.free_slots.back();
-    state.free_slots.pop_back();
-    life = state.connections[slot]->self.life + 1;
-    state.connections[slot] = std::make_unique<Connection>();  // A fresh one keeps none of the old one's memory.
-  }
-  Connection& connection = *state.connections[slot];
-  connection.self = ConnectionRef{.slot = slot, .life = life};
-  connection.phase = Phase::handshake;
-  connection.ip = peer_ip;
-  connection.port = peer_port;
-  connection.opened = now;
-  connection.received = now;
-  connection.read_level = state.config.read_level;
-  connection.credentials.add("ip", peer_ip);  // Protocol 6.5.
-  connection.credentials_bytes = wire::credentials_bytes(connection.credentials.view());
-  state.fresh.push_back(
-      State::Fresh{.connection = connection.self, .deadline = after_ms(now, state.config.handshake_timeout_ms)});
-  ++state.stats.connections;
-  ++state.stats.connections_opened;
-  return connection.self;
-}
-
-void Front::receive(ConnectionRef ref, ByteView bytes, MonoTime now) {
-  State& state = *state_;
-  ensure(state.submissions.empty(), "submissions are handed over before what they view is moved");
-  state.now = std::max(state.now, now);
-  Connection* connection = state.find(ref);
-  if (connection == nullptr) {
-    return;
-  }
-  state.stats.bytes_received += bytes.size();
-  if (connection->input_closed || connection->phase == Phase::closing || connection->phase == Phase::admin) {
-    return;
-  }
-  connection->input.tidy();
-  state.append_input(*connection, bytes);
-  state.count_waiting(*connection);
-  connection->received = state.now;
-  if (state.config.throttled_op_wait_ms > 0 || state.config.drops_late_requests) {
-    connection->input_end = connection->input_consumed + connection->input.size();
-    if (connection->arrivals.size() < arrivals_max) {
-      connection->arrivals.push_back({});
-    }
-    // With too many, the last ones count as younger than they are, never as older.
-    connection->arrivals.back() = Connection::Arrival{.end = connection->input_end, .at = state.now};
-  }
-  // A request keeps the session alive from its arrival on, even while it waits; bytes alone do not (protocol 8.2), but
-  // where they are not read: see heard().
-  if (connection->phase == Phase::serving && state.has_whole_frame(*connection)) {
-    state.touch(*connection);
-  }
-  state.make_ready(*connection);
-}
-
-void Front::heard(ConnectionRef ref, MonoTime now) {
-  State& state = *state_;
-  state.now = std::max(state.now, now);
-  Connection* connection = state.find(ref);
-  if (connection != nullptr && connection->phase == Phase::serving) {
-    state.note_touch(*connection);
-  }
-}
-
-void Front::finished(ConnectionRef ref) {
-  if (Connection* connection = state_->find(ref)) {
-    connection->has_finished = true;
-  }
-}
-
-void Front::listens(ConnectionRef ref, MonoTime now) {
-  if (Connection* connection = state_->find(ref)) {
-    connection->listened = now;
-  }
-}
-
-bool Front::is_through(ConnectionRef ref) const {
-  const Connection* connection = state_->find(ref);
-  if (connection == nullptr) {
-    return true;
-  }
-  const ByteView input = connection->input.view();
-  const bool is_word = std::ranges::find(admin_words(), input.substr(0, 4)) != admin_words().end();
-  const bool is_idle = connection->phase == Phase::serving || (connection->phase == Phase::handshake && !is_word);
-  return is_idle && !connection->sasl.awaits_answer && !connection->awaits_login && connection->unanswered.empty() &&
-         connection->output.empty() && !state_->has_whole_frame(*connection);
-}
-
-void Front::closed(ConnectionRef ref) {
-  State& state = *state_;
-  Connection* connection = state.find(ref);
-  if (connection == nullptr) {
-    return;
-  }
-  if (std::exchange(connection->is_touched, false)) {
-    state.parting_touches.push_back(Touch{.session = connection->session, .at = connection->touched});
-  }
-  state.stats.clients_vanished += connection->phase == Phase::serving ? 1 : 0;
-  state.disconnects.record(*connection, CloseReason::none, state.now);
-  if (const std::optional<std::int32_t> goodbye = state.find_goodbye(*connection)) {
-    state.farewells.push_back(Submission{.kind = wire::CommandKind::client_request,
-                                         .connection = who_has_left,
-                                         .session = connection->session,
-                                         .generation = connection->generation,
-                                         .xid = *goodbye,
-                                         .opcode = wire::Opcode::close_session,
-                                         .request = {}});
-  }
-  state.forget_unanswered(*connection);
-  state.release_session(*connection);
-  connection->watches_being_set.reset();
-  connection->phase = Phase::dead;
-  state.release_input(*connection);
-  connection->output.release();
-  state.count_waiting(*connection);
-  state.dead_slots.push_back(ref.slot);
-  --state.stats.connections;
-}
-
-void Front::sent(ConnectionRef ref, std::size_t bytes) {
-  State& state = *state_;
-  Connection* connection = state.find(ref);
-  if (connection == nullptr) {
-    return;
-  }
-  state.stats.bytes_sent += bytes;
-  connection->sent_while_behind += bytes;
-  connection->output.consume(bytes);
-  if (state.submissions.empty()) {
-    connection->input.tidy();  // Who says no more keeps no large buffer.
-  }
-  state.count_waiting(*connection);
-  if (!connection->input.empty() && connection->output.size() <= state.config.outgoing_bytes_pause) {
-    state.make_ready(*connection);
-  }
-  state.update_wants_input(*connection);
-}
-
 bool Front::serve(Mailbox& mail, MonoTime now) {
-  State& state = *state_;
-  if (elapsed_us(std::exchange(state.last_serve, now), now) > State::pause_us) {
-    state.awake_since = now;
-  }
-  state.now = std::max(state.now, now);
-  state.submissions.insert(state.submissions.end(), state.farewells.begin(), state.farewells.end());
-  state.farewells.clear();
-  state.drop_watches_of_closed();
-  state.keeper_tree.set_feature_level(mail.feature_level);
-  // Before any read is answered: an event leaves before the data that it announces (design 4).
-  if (!state.drain(mail)) {
-    state.answer_pings(mail);
+  clock_->begin_turn(now);
+  closer_->submit_farewells();
+  table_->drop_dead_watches(reads_->watches(), std::min(watches_dropped_a_call, config_->mail_a_call));
+  reads_->view().set_feature_level(mail.feature_level);
+  // The mailbox comes first, so that an event is sent before any read can show the change that it announces.
+  if (!delivery_->drain(mail)) {
+    answer_pings(delivery_->next_zxid(mail));
     return true;
   }
-  state.recycle_slots();
-  state.let_go_of_cut_off();
-  state.release_logins();
-  return state.serve_ready() || !state.dead_slots.empty();
+  flow_->resume_waiting();
+  table_->recycle_slots();
+  barriers_->close_cut_off();
+  authenticator_->finish_due_logins();
+  serve_ready();
+  return has_ready() || table_->has_dead_watches();
 }
 
 void Front::tick(MonoTime now) {
-  state_->now = std::max(state_->now, now);
-  state_->drop_late_handshakes();
-  state_->drop_late_sasl_exchanges();
-  state_->touch_held_logins();
-  state_->let_go_of_unconfirmed();
-  state_->look_after_read_only();
-  state_->touch_unheard_ones();
-  state_->release_roomless();
-  state_->close_deaf_ones();
-  state_->close_slow_ones();
-  state_->empty_quiet_ones();
-  state_->traffic_sample.tick(state_->now);
+  clock_->advance(now);
+  handshake_->tick();
+  authenticator_->tick();
+  barriers_->tick();
+  flow_->tick();
+  replies_->close_slow_readers();
+  freed_bytes_ += flow_->free_idle_buffers();
+  reader_->sample().tick(clock_->now());
 }
 
-const std::vector<Submission>& Front::submissions() const {
-  return state_->submissions;
+// No read may run while events wait, but a client gives up on a server that leaves its ping unanswered.
+void Front::answer_pings(Zxid undelivered) {
+  for (std::size_t count = std::min(table_->ready().size(), slice_requests); count > 0; --count) {
+    // A client that has some of the events of one change gets the others first (I-207).
+    if (Connection* client = table_->rotate_ready(); client != nullptr && client->last_zxid != undelivered) {
+      reader_->answer_first_ping(*client);
+    }
+  }
+}
+
+void Front::serve_ready() {
+  std::size_t served = 0;
+  std::size_t prefetched = 0;
+  while (has_ready() && served < config_->requests_a_call) {
+    prefetched = (prefetched == 0 ? prefetch_ready() : prefetched) - 1;
+    Connection* connection = table_->pop_ready();
+    if (connection == nullptr) {
+      continue;
+    }
+    served += 1 + serve_slice(*connection);
+    connection->flow.has_waited = false;
+    flow_->recount(*connection);
+    flow_->update_reading(*connection);
+    if (connection->reads.watches_being_set) {
+      return;  // A slice of a setWatches is enough work for one call.
+    }
+  }
+}
+
+// Starts loading the znodes that the next ready connections will read. Returns how many connections that covers.
+std::size_t Front::prefetch_ready() const {
+  const Ring<std::uint32_t>& ready = table_->ready();
+  tree::PathPrefetch prefetch(*tree_);
+  if (!prefetch.is_worthwhile()) {
+    return ready.size();
+  }
+  std::size_t covered = 0;
+  for (; covered < std::min(ready.size(), prefetched_requests) && prefetch.size() < prefetched_requests; ++covered) {
+    if (const Connection& connection = *table_->slots()[ready[covered]]; connection.is_serving()) {
+      add_reads(prefetch, connection.input.view(), prefetched_requests);
+    }
+  }
+  prefetch.finish();
+  return covered;
+}
+
+// Returns the work that it did, counted in requests.
+std::size_t Front::serve_slice(Connection& connection) {
+  std::size_t served = 0;
+  while (may_serve(connection)) {
+    if (served >= slice_requests || reads_->cost() >= slice_cost_bytes) {
+      table_->make_ready(connection);
+      break;
+    }
+    const ByteView input = connection.input.view();
+    if (input.size() < length_bytes) {
+      break;
+    }
+    if (connection.phase == Phase::handshake && RequestReader::starts_with_word(connection)) {
+      reader_->read_word(connection);
+      break;
+    }
+    const std::int32_t length = wire::Reader(input).read_int();
+    const auto bytes = static_cast<std::size_t>(length);
+    if ((length < 0 || bytes > config_->frame_bytes_max) && !admit_oversized(connection, length)) {
+      break;
+    }
+    if (input.size() - length_bytes < bytes || !handle_frame(connection, input.substr(length_bytes, bytes))) {
+      break;
+    }
+    ++served;
+    reader_->consume(connection, bytes);
+    for (; connection.writes.reads_attached > 0; --connection.writes.reads_attached) {
+      ++served;
+      reader_->consume(connection, static_cast<std::size_t>(wire::Reader(connection.input.view()).read_int()));
+    }
+  }
+  return served + reads_->take_cost() / cost_bytes_a_request;
+}
+
+bool Front::may_serve(Connection& connection) {
+  if ((!connection.is_serving() && connection.phase != Phase::handshake) || connection.barrier.is_waiting ||
+      connection.receiving.is_closed || connection.output.size() > config_->outgoing_bytes_pause) {
+    return false;
+  }
+  if (connection.auth.awaits_login) {
+    // A setWatches may wait behind the login, so the client must not be shown a newer zxid.
+    reader_->answer_waiting_pings(connection, connection.last_zxid);
+    return false;
+  }
+  return !connection.auth.awaits_sasl && flow_->admit_request(connection);
+}
+
+// The first frame's length is negative or exceeds jute.maxbuffer.
+bool Front::admit_oversized(Connection& connection, std::int32_t length) {
+  const ByteView input = connection.input.view();
+  if (connection.is_serving() && connection.auth.is_authenticated && may_be_oversized(input, *config_)) {
+    return has_whole_frame(input, *config_) || flow_->admit_oversized(connection, static_cast<std::size_t>(length));
+  }
+  if (connection.writes.unanswered.empty()) {
+    connection.closing.refused_length = length;
+    closer_->close_malformed(connection, CloseReason::frame_too_large);
+  }
+  return false;
+}
+
+bool Front::handle_frame(Connection& connection, ByteView frame) {
+  if (flow_->is_too_large(frame.size())) {
+    ++stats_->large_requests_rejected;  // Whatever the frame holds, even a handshake (protocol 14.4, 2.5 step 1).
+    closer_->close(connection, CloseReason::large_requests);
+    return true;
+  }
+  if (connection.phase == Phase::handshake) {
+    return handshake_->handle_connect(connection, frame, degradation_);
+  }
+  const auto header = wire::decode_header(frame);
+  const wire::OpcodeInfo* info = header ? wire::find_opcode(header->type, dialect_of(*config_)) : nullptr;
+  const wire::Opcode opcode = info == nullptr ? wire::Opcode::error : info->opcode;
+  if (connection.session.is_read_only && info != nullptr &&
+      (info->op_class == wire::OpClass::write || info->op_class == wire::OpClass::barrier)) {
+    const bool is_close = opcode == wire::Opcode::close_session;
+    answer_status(connection, header->xid, is_close ? tree::Status::ok : tree::Status::not_read_only);
+    if (is_close) {
+      closer_->close(connection, CloseReason::session_closed);
+    }
+    return true;
+  }
+  if (opcode == wire::Opcode::ping && RequestReader::is_answered_ping(connection)) {
+    return true;
+  }
+  // A reconfig is answered only when the new servers have caught up, so later writes would overtake it, and whether it
+  // is allowed may change until it is applied. Only pings pass it, because clients accept their replies in any order.
+  if (!connection.writes.unanswered.empty() && connection.writes.unanswered.back().is_reconfig) {
+    reader_->answer_waiting_pings(connection, tree_->last_zxid());
+    return false;
+  }
+  // The client has given up on a request that is older than its session timeout (protocol 14.2).
+  if (config_->drops_late_requests && !connection.reads.watches_being_set && opcode != wire::Opcode::close_session &&
+      reader_->is_older_than(connection, frame.size(), connection.session.timeout_ms)) {
+    ++stats_->late_requests_dropped;
+    closer_->close(connection, CloseReason::stale_request);
+    return true;
+  }
+  return handle_request(connection, header ? header->xid : 0, info, frame);
+}
+
+// `info` is null if the operation is unknown, or the frame is too short to name one.
+bool Front::handle_request(Connection& connection, std::int32_t xid, const wire::OpcodeInfo* info, ByteView frame) {
+  const bool is_in_turn = connection.writes.unanswered.empty();
+  if (info != nullptr && info->op_class == wire::OpClass::write && info->from_client &&
+      connection.auth.is_authenticated) {
+    const bool is_close = info->opcode == wire::Opcode::close_session;
+    if (degradation_ >= Degradation::read_only && !is_close) {
+      if (is_in_turn) {
+        answer_status(connection, xid, tree::Status::not_read_only);
+      }
+      return is_in_turn;
+    }
+    if (!flow_->admit_write(connection, frame.size() + connection.auth.credentials_bytes)) {
+      return false;
+    }
+    // A write that is not submitted gets its error below, in its turn.
+    if ((is_close || !is_throttled(connection, frame)) && writes_->submit(connection, xid, *info, frame)) {
+      return true;
+    }
+  }
+  // The barrier is requested even behind unanswered writes, so that both round trips overlap.
+  if (ReadBarriers::is_needed(connection, info) && !barriers_->pass_or_wait(connection)) {
+    return false;
+  }
+  return is_in_turn && handle_locally(connection, xid, info, frame);
+}
+
+// Everything that is answered without the log.
+bool Front::handle_locally(Connection& connection, std::int32_t xid, const wire::OpcodeInfo* info, ByteView frame) {
+  ensure(connection.writes.unanswered.empty(), "replies leave in the order of the requests (protocol 2.4)");
+  if (frame.size() < wire::request_header_bytes) {
+    closer_->close_malformed(connection, CloseReason::malformed_request);
+    return true;
+  }
+  const ByteView body = frame.substr(wire::request_header_bytes);
+  const wire::Opcode opcode = info == nullptr ? wire::Opcode::error : info->opcode;
+  connection.stats.last_operation = info == nullptr ? "NA" : info->short_name;
+  connection.stats.last_xid = xid;
+  if (opcode == wire::Opcode::auth) {
+    authenticator_->handle_auth(connection, xid, body);
+  } else if (opcode == wire::Opcode::sasl) {
+    authenticator_->handle_sasl(connection, xid, body);
+  } else if (!connection.auth.is_authenticated) {
+    replies_->send_header(connection, {.xid = xid, .status = tree::Status::session_closed_require_auth});
+    closer_->close(connection, CloseReason::not_authenticated);
+  } else if (opcode != wire::Opcode::ping && !connection.reads.watches_being_set && is_throttled(connection, frame)) {
+    ++stats_->operations_throttled;
+    answer_status(connection, xid, tree::Status::throttled);
+  } else if (info == nullptr || !info->from_client) {
+    replies_->send_header(connection, {.xid = xid, .zxid = Zxid{-1}, .status = tree::Status::unimplemented});
+    closer_->close_malformed(connection, CloseReason::unknown_operation);
+  } else {
+    const std::size_t before = connection.output.bytes().size();
+    const bool is_done = reads_->execute(connection, xid, opcode, body);
+    connection.last_zxid = tree_->last_zxid();
+    if (!is_done) {
+      replies_->finish_part(connection, before);
+      table_->make_ready(connection);
+      return false;
+    }
+    replies_->record_latency(connection, connection.receiving.received, false);
+    replies_->finish_reply(connection, before);
+  }
+  return true;
+}
+
+// Protocol 14.3.
+bool Front::is_throttled(Connection& connection, ByteView frame) const {
+  return config_->throttled_op_wait_ms > 0 &&
+         reader_->is_older_than(connection, frame.size(), config_->throttled_op_wait_ms);
+}
+
+void Front::answer_status(Connection& connection, std::int32_t xid, tree::Status status) {
+  connection.last_zxid = tree_->last_zxid();
+  replies_->send_header(connection, {.xid = xid, .zxid = connection.last_zxid, .status = status});
 }
 
 bool Front::is_wanted(const Submission& submission) const {
-  const Connection* connection = state_->find(submission.connection);
-  return submission.connection == who_has_left || submission.kind == wire::CommandKind::abandoned ||
-         (connection != nullptr && (connection->phase == Phase::serving || connection->phase == Phase::connecting));
+  return closer_->is_wanted(submission);
 }
 
 void Front::clear_submissions() {
-  State& state = *state_;
-  state.submissions.clear();
-  state.mended_requests.clear();
-  for (const std::uint32_t slot : state.unreleased_inputs) {
-    Connection& connection = *state.connections[slot];
-    if (connection.phase == Phase::closing || connection.phase == Phase::dead) {
-      connection.input.release();
-      state.count_waiting(connection);
-    }
-  }
-  state.unreleased_inputs.clear();
+  submissions_->clear();
+  writes_->on_submissions_cleared();
+  closer_->free_inputs();
 }
 
 void Front::refused(const Submission& submission, Refusal refusal) {
-  State& state = *state_;
-  Connection* connection = state.find(submission.connection);
+  Connection* connection = table_->find(submission.connection);
   if (connection == nullptr) {
     return;
   }
   if (submission.kind != wire::CommandKind::client_request) {
-    // Nothing to answer with: the client tries again, here or elsewhere.
-    state.begin_close(*connection, CloseReason::writes_are_refused);
+    // A ConnectResponse has no error code. The client tries again, here or on another server.
+    closer_->close(*connection, CloseReason::writes_are_refused);
+  } else if (connection->is_serving()) {
+    ++stats_->writes_refused;
+    writes_->on_refused();
+    delivery_->refuse(*connection, submission, refusal);
+    barriers_->on_write_refused(*connection, refusal);
+  }
+}
+
+ConnectionRef Front::open(std::string_view peer_ip, std::uint16_t peer_port, MonoTime now) {
+  clock_->advance(now);
+  return handshake_->accept(peer_ip, peer_port, now).self;
+}
+
+void Front::receive(ConnectionRef ref, ByteView bytes, MonoTime now) {
+  ensure(submissions_->empty(), "submissions are handed over before what they view is moved");
+  clock_->advance(now);
+  if (Connection* connection = table_->find(ref)) {
+    reader_->receive(*connection, bytes);
+  }
+}
+
+void Front::heard(ConnectionRef ref, MonoTime now) {
+  clock_->advance(now);
+  if (Connection* connection = table_->find(ref); connection != nullptr && connection->is_serving()) {
+    table_->touch(*connection);
+  }
+}
+
+void Front::finished(ConnectionRef ref) {
+  if (Connection* connection = table_->find(ref)) {
+    connection->receiving.is_half_closed = true;
+  }
+}
+
+void Front::listens(ConnectionRef ref, MonoTime now) {
+  if (Connection* connection = table_->find(ref)) {
+    connection->sending.progressed = now;
+  }
+}
+
+bool Front::is_through(ConnectionRef ref) const {
+  const Connection* connection = table_->find(ref);
+  if (connection == nullptr) {
+    return true;
+  }
+  const bool is_idle = connection->is_serving() ||
+                       (connection->phase == Phase::handshake && !RequestReader::starts_with_word(*connection));
+  return is_idle && !connection->auth.awaits_sasl && !connection->auth.awaits_login &&
+         connection->writes.unanswered.empty() && connection->output.empty() &&
+         !has_whole_frame(connection->input.view(), *config_);
+}
+
+void Front::closed(ConnectionRef ref) {
+  if (Connection* connection = table_->find(ref)) {
+    closer_->on_socket_closed(*connection);
+  }
+}
+
+void Front::sent(ConnectionRef ref, std::size_t bytes) {
+  Connection* connection = table_->find(ref);
+  if (connection == nullptr) {
     return;
   }
-  if (connection->phase != Phase::serving) {
-    return;
+  stats_->bytes_sent += bytes;
+  connection->sending.sent_since += bytes;
+  connection->output.consume(bytes);
+  if (submissions_->empty()) {
+    connection->input.tidy();  // A client that sends nothing more must not keep a large buffer.
   }
-  ++state.stats.writes_refused;
-  state.refused_last = state.now;
-  Unanswered& write = connection->unanswered[submission.ordinal - connection->first_ordinal];
-  write.is_refused = true;
-  write.refusal = refusal;
-  write.has_reads = submission.reads_behind > 0;
-  if (write.has_reads) {
-    ensure(!submission.reads.empty(), "a refused write comes back with the reads that went with it");
-    connection->left_reads.emplace_back(submission.reads);
+  flow_->recount(*connection);
+  if (!connection->input.empty() && connection->output.size() <= config_->outgoing_bytes_pause) {
+    table_->make_ready(*connection);
   }
-  if (submission.opcode == wire::Opcode::close_session) {
-    connection->input_closed = false;
-  }
-  // Who is told between two turns, as by another loop, may have mail that goes first: the next drain answers.
-  if (state.is_amid_mail() || state.tree->last_zxid() > state.told_up_to) {
-    state.refused_amid_mail.push_back(connection->self);
-  } else {
-    state.answer_refused_ones(*connection);
-  }
-  state.send_on(*connection, refusal == Refusal::disk_low);
-}
-
-std::optional<ReadBarrier> Front::take_barrier() {
-  return state_->barriers.begin();
-}
-
-void Front::barrier_passed(std::uint64_t id) {
-  state_->barriers.pass(id, state_->barrier_scratch);
-  state_->barrier_ended(true);
-}
-
-void Front::barrier_refused(std::uint64_t id) {
-  state_->barriers.refuse(id, state_->barrier_scratch);
-  state_->barrier_ended(false);
-}
-
-void Front::set_leader_contact(MonoTime at, MonoTime while_flushing) {
-  if (state_->leader_contact && at < *state_->leader_contact) {
-    state_->next_farewell = MonoTime{};  // It was taken back, for the cluster goes on without this server: at once.
-  }
-  state_->leader_contact = at;
-  state_->flushing_contact = while_flushing;
-}
-
-void Front::set_degradation(Degradation level) {
-  state_->degradation = level;
-  if (level == Degradation::drained) {
-    state_->close_all_clients(CloseReason::degraded);
-  }
-}
-
-void Front::take_actions(std::vector<Action>& into) {
-  into.clear();
-  for (const std::uint32_t slot : state_->actions) {
-    Connection& connection = *state_->connections[slot];
-    // The slot may have changed hands since it was noted; then its flag is down, or stands for the new life.
-    if (!std::exchange(connection.has_action, false) || state_->find(connection.self) == nullptr) {
-      continue;
-    }
-    const bool closes = connection.phase == Phase::closing;
-    into.push_back(Action{.connection = connection.self,
-                          .close = closes,
-                          .abort = ends_at_once(connection.close_reason),
-                          .reason = connection.close_reason,
-                          .session = connection.session,
-                          .refused_length = connection.refused_length});
-  }
-  state_->actions.clear();
+  flow_->update_reading(*connection);
 }
 
 std::string_view Front::outgoing(ConnectionRef ref) const {
-  const Connection* connection = state_->find(ref);
+  const Connection* connection = table_->find(ref);
   return connection == nullptr ? std::string_view() : connection->output.view();
 }
 
-std::size_t Front::take_most_waiting() {
-  return std::exchange(state_->most_waiting, state_->queued_bytes + state_->received_bytes);
-}
-
-std::size_t Front::take_given_up() {
-  return std::exchange(state_->given_up_bytes, 0);
-}
-
-bool Front::has_ready() const {
-  return !state_->ready.empty();
-}
-
 bool Front::wants_input(ConnectionRef ref) const {
-  const Connection* connection = state_->find(ref);
-  return connection != nullptr && state_->wants_input(*connection);
+  const Connection* connection = table_->find(ref);
+  return connection != nullptr && flow_->wants_input(*connection);
 }
 
-void Front::take_touches(std::vector<Touch>& into) {
-  State& state = *state_;
-  into.clear();
-  const bool is_due = elapsed_us(state.touches_taken, state.now) >= touch_report_ms * 1000;
-  if (!is_due || (state.touched.empty() && state.parting_touches.empty())) {
-    return;
+void Front::set_degradation(Degradation level) {
+  degradation_ = level;
+  if (level == Degradation::drained) {
+    closer_->close_all_clients(CloseReason::degraded);
   }
-  state.touches_taken = state.now;
-  into.swap(state.parting_touches);
-  for (const std::uint32_t slot : state.touched) {
-    Connection& connection = *state.connections[slot];
-    if (std::exchange(connection.is_touched, false)) {
-      into.push_back(Touch{.session = connection.session, .at = connection.touched});
-    }
+}
+
+bool Front::add_identity(ConnectionRef ref, const VerifiedIdentity& identity) {
+  Connection* client = table_->find(ref);
+  return client != nullptr && client->phase != Phase::closing && authenticator_->add_identity(*client, identity);
+}
+
+void Front::answer_sasl(ConnectionRef ref, const SaslAnswer& answer) {
+  if (Connection* connection = table_->find(ref)) {
+    authenticator_->answer_sasl(*connection, answer);
   }
-  state.touched.clear();
-}
-
-std::optional<NodeId> Front::take_wanted_leader() {
-  return std::exchange(state_->wanted_leader, std::nullopt);
-}
-
-void Front::take_admin_requests(std::vector<AdminRequest>& into) {
-  into.clear();
-  into.swap(state_->admin_requests);
 }
 
 bool Front::awaits_word(ConnectionRef ref) const {
-  const Connection* connection = state_->find(ref);
+  const Connection* connection = table_->find(ref);
   return connection != nullptr && connection->phase == Phase::admin;
 }
 
 void Front::answer_admin(ConnectionRef ref, std::string_view text) {
-  Connection* connection = state_->find(ref);
-  if (connection == nullptr || connection->phase != Phase::admin) {
-    return;
+  if (Connection* connection = table_->find(ref); connection != nullptr && connection->phase == Phase::admin) {
+    connection->output.bytes().append(text);
+    ++connection->stats.traffic.packets_sent;
+    ++stats_->since_reset.traffic.packets_sent;
+    closer_->close(*connection, CloseReason::four_letter_word);
   }
-  connection->output.bytes().append(text);
-  ++connection->traffic.packets_sent;
-  ++state_->stats.since_reset.traffic.packets_sent;
-  state_->begin_close(*connection, CloseReason::four_letter_word);
-}
-
-tree::WatchTable& Front::watches() {
-  return state_->watches;
-}
-const FrontStats& Front::stats() const {
-  return state_->stats;
-}
-double Front::connection_drop_probability() const {
-  return state_->connection_throttle.drop_probability();
-}
-const FrontConfig& Front::config() const {
-  return state_->config;
-}
-
-bool Front::is_read_only() const {
-  return state_->is_read_only();
-}
-
-void Front::reset_stats() {
-  state_->stats.since_reset = SinceReset{};
 }
 
 void Front::reset_connection_stats() {
-  for (const auto& connection : state_->connections) {
-    connection->traffic = Traffic{};
-    connection->latency_min_us = 0;
-    connection->latency_max_us = 0;
-    connection->latency_sum_us = 0;
-    connection->latency_count = 0;
+  for (const auto& connection : table_->slots()) {
+    connection->stats.traffic = {};
+    connection->stats.latency = {};
   }
-}
-
-std::vector<SessionClient> Front::clients_of(std::span<const SessionId> sessions) const {
-  std::vector<SessionClient> clients;
-  for (const SessionId session : sessions) {
-    if (const auto holder = state_->holders.find(session); holder != state_->holders.end()) {
-      clients.push_back(client_of(*state_->connections[holder->second]));
-    }
-  }
-  state_->disconnects.find(sessions, clients);
-  return clients;
-}
-
-const TrafficSample& Front::traffic_sample() const {
-  return state_->traffic_sample;
 }
 
 void Front::for_each_connection(const std::function<void(const ConnectionInfo&)>& visit) const {
-  for (const auto& owned : state_->connections) {
-    const Connection& connection = *owned;
-    if (state_->find(connection.self) == nullptr) {
+  for (const auto& connection : table_->slots()) {
+    if (!connection->is_open()) {
       continue;
     }
-    visit(ConnectionInfo{.ip = connection.ip,
-                         .port = connection.port,
-                         .queued = connection.unanswered.size(),
-                         .traffic = connection.traffic,
-                         .wants_input = state_->wants_input(connection),
-                         .has_output = !connection.output.empty(),
-                         .session = connection.session,
-                         .last_operation = connection.last_operation,
-                         .opened = connection.opened,
-                         .timeout_ms = connection.timeout_ms,
-                         .last_xid = connection.last_xid,
-                         .last_zxid = connection.last_zxid,
-                         .last_reply = connection.last_reply,
-                         .last_latency_us = connection.last_latency_us,
-                         .latency_min_us = connection.latency_min_us,
-                         .latency_max_us = connection.latency_max_us,
-                         .latency_sum_us = connection.latency_sum_us,
-                         .latency_count = connection.latency_count,
-                         .watcher = connection.self.slot});
+    const Connection::Stats& counted = connection->stats;
+    visit({.ip = connection->ip,
+           .port = connection->port,
+           .queued = connection->writes.unanswered.size(),
+           .traffic = counted.traffic,
+           .wants_input = flow_->wants_input(*connection),
+           .has_output = !connection->output.empty(),
+           .session = connection->session.id,
+           .last_operation = counted.last_operation,
+           .opened = connection->opened,
+           .timeout_ms = connection->session.timeout_ms,
+           .last_xid = counted.last_xid,
+           .last_zxid = connection->last_zxid,
+           .last_reply = counted.last_reply,
+           .last_latency_us = counted.last_latency_us,
+           .latency_min_us = static_cast<std::int64_t>(counted.latency.minimum_us),
+           .latency_max_us = static_cast<std::int64_t>(counted.latency.maximum_us),
+           .latency_sum_us = static_cast<std::int64_t>(counted.latency.sum_us),
+           .latency_count = counted.latency.count,
+           .watcher = connection->self.slot});
   }
+}
+
+std::optional<ReadBarrier> Front::take_barrier() {
+  return barriers_->take();
+}
+void Front::barrier_passed(std::uint64_t id) {
+  barriers_->on_passed(id);
+}
+void Front::barrier_refused(std::uint64_t id) {
+  barriers_->on_refused(id);
+}
+void Front::set_leader_contact(MonoTime at, MonoTime while_flushing) {
+  barriers_->set_leader_contact(at, while_flushing);
+}
+bool Front::is_read_only() const {
+  return barriers_->is_read_only();
+}
+
+void Front::take_actions(std::vector<Action>& into) {
+  table_->take_actions(into);
+}
+void Front::take_touches(std::vector<Touch>& into) {
+  table_->take_touches(into, touch_report_ms);
+}
+bool Front::has_ready() const {
+  return !table_->ready().empty();
+}
+std::size_t Front::take_most_waiting() {
+  return flow_->take_peak_bytes();
+}
+std::size_t Front::take_given_up() {
+  return std::exchange(freed_bytes_, 0);
+}
+
+std::vector<SaslToken> Front::take_sasl_tokens() {
+  return authenticator_->take_sasl_tokens();
+}
+void Front::limit_digest_logins(DigestLimit limit) {
+  authenticator_->limit_digest_logins(std::move(limit));
+}
+std::optional<MonoTime> Front::next_login_turn() const {
+  return authenticator_->next_login_turn();
+}
+std::optional<NodeId> Front::take_wanted_leader() {
+  return authenticator_->take_wanted_leader();
+}
+
+std::span<const std::string_view> Front::admin_words() {
+  return RequestReader::words();
+}
+void Front::take_admin_requests(std::vector<AdminRequest>& into) {
+  into = reader_->take_words();
+}
+tree::WatchTable& Front::watches() {
+  return reads_->watches();
+}
+double Front::connection_drop_probability() const {
+  return handshake_->drop_probability();
+}
+std::vector<SessionClient> Front::clients_of(std::span<const SessionId> sessions) const {
+  return closer_->clients_of(sessions);
+}
+const TrafficSample& Front::traffic_sample() const {
+  return reader_->sample();
 }
 
 }  // namespace quorate::replica

@@ -76,12 +76,12 @@ bool KeeperRequest::answer(wire::Opcode opcode, const wire::Request& request) {
   if (const auto* operation = std::get_if<wire::ReadOperation>(&request)) {
     answer_reads({operation, 1}, ReplyForm::single);
   } else if (const auto* multi = std::get_if<wire::MultiReadRequest>(&request)) {
-    const bool is_keeper = connection_.has_discovered_keeper || connection_.wide_xids != nullptr ||
+    const bool is_keeper = connection_.reads.has_discovered_keeper || connection_.wide_xids != nullptr ||
                            std::ranges::any_of(multi->operations, is_keeper_element);
     answer_reads(multi->operations, is_keeper ? ReplyForm::keeper_multi : ReplyForm::zookeeper_multi);
   } else if (const auto* check = std::get_if<tree::Check>(&request)) {
     answer_status(view_.is_reserved(check->path) ? tree::Status::bad_arguments
-                                                 : view_.stored().check(connection_.credentials.view(), *check));
+                                                 : view_.stored().check(connection_.credentials(), *check));
   } else {
     return refuse_write(opcode, request);
   }
@@ -94,7 +94,7 @@ bool KeeperRequest::answer_standard_read(wire::Opcode opcode, const wire::PathWa
     return false;
   }
   if (opcode == wire::Opcode::get_data && view_.announces_extensions(wanted.path)) {
-    connection_.has_discovered_keeper = true;
+    connection_.reads.has_discovered_keeper = true;
   }
   const wire::ReadOperation operation{.opcode = opcode, .path = wanted.path, .watch = wanted.watch};
   answer_reads({&operation, 1}, ReplyForm::single);
@@ -156,7 +156,7 @@ std::size_t KeeperRequest::limit_of(std::span<const wire::ReadOperation> operati
 
 void KeeperRequest::answer_reads(std::span<const wire::ReadOperation> operations, ReplyForm form) {
   const std::size_t limit = limit_of(operations, form);
-  cost_ = cost_of_reads(view_, connection_.credentials.view(), operations, limit);
+  cost_ = cost_of_reads(view_, connection_.credentials(), operations, limit);
   if (cost_ > limit) {
     answer_status(tree::Status::marshalling_error);
     return;
@@ -180,11 +180,11 @@ void KeeperRequest::answer_reads(std::span<const wire::ReadOperation> operations
 }
 
 bool KeeperRequest::may_read(const tree::ZnodeView& znode) const {
-  return view_.stored().allows(znode.acl, tree::permission::read, connection_.credentials.view());
+  return view_.stored().allows(znode.acl, tree::permission::read, connection_.credentials());
 }
 
 tree::Status KeeperRequest::watch(const wire::ReadOperation& operation, tree::WatchKind kind) {
-  const bool fits = !operation.watch || watches_.add(tree::WatcherId{connection_.self.slot}, operation.path, kind);
+  const bool fits = !operation.watch || watches_.add(connection_.watcher(), operation.path, kind);
   return fits ? tree::Status::ok : status_of(Refusal::lasting);
 }
 
@@ -260,7 +260,7 @@ void KeeperRequest::list_recursively(wire::KeeperReadReply& reply, const wire::R
   body.write_int(0);
   std::int32_t count = 0;
   std::string path;
-  visit_descendants(view_, connection_.credentials.view(), operation, [&](const Descendant& found) {
+  visit_descendants(view_, connection_.credentials(), operation, [&](const Descendant& found) {
     if (found.is_readable) {
       ++count;
       body.write_string(path.assign(found.parent).append("/").append(found.name));

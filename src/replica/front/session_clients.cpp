@@ -8,18 +8,18 @@
 namespace quorate::replica {
 
 SessionClient client_of(const Connection& connection) {
-  return {.session = connection.session,
-          .generation = connection.generation,
-          .names = client_names(connection.credentials.view()),
+  return {.session = connection.session.id,
+          .generation = connection.session.generation,
+          .names = client_names(connection.credentials()),
           .port = connection.port,
           .opened = connection.opened,
-          .heard = connection.touched,
-          .requests = connection.traffic.packets_received,
-          .watcher = tree::WatcherId{connection.self.slot}};
+          .heard = connection.queued.touched,
+          .requests = connection.stats.traffic.packets_received,
+          .watcher = connection.watcher()};
 }
 
 void Disconnects::record(const Connection& connection, CloseReason reason, MonoTime now) {
-  if (connection.phase != Phase::serving || connection.is_read_only || reason == CloseReason::session_closed) {
+  if (connection.phase != Phase::serving || connection.session.is_read_only || reason == CloseReason::session_closed) {
     return;
   }
   if (records_.size() == records_max) {

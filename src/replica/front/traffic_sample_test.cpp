@@ -70,10 +70,10 @@ TEST(disconnects, keep_the_latest_of_each_session_within_a_bound) {
   Connection connection;
   connection.phase = Phase::serving;
   for (std::int64_t i = 0; i <= static_cast<std::int64_t>(Disconnects::records_max); ++i) {
-    connection.session = SessionId{i == 0 ? 1 : 2};
+    connection.session.id = SessionId{i == 0 ? 1 : 2};
     disconnects.record(connection, CloseReason::none, MonoTime{i});
   }
-  connection.session = SessionId{3};
+  connection.session.id = SessionId{3};
   disconnects.record(connection, CloseReason::session_closed, MonoTime{});
   std::vector<SessionClient> found;
   disconnects.find(std::array{SessionId{1}, SessionId{2}, SessionId{3}}, found);

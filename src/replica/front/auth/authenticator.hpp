@@ -1,0 +1,78 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "replica/front/connections/reply_writer.hpp"
+#include "replica/front/held_logins.hpp"
+#include "replica/front/identity.hpp"
+#include "tree/tree.hpp"
+
+namespace quorate::replica {
+
+// Decides which credentials a connection has (protocol 6.5 to 6.7). It answers auth packets, and passes SASL tokens to
+// the shell, which runs the mechanism.
+//
+// Credentials only grow, and stay small enough to be copied into every log entry of the connection. They take effect in
+// request order, unlike in ZooKeeper (protocol 2.4 rule 8): no later request runs while a login is pending.
+class Authenticator {
+ public:
+  Authenticator(const FrontConfig& config, FrontStats& stats, const FrontClock& clock, const tree::Tree& tree,
+                tree::WatchTable& watches, ConnectionTable& table, ConnectionCloser& closer, ReplyWriter& replies)
+      : config_(config),
+        stats_(stats),
+        clock_(clock),
+        tree_(tree),
+        watches_(watches),
+        table_(table),
+        closer_(closer),
+        replies_(replies) {}
+
+  // Each answers the request, leaves it pending, or closes the connection.
+  void handle_auth(Connection& connection, std::int32_t xid, ByteView body);
+  void handle_sasl(Connection& connection, std::int32_t xid, ByteView body);
+  [[nodiscard]] std::vector<SaslToken> take_sasl_tokens() { return std::exchange(sasl_tokens_, {}); }
+  // Ignored unless the connection waits for an answer.
+  void answer_sasl(Connection& connection, const SaslAnswer& answer);
+  // Adds an identity that the shell has verified. If it does not fit, closes the connection and returns false.
+  bool add_identity(Connection& connection, const VerifiedIdentity& identity);
+  // Applies the credentials to the connection's watches and to the enforced schemes. Call it when its session begins.
+  void apply_credentials(Connection& connection);
+
+  void limit_digest_logins(DigestLimit limit) { digest_limit_ = std::move(limit); }
+  // Completes the delayed logins whose turn has come.
+  void finish_due_logins();
+  [[nodiscard]] std::optional<MonoTime> next_login_turn() const { return held_logins_.next_turn(); }
+  // Once a second: ends overdue SASL exchanges, and keeps alive the sessions whose login is delayed.
+  void tick();
+
+  [[nodiscard]] std::optional<NodeId> take_wanted_leader() { return std::exchange(wanted_leader_, std::nullopt); }
+
+ private:
+  [[nodiscard]] bool try_add(Connection& connection, const VerifiedIdentity& identity);
+  void fail(Connection& connection, CloseReason reason);
+  void reply_to_auth(Connection& connection, std::int32_t xid, bool is_accepted, CloseReason otherwise);
+  void handle_digest(Connection& connection, std::int32_t xid, ByteView secret);
+  void check_ensemble_name(Connection& connection, std::int32_t xid, ByteView name);
+  void request_leader(Connection& connection, std::int32_t xid, ByteView server);
+  void finish_sasl_step(Connection& connection, const SaslAnswer& answer);
+  void reply_to_sasl(Connection& connection, tree::Status status, ByteView token);
+
+  const FrontConfig& config_;
+  FrontStats& stats_;
+  const FrontClock& clock_;
+  const tree::Tree& tree_;
+  tree::WatchTable& watches_;
+  ConnectionTable& table_;
+  ConnectionCloser& closer_;
+  ReplyWriter& replies_;
+  std::vector<SaslToken> sasl_tokens_;
+  Ring<ConnectionDeadline> sasl_deadlines_;  // Ascending.
+  DigestLimit digest_limit_;
+  HeldLogins held_logins_;
+  std::optional<NodeId> wanted_leader_;
+};
+
+}  // namespace quorate::replica

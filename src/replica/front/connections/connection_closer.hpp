@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "replica/front/connections/flow_control.hpp"
+#include "replica/front/session_clients.hpp"
+
+namespace quorate::replica {
+
+// Ends connections, and decides what is still submitted on behalf of their clients.
+//
+// A connection that is closing or dead holds no session and counts no request in flight. Submissions point into the
+// input of their connection, so that input is freed only when there are no submissions.
+class ConnectionCloser {
+ public:
+  ConnectionCloser(const FrontConfig& config, FrontStats& stats, const FrontClock& clock, ConnectionTable& table,
+                   FlowControl& flow, std::vector<Submission>& submissions)
+      : config_(config), stats_(stats), clock_(clock), table_(table), flow_(flow), submissions_(submissions) {}
+
+  // Stops serving the connection and tells the shell to close it. The first reason is the one that is reported.
+  void close(Connection& connection, CloseReason reason);
+  void close_malformed(Connection& connection, CloseReason reason);
+  // Closes every connection that has a session or has asked for one.
+  void close_all_clients(CloseReason reason);
+  // The socket is gone, whether or not close() was called.
+  void on_socket_closed(Connection& connection);
+
+  // Appends what closed connections have left to submit.
+  void submit_farewells();
+  // False if the submission must be dropped, because its connection has closed since.
+  [[nodiscard]] bool is_wanted(const Submission& submission) const;
+  // Frees the inputs that were kept for the submissions, which must have been cleared.
+  void free_inputs();
+
+  // The open connections of `sessions`, which is ascending, followed by those that have ended recently.
+  [[nodiscard]] std::vector<SessionClient> clients_of(std::span<const SessionId> sessions) const;
+
+ private:
+  [[nodiscard]] std::optional<std::int32_t> find_close_session(const Connection& connection) const;
+  void release(Connection& connection, CloseReason reason);
+
+  const FrontConfig& config_;
+  FrontStats& stats_;
+  const FrontClock& clock_;
+  ConnectionTable& table_;
+  FlowControl& flow_;
+  std::vector<Submission>& submissions_;
+  std::vector<Submission> farewells_;
+  std::vector<std::uint32_t> kept_inputs_;  // Slots.
+  Disconnects disconnects_;
+};
+
+}  // namespace quorate::replica

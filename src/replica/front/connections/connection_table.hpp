@@ -1,0 +1,99 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "replica/front/common/front_clock.hpp"
+#include "replica/front/common/front_output.hpp"
+#include "replica/front/connection.hpp"
+
+namespace quorate::replica {
+
+// Owns the connections of one front, and decides when a slot may be used again. It also keeps three queues of them:
+// those with requests to serve, those that the shell has to look at, and those whose session showed a sign of life.
+//
+// Watch events address a connection by its slot alone. So a slot is reused only after the watches of its last
+// connection were dropped and the mailbox was drained after that; a client never gets its predecessor's event.
+class ConnectionTable {
+ public:
+  explicit ConnectionTable(const FrontClock& clock) : clock_(clock) {}
+
+  // Returns a new connection in the handshake phase. It stays at its address until its slot is reused.
+  Connection& open();
+  // Marks a connection as dead, because its socket is gone.
+  void retire(Connection& connection);
+  // Drops at most `budget` watches of dead connections.
+  void drop_dead_watches(tree::WatchTable& watches, std::size_t budget);
+  // Frees the slots whose watches are dropped. The mailbox must have been drained since drop_dead_watches().
+  void recycle_slots();
+  [[nodiscard]] bool has_dead_watches() const { return !dead_.empty(); }
+
+  // Null if that connection is dead, or its slot was reused.
+  [[nodiscard]] Connection* find(ConnectionRef ref) const {
+    Connection* connection = ref.slot < slots_.size() ? slots_[ref.slot].get() : nullptr;
+    return connection != nullptr && connection->self == ref && connection->is_open() ? connection : nullptr;
+  }
+  // Indexed by slot. It includes dead and free ones.
+  [[nodiscard]] const std::vector<std::unique_ptr<Connection>>& slots() const { return slots_; }
+
+  void bind_session(const Connection& connection) { holders_[connection.session.id] = connection.self.slot; }
+  // Does nothing if a newer connection has taken the session over.
+  void unbind_session(const Connection& connection);
+  // The connection that serves `session` on this front, or null.
+  [[nodiscard]] Connection* holder_of(SessionId session) const;
+
+  void make_ready(Connection& connection) {
+    if (!connection.queued.is_ready) {
+      connection.queued.is_ready = true;
+      ready_.push_back(connection.self.slot);
+    }
+  }
+  [[nodiscard]] const Ring<std::uint32_t>& ready() const { return ready_; }
+  // Removes the head of the ready queue and returns it. Null if the connection that was queued is gone.
+  Connection* pop_ready() {
+    Connection& connection = *slots_[ready_.pop_front()];
+    return std::exchange(connection.queued.is_ready, false) && connection.is_open() ? &connection : nullptr;
+  }
+  // Moves the head of the ready queue to its tail and returns it. A dead one is removed, and the result is null.
+  Connection* rotate_ready();
+
+  // Makes the next take_actions() report the connection, once.
+  void notify_shell(Connection& connection) {
+    if (!connection.queued.has_action) {
+      connection.queued.has_action = true;
+      actions_.push_back(connection.self.slot);
+    }
+  }
+  void take_actions(std::vector<ConnectionAction>& into);
+
+  // Records a sign of life of the connection's session.
+  void touch(Connection& connection);
+  // The same, unless the client has half-closed the connection: what remains to be done for it keeps no session alive.
+  void keep_alive(Connection& connection) {
+    if (!connection.receiving.is_half_closed) {
+      touch(connection);
+    }
+  }
+  // Replaces `into` with the touches since the last report, or with none if that is less than `interval_ms` ago.
+  void take_touches(std::vector<SessionTouch>& into, std::int64_t interval_ms);
+
+ private:
+  const FrontClock& clock_;
+  std::vector<std::unique_ptr<Connection>> slots_;
+  std::vector<std::uint32_t> dead_;       // They may still have watches.
+  std::vector<std::uint32_t> unwatched_;  // Events for them may still be in the mailbox.
+  std::vector<std::uint32_t> free_;
+  std::unordered_map<SessionId, std::uint32_t> holders_;  // Never iterated, so its order decides nothing.
+  // A slot can be reused while it stands in one of these queues. The flags in Connection::Queued tell.
+  Ring<std::uint32_t> ready_;
+  std::vector<std::uint32_t> actions_;
+  std::vector<std::uint32_t> touched_;
+  std::vector<SessionTouch> touches_of_dead_;
+  MonoTime touches_taken_{};
+};
+
+}  // namespace quorate::replica

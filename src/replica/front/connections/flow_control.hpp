@@ -1,0 +1,109 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "replica/front/common/front_config.hpp"
+#include "replica/front/connections/connection_table.hpp"
+
+namespace quorate::replica {
+
+// Back-pressure (S-203, protocol 14). It counts the unserved input, the writes in flight and the unsent output of all
+// connections, and decides whose requests have to wait and whose socket is not read.
+//
+// The totals always equal the sum of the connections' shares. A connection that is told to wait is made ready again
+// when there is room, and its session does not expire because the server would not read its pings (protocol 8.2).
+class FlowControl {
+ public:
+  FlowControl(const FrontConfig& config, FrontStats& stats, ConnectionTable& table)
+      : config_(config), stats_(stats), table_(table) {}
+
+  // Updates the totals. Call it after the connection's input or output has changed.
+  void recount(Connection& connection) {
+    const bool is_dead = connection.phase == Phase::dead;
+    input_bytes_ -= std::exchange(connection.flow.counted_input, is_dead ? 0 : connection.input.size());
+    input_bytes_ += connection.flow.counted_input;
+    output_bytes_ -= std::exchange(connection.flow.counted_output, is_dead ? 0 : connection.output.size());
+    output_bytes_ += connection.flow.counted_output;
+    peak_bytes_ = std::max(peak_bytes_, output_bytes_ + input_bytes_);
+  }
+  [[nodiscard]] std::size_t output_bytes() const { return output_bytes_; }
+  // The highest total of input and output since the last call.
+  std::size_t take_peak_bytes() { return std::exchange(peak_bytes_, output_bytes_ + input_bytes_); }
+
+  // Append to and remove from the connection's requests in flight.
+  void push_unanswered(Connection& connection, const Unanswered& request) {
+    ++stats_.outstanding;
+    write_bytes_ += request.bytes;
+    large_bytes_ += request.large_bytes;
+    connection.writes.ephemeral_bytes += request.ephemeral_bytes;
+    connection.writes.unanswered.push_back(request);
+  }
+  Unanswered pop_unanswered(Connection& connection) {
+    const Unanswered request = connection.writes.unanswered.pop_front();
+    ++connection.writes.first_ordinal;
+    --stats_.outstanding;
+    write_bytes_ -= request.bytes;
+    large_bytes_ -= request.large_bytes;
+    connection.writes.ephemeral_bytes -= request.ephemeral_bytes;
+    return request;
+  }
+  // Adds `bytes` to the size of the connection's newest write. False, and no change, if they do not fit.
+  [[nodiscard]] bool try_grow_write(Connection& connection, std::size_t bytes);
+
+  // Whether a frame counts as large, and whether it would exceed largeRequestMaxBytes (protocol 14.4).
+  [[nodiscard]] bool is_large(std::size_t bytes) const {
+    return config_.large_request_threshold >= 0 && bytes > static_cast<std::size_t>(config_.large_request_threshold);
+  }
+  [[nodiscard]] bool is_too_large(std::size_t bytes) const {
+    return is_large(bytes) && large_bytes_ + bytes > config_.large_request_bytes_max;
+  }
+
+  // The next three return false if the connection has to wait. It is made ready when it can try again.
+  [[nodiscard]] bool admit_request(Connection& connection);
+  [[nodiscard]] bool admit_write(Connection& connection, std::size_t bytes);
+  // Reserves memory for the rest of an oversized first frame (K-404), until release_oversized().
+  [[nodiscard]] bool admit_oversized(Connection& connection, std::size_t bytes);
+  void release_oversized(Connection& connection);
+  // Makes ready the waiting connections for which there is room now.
+  void resume_waiting();
+
+  // Whether the shell should read from the socket. update_reading() notifies the shell if that has changed.
+  [[nodiscard]] bool wants_input(const Connection& connection) const;
+  void update_reading(Connection& connection);
+  // Once a second: keeps alive the sessions that are not read from, and retries those that wait for room.
+  void tick();
+  // Once a second: frees the empty buffers of some idle connections, and returns their size in bytes.
+  std::size_t free_idle_buffers();
+
+ private:
+  [[nodiscard]] bool is_crowded() const { return output_bytes_ + input_bytes_ > config_.queued_bytes_max; }
+  [[nodiscard]] bool is_throttled() const;
+  [[nodiscard]] bool is_over_outstanding_limit(const Connection& connection) const;
+  [[nodiscard]] bool must_await_room(const Connection& connection) const;
+  [[nodiscard]] bool has_room_for_input(const Connection& connection) const;
+  void pause(Connection& connection);
+  void await_room(Connection& connection);
+  void resume_awaiting_room();
+
+  const FrontConfig& config_;
+  FrontStats& stats_;
+  ConnectionTable& table_;
+  std::size_t input_bytes_ = 0;
+  std::size_t output_bytes_ = 0;
+  std::size_t peak_bytes_ = 0;
+  std::size_t write_bytes_ = 0;      // Of the writes in flight, with their credentials.
+  std::size_t large_bytes_ = 0;      // Of the large ones among them.
+  std::size_t oversized_bytes_ = 0;  // Reserved by admit_oversized().
+  bool is_write_waiting_ = false;    // One did not fit, and smaller ones must not starve it.
+  std::vector<std::uint32_t> paused_;
+  std::vector<std::uint32_t> awaiting_room_;
+  std::size_t output_bytes_at_wait_ = 0;  // When the newest of those began to wait.
+  std::vector<std::uint32_t> unread_;     // Connections that are not read from, or were not at the last tick.
+  std::size_t idle_checks_ = 0;
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,136 @@
+#include "replica/front/requests/read_barriers.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::replica {
+
+bool ReadBarriers::is_needed(const Connection& connection, const wire::OpcodeInfo* info) {
+  if (info == nullptr || !connection.auth.is_authenticated) {
+    return false;  // The reply is an error, whatever the state is.
+  }
+  return info->op_class == wire::OpClass::barrier ||
+         (connection.barrier.level != ReadLevel::session && info->op_class == wire::OpClass::read);
+}
+
+bool ReadBarriers::pass_or_wait(Connection& connection) {
+  if (connection.receiving.consumed < connection.barrier.covered_until) {
+    return true;
+  }
+  connection.barrier.is_waiting = true;
+  connection.barrier.waiting_since = clock_.now();
+  connection.barrier.covered_until = connection.receiving.consumed + connection.input.size();
+  barriers_.join(connection.self, connection.barrier.level == ReadLevel::lease);
+  return false;
+}
+
+void ReadBarriers::on_passed(std::uint64_t id) {
+  barriers_.pass(id, released_);
+  for (const ConnectionRef ref : released_) {
+    Connection* connection = table_.find(ref);
+    if (connection != nullptr && std::exchange(connection->barrier.is_waiting, false)) {
+      table_.make_ready(*connection);
+    }
+  }
+  released_.clear();
+}
+
+void ReadBarriers::on_refused(std::uint64_t id) {
+  barriers_.refuse(id, released_);
+  for (const ConnectionRef ref : released_) {
+    if (const Connection* connection = table_.find(ref); connection != nullptr && connection->barrier.is_waiting) {
+      barriers_.join(ref, connection->barrier.level == ReadLevel::lease);
+    }
+  }
+  released_.clear();
+}
+
+void ReadBarriers::set_leader_contact(MonoTime at, MonoTime while_flushing) {
+  if (leader_contact_ && at < *leader_contact_) {
+    next_check_ = MonoTime{};  // The time goes back when the cluster continues without this server.
+  }
+  leader_contact_ = at;
+  flushing_contact_ = while_flushing;
+}
+
+MonoTime ReadBarriers::deadline(MonoTime since, std::int32_t session_timeout_ms) const {
+  return after_ms(since, std::min(session_timeout_ms / 2, config_.sync_limit_ms));
+}
+
+bool ReadBarriers::is_cut_off(const Connection& connection) const {
+  if (!leader_contact_) {
+    return false;
+  }
+  // A slow flush on this server counts against a client only from the moment when it sends a write.
+  MonoTime excused = connection.is_serving() ? flushing_contact_ : MonoTime{};
+  if (!connection.writes.unanswered.empty()) {
+    excused = std::min(excused, connection.writes.unanswered[0].received);
+  }
+  return deadline(std::max(*leader_contact_, excused), connection.session.timeout_ms) <= clock_.now();
+}
+
+// A server that has just started, or was stalled, first gets time to find a leader.
+bool ReadBarriers::is_read_only() const {
+  return config_.serves_read_only && leader_contact_ &&
+         deadline(std::max(*leader_contact_, clock_.awake_since()), config_.min_session_timeout_ms) <= clock_.now();
+}
+
+void ReadBarriers::close_cut_off() {
+  constexpr std::int64_t check_interval_ms = 100;
+  if (!leader_contact_ || clock_.now() < next_check_) {
+    return;
+  }
+  next_check_ = deadline(*leader_contact_, config_.min_session_timeout_ms);  // No client is cut off before that.
+  if (clock_.now() < next_check_) {
+    return;
+  }
+  next_check_ = after_ms(clock_.now(), check_interval_ms);
+  for (const auto& connection : table_.slots()) {
+    if (connection->is_client() && !connection->session.is_read_only && is_cut_off(*connection)) {
+      closer_.close(*connection, CloseReason::no_leader);
+    }
+  }
+}
+
+void ReadBarriers::tick() {
+  const MonoTime now = clock_.now();
+  // A leader that is in contact may still confirm no barrier, because it has lost its disk or its majority.
+  barriers_.for_each([this, now](ConnectionRef ref) {
+    Connection* waiter = table_.find(ref);
+    if (waiter != nullptr && waiter->barrier.is_waiting &&
+        deadline(waiter->barrier.waiting_since, waiter->session.timeout_ms) <= now) {
+      closer_.close(*waiter, CloseReason::no_leader);
+    }
+  });
+  if (!config_.serves_read_only) {
+    return;
+  }
+  // Unlike is_read_only(), this ignores stalls: a stall is no sign that a leader is back.
+  const bool has_leader = !leader_contact_ || now < deadline(*leader_contact_, config_.min_session_timeout_ms);
+  for (const auto& connection : table_.slots()) {
+    if (connection->session.is_read_only && connection->is_serving() &&
+        (has_leader || after_ms(connection->queued.touched, connection->session.timeout_ms) < now)) {
+      closer_.close(*connection, has_leader ? CloseReason::leader_is_back : CloseReason::session_expired);
+    }
+  }
+}
+
+// Another server may have space, so a client that keeps writing is sent there; one that only reads stays. All disks may
+// be full, so the wait grows with the age of the shortage.
+void ReadBarriers::on_write_refused(Connection& connection, Refusal refusal) {
+  constexpr std::int64_t wait_us_min = 5'000'000;
+  constexpr std::int64_t wait_us_max = 60'000'000;
+  std::optional<MonoTime>& refused_since = connection.barrier.refused_since;
+  if (refusal != Refusal::disk_low || !leader_contact_ || !connection.is_serving()) {
+    refused_since.reset();
+    return;
+  }
+  const MonoTime now = clock_.now();
+  refused_since = refused_since.value_or(now);
+  disk_low_since_ = disk_low_since_.value_or(now);
+  if (elapsed_us(*refused_since, now) > std::clamp(elapsed_us(*disk_low_since_, now) / 2, wait_us_min, wait_us_max)) {
+    closer_.close(connection, CloseReason::no_leader);
+  }
+}
+
+}  // namespace quorate::replica

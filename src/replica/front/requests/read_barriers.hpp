@@ -1,0 +1,66 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "replica/front/barriers.hpp"
+#include "replica/front/connections/connection_closer.hpp"
+
+namespace quorate::replica {
+
+// Decides which requests wait for a read barrier (Raft's ReadIndex), and when a client has waited too long for a
+// leader.
+//
+// A sync or a linearizable read is answered only after a barrier has passed that was requested after the request began
+// to arrive. Without a leader, a client is disconnected after half of its session timeout or after
+// syncLimit, whichever is shorter, which leaves it time to resume the session on another server.
+class ReadBarriers {
+ public:
+  ReadBarriers(const FrontConfig& config, const FrontClock& clock, ConnectionTable& table, ConnectionCloser& closer)
+      : config_(config), clock_(clock), table_(table), closer_(closer) {}
+
+  // Whether this operation must see everything that is committed. `info` is null for an unknown one.
+  [[nodiscard]] static bool is_needed(const Connection& connection, const wire::OpcodeInfo* info);
+  // True if a barrier that has passed covers the connection's first request. If not, the connection waits for the next
+  // one, and is made ready when that has passed.
+  [[nodiscard]] bool pass_or_wait(Connection& connection);
+  // The barrier for all that began to wait since the last call. If it is refused, they join the next one.
+  [[nodiscard]] std::optional<ReadBarrier> take() { return barriers_.begin(); }
+  void on_passed(std::uint64_t id);
+  void on_refused(std::uint64_t id);
+
+  // See Front::set_leader_contact().
+  void set_leader_contact(MonoTime at, MonoTime while_flushing);
+  // Whether there has been no leader for longer than the connection's session allows.
+  [[nodiscard]] bool is_cut_off(const Connection& connection) const;
+  // Whether clients that ask for it get read-only sessions now (protocol 8.7).
+  [[nodiscard]] bool is_read_only() const;
+  // Every turn: disconnects the clients that are cut off.
+  void close_cut_off();
+  // Once a second: disconnects clients whose barrier is overdue, and read-only sessions that are over.
+  void tick();
+
+  // Disconnects a client whose writes keep being refused for lack of space on this server's disk.
+  void on_write_refused(Connection& connection, Refusal refusal);
+  void on_write_applied(Connection& connection) {
+    connection.barrier.refused_since.reset();
+    disk_low_since_.reset();
+  }
+
+ private:
+  [[nodiscard]] MonoTime deadline(MonoTime since, std::int32_t session_timeout_ms) const;
+
+  const FrontConfig& config_;
+  const FrontClock& clock_;
+  ConnectionTable& table_;
+  ConnectionCloser& closer_;
+  Barriers barriers_;
+  std::vector<ConnectionRef> released_;     // Scratch space.
+  std::optional<MonoTime> leader_contact_;  // Unset if this server depends on no other.
+  MonoTime flushing_contact_{};
+  MonoTime next_check_{};                   // For connections that are cut off.
+  std::optional<MonoTime> disk_low_since_;  // No write has been applied since.
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,326 @@
+#include "replica/front/requests/read_executor.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <span>
+#include <string>
+#include <variant>
+
+#include "base/ensure.hpp"
+#include "base/utf8.hpp"
+#include "replica/common/read_answers.hpp"
+#include "replica/front/keeper_requests.hpp"
+#include "replica/front/read_cost.hpp"
+
+namespace quorate::replica {
+namespace {
+
+constexpr std::size_t path_cost_bytes = 256;       // For each ephemeral that is examined, or watch that is restored.
+constexpr std::size_t watches_set_a_slice = 4096;  // About a millisecond of work.
+constexpr tree::Status watch_limit_error = status_of(Refusal::lasting);
+
+}  // namespace
+
+ReadExecutor::ReadExecutor(const FrontConfig& config, FrontStats& stats, const tree::Tree& tree,
+                           RequestDecoder& decoder, ConnectionCloser& closer, std::uint64_t hash_secret)
+    : config_(config),
+      stats_(stats),
+      tree_(tree),
+      decoder_(decoder),
+      closer_(closer),
+      view_(tree, {.is_enabled = config.keeper_extensions,
+                   .request_bytes_max = config.sizes.keeper_request_bytes_max,
+                   .zone = config.keeper_zone}),
+      watches_(hash_secret) {
+  watches_.set_limits(config.watches);
+}
+
+bool ReadExecutor::execute(Connection& connection, std::int32_t xid, wire::Opcode opcode, ByteView body) {
+  wire::ReplyHeader header{.xid = xid, .zxid = tree_.last_zxid()};
+  if (opcode == wire::Opcode::set_watches || opcode == wire::Opcode::set_watches2) {
+    return set_watches(connection, header, opcode, body);
+  }
+  header.status = decoder_.decode(connection, opcode, body);
+  if (header.status == tree::Status::ok && config_.checks_acls_early) {
+    header.status = decoder_.check_acls(connection);
+    header.zxid = header.status == tree::Status::ok ? header.zxid : Zxid{};  // Protocol 14.9.
+  }
+  if (header.status == tree::Status::ok) {
+    header.status = answer(connection, header, opcode);
+  }
+  if (header.status != tree::Status::ok) {
+    wire::encode_header_only(connection.output.bytes(), header);
+  }
+  return true;
+}
+
+tree::Status ReadExecutor::answer(Connection& connection, const wire::ReplyHeader& header, wire::Opcode opcode) {
+  const wire::Request& request = decoder_.request();
+  if (config_.keeper_extensions) {
+    if (KeeperRequest keeper(view_, watches_, connection, header, config_.sizes); keeper.answer(opcode, request)) {
+      cost_ += keeper.cost();
+      return tree::Status::ok;
+    }
+  }
+  std::string& out = connection.output.bytes();
+  switch (opcode) {
+    case wire::Opcode::get_data:
+      return get_data(connection, header);
+    case wire::Opcode::exists:
+      return exists(connection, header);
+    case wire::Opcode::get_children:
+    case wire::Opcode::get_children2:
+      return get_children(connection, header, opcode == wire::Opcode::get_children2);
+    case wire::Opcode::get_acl:
+      return get_acl(connection, header);
+    case wire::Opcode::get_all_children_number:
+      return count_descendants(connection, header);
+    case wire::Opcode::get_ephemerals:
+      return get_ephemerals(connection, header);
+    case wire::Opcode::multi_read:
+      return multi_read(connection, header);
+    case wire::Opcode::check_watches:
+    case wire::Opcode::remove_watches:
+      return check_watches(connection, header, opcode == wire::Opcode::remove_watches);
+    case wire::Opcode::add_watch: {
+      const auto& wanted = std::get<wire::AddWatchRequest>(request);
+      if (!watches_.add(connection.watcher(), wanted.path, wanted.kind)) {
+        return watch_limit_error;
+      }
+      wire::encode_int_reply(out, header, 0);
+      break;
+    }
+    case wire::Opcode::who_am_i:
+      wire::encode_who_am_i_reply(out, header, connection.credentials());
+      break;
+    case wire::Opcode::ping:
+      wire::encode_header_only(out, {.xid = wire::ping_xid, .zxid = header.zxid});
+      break;
+    case wire::Opcode::sync: {
+      // Its barrier has passed, so everything that was committed when the client asked is applied here.
+      std::string storage;
+      wire::encode_string_reply(out, header, as_utf8(std::get<wire::PathRequest>(request).path, storage), true);
+      break;
+    }
+    default:
+      ensure(false, "the table of operations names every read");
+  }
+  return tree::Status::ok;
+}
+
+tree::Status ReadExecutor::get_data(Connection& connection, const wire::ReplyHeader& header) {
+  const auto& wanted = std::get<wire::PathWatchRequest>(decoder_.request());
+  const std::string_view path = named(wanted.path);
+  if (wanted.watch && access_to(tree_, connection.credentials(), path) == Access::granted &&
+      !watches_.add(connection.watcher(), path, tree::WatchKind::data)) {
+    return watch_limit_error;
+  }
+  answer_data(connection.output.bytes(), tree_, connection.credentials(), header, path);
+  return tree::Status::ok;
+}
+
+tree::Status ReadExecutor::exists(Connection& connection, const wire::ReplyHeader& header) {
+  const auto& wanted = std::get<wire::PathWatchRequest>(decoder_.request());
+  const std::string_view path = named(wanted.path);
+  // Unlike getData, it also leaves a watch on a missing znode (gotcha 9).
+  if (wanted.watch && !path.contains('\0') && access_to(tree_, connection.credentials(), path) != Access::denied &&
+      !watches_.add(connection.watcher(), path, tree::WatchKind::data)) {
+    return watch_limit_error;
+  }
+  answer_exists(connection.output.bytes(), tree_, connection.credentials(), header, path);
+  return tree::Status::ok;
+}
+
+tree::Status ReadExecutor::read_access(const Connection& connection,
+                                       const std::optional<tree::ZnodeView>& znode) const {
+  if (!znode) {
+    return tree::Status::no_node;
+  }
+  const bool may_read = tree_.allows(znode->acl, tree::permission::read, connection.credentials());
+  return may_read ? tree::Status::ok : tree::Status::no_auth;
+}
+
+tree::Status ReadExecutor::get_children(Connection& connection, const wire::ReplyHeader& header, bool with_stat) {
+  const auto& wanted = std::get<wire::PathWatchRequest>(decoder_.request());
+  const std::string_view path = named(wanted.path);
+  const auto znode = tree_.find(path);
+  if (const tree::Status status = read_access(connection, znode); status != tree::Status::ok) {
+    return status;
+  }
+  const auto children = static_cast<std::size_t>(znode->stat.num_children);
+  if (children * length_bytes + znode->child_name_bytes > config_.sizes.list_bytes_max) {
+    return tree::Status::marshalling_error;
+  }
+  if (wanted.watch && !watches_.add(connection.watcher(), path, tree::WatchKind::child)) {
+    return watch_limit_error;
+  }
+  wire::ListReply list(connection.output.bytes(), header);
+  if (list.make_room(children, znode->child_name_bytes)) {
+    tree_.for_each_child(path, [&list](std::string_view name) { list.add(name); });
+  }
+  cost_ += list.bytes();
+  if (with_stat) {
+    list.finish(znode->stat);
+  } else {
+    list.finish();
+  }
+  return tree::Status::ok;
+}
+
+tree::Status ReadExecutor::get_acl(Connection& connection, const wire::ReplyHeader& header) {
+  const auto znode = tree_.find(named(std::get<wire::PathRequest>(decoder_.request()).path));
+  const bool is_admin = znode && tree_.allows(znode->acl, tree::permission::admin, connection.credentials());
+  const tree::Status status = is_admin ? tree::Status::ok : read_access(connection, znode);
+  if (status == tree::Status::ok) {
+    wire::encode_acl_reply(connection.output.bytes(), header, tree_.acls().entries(znode->acl), znode->stat, !is_admin);
+  }
+  return status;
+}
+
+tree::Status ReadExecutor::count_descendants(Connection& connection, const wire::ReplyHeader& header) {
+  const std::string_view path = std::get<wire::PathRequest>(decoder_.request()).path;
+  const tree::Status status = read_access(connection, tree_.find(path));
+  if (status == tree::Status::ok) {
+    const auto count = static_cast<std::int32_t>(tree_.count_descendants(path).value_or(0));
+    wire::encode_int_reply(connection.output.bytes(), header, count);
+  }
+  return status;
+}
+
+// The prefix is compared as a string, not by path components. A blank one matches all (protocol 3.18, gotcha 45).
+tree::Status ReadExecutor::get_ephemerals(Connection& connection, const wire::ReplyHeader& header) {
+  const std::string_view prefix = std::get<wire::PathRequest>(decoder_.request()).path;
+  const bool is_blank = prefix.find_first_not_of(" \t\n\v\f\r") == std::string_view::npos;
+  wire::ListReply list(connection.output.bytes(), header);
+  tree_.for_each_ephemeral(connection.session.id, [&](std::string_view path) {
+    cost_ += path_cost_bytes;
+    if (is_blank || path.starts_with(prefix)) {
+      list.add(path);
+    }
+    return !list.is_too_long();
+  });
+  list.finish();
+  return tree::Status::ok;
+}
+
+tree::Status ReadExecutor::multi_read(Connection& connection, const wire::ReplyHeader& header) {
+  const auto operations = std::get<wire::MultiReadRequest>(decoder_.request()).operations;
+  const std::size_t limit = config_.sizes.multi_read_bytes_max;
+  const std::size_t bytes = cost_of_reads(view_, connection.credentials(), operations, limit);
+  cost_ += bytes;
+  if (bytes > limit) {
+    return tree::Status::marshalling_error;
+  }
+  std::string& out = connection.output.bytes();
+  out.reserve(out.size() + bytes);
+  wire::MultiReadReply reply(out, header);
+  for (const wire::ReadOperation& operation : operations) {
+    const std::string_view path = named(operation.path);
+    const auto znode = tree_.find(path);
+    if (const tree::Status status = read_access(connection, znode); status != tree::Status::ok) {
+      reply.add_error(status);
+    } else if (operation.opcode == wire::Opcode::get_data) {
+      reply.add_data(znode->data, znode->stat);
+    } else if (reply.begin_children(static_cast<std::size_t>(znode->stat.num_children), znode->child_name_bytes)) {
+      tree_.for_each_child(path, [&reply](std::string_view name) { reply.add_child(name); });
+      reply.end_children();
+    }
+  }
+  reply.finish();
+  return tree::Status::ok;
+}
+
+tree::Status ReadExecutor::check_watches(Connection& connection, const wire::ReplyHeader& header, bool removes) {
+  const auto& wanted = std::get<wire::WatcherRequest>(decoder_.request());
+  if (removes ? !watches_.remove(connection.watcher(), wanted.path, wanted.type)
+              : !watches_.has(connection.watcher(), wanted.path, wanted.type)) {
+    return tree::Status::no_watcher;
+  }
+  wire::encode_header_only(connection.output.bytes(), header);
+  return tree::Status::ok;
+}
+
+// The events that the client missed come before the reply, in the order of its lists, and without ACL checks (protocol
+// 7.6). The tree may change between slices: a change to a path that is not registered yet counts as a missed one.
+bool ReadExecutor::set_watches(Connection& connection, wire::ReplyHeader header, wire::Opcode opcode, ByteView body) {
+  std::unique_ptr<WatchesBeingSet>& progress = connection.reads.watches_being_set;
+  if (!progress) {
+    progress = std::make_unique<WatchesBeingSet>();
+    progress->body = body;
+    header.status = wire::decode_request(opcode, progress->body, progress->scratch, progress->request);
+  }
+  if (header.status == tree::Status::ok) {
+    if (!restore_slice(connection, *progress)) {
+      progress.reset();
+      closer_.close(connection, CloseReason::too_many_watches);  // Clients ignore an error in this reply.
+      return true;
+    }
+    const auto& wanted = std::get<wire::SetWatchesRequest>(progress->request);
+    if (progress->done < wanted.data.size() + wanted.exist.size() + wanted.child.size() + wanted.persistent.size() +
+                             wanted.persistent_recursive.size()) {
+      return false;
+    }
+  }
+  progress.reset();
+  wire::encode_header_only(connection.output.bytes(), header);
+  return true;
+}
+
+bool ReadExecutor::restore_slice(Connection& connection, WatchesBeingSet& progress) {
+  const auto& wanted = std::get<wire::SetWatchesRequest>(progress.request);
+  std::size_t skipped = progress.done;
+  std::size_t budget = watches_set_a_slice;
+  const auto slice_of = [&](std::span<const std::string_view> paths) {
+    const std::size_t begin = std::min(skipped, paths.size());
+    skipped -= begin;
+    const std::size_t count = std::min(budget, paths.size() - begin);
+    budget -= count;
+    progress.done += count;
+    return paths.subspan(begin, count);
+  };
+  const auto restore = [&](tree::WatchKind kind) {
+    return [&, kind](std::string_view path) { return restore_watch(connection, path, kind, wanted.relative_zxid); };
+  };
+  const auto restore_exists = [&](std::string_view path) {
+    if (!view_.find(path)) {
+      return watches_.add(connection.watcher(), path, tree::WatchKind::data);
+    }
+    send_missed_event(connection, tree::EventType::created, path);
+    return true;
+  };
+  const bool fits =
+      std::ranges::all_of(slice_of(wanted.data), restore(tree::WatchKind::data)) &&
+      std::ranges::all_of(slice_of(wanted.exist), restore_exists) &&
+      std::ranges::all_of(slice_of(wanted.child), restore(tree::WatchKind::child)) &&
+      std::ranges::all_of(slice_of(wanted.persistent), restore(tree::WatchKind::persistent)) &&
+      std::ranges::all_of(slice_of(wanted.persistent_recursive), restore(tree::WatchKind::persistent_recursive));
+  cost_ += fits ? (watches_set_a_slice - budget) * path_cost_bytes : 0;
+  return fits;
+}
+
+// A one-shot watch fires at once if its znode has changed since `seen`. A persistent one is only registered.
+bool ReadExecutor::restore_watch(Connection& connection, std::string_view path, tree::WatchKind kind, Zxid seen) {
+  const bool is_one_shot = kind == tree::WatchKind::data || kind == tree::WatchKind::child;
+  const auto znode = is_one_shot ? view_.find(path) : std::nullopt;
+  if (is_one_shot && !znode) {
+    send_missed_event(connection, tree::EventType::deleted, path);
+  } else if (kind == tree::WatchKind::data && znode->stat.mzxid > seen) {
+    send_missed_event(connection, tree::EventType::data_changed, path);
+  } else if (kind == tree::WatchKind::child && znode->stat.pzxid > seen) {
+    send_missed_event(connection, tree::EventType::children_changed, path);
+  } else {
+    return watches_.add(connection.watcher(), path, kind);
+  }
+  return true;
+}
+
+void ReadExecutor::send_missed_event(Connection& connection, tree::EventType type, std::string_view path) {
+  const std::size_t before = connection.output.bytes().size();
+  wire::encode_event(connection.output.bytes(), Zxid{-1}, type, path);
+  ++stats_.events_sent;
+  stats_.event_bytes += connection.output.bytes().size() - before;
+  ++stats_.since_reset.traffic.packets_sent;
+  ++connection.stats.traffic.packets_sent;
+}
+
+}  // namespace quorate::replica

@@ -1,0 +1,66 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+#include "replica/front/connections/connection_closer.hpp"
+#include "replica/front/keeper_tree.hpp"
+#include "replica/front/requests/request_decoder.hpp"
+#include "wire/replies.hpp"
+
+namespace quorate::replica {
+
+// Answers requests from the local tree (protocol 3.3 to 3.20, 7.5, 7.6): reads, watch requests, pings, syncs whose
+// barrier has passed, and writes that were refused before the log. It owns the front's watch table.
+//
+// A read registers its watch and appends its reply in one call under the tree's lock, so no change can fall between
+// the two (protocol 2.4 rule 5). A read whose watch exceeds the limits fails, and returns no data (S-202).
+class ReadExecutor {
+ public:
+  // `hash_secret` keys the watch table's hash.
+  ReadExecutor(const FrontConfig& config, FrontStats& stats, const tree::Tree& tree, RequestDecoder& decoder,
+               ConnectionCloser& closer, std::uint64_t hash_secret);
+
+  // Appends the reply to the connection's output. Returns false if only a slice of a setWatches is done; the caller
+  // then passes the same request again.
+  [[nodiscard]] bool execute(Connection& connection, std::int32_t xid, wire::Opcode opcode, ByteView body);
+  // The work of expensive requests since the last take, in bytes written or examined.
+  [[nodiscard]] std::size_t cost() const { return cost_; }
+  std::size_t take_cost() { return std::exchange(cost_, 0); }
+
+  [[nodiscard]] tree::WatchTable& watches() { return watches_; }
+  [[nodiscard]] KeeperTree& view() { return view_; }
+
+ private:
+  // These append the reply to the decoded request and return ok, or append nothing and return the error.
+  tree::Status answer(Connection& connection, const wire::ReplyHeader& header, wire::Opcode opcode);
+  tree::Status get_data(Connection& connection, const wire::ReplyHeader& header);
+  tree::Status exists(Connection& connection, const wire::ReplyHeader& header);
+  tree::Status get_children(Connection& connection, const wire::ReplyHeader& header, bool with_stat);
+  tree::Status get_acl(Connection& connection, const wire::ReplyHeader& header);
+  tree::Status count_descendants(Connection& connection, const wire::ReplyHeader& header);
+  tree::Status get_ephemerals(Connection& connection, const wire::ReplyHeader& header);
+  tree::Status multi_read(Connection& connection, const wire::ReplyHeader& header);
+  tree::Status check_watches(Connection& connection, const wire::ReplyHeader& header, bool removes);
+
+  [[nodiscard]] tree::Status read_access(const Connection& connection,
+                                         const std::optional<tree::ZnodeView>& znode) const;
+  bool set_watches(Connection& connection, wire::ReplyHeader header, wire::Opcode opcode, ByteView body);
+  // These return false if a watch exceeds the limits.
+  bool restore_slice(Connection& connection, WatchesBeingSet& progress);
+  bool restore_watch(Connection& connection, std::string_view path, tree::WatchKind kind, Zxid seen);
+  void send_missed_event(Connection& connection, tree::EventType type, std::string_view path);
+
+  const FrontConfig& config_;
+  FrontStats& stats_;
+  const tree::Tree& tree_;
+  RequestDecoder& decoder_;
+  ConnectionCloser& closer_;
+  KeeperTree view_;
+  tree::WatchTable watches_;
+  std::size_t cost_ = 0;
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+#include "replica/front/requests/session_handshake.hpp"
+
+namespace quorate::replica {
+
+// Delivers what the replica has put into the mailbox: replies, watch events and news of sessions. It also answers the
+// writes that the replica refused, each at its place among the replies.
+//
+// A connection gets its replies in request order, and their zxids never go back (I-201). A client gets a watch event
+// before any reply that shows the change (I-207), so the caller must answer no read until drain() has returned true.
+class ReplyDelivery {
+ public:
+  ReplyDelivery(const FrontConfig& config, const tree::Tree& tree, ConnectionTable& table, FlowControl& flow,
+                ConnectionCloser& closer, ReplyWriter& replies, ReadBarriers& barriers, SessionHandshake& handshake)
+      : config_(config),
+        tree_(tree),
+        table_(table),
+        flow_(flow),
+        closer_(closer),
+        replies_(replies),
+        barriers_(barriers),
+        handshake_(handshake) {}
+
+  // Delivers at most mail_a_call replies and events. If that was all, it clears the mailbox and returns true.
+  [[nodiscard]] bool drain(Mailbox& mail);
+  // The zxid of the first item that is not completely delivered, after drain() has returned false.
+  [[nodiscard]] Zxid next_zxid(const Mailbox& mail) const { return mail.items[next_item_].zxid; }
+  // Answers a write of a serving connection with an error, as soon as everything before it has been delivered.
+  void refuse(Connection& connection, const Submission& write, Refusal refusal);
+
+ private:
+  // Sends the event to at most `budget` more of its watchers, and returns to how many.
+  std::size_t deliver_event(const MailItem& item, const Mailbox& mail, std::size_t budget);
+  void deliver(const MailItem& item, ByteView bytes);
+  void deliver_reply(Connection& connection, const MailItem& item, ByteView bytes);
+  void answer_refused_writes(Connection& connection);
+  void answer_refused_reads(Connection& connection, tree::Status refusal);
+
+  const FrontConfig& config_;
+  const tree::Tree& tree_;
+  ConnectionTable& table_;
+  FlowControl& flow_;
+  ConnectionCloser& closer_;
+  ReplyWriter& replies_;
+  ReadBarriers& barriers_;
+  SessionHandshake& handshake_;
+  Zxid delivered_up_to_{};
+  std::size_t next_item_ = 0;                     // An index into Mailbox::items.
+  std::size_t next_watcher_ = 0;                  // An index into Mailbox::watchers.
+  std::size_t event_deliveries_ = 0;              // How many watchers of the next item already have it.
+  std::vector<ConnectionRef> deferred_refusals_;  // They are answered when the mailbox is empty.
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,60 @@
+#include "replica/front/requests/request_decoder.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <variant>
+
+#include "replica/front/amplification.hpp"
+#include "replica/front/connections/frames.hpp"
+#include "tree/scheme_ids.hpp"
+
+namespace quorate::replica {
+
+tree::Status RequestDecoder::decode(const Connection& connection, wire::Opcode opcode, ByteView body) {
+  const tree::Status status = wire::decode_request(opcode, body, scratch_, request_, dialect_of(config_));
+  if (status != tree::Status::ok) {
+    return status;
+  }
+  // A write that does not fit is decoded again once the connection's earlier writes are answered, and only then
+  // refused.
+  if (const std::size_t bytes = ephemeral_bytes_of(request_);
+      bytes > 0 && tree_.ephemeral_path_bytes(connection.session.id) + connection.writes.ephemeral_bytes + bytes >
+                       config_.sizes.ephemeral_bytes_max) {
+    return tree::Status::bad_arguments;
+  }
+  if (body.size() <= harmless_request_bytes && connection.auth.credentials_bytes <= harmless_credentials_bytes) {
+    return tree::Status::ok;
+  }
+  return judge_amplification(request_,
+                             {.count = connection.credentials().size(), .bytes = connection.auth.credentials_bytes});
+}
+
+// As in ZooKeeper, a multi is checked only when it is applied.
+tree::Status RequestDecoder::check_acls(const Connection& connection) {
+  const auto parent = [](std::string_view path) { return path.substr(0, path.contains('/') ? path.rfind('/') : 0); };
+  const auto check = [&](std::string_view path, std::int32_t permission, std::optional<tree::AclView> acl) {
+    // A missing znode passes, because a write in flight may create it.
+    if (const auto znode = tree_.find(path); znode && !tree_.allows(znode->acl, permission, connection.credentials())) {
+      return tree::Status::no_auth;
+    }
+    // Only the replica knows whether a scheme that needs a permit may be used.
+    const auto needs_permit = [](const tree::AclEntry& entry) { return tree::needs_permit(entry.identity.scheme); };
+    const bool is_invalid =
+        acl && std::ranges::none_of(*acl, needs_permit) &&
+        tree::AclTable::normalise(*acl, connection.credentials(), acl_scratch_) == tree::Status::invalid_acl;
+    return is_invalid ? tree::Status::invalid_acl : tree::Status::ok;
+  };
+  if (const auto* create = std::get_if<tree::Create>(&request_)) {
+    return check(parent(create->path), tree::permission::create, create->acl);
+  }
+  if (const auto* remove = std::get_if<tree::Delete>(&request_)) {
+    return check(parent(remove->path), tree::permission::remove, std::nullopt);
+  }
+  if (const auto* set_data = std::get_if<tree::SetData>(&request_)) {
+    return check(set_data->path, tree::permission::write, std::nullopt);
+  }
+  const auto* set_acl = std::get_if<tree::SetAcl>(&request_);
+  return set_acl != nullptr ? check(set_acl->path, tree::permission::admin, set_acl->acl) : tree::Status::ok;
+}
+
+}  // namespace quorate::replica

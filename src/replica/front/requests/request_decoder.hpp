@@ -1,0 +1,35 @@
+#pragma once
+
+#include <vector>
+
+#include "replica/front/common/front_config.hpp"
+#include "replica/front/connection.hpp"
+#include "tree/tree.hpp"
+#include "wire/requests.hpp"
+
+namespace quorate::replica {
+
+// Decodes request bodies, and decides which writes are refused before they reach the log. Every replica has to apply
+// what is in the log, so a request that is malformed, or would cost far more than its size, must be stopped here
+// (S-204). The result of decode() points into its `body`, and is valid until the next call.
+class RequestDecoder {
+ public:
+  RequestDecoder(const FrontConfig& config, const tree::Tree& tree) : config_(config), tree_(tree) {}
+
+  // Returns ok, or the error with which the request is answered.
+  [[nodiscard]] tree::Status decode(const Connection& connection, wire::Opcode opcode, ByteView body);
+  [[nodiscard]] const wire::Request& request() const { return request_; }
+  [[nodiscard]] const wire::DecodeScratch& scratch() const { return scratch_; }
+  // enableEagerACLCheck (protocol 14.9): no_auth or invalid_acl if this server's tree refuses the decoded write. A
+  // write that passes is checked again when it is applied.
+  [[nodiscard]] tree::Status check_acls(const Connection& connection);
+
+ private:
+  const FrontConfig& config_;
+  const tree::Tree& tree_;
+  wire::DecodeScratch scratch_;
+  wire::Request request_;
+  std::vector<tree::AclEntry> acl_scratch_;
+};
+
+}  // namespace quorate::replica

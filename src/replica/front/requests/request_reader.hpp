@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "replica/front/connections/reply_writer.hpp"
+#include "replica/front/traffic_sample.hpp"
+
+namespace quorate::replica {
+
+// Keeps the input of connections: it appends what arrives, knows how long a request has waited, and removes requests
+// that were executed. It also picks out the two things that do not wait for their turn, four-letter words and pings.
+//
+// A request stays in the input until it is executed, and each ping is answered exactly once. A session is kept alive by
+// the arrival of a whole request, even one that has to wait, but not by a part of one (protocol 8.2).
+class RequestReader {
+ public:
+  RequestReader(const FrontConfig& config, FrontStats& stats, const FrontClock& clock, ConnectionTable& table,
+                FlowControl& flow, ReplyWriter& replies)
+      : config_(config), stats_(stats), clock_(clock), table_(table), flow_(flow), replies_(replies) {}
+
+  // Appends `bytes` and makes the connection ready. Views into its input become invalid.
+  void receive(Connection& connection, ByteView bytes);
+  // Removes the first frame, which has `frame_bytes` after its length, once it has been executed.
+  void consume(Connection& connection, std::size_t frame_bytes);
+  // Whether the first frame arrived more than `limit_ms` ago. Known only if the configuration limits that time.
+  [[nodiscard]] bool is_older_than(Connection& connection, std::size_t frame_bytes, std::int64_t limit_ms) const;
+
+  // Answers the first request if it is a ping. The reply repeats the zxid that the client already has.
+  void answer_first_ping(Connection& connection);
+  // Answers all pings in the input with `zxid`. They stay there, and is_answered_ping() is true when they come first.
+  void answer_waiting_pings(Connection& connection, Zxid zxid);
+  [[nodiscard]] static bool is_answered_ping(const Connection& connection) {
+    return connection.receiving.consumed < connection.receiving.pings_answered;
+  }
+
+  [[nodiscard]] static std::span<const std::string_view> words();
+  [[nodiscard]] static bool starts_with_word(const Connection& connection);
+  // Queues the four-letter word with which the input starts for take_words(), once its argument has arrived.
+  void read_word(Connection& connection);
+  [[nodiscard]] std::vector<FourLetterWord> take_words() { return std::exchange(words_, {}); }
+
+  [[nodiscard]] TrafficSample& sample() { return sample_; }
+
+ private:
+  void append(Connection& connection, ByteView bytes) const;
+
+  const FrontConfig& config_;
+  FrontStats& stats_;
+  const FrontClock& clock_;
+  ConnectionTable& table_;
+  FlowControl& flow_;
+  ReplyWriter& replies_;
+  std::vector<FourLetterWord> words_;
+  TrafficSample sample_;
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,224 @@
+#include "replica/front/requests/session_handshake.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <openssl/evp.h>
+
+#include "base/ensure.hpp"
+#include "wire/jute.hpp"
+
+namespace quorate::replica {
+namespace {
+
+// The top byte of a replicated session's id is never 0, so ids within this mask are free for local ones (protocol 1.6).
+constexpr std::uint64_t local_session_bits = (std::uint64_t{1} << 56U) - 1;
+
+std::string draw_password_secret(Prng& prng) {
+  std::string secret;
+  for (int word = 0; word < 4; ++word) {
+    const std::uint64_t drawn = prng.next_u64();
+    for (unsigned shift = 0; shift < 64; shift += 8) {
+      secret.push_back(static_cast<char>(drawn >> shift));
+    }
+  }
+  return secret;
+}
+
+// Passwords are hashed so that one reveals nothing about another. A Prng's state can be computed from its output.
+tree::Password derive_password(std::string secret, std::int64_t number) {
+  wire::Writer(secret).write_long(number);
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  const int done = EVP_Digest(secret.data(), secret.size(), digest.data(), nullptr, EVP_sha256(), nullptr);
+  ensure(done == 1, "a hash of memory does not fail");
+  tree::Password password{};
+  std::memcpy(password.data(), digest.data(), password.size());
+  return password;
+}
+
+SessionId local_session_from(const tree::Password& random) {
+  std::uint64_t number = 0;
+  std::memcpy(&number, random.data(), sizeof(number));
+  return SessionId{static_cast<std::int64_t>((number & local_session_bits) | 1U)};
+}
+
+}  // namespace
+
+SessionHandshake::SessionHandshake(const FrontConfig& config, FrontStats& stats, const FrontClock& clock,
+                                   const tree::Tree& tree, ConnectionTable& table, ConnectionCloser& closer,
+                                   ReplyWriter& replies, ReadBarriers& barriers, Authenticator& authenticator,
+                                   std::vector<Submission>& submissions, Prng& prng)
+    : config_(config),
+      stats_(stats),
+      clock_(clock),
+      tree_(tree),
+      table_(table),
+      closer_(closer),
+      replies_(replies),
+      barriers_(barriers),
+      authenticator_(authenticator),
+      submissions_(submissions),
+      password_secret_(config.password_secret.empty() ? draw_password_secret(prng) : config.password_secret),
+      throttle_(config.connection_throttle, Prng(prng.next_u64())) {}
+
+Connection& SessionHandshake::accept(std::string_view ip, std::uint16_t port, MonoTime now) {
+  Connection& connection = table_.open();
+  connection.ip = ip;
+  connection.port = port;
+  connection.opened = now;
+  connection.receiving.received = now;
+  connection.barrier.level = config_.read_level;
+  connection.auth.credentials.add("ip", ip);  // Protocol 6.5.
+  connection.auth.credentials_bytes = wire::credentials_bytes(connection.credentials());
+  deadlines_.push_back({.connection = connection.self, .at = after_ms(now, config_.handshake_timeout_ms)});
+  ++stats_.connections;
+  ++stats_.connections_opened;
+  return connection;
+}
+
+bool SessionHandshake::handle_connect(Connection& connection, ByteView frame, Degradation degradation) {
+  if (config_.keeper_extensions &&
+      (connection.wide_xids ? connection.wide_xids->wants_compression() : WideXids::asks_for_tracing(frame))) {
+    closer_.close(connection, CloseReason::unsupported_dialect);
+    return true;
+  }
+  const auto wanted = wire::decode_connect(frame);
+  if (!wanted) {
+    closer_.close_malformed(connection, CloseReason::malformed_handshake);
+    return true;
+  }
+  const bool is_new = wanted->session == SessionId{};
+  if (degradation >= (is_new ? Degradation::no_new_sessions : Degradation::drained)) {
+    closer_.close(connection, CloseReason::degraded);
+    return true;
+  }
+  // A timeout of 0 would tell the client that its session is refused (protocol 1.5).
+  connection.session.timeout_ms = std::max(
+      1, std::min(std::max(wanted->timeout_ms, config_.min_session_timeout_ms), config_.max_session_timeout_ms));
+  connection.session.with_read_only_flag = wanted->read_only.has_value();
+  if (barriers_.is_read_only() && wanted->read_only.value_or(false)) {
+    begin_read_only(connection, *wanted);
+    return true;
+  }
+  if (barriers_.is_cut_off(connection)) {
+    closer_.close(connection, CloseReason::no_leader);  // No session would last here.
+    return true;
+  }
+  if (!knows_past_of(*wanted) && !barriers_.pass_or_wait(connection)) {
+    return false;
+  }
+  stats_.resumes_asked += is_new ? 0U : 1U;
+  if (!throttle_.admit(clock_.now(), is_new)) {  // Protocol 14.5.
+    ++stats_.connections_rate_limited;
+    closer_.close(connection, CloseReason::connection_throttled);
+  } else if (wanted->last_zxid_seen > tree_.last_zxid()) {
+    closer_.close(connection, CloseReason::client_is_ahead);  // Ahead of the whole cluster (R-710, gotcha 4).
+  } else {
+    submit(connection, *wanted);
+  }
+  return true;
+}
+
+// If not, this server may be behind the one that the client comes from.
+bool SessionHandshake::knows_past_of(const wire::ConnectRequest& wanted) const {
+  return wanted.last_zxid_seen <= tree_.last_zxid() &&
+         (wanted.session == SessionId{} || tree_.sessions().find(wanted.session) != nullptr);
+}
+
+void SessionHandshake::submit(Connection& connection, const wire::ConnectRequest& wanted) {
+  wire::SessionRequest request{.password = {}, .timeout_ms = connection.session.timeout_ms};
+  const bool is_new = wanted.session == SessionId{};
+  if (is_new) {
+    request.password = next_password();
+  } else {
+    // The password is checked before the log, so that guessing an id cannot disturb its owner (protocol 1.5).
+    const bool has_password = wanted.password.size() == request.password.size();
+    std::ranges::copy(wanted.password.substr(0, request.password.size()), request.password.begin());
+    if (!has_password || !tree_.sessions().password_matches(wanted.session, request.password)) {
+      refuse(connection);
+      return;
+    }
+  }
+  connection.phase = Phase::connecting;
+  connection.stats.last_operation = "SESS";
+  wire::encode_session_request(connection.session.request, request);
+  submissions_.push_back({.kind = is_new ? wire::CommandKind::create_session : wire::CommandKind::resume_session,
+                          .connection = connection.self,
+                          .session = wanted.session,
+                          .generation = is_new ? 0 : tree_.sessions().find(wanted.session)->generation,
+                          .opcode = wire::Opcode::create_session,
+                          .request = connection.session.request,
+                          .with_read_only_flag = connection.session.with_read_only_flag});
+}
+
+void SessionHandshake::on_connected(Connection& connection, const MailItem& item) {
+  ensure(connection.phase == Phase::connecting, "only a connection that asked for a session gets one");
+  connection.session.id = item.session;
+  connection.session.generation = item.generation;
+  connection.session.timeout_ms = item.timeout_ms;
+  connection.last_zxid = item.zxid;
+  connection.phase = Phase::serving;
+  std::string().swap(connection.session.request);  // Assigning would keep the memory.
+  table_.bind_session(connection);
+  table_.keep_alive(connection);
+  begin_serving(connection);
+}
+
+// A read-only session is stored nowhere. Its password follows from its id, so it can be resumed while this process
+// runs.
+void SessionHandshake::begin_read_only(Connection& connection, const wire::ConnectRequest& wanted) {
+  if (wanted.last_zxid_seen > tree_.last_zxid()) {
+    closer_.close(connection, CloseReason::client_is_ahead);
+    return;
+  }
+  const bool is_new = wanted.session == SessionId{};
+  const SessionId id = is_new ? local_session_from(next_password()) : wanted.session;
+  if (static_cast<std::uint64_t>(raw(id)) > local_session_bits) {
+    closer_.close(connection, CloseReason::no_leader);  // A replicated session can continue on another server.
+    return;
+  }
+  const std::string& secret = config_.local_secret.empty() ? password_secret_ : config_.local_secret;
+  const tree::Password password = derive_password(secret + "session", raw(id));
+  if (!is_new && !std::ranges::equal(wanted.password, password)) {
+    refuse(connection);
+    return;
+  }
+  connection.session.id = id;
+  connection.session.is_read_only = true;
+  connection.barrier.level = ReadLevel::session;  // There is no leader to ask, whatever the server's default is.
+  connection.last_zxid = tree_.last_zxid();
+  connection.phase = Phase::serving;
+  table_.touch(connection);
+  const wire::ConnectReply reply{
+      .timeout_ms = connection.session.timeout_ms, .session = id, .password = password, .is_read_only = true};
+  replies_.send_encoded(connection, [&reply](std::string& out) { wire::encode_connect_reply(out, reply); });
+  begin_serving(connection);
+}
+
+void SessionHandshake::begin_serving(Connection& connection) {
+  authenticator_.apply_credentials(connection);
+  ++stats_.sessions_connected;
+  table_.make_ready(connection);  // Requests may have arrived together with the handshake (gotcha 39).
+}
+
+void SessionHandshake::refuse(Connection& connection) {
+  const wire::ConnectReply reply{.with_read_only_flag = connection.session.with_read_only_flag};
+  replies_.send_encoded(connection, [&reply](std::string& out) { wire::encode_connect_reply(out, reply); });
+  closer_.close(connection, CloseReason::session_refused);
+}
+
+tree::Password SessionHandshake::next_password() {
+  return derive_password(password_secret_, passwords_made_++);
+}
+
+void SessionHandshake::tick() {
+  while (!deadlines_.empty() && deadlines_.front().at <= clock_.now()) {
+    Connection* connection = table_.find(deadlines_.pop_front().connection);
+    if (connection != nullptr && !connection->is_serving() && connection->phase != Phase::closing) {
+      ++stats_.handshakes_timed_out;
+      closer_.close(*connection, CloseReason::late_handshake);
+    }
+  }
+}
+
+}  // namespace quorate::replica

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/prng.hpp"
+#include "replica/front/auth/authenticator.hpp"
+#include "replica/front/degradation.hpp"
+#include "replica/front/requests/read_barriers.hpp"
+
+namespace quorate::replica {
+
+// Decides what becomes of a ConnectRequest (protocol 1.4 to 1.8, 8.1, 8.3, 8.7): a new session, a resumed one, a
+// read-only session that is local to this server, a refusal, or a disconnect.
+//
+// A client takes a refusal to mean that its session has expired. So a server that may be behind first waits for a read
+// barrier, and one that cannot serve disconnects without a reply, which makes the client try another server.
+class SessionHandshake {
+ public:
+  // Draws the throttle's seed from `prng`, and before that the password secret unless the configuration has one.
+  SessionHandshake(const FrontConfig& config, FrontStats& stats, const FrontClock& clock, const tree::Tree& tree,
+                   ConnectionTable& table, ConnectionCloser& closer, ReplyWriter& replies, ReadBarriers& barriers,
+                   Authenticator& authenticator, std::vector<Submission>& submissions, Prng& prng);
+
+  // Opens a connection, which has handshake_timeout_ms from `now` to get a session.
+  Connection& accept(std::string_view ip, std::uint16_t port, MonoTime now);
+  // Handles the connection's first frame. Returns false if it waits for a read barrier; pass it again after that.
+  [[nodiscard]] bool handle_connect(Connection& connection, ByteView frame, Degradation degradation);
+  // The replica has created or resumed the session that `item` describes.
+  void on_connected(Connection& connection, const MailItem& item);
+  // Once a second: closes the connections whose time to get a session is over.
+  void tick();
+  [[nodiscard]] double drop_probability() const { return throttle_.drop_probability(); }
+
+ private:
+  [[nodiscard]] bool knows_past_of(const wire::ConnectRequest& wanted) const;
+  void submit(Connection& connection, const wire::ConnectRequest& wanted);
+  void begin_read_only(Connection& connection, const wire::ConnectRequest& wanted);
+  void begin_serving(Connection& connection);
+  void refuse(Connection& connection);
+  [[nodiscard]] tree::Password next_password();
+
+  const FrontConfig& config_;
+  FrontStats& stats_;
+  const FrontClock& clock_;
+  const tree::Tree& tree_;
+  ConnectionTable& table_;
+  ConnectionCloser& closer_;
+  ReplyWriter& replies_;
+  ReadBarriers& barriers_;
+  Authenticator& authenticator_;
+  std::vector<Submission>& submissions_;
+  std::string password_secret_;
+  std::int64_t passwords_made_ = 0;
+  ConnectionThrottle throttle_;
+  Ring<ConnectionDeadline> deadlines_;  // Ascending.
+};
+
+}  // namespace quorate::replica
