@@ -14,7 +14,7 @@ NAMES = {
     "charconv": "from_chars to_chars errc",
     "chrono": "chrono",
     "compare": "strong_ordering weak_ordering",
-    "concepts": "integral signed_integral unsigned_integral same_as invocable",
+    "concepts": "convertible_to integral signed_integral unsigned_integral same_as invocable",
     "condition_variable": "condition_variable",
     "cstdint": "int8_t int16_t int32_t int64_t uint8_t uint16_t uint32_t uint64_t",
     "cstdio": "snprintf FILE",

@@ -8,6 +8,7 @@
 
 #include "admin/formats.hpp"
 #include "admin/text.hpp"
+#include "base/text.hpp"
 
 namespace quorate::admin {
 namespace {
@@ -16,10 +17,6 @@ using ErrorText = std::string_view;
 
 std::int64_t whole_ms(std::uint64_t microseconds) {
   return static_cast<std::int64_t>(microseconds / 1000);
-}
-
-std::string host_and_port(std::string_view host, std::uint16_t port) {
-  return host.contains(':') ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
 }
 
 void note_truncation(bool is_truncated, JsonWriter& json) {
@@ -33,7 +30,7 @@ void write_groups(std::string_view name, std::map<Key, std::vector<Value>>& grou
   json.key(name).begin_object();
   for (auto& [key, values] : groups) {
     std::ranges::sort(values);
-    json.array(fmt::format("{}", key), values);
+    json.field(fmt::format("{}", key), values);
   }
   json.end();
 }
@@ -191,7 +188,7 @@ ErrorText write_last_snapshot(const Snapshot& snapshot, JsonWriter& json) {
 
 ErrorText write_monitor(const Snapshot& snapshot, JsonWriter& json) {
   for (const Figure& figure : list_monitor(snapshot.server, snapshot.metrics.get())) {
-    figure.is_number ? json.key(figure.name).literal(figure.value) : json.field(figure.name, figure.value);
+    figure.is_number ? json.key(figure.name).literal(figure.value) : json.key(figure.name).value(figure.value);
   }
   return {};
 }
@@ -308,8 +305,8 @@ ErrorText write_voting_view(const Snapshot& snapshot, JsonWriter& json) {
       continue;
     }
     json.key(std::to_string(line.id)).begin_object();
-    json.array("server_addresses", addresses_of(line, &wire::ServerAddress::quorum_port));
-    json.array("election_addresses", addresses_of(line, &wire::ServerAddress::election_port));
+    json.field("server_addresses", addresses_of(line, &wire::ServerAddress::quorum_port));
+    json.field("election_addresses", addresses_of(line, &wire::ServerAddress::election_port));
     write_client_address(line, json);
     json.field("learner_type", "participant");
     json.end();
@@ -323,14 +320,14 @@ void write_addresses(std::string_view name, const wire::ServerLine& line, PortOf
   json.key(name).begin_object();
   json.field("empty", false);
   for (const char* key : {"all_addresses", "all_reachable_addresses", "all_reachable_addresses_or_all"}) {
-    json.array(key, all);
+    json.field(key, all);
   }
   for (const char* key : {"one", "reachable_address", "reachable_or_one"}) {
     json.field(key, all.front());
   }
-  json.array("wildcard_addresses", addresses_of(line, port, "0.0.0.0"));
-  json.array("all_ports", line.addresses | std::views::transform(port));
-  json.array("all_host_strings", line.addresses | std::views::transform(&wire::ServerAddress::host));
+  json.field("wildcard_addresses", addresses_of(line, port, "0.0.0.0"));
+  json.field("all_ports", line.addresses | std::views::transform(port));
+  json.field("all_host_strings", line.addresses | std::views::transform(&wire::ServerAddress::host));
   json.end();
 }
 

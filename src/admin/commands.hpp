@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "admin/four_letter_words.hpp"
-#include "admin/json_writer.hpp"
 #include "admin/status.hpp"
+#include "base/json_writer.hpp"
 
 namespace quorate::admin {
 

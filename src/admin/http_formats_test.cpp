@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "admin/json_writer.hpp"
 #include "admin/probes.hpp"
 #include "admin/prometheus.hpp"
 
@@ -14,23 +13,6 @@ namespace quorate::admin {
 namespace {
 
 using ::testing::HasSubstr;
-
-TEST(JsonWriter, has_zookeepers_layout_and_keeps_any_text_a_string) {
-  JsonWriter json;
-  json.field("a\"", "\\\n\x01\xff");
-  json.key("list").begin_array();
-  json.begin_object();
-  json.field("id", INT64_MIN);
-  json.end();
-  json.value(true);
-  json.end();
-  json.array("none", std::vector<int>{});
-  json.field("error", nullptr);
-  EXPECT_EQ(json.finish(),
-            "{\n  \"a\\\"\" : \"\\\\\\n\\u0001\xef\xbf\xbd\",\n"
-            "  \"list\" : [ {\n    \"id\" : -9223372036854775808\n  }, true ],\n"
-            "  \"none\" : [ ],\n  \"error\" : null\n}\n");
-}
 
 bool passes(Probe probe, const Vitals& vitals) {
   return run_probe(probe, vitals, {}, false).has_passed;

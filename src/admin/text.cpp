@@ -48,26 +48,12 @@ std::string date_text(WallTime time) {
                      static_cast<int>(date.year()));
 }
 
-std::size_t control_bytes(std::string_view text) {
-  const auto byte = [text](std::size_t at) { return at < text.size() ? static_cast<unsigned char>(text[at]) : 0U; };
-  if (text.empty() || byte(0) < 0x80) {
-    return !text.empty() && (byte(0) < 0x20 || byte(0) == 0x7F) ? 1 : 0;
-  }
-  if (byte(0) == 0xC2) {
-    return byte(1) >= 0x80 && byte(1) <= 0x9F ? 2 : 0;
-  }
-  // U+2028 to U+202E and U+2066 to U+2069 break a line or reorder it.
-  const bool is_layout = (byte(1) == 0x80 && byte(2) >= 0xA8 && byte(2) <= 0xAE) ||
-                         (byte(1) == 0x81 && byte(2) >= 0xA6 && byte(2) <= 0xA9);
-  return byte(0) == 0xE2 && is_layout ? 3 : 0;
-}
-
 std::string one_line(std::string_view text) {
   std::string storage;
   std::string safe;
   safe.reserve(text.size());
   for (std::string_view rest = as_utf8(text, storage); !rest.empty();) {
-    const std::size_t control = control_bytes(rest);
+    const std::size_t control = control_bytes(rest, /*with_line_separators=*/true);
     safe += control > 0 ? '?' : rest.front();
     rest.remove_prefix(std::max<std::size_t>(control, 1));
   }

@@ -18,10 +18,6 @@ namespace quorate::admin {
 // "Sat Nov 21 12:48:39 UTC 2026"
 [[nodiscard]] std::string date_text(WallTime time);
 
-// The length of the control character with which the UTF-8 `text` begins; 0 if it begins with none. These are C0, DEL,
-// C1, the Unicode line separators and the bidirectional overrides.
-[[nodiscard]] std::size_t control_bytes(std::string_view text);
-
 // Text from a client or a setting, fit for one line of a terminal. Control characters could forge lines or command the
 // terminal, so each becomes '?'. Bytes that are not UTF-8 become U+FFFD.
 [[nodiscard]] std::string one_line(std::string_view text);

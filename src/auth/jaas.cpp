@@ -10,14 +10,11 @@
 #include <system_error>
 #include <utility>
 
+#include "base/text.hpp"
 #include "base/text_encoding.hpp"
 
 namespace quorate::auth {
 namespace {
-
-bool equals_lower_case(std::string_view text, std::string_view lower) {
-  return std::ranges::equal(text, lower, [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a + 32 : a) == b; });
-}
 
 struct JaasToken {
   enum class Kind { end, word, quoted, sign };
@@ -66,7 +63,7 @@ class JaasParser {
     constexpr std::array<std::string_view, 4> flags = {"required", "requisite", "sufficient", "optional"};
     JaasModule login;
     login.class_name = take_text("the class of a login module, or '}'");
-    if (std::ranges::none_of(flags, [&](std::string_view flag) { return equals_lower_case(token_.text, flag); })) {
+    if (std::ranges::none_of(flags, [&](std::string_view flag) { return lower(token_.text) == flag; })) {
       reject("expected required, requisite, sufficient or optional");
     }
     advance();
@@ -241,7 +238,7 @@ std::string_view JaasModule::option(std::string_view name) const {
 }
 
 bool JaasModule::is_true(std::string_view name) const {
-  return equals_lower_case(option(name), "true");
+  return lower(option(name)) == "true";
 }
 
 bool JaasModule::is_kerberos() const {

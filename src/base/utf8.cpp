@@ -81,4 +81,23 @@ std::string_view as_utf8(std::string_view text, std::string& storage) {
   return storage;
 }
 
+std::size_t character_bytes(std::string_view text) {
+  const Sequence sequence = first_of(text);
+  return sequence.is_character ? sequence.bytes : 0;
+}
+
+std::size_t control_bytes(std::string_view text, bool with_line_separators) {
+  const auto byte = [text](std::size_t at) { return at < text.size() ? static_cast<unsigned char>(text[at]) : 0U; };
+  if (text.empty() || byte(0) < 0x80) {
+    return !text.empty() && (byte(0) < 0x20 || byte(0) == 0x7F) ? 1 : 0;
+  }
+  if (byte(0) == 0xC2) {
+    return byte(1) >= 0x80 && byte(1) <= 0x9F ? 2 : 0;
+  }
+  // U+202A to U+202E and U+2066 to U+2069 reorder a line.
+  const bool is_layout = (byte(1) == 0x80 && byte(2) >= (with_line_separators ? 0xA8U : 0xAAU) && byte(2) <= 0xAE) ||
+                         (byte(1) == 0x81 && byte(2) >= 0xA6 && byte(2) <= 0xA9);
+  return byte(0) == 0xE2 && is_layout ? 3 : 0;
+}
+
 }  // namespace quorate

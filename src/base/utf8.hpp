@@ -2,6 +2,7 @@
 
 // Text as the field's servers read it: what is no UTF-8 is replaced, and not refused (protocol 1.2).
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 
@@ -10,5 +11,12 @@ namespace quorate {
 // `text` itself if it is UTF-8. Otherwise `storage`, filled with it and with U+FFFD in place of each malformed
 // sequence, as Java's decoder divides them; an encoded surrogate is one.
 [[nodiscard]] std::string_view as_utf8(std::string_view text, std::string& storage);
+
+// The length of the character with which `text` begins; 0 if it is malformed. `text` must not be empty.
+[[nodiscard]] std::size_t character_bytes(std::string_view text);
+
+// The length of the control character with which `text` begins; 0 if it begins with none. These are C0, DEL, C1, the
+// bidirectional overrides and, on request, U+2028 and U+2029. They can forge lines or command a terminal.
+[[nodiscard]] std::size_t control_bytes(std::string_view text, bool with_line_separators);
 
 }  // namespace quorate

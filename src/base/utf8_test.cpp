@@ -71,5 +71,14 @@ TEST(Utf8, what_is_malformed_is_replaced_as_java_does) {
   }
 }
 
+TEST(utf8, measures_characters_and_controls) {
+  EXPECT_EQ(character_bytes("€x"), 3U);
+  EXPECT_EQ(character_bytes("\xe2\x82"), 0U);
+  EXPECT_EQ(control_bytes("€", true), 0U);
+  EXPECT_EQ(control_bytes("\xc2\x9b", false), 2U);
+  EXPECT_EQ(control_bytes("\xe2\x80\xa8", false), 0U);
+  EXPECT_EQ(control_bytes("\xe2\x80\xa8", true), 3U);
+}
+
 }  // namespace
 }  // namespace quorate

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <fstream>
 #include <functional>
+#include <map>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <thread>
@@ -128,7 +128,7 @@ class Bench {
   client::Settings settings_;
   load::Mix mix_;
   Progress progress_;
-  nlohmann::json json_;
+  std::map<std::string, JsonWriter> sections_;  // Of the JSON output.
 };
 
 Result<void> Bench::connect(load::Fleet& fleet, std::size_t count) {
@@ -163,12 +163,11 @@ Result<void> Bench::prepare() {
   progress_.clear();
   const double seconds = static_cast<double>(elapsed_us(start, net::monotonic_now())) / 1e6;
   const std::optional<load::ProcessUsage> after = usage_of(options_.server_pids);
-  json_["prepared"] = {
-      {"znodes", options_.layout.keys + workload.directories()}, {"keys", options_.layout.keys}, {"seconds", seconds}};
+  JsonWriter json = JsonWriter(JsonStyle::indented).field("keys", options_.layout.keys);
   if (before && after) {
-    json_["prepared"]["resident_bytes_before"] = before->resident_bytes;
-    json_["prepared"]["resident_bytes_after"] = after->resident_bytes;
+    json.field("resident_bytes_after", after->resident_bytes).field("resident_bytes_before", before->resident_bytes);
   }
+  sections_["prepared"] = json.field("seconds", seconds).field("znodes", options_.layout.keys + workload.directories());
   if (options_.prepare > 0) {
     fmt::print("created {} znodes of {} bytes in {:.1f} s, {:.0f} a second\n", options_.layout.keys,
                options_.layout.value_bytes, seconds, static_cast<double>(options_.layout.keys) / seconds);
@@ -206,7 +205,7 @@ Measured Bench::measure(load::Fleet& fleet, load::MixLoad& mix_load, bool is_fir
   }
   Measured measured;
   measured.server_before = is_first ? usage_of(options_.server_pids) : std::nullopt;
-  const std::int64_t cpu_before = load::thread_cpu_us();
+  const std::int64_t cpu_before = net::thread_cpu_us();
   const MonoTime start = net::monotonic_now();
   const MonoTime end =
       counts_operations ? after_ms(start, window_unbounded_ms) : after_seconds(start, options_.seconds);
@@ -224,7 +223,7 @@ Measured Bench::measure(load::Fleet& fleet, load::MixLoad& mix_load, bool is_fir
   }
   const MonoTime stopped = net::monotonic_now();
   measured.seconds = static_cast<double>(elapsed_us(start, stopped)) / 1e6;
-  measured.client_cpu_us = load::thread_cpu_us() - cpu_before;
+  measured.client_cpu_us = net::thread_cpu_us() - cpu_before;
   measured.client_busy = static_cast<double>(measured.client_cpu_us) / 1e6 / measured.seconds;
   measured.server_after = is_first ? usage_of(options_.server_pids) : std::nullopt;
   measured.behind = mix_load.behind(stopped);
@@ -289,7 +288,7 @@ Result<void> Bench::run_load() {
              load::describe(mix_), options_.layout.keys, options_.layout.value_bytes,
              options_.rate > 0.0 ? fmt::format(", target {:.0f} a second", options_.rate) : std::string(),
              describe(all));
-  json_["load"] = to_json(all);
+  sections_["load"] = to_json(all);
   if (!options_.samples_file.empty()) {
     if (Result<void> written = write_samples(all.load); !written) {
       return written;
@@ -324,11 +323,11 @@ Result<void> Bench::run_watches() {
     return worked;
   }
   fmt::print("{}", describe(watch_load.result(), options_.watches));
-  json_["watches"] = to_json(watch_load.result());
-  json_["watches"]["watchers"] = options_.watches;
+  JsonWriter json = to_json(watch_load.result());
   if (before && after) {
-    json_["watches"]["server_cpu_us"] = after->cpu_us - before->cpu_us;
+    json.field("server_cpu_us", after->cpu_us - before->cpu_us);
   }
+  sections_["watches"] = json.field("watchers", options_.watches);
   fleet.close(in_ms(drain_ms_max));
   return {};
 }
@@ -360,16 +359,16 @@ Result<void> Bench::run_idle() {
   progress_.clear();
   fmt::print("{} sessions held for {:.0f} s, {} connections lost\n", options_.idle_sessions, options_.seconds,
              fleet.losses().count);
-  json_["idle"] = {{"sessions", options_.idle_sessions}, {"connections_lost", fleet.losses().count}};
+  JsonWriter json = JsonWriter(JsonStyle::indented).field("connections_lost", fleet.losses().count);
   const std::optional<load::ProcessUsage> after = usage_of(options_.server_pids);
   if (before && standing && after) {
     const auto grown = static_cast<double>(after->resident_bytes - before->resident_bytes);
     const double busy = static_cast<double>(after->cpu_us - standing->cpu_us) / 1e4 / options_.seconds;
     fmt::print("server: {:.1f} MB more resident, {:.0f} bytes a session; {:.2f} % of a core while they idle\n",
                grown / 1e6, grown / static_cast<double>(options_.idle_sessions), busy);
-    json_["idle"]["resident_bytes_grown"] = grown;
-    json_["idle"]["server_cpu_percent"] = busy;
+    json.field("resident_bytes_grown", grown).field("server_cpu_percent", busy);
   }
+  sections_["idle"] = json.field("sessions", options_.idle_sessions);
   const load::Losses lost = fleet.losses();
   fleet.close(in_ms(drain_ms_max));
   return lost.count == 0 ? Result<void>() : failure(ErrorCode::refused, "connections were lost: " + lost.first_reason);
@@ -390,7 +389,11 @@ Result<void> Bench::write_json() const {
   if (options_.json_file.empty()) {
     return {};
   }
-  const std::string text = json_.dump(2) + "\n";
+  JsonWriter json(JsonStyle::indented);
+  for (const auto& [name, section] : sections_) {
+    json.field(name, section);
+  }
+  const std::string text = sections_.empty() ? "null\n" : json.finish();
   if (options_.json_file == "-") {
     fmt::print("{}", text);
     return {};

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
+#include <map>
 
 #include "base/histogram.hpp"
 #include "client/errors.hpp"
@@ -21,14 +21,27 @@ double per(double amount, std::uint64_t count) {
   return count == 0 ? 0.0 : amount / static_cast<double>(count);
 }
 
-nlohmann::json to_json(const Histogram& latency_us) {
-  return {{"operations", latency_us.count()},
-          {"mean_us", per(static_cast<double>(latency_us.sum()), latency_us.count())},
-          {"p50_us", latency_us.percentile(0.50)},
-          {"p90_us", latency_us.percentile(0.90)},
-          {"p99_us", latency_us.percentile(0.99)},
-          {"p99_9_us", latency_us.percentile(0.999)},
-          {"max_us", latency_us.maximum()}};
+JsonWriter latency_json(const Histogram& latency_us) {
+  return JsonWriter(JsonStyle::indented)
+      .field("max_us", latency_us.maximum())
+      .field("mean_us", per(static_cast<double>(latency_us.sum()), latency_us.count()))
+      .field("operations", latency_us.count())
+      .field("p50_us", latency_us.percentile(0.50))
+      .field("p90_us", latency_us.percentile(0.90))
+      .field("p99_9_us", latency_us.percentile(0.999))
+      .field("p99_us", latency_us.percentile(0.99));
+}
+
+// Writes nothing for an empty map.
+template <class Value>
+void object_field(JsonWriter& json, std::string_view name, const std::map<std::string, Value>& members) {
+  JsonWriter object(JsonStyle::indented);
+  for (const auto& [key, value] : members) {
+    object.field(key, value);
+  }
+  if (!members.empty()) {
+    json.field(name, object);
+  }
 }
 
 std::string row(std::string_view name, const Histogram& latency_us, double seconds) {
@@ -125,35 +138,38 @@ std::string describe(const Measured& measured) {
   return text;
 }
 
-nlohmann::json to_json(const Measured& measured) {
+JsonWriter to_json(const Measured& measured) {
   const Histogram all = all_kinds(measured.load);
-  nlohmann::json json = {{"seconds", measured.seconds},
-                         {"operations", all.count()},
-                         {"operations_per_second", static_cast<double>(all.count()) / measured.seconds},
-                         {"all", to_json(all)},
-                         {"failed", measured.load.failures()},
-                         {"wrong", measured.load.wrong},
-                         {"lost", measured.load.lost},
-                         {"connections_lost", measured.losses.count},
-                         {"behind", measured.behind},
-                         {"bounded_by_client", measured.is_bounded_by_client()}};
+  std::map<std::string, JsonWriter> kinds;
   for (std::size_t kind = 0; kind < kind_count; ++kind) {
     if (const Histogram& latency_us = measured.load.latency_us[kind]; latency_us.count() > 0) {
-      json["kinds"][std::string(kind_name(static_cast<Kind>(kind)))] = to_json(latency_us);
+      kinds.emplace(kind_name(static_cast<Kind>(kind)), latency_json(latency_us));
     }
   }
+  std::map<std::string, std::uint64_t> errors;
   for (const auto& [error, times] : measured.load.errors) {
-    json["errors"][client::describe_error(error)] = times;
+    errors[client::describe_error(error)] = times;
   }
-  json["client"] = {{"cpu_us_per_operation", per(static_cast<double>(measured.client_cpu_us), all.count())},
-                    {"busy", measured.client_busy}};
+  JsonWriter json(JsonStyle::indented);
+  json.field("all", latency_json(all)).field("behind", measured.behind);
+  json.field("bounded_by_client", measured.is_bounded_by_client());
+  json.key("client").begin_object();
+  json.field("busy", measured.client_busy);
+  json.field("cpu_us_per_operation", per(static_cast<double>(measured.client_cpu_us), all.count())).end();
+  json.field("connections_lost", measured.losses.count);
+  object_field(json, "errors", errors);
+  json.field("failed", measured.load.failures());
+  object_field(json, "kinds", kinds);
+  json.field("lost", measured.load.lost).field("operations", all.count());
+  json.field("operations_per_second", static_cast<double>(all.count()) / measured.seconds);
+  json.field("seconds", measured.seconds);
   if (const std::optional<double> busy = measured.server_busy()) {
-    json["server"] = {{"cpu_us_per_operation", per(*busy * measured.seconds * 1e6, all.count())},
-                      {"cores_busy", *busy},
-                      {"resident_bytes", measured.server_after->resident_bytes},
-                      {"resident_bytes_before", measured.server_before->resident_bytes}};
+    json.key("server").begin_object();
+    json.field("cores_busy", *busy).field("cpu_us_per_operation", per(*busy * measured.seconds * 1e6, all.count()));
+    json.field("resident_bytes", measured.server_after->resident_bytes);
+    json.field("resident_bytes_before", measured.server_before->resident_bytes).end();
   }
-  return json;
+  return json.field("wrong", measured.load.wrong);
 }
 
 std::string describe(const client::load::WatchResult& result, std::size_t watchers) {
@@ -169,8 +185,11 @@ std::string describe(const client::load::WatchResult& result, std::size_t watche
   return text;
 }
 
-nlohmann::json to_json(const client::load::WatchResult& result) {
-  return {{"first", to_json(result.first_us)}, {"all", to_json(result.all_us)}, {"each", to_json(result.each_us)}};
+JsonWriter to_json(const client::load::WatchResult& result) {
+  return JsonWriter(JsonStyle::indented)
+      .field("all", latency_json(result.all_us))
+      .field("each", latency_json(result.each_us))
+      .field("first", latency_json(result.first_us));
 }
 
 }  // namespace quorate::cli

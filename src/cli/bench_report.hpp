@@ -1,13 +1,13 @@
 #pragma once
 
-// What `quorate bench` found out, as a table for people and as JSON for programs.
+// What `quorate bench` found out, as a table for people and as JSON, with sorted keys, for programs.
 
 #include <cstddef>
 #include <cstdint>
-#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 
+#include "base/json_writer.hpp"
 #include "client/load/fleet.hpp"
 #include "client/load/mix_load.hpp"
 #include "client/load/process_usage.hpp"
@@ -33,10 +33,10 @@ struct Measured {
 };
 
 [[nodiscard]] std::string describe(const Measured& measured);
-[[nodiscard]] nlohmann::json to_json(const Measured& measured);
+[[nodiscard]] JsonWriter to_json(const Measured& measured);
 
 [[nodiscard]] std::string describe(const client::load::WatchResult& result, std::size_t watchers);
-[[nodiscard]] nlohmann::json to_json(const client::load::WatchResult& result);
+[[nodiscard]] JsonWriter to_json(const client::load::WatchResult& result);
 
 // "1.23 ms", "45 us": three digits are what a measurement is worth.
 [[nodiscard]] std::string describe_us(std::uint64_t microseconds);

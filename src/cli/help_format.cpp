@@ -1,8 +1,9 @@
 #include "cli/help_format.hpp"
 
-#include <algorithm>
 #include <cstddef>
 #include <utility>
+
+#include "base/text.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -30,9 +31,7 @@ void append_wrapped(std::string& out, std::string_view line) {
 std::string wrap_help(std::string_view text) {
   std::string wrapped;
   while (!text.empty()) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    append_wrapped(wrapped, text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
+    append_wrapped(wrapped, take_field(text, '\n'));
   }
   return wrapped;
 }

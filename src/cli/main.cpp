@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text.hpp"
 #include "cli/commands.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/guard/definitions.hpp"
@@ -34,7 +35,7 @@ const char* unknown_command(const CLI::App& app, int count, char** arguments) {
 void print_commands(const CLI::App& app, const char* unknown) {
   std::string names;
   for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; })) {
-    names += (names.empty() ? "" : ", ") + command->get_name();
+    quorate::append_item(names, command->get_name());
   }
   std::fputs(fmt::format("quorate: unknown command '{}'. The commands are: {}; see quorate --help\n",
                          quorate::cli::escape_controls(unknown), names)

@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/text.hpp"
 #include "cli/commands.hpp"
 #include "cli/connect/flags.hpp"
 #include "cli/connect/terminal.hpp"
@@ -99,17 +100,7 @@ std::string explain(std::int32_t error) {
   return text;
 }
 
-std::vector<std::string> lines_of(std::string_view text) {
-  std::vector<std::string> lines;
-  for (std::size_t start = 0; start < text.size();) {
-    const std::size_t end = std::min(text.find('\n', start), text.size());
-    lines.emplace_back(text.substr(start, end - start));
-    start = end + 1;
-  }
-  return lines;
-}
-
-Result<wire::ServerLine> parse_member(const std::string& line) {
+Result<wire::ServerLine> parse_member(std::string_view line) {
   const std::size_t equals = line.find('=');
   return equals == std::string::npos
              ? failure(ErrorCode::invalid, "expected server.N=host:port:port[:observer];clientPort")
@@ -117,7 +108,7 @@ Result<wire::ServerLine> parse_member(const std::string& line) {
 }
 
 std::optional<wire::ServerLine> find_member(const std::string& members, std::uint64_t id) {
-  for (const std::string& line : lines_of(members)) {
+  for (const std::string_view line : split(members, '\n')) {
     if (const auto member = parse_member(line); member && member->id == id) {
       return *member;
     }
@@ -160,7 +151,7 @@ zk::Result<zk::Client> connect(zk::Options options) {
   if (!options.tls.enabled && options.sasl.mechanism != zk::SaslOptions::Mechanism::gssapi) {
     options.servers.clear();
     for (const client::Destination& server : *addresses) {
-      options.servers += (options.servers.empty() ? "" : ",") + net::describe(server.address);
+      append_item(options.servers, net::describe(server.address), ",");
     }
   }
   const MonoTime end = after_ms(net::monotonic_now(), options.connect_timeout.count());
@@ -217,7 +208,7 @@ int change(const Target& target, const zk::Reconfig& wanted) {
 
 // Clients that follow /zookeeper/config, as Curator's do, look for those alone whose lines have a port for them.
 bool leaves_others_unfound(const std::string& members, std::uint64_t joining) {
-  return std::ranges::any_of(lines_of(members), [joining](const std::string& line) {
+  return std::ranges::any_of(split(members, '\n'), [joining](std::string_view line) {
     const auto member = parse_member(line);
     return member && member->id != joining && !member->has_client;
   });
@@ -263,15 +254,11 @@ int promote(const Target& target, std::uint64_t id) {
     member->observer = false;
     const replica::VersionedServers current = replica::split_version(members);
     std::string wanted = fmt::format("server.{}={}", id, wire::canonical_value(*member));
-    for (const std::string& line : lines_of(current.servers)) {
-      wanted += line.starts_with(fmt::format("server.{}=", id)) ? "" : "\n" + line;
+    for (const std::string_view line : split_nonempty(current.servers, '\n')) {
+      wanted += line.starts_with(fmt::format("server.{}=", id)) ? "" : fmt::format("\n{}", line);
     }
     return change(target, {.members = wanted, .from_version = raw(current.version)});
   });
-}
-
-std::string server_string(const std::string& host, std::uint16_t port) {
-  return fmt::format("{}:{}", host.contains(':') ? "[" + host + "]" : host, port);
 }
 
 // Clients' addresses of the members; `id`: of that one alone. Some have none in their lines. The lines name plaintext
@@ -279,12 +266,12 @@ std::string server_string(const std::string& host, std::uint16_t port) {
 std::vector<client::Destination> addresses_in(const Target& target, const std::string& members,
                                               std::optional<std::uint64_t> id) {
   std::vector<client::Destination> found;
-  for (const std::string& line : lines_of(members)) {
+  for (const std::string_view line : split(members, '\n')) {
     const auto member = parse_member(line);
     if (member && member->has_client && member->id == id.value_or(member->id)) {
       const std::string& host =
           wire::is_wildcard(member->client_host) ? member->addresses.front().host : member->client_host;
-      std::ranges::move(target.destinations(server_string(host, member->client_port)), std::back_inserter(found));
+      std::ranges::move(target.destinations(host_and_port(host, member->client_port)), std::back_inserter(found));
     }
   }
   std::erase_if(found,
@@ -307,7 +294,7 @@ std::optional<Digests> ask_digests(const client::Destination& server) {
 // does.
 int check(const Target& target, const std::string& members) {
   std::map<std::uint64_t, std::optional<Digests>> servers;
-  for (const std::string& line : lines_of(members)) {
+  for (const std::string_view line : split(members, '\n')) {
     if (const auto member = parse_member(line)) {
       std::optional<Digests>& digests = servers[member->id];
       for (const client::Destination& address : addresses_in(target, members, member->id)) {
@@ -346,7 +333,7 @@ int transfer(const Target& target, std::uint64_t id, const std::string& members)
   zk::Options at_leader = target.cluster.client_options();
   const client::Destination& place = former->server;
   const bool needs_name = target.tls || at_leader.sasl.mechanism == zk::SaslOptions::Mechanism::gssapi;
-  at_leader.servers = server_string(needs_name ? place.host : place.address.host(), place.address.port());
+  at_leader.servers = host_and_port(needs_name ? place.host : place.address.host(), place.address.port());
   zk::Result<zk::Client> session = connect(at_leader);
   if (!session) {
     return complain(session.error().message);

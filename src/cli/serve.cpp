@@ -8,6 +8,7 @@
 #include <string>
 #include <unistd.h>
 
+#include "base/text.hpp"
 #include "cli/commands.hpp"
 #include "cli/config_flags.hpp"
 #include "server/admin_routes.hpp"
@@ -66,8 +67,7 @@ void say_how_to_use(const server::Config& config, std::uint16_t port) {
   const std::string& listen_host = config.has_plain_port ? config.listen_host : config.client_tls->listen_host;
   const std::string host = listen_host.empty() ? "127.0.0.1" : listen_host;
   port = config.has_plain_port ? port : config.client_tls->port;
-  const std::string place =
-      host.find(':') == std::string::npos ? fmt::format("{}:{}", host, port) : fmt::format("[{}]:{}", host, port);
+  const std::string place = host_and_port(host, port);
   const std::string connect =
       config.has_plain_port
           ? fmt::format("/usr/share/zookeeper/bin/zkCli.sh -server {}    (package zookeeper, or any other client)",

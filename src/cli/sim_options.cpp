@@ -2,10 +2,10 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 #include <map>
 
+#include "base/text.hpp"
 #include "server/process/process_facts.hpp"
 #include "sim/campaign.hpp"
 
@@ -16,16 +16,10 @@ namespace {
 constexpr std::int64_t second_us = 1'000'000;
 constexpr std::int64_t seconds_max = 10'000'000;
 
-std::optional<std::uint64_t> parse_number(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc{} && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
-}
-
 // Digits only: the library would take -1 for the greatest number that there is.
 CLI::Validator number_between(std::uint64_t least, std::uint64_t greatest) {
   return {[least, greatest](const std::string& text) {
-            const std::optional<std::uint64_t> number = parse_number(text);
+            const auto number = parse_number<std::uint64_t>(text);
             return number && *number >= least && *number <= greatest
                        ? std::string()
                        : fmt::format("'{}' is not a number from {} to {}", text, least, greatest);
@@ -103,9 +97,9 @@ void add_plan_options(CLI::App& command, SimOptions& options, CLI::Option* seed)
 
 std::optional<SeedRange> parse_range(std::string_view text) {
   const std::size_t dots = text.find("..");
-  const std::optional<std::uint64_t> first = parse_number(text.substr(0, dots));
+  const auto first = parse_number<std::uint64_t>(text.substr(0, dots));
   const std::optional<std::uint64_t> last =
-      dots == std::string_view::npos ? first : parse_number(text.substr(dots + 2));
+      dots == std::string_view::npos ? first : parse_number<std::uint64_t>(text.substr(dots + 2));
   if (!first || !last || *first > *last || *last - *first >= seeds_max) {
     return std::nullopt;
   }
@@ -117,18 +111,14 @@ std::optional<std::vector<std::size_t>> parse_positions(std::string_view text) {
   if (text == "none") {
     return list;
   }
-  while (true) {
-    const std::size_t comma = text.find(',');
-    const std::optional<std::uint64_t> number = parse_number(text.substr(0, comma));
+  for (const std::string_view field : split(text, ',')) {
+    const auto number = parse_number<std::uint64_t>(field);
     if (!number || (!list.empty() && *number <= list.back())) {
       return std::nullopt;
     }
     list.push_back(*number);
-    if (comma == std::string_view::npos) {
-      return list;
-    }
-    text.remove_prefix(comma + 1);
   }
+  return list;
 }
 
 void add_sim_options(CLI::App& command, SimOptions& options) {

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text.hpp"
 #include "cli/commands.hpp"
 #include "cli/up/access.hpp"
 #include "cli/up/control.hpp"
@@ -156,7 +157,7 @@ Result<void> write_files(up::Layout& layout, const std::string& directory) {
   const std::optional<up::Access> former = up::read_access(directory);
   up::Access access{.servers = up::connection_string(layout), .auth = former ? former->auth : up::new_auth()};
   for (const up::Place& place : layout.servers) {
-    access.admin_ports += fmt::format("{}127.0.0.1:{}", access.admin_ports.empty() ? "" : ",", place.admin_port);
+    append_item(access.admin_ports, fmt::format("127.0.0.1:{}", place.admin_port), ",");
   }
   layout.super_digest = replica::digest_id(access.auth, digest_algorithm_of(layout));
   Result<void> written = up::provide_secret(layout, directory);

@@ -12,11 +12,11 @@
 #include <utility>
 
 #include "admin/cluster/leader_history.hpp"
+#include "base/text.hpp"
 #include "cli/backup/admin_port.hpp"
 #include "cli/commands.hpp"
 #include "cli/connect/flags.hpp"
 #include "cli/connect/terminal.hpp"
-#include "cli/connect/text.hpp"
 #include "server/process/exit_codes.hpp"
 
 namespace quorate::cli {
@@ -51,7 +51,7 @@ std::string text_of(const WhyJson& value) {
   if (value.is_array()) {
     std::string list;
     for (const WhyJson& element : value) {
-      list.append(list.empty() ? "" : ", ").append(element.is_array() ? "" : text_of(element));
+      append_item(list, element.is_array() ? "" : text_of(element));
     }
     return list;
   }
@@ -63,12 +63,12 @@ std::string text_at(const WhyJson& object, const char* name) {
 }
 
 std::string duration_at(const WhyJson& object, const char* name) {
-  const auto milliseconds = whole_number<std::uint64_t>(text_at(object, name));
+  const auto milliseconds = parse_number<std::uint64_t>(text_at(object, name));
   return milliseconds ? admin::duration_text(*milliseconds) : "";
 }
 
 std::string time_at(const WhyJson& object, const char* name) {
-  const auto milliseconds = whole_number<std::uint64_t>(text_at(object, name));
+  const auto milliseconds = parse_number<std::uint64_t>(text_at(object, name));
   const auto seconds = static_cast<std::time_t>(milliseconds.value_or(0) / 1000);
   std::tm parts{};
   if (!milliseconds || ::gmtime_r(&seconds, &parts) == nullptr) {
@@ -81,7 +81,7 @@ std::string time_at(const WhyJson& object, const char* name) {
 // password, because nothing confirms who listens there.
 Result<backup::AdminPort> port_to_ask(const ClusterTarget& target, std::size_t position, std::string_view server) {
   Result<backup::AdminPort> port = backup::AdminPort::find(target, server);
-  const std::vector<std::string_view> configured = pieces_of(target.up_admin_ports(), ',');
+  const std::vector<std::string_view> configured = split_nonempty(target.up_admin_ports(), ',');
   if (!port && port.error().code == ErrorCode::not_found && position < configured.size()) {
     return backup::AdminPort::without_login(target, configured[position]);
   }
@@ -192,8 +192,8 @@ int run_why(const WhyOptions& options, const std::string& route, void (*print)(c
 }
 
 std::string check_session_id(const std::string& text) {
-  const bool is_id = text.starts_with("0x") ? whole_number<std::uint64_t>(text.substr(2), 16).has_value()
-                                            : whole_number<std::int64_t>(text).has_value();
+  const bool is_id = text.starts_with("0x") ? parse_number<std::uint64_t>(text.substr(2), 16).has_value()
+                                            : parse_number<std::int64_t>(text).has_value();
   return is_id ? "" : "a session id is 0x and up to 16 hexadecimal digits, or a decimal number";
 }
 

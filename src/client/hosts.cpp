@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.hpp"
 #include "net/address.hpp"
 #include "tree/path.hpp"
 #include "wire/server_line.hpp"
@@ -14,11 +15,7 @@ constexpr std::uint16_t default_client_port = 2181;
 
 // Removes the text up to the next separator from `rest`, and returns it without the blanks around it.
 std::string_view take_trimmed(std::string_view& rest, char separator) {
-  const std::size_t end = std::min(rest.find(separator), rest.size());
-  std::string_view part = rest.substr(0, end);
-  rest.remove_prefix(std::min(end + 1, rest.size()));
-  part.remove_prefix(std::min(part.find_first_not_of(" \t\r"), part.size()));
-  return part.substr(0, part.find_last_not_of(" \t\r") + 1);
+  return trimmed(take_field(rest, separator), " \t\r");
 }
 
 bool lists(const std::vector<Endpoint>& endpoints, const Endpoint& endpoint) {
@@ -33,8 +30,7 @@ bool names_loopback(const Endpoint& endpoint) {
 }  // namespace
 
 std::string describe(const Endpoint& endpoint) {
-  const std::string port = ":" + std::to_string(endpoint.port);
-  return endpoint.host.contains(':') ? "[" + endpoint.host + "]" + port : endpoint.host + port;
+  return host_and_port(endpoint.host, endpoint.port);
 }
 
 zk::Result<ConnectString> parse_connect_string(std::string_view text) {

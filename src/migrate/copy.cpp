@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/limits.hpp"
+#include "base/text.hpp"
 #include "tree/tree.hpp"
 #include "wire/server_line.hpp"
 
@@ -27,7 +28,7 @@ bool has_id(std::span<const NodeId> ids, NodeId id) {
 std::string list_ids(std::span<const NodeId> ids) {
   std::string text;
   for (const NodeId id : ids) {
-    text += fmt::format("{}{}", text.empty() ? "" : ", ", raw(id));
+    append_item(text, std::to_string(raw(id)));
   }
   return text.empty() ? "none" : text;
 }
@@ -135,8 +136,7 @@ std::vector<Stamp> sample_history(const Loaded& loaded) {
 std::vector<NodeId> recorded_voters(const DataTree& data) {
   std::vector<NodeId> voters;
   const std::optional<std::uint32_t> position = data.position_of(tree::members_path);
-  for (const auto piece : (position ? data.znodes()[*position].data : empty_bytes) | std::views::split('\n')) {
-    const std::string_view text(piece.begin(), piece.end());
+  for (const std::string_view text : split(position ? data.znodes()[*position].data : empty_bytes, '\n')) {
     const std::size_t equals = text.find('=');
     if (text.starts_with("server.") && equals != std::string_view::npos) {
       const Result<wire::ServerLine> line = wire::parse_server_line(text.substr(0, equals), text.substr(equals + 1));

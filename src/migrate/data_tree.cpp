@@ -7,6 +7,7 @@
 
 #include "base/checksum.hpp"
 #include "base/limits.hpp"
+#include "base/text.hpp"
 #include "tree/path.hpp"
 #include "tree/tree.hpp"
 #include "wire/packing.hpp"
@@ -119,14 +120,12 @@ std::optional<std::uint32_t> DataTree::position_of(std::string_view path) const 
     return std::nullopt;
   }
   std::uint32_t position = 0;
-  for (std::size_t start = 1; start < path.size();) {
-    const std::size_t end = std::min(path.find('/', start), path.size());
-    const auto found = children_.find(child(position, path.substr(start, end - start)));
+  for (std::string_view rest = path.substr(path.empty() ? 0 : 1); !rest.empty();) {
+    const auto found = children_.find(child(position, take_field(rest, '/')));
     if (found == children_.end()) {
       return std::nullopt;
     }
     position = found->second;
-    start = end + 1;
   }
   return position;
 }

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/checksum.hpp"
+#include "base/text.hpp"
 
 namespace quorate::migrate {
 
@@ -147,16 +148,15 @@ Result<std::optional<std::uint32_t>> read_epoch(const std::string& path) {
     return text.error().code == ErrorCode::not_found ? Result<std::optional<std::uint32_t>>(std::nullopt)
                                                      : std::unexpected(text.error());
   }
-  std::uint32_t epoch = 0;
   // Early 3.4 releases overwrite the file in place, which a full disk leaves empty. The logs then tell the epoch.
   if (text->find_first_not_of('\0') == std::string::npos) {
-    return std::optional(epoch);
+    return std::optional<std::uint32_t>(0);
   }
-  const char* const end = text->data() + (text->find_last_not_of(" \r\n") + 1);
-  if (const auto parsed = std::from_chars(text->data(), end, epoch); parsed.ec != std::errc{} || parsed.ptr != end) {
+  const auto epoch = parse_number<std::uint32_t>(text->substr(0, text->find_last_not_of(" \r\n") + 1));
+  if (!epoch) {
     return failure(ErrorCode::corrupt, path + " does not hold an epoch number");
   }
-  return std::optional(epoch);
+  return epoch;
 }
 
 std::uint64_t hash_name(const DataFile& file) {

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <arpa/inet.h>
 #include <array>
-#include <charconv>
 #include <cstring>
 #include <netdb.h>
 #include <netinet/in.h>
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 
 namespace quorate::net {
 
@@ -66,9 +66,7 @@ bool Address::is_loopback() const {
 }
 
 std::string describe(const Address& address) {
-  const std::string host = address.host();
-  const std::string port = std::to_string(address.port());
-  return host.find(':') == std::string::npos ? host + ":" + port : "[" + host + "]:" + port;
+  return host_and_port(address.host(), address.port());
 }
 
 std::optional<Address> parse_address(std::string_view host, std::uint16_t port) {
@@ -136,12 +134,11 @@ Result<HostPort> parse_host_port(std::string_view text, std::uint16_t default_po
     host = text.substr(0, colon);
     port = text.substr(colon + 1);
   }
-  std::uint16_t number = 0;
-  const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), number);
-  if (error != std::errc{} || end != port.data() + port.size()) {
+  const auto number = parse_number<std::uint16_t>(port);
+  if (!number) {
     return failure(ErrorCode::invalid, "\"" + std::string(port) + "\" is not a port (0 to 65535)");
   }
-  return HostPort{std::string(host), number};
+  return HostPort{std::string(host), *number};
 }
 
 }  // namespace quorate::net

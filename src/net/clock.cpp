@@ -5,11 +5,23 @@
 
 namespace quorate::net {
 
+namespace {
+
+std::int64_t read_clock_us(clockid_t clock) {
+  timespec now{};
+  (void)::clock_gettime(clock, &now);
+  return std::int64_t{now.tv_sec} * 1'000'000 + now.tv_nsec / 1000;
+}
+
+}  // namespace
+
 MonoTime monotonic_now() {
   // Unlike the steady clock it goes on while the machine is suspended, as sessions and leases do elsewhere.
-  timespec now{};
-  (void)::clock_gettime(CLOCK_BOOTTIME, &now);
-  return MonoTime{now.tv_sec * 1'000'000 + now.tv_nsec / 1000};
+  return MonoTime{read_clock_us(CLOCK_BOOTTIME)};
+}
+
+std::int64_t thread_cpu_us() {
+  return read_clock_us(CLOCK_THREAD_CPUTIME_ID);
 }
 
 WallTime wall_now() {

@@ -8,5 +8,7 @@ namespace quorate::net {
 
 [[nodiscard]] MonoTime monotonic_now();  // Microseconds since some start; never goes back.
 [[nodiscard]] WallTime wall_now();       // Milliseconds since 1970.
+// The processor time of the calling thread, without the time in which a busy machine runs other threads.
+[[nodiscard]] std::int64_t thread_cpu_us();
 
 }  // namespace quorate::net

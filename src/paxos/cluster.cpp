@@ -4,6 +4,7 @@
 
 #include "base/ensure.hpp"
 #include "base/limits.hpp"
+#include "base/text.hpp"
 
 namespace quorate::paxos {
 namespace {
@@ -47,14 +48,6 @@ class Reader {
   ByteView rest_;
   bool is_good_ = true;
 };
-
-std::string hexadecimal(std::uint64_t number) {
-  std::string text(16, '0');
-  for (std::size_t i = 0; i < 16; ++i) {
-    text[15 - i] = "0123456789abcdef"[number >> (4 * i) & 0xFU];
-  }
-  return text;
-}
 
 bool is_ascending(const std::vector<Founder>& founders) {
   return std::ranges::adjacent_find(
@@ -136,18 +129,18 @@ Result<Cluster> decode_cluster(ByteView bytes) {
 }
 
 std::string describe(Incarnation incarnation) {
-  return hexadecimal(incarnation.high) + hexadecimal(incarnation.low);
+  return hex_digits(incarnation.high) + hex_digits(incarnation.low);
 }
 
 std::string describe(ClusterId id) {
-  return hexadecimal(id.high) + hexadecimal(id.low);
+  return hex_digits(id.high) + hex_digits(id.low);
 }
 
 std::string describe(const Seats& seats) {
   std::string line;
   for (const Seat& seat : seats) {
-    line += (line.empty() ? "" : " ") + std::to_string(raw(seat.id)) + "/" +
-            hexadecimal(seat.incarnation.high).substr(0, 4);
+    line +=
+        (line.empty() ? "" : " ") + std::to_string(raw(seat.id)) + "/" + hex_digits(seat.incarnation.high).substr(0, 4);
   }
   return line;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "paxos/founding.hpp"
 
 namespace quorate::paxos {
@@ -14,7 +15,7 @@ std::string text(NodeId id) {
 std::string text(const std::vector<NodeId>& ids) {
   std::string line;
   for (const NodeId id : ids) {
-    line += (line.empty() ? "" : ", ") + text(id);
+    append_item(line, text(id));
   }
   return line;
 }

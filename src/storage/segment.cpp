@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <fmt/format.h>
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 
 namespace quorate::storage {
 namespace {
@@ -72,13 +72,9 @@ std::optional<std::uint64_t> parse_segment_name(std::string_view name) {
   if (name.size() != name_digits + name_suffix.size() || !name.ends_with(name_suffix)) {
     return std::nullopt;
   }
-  std::uint64_t sequence = 0;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name_digits, sequence);
+  const auto sequence = parse_number<std::uint64_t>(name.substr(0, name_digits));
   // Sequence numbers are the high half of a position.
-  if (error != std::errc{} || end != name.data() + name_digits || sequence == 0 || sequence > UINT32_MAX) {
-    return std::nullopt;
-  }
-  return sequence;
+  return sequence > 0U && sequence <= UINT32_MAX ? sequence : std::nullopt;
 }
 
 std::uint64_t newest_segment_in(std::span<const std::string> names) {

@@ -1,9 +1,9 @@
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 #include <optional>
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 #include "storage/backup_file.hpp"
 #include "storage/install.hpp"
 #include "storage/posix_disk.hpp"
@@ -25,12 +25,8 @@ std::optional<Index> parse_name(std::string_view name, std::string_view suffix) 
   if (name.size() != name_digits + suffix.size() || !name.ends_with(suffix)) {
     return std::nullopt;
   }
-  std::uint64_t index = 0;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name_digits, index);
-  if (error != std::errc{} || end != name.data() + name_digits) {
-    return std::nullopt;
-  }
-  return Index{index};
+  const auto index = parse_number<std::uint64_t>(name.substr(0, name_digits));
+  return index ? std::optional(Index{*index}) : std::nullopt;
 }
 
 std::unexpected<Error> damaged(const SnapshotFile& file, std::uint64_t offset, const Error& error) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "base/text.hpp"
+
 namespace quorate::tree {
 namespace {
 
@@ -13,41 +15,8 @@ std::optional<std::uint32_t> parse_decimal(std::string_view text, std::uint32_t 
   if (is_negative || text.starts_with('+')) {
     text.remove_prefix(1);
   }
-  if (text.empty()) {
-    return std::nullopt;
-  }
-  std::uint32_t value = 0;
-  for (const char digit : text) {
-    if (digit < '0' || digit > '9') {
-      return std::nullopt;
-    }
-    value = (value * 10) + static_cast<std::uint32_t>(digit - '0');
-    if (value > limit) {
-      return std::nullopt;
-    }
-  }
-  return is_negative && value != 0 ? std::nullopt : std::optional{value};
-}
-
-std::optional<std::uint32_t> parse_group(std::string_view text) {
-  if (text.empty() || text.size() > 4) {
-    return std::nullopt;
-  }
-  std::uint32_t value = 0;
-  for (const char digit : text) {
-    std::uint32_t nibble = 0;
-    if (digit >= '0' && digit <= '9') {
-      nibble = static_cast<std::uint32_t>(digit - '0');
-    } else if (digit >= 'a' && digit <= 'f') {
-      nibble = static_cast<std::uint32_t>(digit - 'a') + 10;
-    } else if (digit >= 'A' && digit <= 'F') {
-      nibble = static_cast<std::uint32_t>(digit - 'A') + 10;
-    } else {
-      return std::nullopt;
-    }
-    value = (value << 4U) | nibble;
-  }
-  return value;
+  const auto value = parse_number<std::uint32_t>(text);
+  return value > (is_negative ? 0 : limit) ? std::nullopt : value;
 }
 
 bool parse_quad(std::string_view text, std::uint8_t* into) {
@@ -84,8 +53,8 @@ bool append_groups(std::string_view text, bool quad_allowed, Groups& groups) {
       groups.size += 4;
       return true;
     }
-    const std::optional<std::uint32_t> value = parse_group(group);
-    if (!value || groups.size + 2 > 16) {
+    const auto value = parse_number<std::uint32_t>(group, 16);
+    if (!value || group.size() > 4 || groups.size + 2 > 16) {
       return false;
     }
     groups.bytes[groups.size++] = static_cast<std::uint8_t>(*value >> 8U);

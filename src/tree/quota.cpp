@@ -1,13 +1,14 @@
 #include "tree/quota.hpp"
 
-#include <charconv>
 #include <optional>
+
+#include "base/text.hpp"
 
 namespace quorate::tree {
 
 namespace {
 
-std::optional<std::int64_t> parse_number(std::string_view text) {
+std::optional<std::int64_t> parse_limit(std::string_view text) {
   if (text.empty()) {
     return -1;  // An empty value means unlimited.
   }
@@ -17,12 +18,7 @@ std::optional<std::int64_t> parse_number(std::string_view text) {
       return std::nullopt;
     }
   }
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc{} || end != text.data() + text.size()) {
-    return std::nullopt;
-  }
-  return number;
+  return parse_number<std::int64_t>(text);
 }
 
 std::int64_t wrapping_sum(std::int64_t a, std::int64_t b) {
@@ -42,7 +38,7 @@ QuotaText::QuotaText(ByteView text) {
       continue;
     }
     const std::string_view rest = item.substr(sign + 1);
-    if (const auto number = parse_number(rest.substr(0, rest.find('=')))) {
+    if (const auto number = parse_limit(rest.substr(0, rest.find('=')))) {
       values_.insert_or_assign(std::string(item.substr(0, sign)), *number);
     }
   }

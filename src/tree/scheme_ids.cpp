@@ -4,6 +4,8 @@
 #include <array>
 #include <string>
 
+#include "base/text.hpp"
+
 namespace quorate::tree {
 namespace {
 
@@ -17,14 +19,11 @@ bool is_attribute_type(std::string_view written) {
        "T",         "IP",       "STREET",     "DC",    "DNQUALIFIER",  "DNQ", "SURNAME",
        "GIVENNAME", "INITIALS", "GENERATION", "EMAIL", "EMAILADDRESS", "UID", "SERIALNUMBER"});
   skip_name_blanks(written);
-  std::string upper(written.substr(0, written.find_last_not_of(' ') + 1));
-  for (char& c : upper) {
-    c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
-  }
-  const std::string_view number = std::string_view(upper).substr(upper.starts_with("OID.") ? 4 : 0);
+  const std::string type = upper(written.substr(0, written.find_last_not_of(' ') + 1));
+  const std::string_view number = std::string_view(type).substr(type.starts_with("OID.") ? 4 : 0);
   const bool is_oid = number.contains('.') && number.find_first_not_of("0123456789.") == std::string_view::npos &&
                       !number.starts_with('.') && !number.ends_with('.') && !number.contains("..");
-  return is_oid || std::ranges::find(known, upper) != known.end();
+  return is_oid || std::ranges::find(known, type) != known.end();
 }
 
 // Removes an attribute's value from the front of `text`, up to the next separator. False if it is malformed.

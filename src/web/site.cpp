@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <arpa/inet.h>
 #include <optional>
-#include <strings.h>
 
+#include "base/text.hpp"
 #include "web/assets.hpp"
 
 namespace quorate::web {
@@ -13,10 +13,6 @@ namespace {
 constexpr std::string_view policy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
     "form-action 'none'; frame-ancestors 'none'";
-
-bool equals_ignoring_case(std::string_view left, std::string_view right) {
-  return left.size() == right.size() && ::strncasecmp(left.data(), right.data(), left.size()) == 0;
-}
 
 bool is_address(int family, std::string_view text) {
   in6_addr parsed{};
@@ -51,7 +47,7 @@ bool has_known_host(const net::http::Request& request, std::span<const std::stri
     return end != std::string_view::npos && is_address(AF_INET6, authority.substr(1, end - 1));
   }
   const std::string_view host = authority.substr(0, authority.find(':'));
-  const auto is_host = [host](std::string_view name) { return equals_ignoring_case(host, name); };
+  const auto is_host = [host](std::string_view name) { return lower(host) == lower(name); };
   return !host.empty() && (is_address(AF_INET, host) || is_host("localhost") || std::ranges::any_of(names, is_host));
 }
 
@@ -68,7 +64,7 @@ bool is_from_browser(const net::http::Request& request) {
 
 bool is_same_origin_json(const net::http::Request& request) {
   const std::string_view type = request.header("content-type").value_or("");
-  if (!equals_ignoring_case(type.substr(0, type.find_first_of("; ")), "application/json")) {
+  if (lower(type.substr(0, type.find_first_of("; "))) != "application/json") {
     return false;
   }
   const std::optional<std::string_view> origin = request.header("origin");
@@ -78,7 +74,7 @@ bool is_same_origin_json(const net::http::Request& request) {
   // The scheme may differ, behind a proxy that terminates TLS.
   const std::size_t scheme = origin->find("://");
   return scheme != std::string_view::npos &&
-         equals_ignoring_case(origin->substr(scheme + 3), request.header("host").value_or(""));
+         lower(origin->substr(scheme + 3)) == lower(request.header("host").value_or(""));
 }
 
 }  // namespace quorate::web

@@ -1,15 +1,15 @@
 #include "wire/server_line.hpp"
 
-#include <algorithm>
-#include <charconv>
 #include <optional>
 #include <vector>
+
+#include "base/text.hpp"
 
 namespace quorate::wire {
 
 namespace {
 
-std::vector<std::string_view> split(std::string_view text, char separator) {
+std::vector<std::string_view> split_outside_brackets(std::string_view text, char separator) {
   std::vector<std::string_view> parts;
   std::size_t depth = 0;
   std::size_t start = 0;
@@ -27,38 +27,14 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
   return parts;
 }
 
-template <class Number>
-std::optional<Number> parse_number(std::string_view text) {
-  Number number{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc{} || end != text.data() + text.size()) {
-    return std::nullopt;
-  }
-  return number;
-}
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && text.front() == ' ') {
-    text.remove_prefix(1);
-  }
-  while (!text.empty() && text.back() == ' ') {
-    text.remove_suffix(1);
-  }
-  return text;
-}
-
 std::unexpected<Error> malformed(std::string_view what) {
   return failure(ErrorCode::invalid,
                  std::string(what) + "; the form is host:quorumPort:electionPort[:role][;[clientHost:]clientPort]");
 }
 
-std::string with_brackets(const std::string& host) {
-  return host.contains(':') ? "[" + host + "]" : host;
-}
-
 Result<void> parse_address(std::string_view text, ServerLine& line) {
   const bool is_first = line.addresses.empty();
-  const std::vector<std::string_view> parts = split(trimmed(text), ':');
+  const std::vector<std::string_view> parts = split_outside_brackets(trimmed(text, " "), ':');
   if (parts.size() < 3 || parts.size() > 4 || parts[0].empty()) {
     return malformed("\"" + std::string(text) + "\" is not a server address");
   }
@@ -72,9 +48,7 @@ Result<void> parse_address(std::string_view text, ServerLine& line) {
   }
   bool observer = false;
   if (parts.size() == 4) {
-    std::string role(parts[3]);
-    std::ranges::transform(role, role.begin(),
-                           [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+    const std::string role = lower(parts[3]);
     if (role != "participant" && role != "observer") {
       return malformed("\"" + std::string(parts[3]) + "\" is not a role: participant or observer");
     }
@@ -90,7 +64,7 @@ Result<void> parse_address(std::string_view text, ServerLine& line) {
 }
 
 Result<void> parse_client(std::string_view text, ServerLine& line) {
-  const std::vector<std::string_view> parts = split(trimmed(text), ':');
+  const std::vector<std::string_view> parts = split_outside_brackets(trimmed(text, " "), ':');
   const auto port = parse_number<std::uint16_t>(parts.back());
   if (parts.size() > 2 || !port) {
     return malformed("\"" + std::string(text) + "\" is not a client port");
@@ -123,11 +97,11 @@ Result<ServerLine> parse_server_line(std::string_view key, std::string_view valu
     return malformed("\"" + std::string(key) + "\" does not end in a number");
   }
   line.id = *id;
-  const std::vector<std::string_view> parts = split(value, ';');
+  const std::vector<std::string_view> parts = split_outside_brackets(value, ';');
   if (parts.size() > 3) {
     return malformed("too many ports: only a client port and a secure client port are allowed");
   }
-  for (const std::string_view address : split(parts[0], '|')) {
+  for (const std::string_view address : split_outside_brackets(parts[0], '|')) {
     if (Result<void> parsed = parse_address(address, line); !parsed) {
       return std::unexpected(parsed.error());
     }
@@ -147,7 +121,7 @@ std::string canonical_value(const ServerLine& line) {
             std::to_string(address.election_port) + (line.observer ? ":observer" : ":participant");
   }
   if (line.has_client) {
-    text += ";" + with_brackets(line.client_host) + ":" + std::to_string(line.client_port);
+    text += ";" + host_and_port(line.client_host, line.client_port);
   }
   return text;
 }

@@ -10,7 +10,7 @@
 
 #include "admin/cluster/json_fields.hpp"
 #include "admin/cluster/leader_history.hpp"
-#include "admin/json_writer.hpp"
+#include "base/json_writer.hpp"
 
 namespace quorate::admin {
 namespace {
@@ -68,7 +68,7 @@ std::optional<std::uint64_t> lag_of(const Survey& survey, const MemberAnswer& me
 
 void write_load(JsonWriter& json, const std::vector<LoadPoint>& points) {
   json.key("load").begin_object();
-  json.array("second", std::views::transform(points, &LoadPoint::second));
+  json.field("second", std::views::transform(points, &LoadPoint::second));
   for (const auto& [name, part] : {std::pair("read", &LoadPoint::reads), std::pair("write", &LoadPoint::writes),
                                    std::pair("flush", &LoadPoint::flushes)}) {
     for (const auto& [suffix, figure] : {std::pair("rate", &Latencies::rate), std::pair("p50_us", &Latencies::p50_us),
@@ -106,26 +106,25 @@ void write_member(JsonWriter& json, const Survey& survey, const MemberAnswer& an
   const std::optional<MemberReport>& report = answer.report.member;
   json.begin_object();
   server_field(json, "id", answer.server);
-  text_field(json, "address",
-             answer.client_port == 0 ? answer.host : fmt::format("{}:{}", answer.host, answer.client_port));
+  json.text_or_null("address",
+                    answer.client_port == 0 ? answer.host : fmt::format("{}:{}", answer.host, answer.client_port));
   const bool has_console = report && report->console_port != 0 && !answer.host.empty();
-  text_field(json, "console_url",
-             has_console
-                 ? fmt::format("{}://{}:{}/", report->is_https ? "https" : "http", answer.host, report->console_port)
-                 : "");
+  json.text_or_null("console_url", has_console ? fmt::format("{}://{}:{}/", report->is_https ? "https" : "http",
+                                                             answer.host, report->console_port)
+                                               : "");
   json.field("voter", answer.is_voter);
   json.field("status", statuses.at(std::to_underlying(answer.reach)));
   std::string_view role = answer.server == leader ? "leader" : "";
   if (role.empty() && answer.reach == Reach::older_release && leader != NodeId{}) {
     role = answer.is_voter ? "follower" : "observer";
   }
-  text_field(json, "role", report ? std::string_view(report->role) : role);
+  json.text_or_null("role", report ? std::string_view(report->role) : role);
   const std::string ailment = ailment_of(answer);
-  text_field(json, "problem", ailment.empty() ? "" : fmt::format("Server {} {}.", raw(answer.server), ailment));
-  text_field(json, "link_error", answer.trouble);
+  json.text_or_null("problem", ailment.empty() ? "" : fmt::format("Server {} {}.", raw(answer.server), ailment));
+  json.text_or_null("link_error", answer.trouble);
   const std::optional<std::uint64_t> lag = lag_of(survey, answer, leader);
-  text_field(json, "lag", lag ? std::to_string(*lag) : "");
-  report ? write_member_report(json, *report) : json.field("report", nullptr);
+  json.text_or_null("lag", lag ? std::to_string(*lag) : "");
+  report ? write_member_report(json, *report) : json.key("report").value(nullptr);
   json.end();
 }
 

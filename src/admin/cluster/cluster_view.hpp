@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "admin/cluster/reports.hpp"
-#include "admin/json_writer.hpp"
 #include "base/ids.hpp"
+#include "base/json_writer.hpp"
 
 namespace quorate::admin {
 

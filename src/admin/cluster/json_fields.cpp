@@ -1,24 +1,15 @@
 #include "admin/cluster/json_fields.hpp"
 
-#include <algorithm>
-#include <fmt/format.h>
+#include "base/text.hpp"
 
 namespace quorate::admin {
 
-std::string hex_text(std::int64_t id) {
-  return fmt::format("0x{:x}", static_cast<std::uint64_t>(id));
-}
-
 void server_field(JsonWriter& json, std::string_view name, NodeId server) {
-  text_field(json, name, server == NodeId{} ? "" : std::to_string(raw(server)));
+  json.text_or_null(name, server == NodeId{} ? "" : std::to_string(raw(server)));
 }
 
 void time_field(JsonWriter& json, std::string_view name, std::uint64_t time_ms) {
   time_ms == 0 ? json.field(name, nullptr) : json.field(name, time_ms);
-}
-
-void text_field(JsonWriter& json, std::string_view name, std::string_view text) {
-  text.empty() ? json.field(name, nullptr) : json.field(name, text);
 }
 
 void survey_fields(JsonWriter& json, const Survey& survey) {
@@ -34,16 +25,14 @@ void survey_fields(JsonWriter& json, const Survey& survey) {
 }
 
 void client_fields(JsonWriter& json, std::string_view address, std::string_view identities, const Viewer& viewer) {
-  text_field(json, "address", address);
+  json.text_or_null("address", address);
   if (!viewer.sees_identities) {
     json.field("identities", nullptr);
     return;
   }
   json.key("identities").begin_array();
   while (!identities.empty()) {
-    const std::string_view line = identities.substr(0, identities.find('\n'));
-    json.value(line);
-    identities.remove_prefix(std::min(line.size() + 1, identities.size()));
+    json.value(take_field(identities, '\n'));
   }
   json.end();
 }

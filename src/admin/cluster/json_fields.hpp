@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "admin/cluster/reports.hpp"
-#include "admin/json_writer.hpp"
 #include "base/ids.hpp"
+#include "base/json_writer.hpp"
 
 namespace quorate::admin {
 
@@ -20,12 +20,9 @@ struct Viewer {
   std::function<bool(std::string_view path)> sees_path;
 };
 
-[[nodiscard]] std::string hex_text(std::int64_t id);  // "0x100000000000002"
-
-// Each of these writes null for none, for 0 or for an empty text.
+// Each of these writes null for none or for 0.
 void server_field(JsonWriter& json, std::string_view name, NodeId server);
 void time_field(JsonWriter& json, std::string_view name, std::uint64_t time_ms);
-void text_field(JsonWriter& json, std::string_view name, std::string_view text);
 
 // "server", "time_ms", and "unreachable": the ids of the members whose part of the answer is missing.
 void survey_fields(JsonWriter& json, const Survey& survey);

@@ -10,7 +10,8 @@
 #include <utility>
 
 #include "admin/cluster/leader_history.hpp"
-#include "admin/json_writer.hpp"
+#include "base/json_writer.hpp"
+#include "base/text.hpp"
 
 namespace quorate::admin {
 namespace {
@@ -67,7 +68,7 @@ std::string explain_live(const LiveSession& session, const ClientReport* client)
 void write_live(JsonWriter& json, const LiveSession& session, const ClientReport* client, const Viewer& viewer) {
   const ClientReport none;
   const ClientReport& known = client != nullptr ? *client : none;
-  json.field("id", hex_text(raw(session.id)));
+  json.field("id", hex_id(raw(session.id)));
   json.field("state", client == nullptr ? "unknown" : (client->closed_ms == 0 ? "connected" : "disconnected"));
   server_field(json, "server", session.owner);
   client_fields(json, known.address, known.identities, viewer);
@@ -85,7 +86,7 @@ void write_end(JsonWriter& json, const Survey& survey, const EndReport& end, con
   const ClientReport none;
   const ClientReport* client = is_closed ? nullptr : client_at(survey, end.session, end.owner);
   const ClientReport& known = client != nullptr ? *client : none;
-  json.field("id", hex_text(raw(end.session)));
+  json.field("id", hex_id(raw(end.session)));
   json.field("state", "ended");
   server_field(json, "server", end.owner);
   client_fields(json, is_closed ? end.closer_ip : known.address, is_closed ? end.closer_identities : known.identities,
@@ -94,7 +95,7 @@ void write_end(JsonWriter& json, const Survey& survey, const EndReport& end, con
   json.field("cause", causes.at(std::min<std::size_t>(std::to_underlying(end.cause), causes.size() - 1)));
   json.field("reason", explain(end, client, viewer.sees_identities));
   json.field("ended_ms", end.time_ms);
-  json.field("zxid", hex_text(raw(end.zxid)));
+  json.field("zxid", hex_id(raw(end.zxid)));
   time_field(json, "last_heard_ms", client != nullptr ? client->heard_ms : end.heard_ms);
   time_field(json, "disconnected_ms", known.outlasted_session ? 0 : known.closed_ms);
   json.field("ephemeral_count", end.ephemeral_count);
@@ -141,11 +142,11 @@ std::string explain(const EndReport& end, const ClientReport* client, bool with_
 JsonWriter sessions_json(const Survey& survey, const SessionPage& page, const Viewer& viewer) {
   JsonWriter json;
   survey_fields(json, survey);
-  json.array("servers", std::views::transform(survey.members, [](const MemberAnswer& answer) {
+  json.field("servers", std::views::transform(survey.members, [](const MemberAnswer& answer) {
                return std::to_string(raw(answer.server));
              }));
   json.field("total", page.total);
-  text_field(json, "next", page.next ? hex_text(raw(*page.next)) : "");
+  json.text_or_null("next", page.next ? hex_id(raw(*page.next)) : "");
   json.key("sessions").begin_array();
   for (const LiveSession& session : page.sessions) {
     json.begin_object();

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "admin/json_writer.hpp"
+#include "base/json_writer.hpp"
+#include "base/text.hpp"
 
 namespace quorate::admin {
 namespace {
@@ -101,7 +102,7 @@ JsonWriter traffic_json(const Survey& survey, std::int64_t window_ms, std::size_
     const ClientReport* found = latest_client(survey, row.session);
     const ClientReport& client = found != nullptr ? *found : none;
     json.begin_object();
-    json.field("session", hex_text(raw(row.session)));
+    json.field("session", hex_id(raw(row.session)));
     server_field(json, "server", client.server);
     client_fields(json, client.address, client.identities, viewer);
     write_counts(json, row.counts);

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "auth/sasl.hpp"
-#include "cli/connect/text.hpp"
+#include "base/text.hpp"
 #include "cli/status/leader.hpp"
 #include "client/io/sasl_login.hpp"
 #include "client/io/tls_connector.hpp"
@@ -33,19 +33,13 @@ Result<std::string> ask_for_admin_port(const zk::TlsOptions& options, std::strin
   }
   std::string why;
   for (const client::Destination& destination : *destinations) {
-    constexpr std::string_view key = "admin.serverPort=";
     const std::string conf = ask_word(destination, "conf", &why);
     if (conf.contains("not currently serving")) {
       return failure(ErrorCode::not_found, "it is not serving, and so does not name its admin port; use --admin");
     }
     why = conf.empty() ? why : "its admin port is not open, or conf is not enabled; use --admin";
-    for (const std::string_view line : pieces_of(conf, '\n')) {
-      if (const auto port =
-              line.starts_with(key) ? whole_number<std::uint16_t>(line.substr(key.size())) : std::nullopt) {
-        const std::string& host = destination.host;
-        return fmt::format("{}{}:{}", conf.contains("\nadmin.forceHttps=true") ? "https://" : "",
-                           host.contains(':') ? "[" + host + "]" : host, *port);
-      }
+    if (const auto port = parse_number<std::uint16_t>(value_after(conf, "admin.serverPort="))) {
+      return (conf.contains("\nadmin.forceHttps=true") ? "https://" : "") + host_and_port(destination.host, *port);
     }
   }
   return failure(ErrorCode::refused, why.empty() ? "no answer on this client port" : why);
@@ -91,7 +85,7 @@ std::vector<std::string> named_servers(const ClusterTarget& target) {
     return {"127.0.0.1"};
   }
   const std::string list = names_admin_ports(target) ? target.admin_ports() : target.hosts();
-  const std::vector<std::string_view> pieces = pieces_of(list, ',');
+  const std::vector<std::string_view> pieces = split_nonempty(list, ',');
   return {pieces.begin(), pieces.end()};
 }
 
@@ -238,7 +232,7 @@ Result<void> AdminPort::send(Download request, const BodyReceiver& take, unsigne
 }
 
 void AdminPort::note_refusal(std::string_view login, std::string_view why) {
-  refusals_ += fmt::format("{}{} was not accepted: {}", refusals_.empty() ? "" : "; ", login, why);
+  append_item(refusals_, fmt::format("{} was not accepted: {}", login, why), "; ");
 }
 
 }  // namespace quorate::cli::backup

@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "net/clock.hpp"
-#include "net/poller.hpp"
-#include "net/stream.hpp"
+#include "base/text.hpp"
+#include "client/io/channel.hpp"
+#include "net/blocking_stream.hpp"
 #include "net/tls/session.hpp"
 
 namespace quorate::cli::backup {
@@ -23,76 +23,19 @@ constexpr std::int64_t download_silence_ms = 90'000;  // Longer than the server 
 constexpr std::size_t download_piece_bytes = 256U << 10;
 constexpr std::size_t refusal_bytes_max = 300;
 
-// A stream with blocking calls that time out.
-class BlockingStream {
- public:
-  Result<void> connect(const net::Address& address, const Download& request) {
-    Result<net::Stream> stream = net::Stream::connect(address);
-    if (!stream) {
-      return std::unexpected(std::move(stream.error()));
-    }
-    stream_ = std::move(*stream);
-    if (request.tls != nullptr) {
-      request.tls->attach(stream_, request.server.host);
-    }
-    Result<void> step = poller_.add(stream_.number(), net::Interest::input_or_output, net::Tag{});
-    while (step && (step = wait(request.connect_ms))) {
-      const Result<bool> is_established = client::establish_stream(stream_);
-      if (!is_established || *is_established) {
-        return is_established ? Result<void>() : failure(ErrorCode::refused, is_established.error().message);
-      }
-    }
-    return step;
+// Appends at least one byte, by way of `buffer`.
+Result<void> receive_more(net::BlockingStream& stream, std::span<char> buffer, std::string& into) {
+  const Result<std::size_t> got = stream.read(buffer, {.idle_ms = download_silence_ms});
+  if (!got) {
+    return std::unexpected(got.error());
   }
-
-  Result<void> send(std::string_view bytes) {
-    for (;;) {
-      const net::Transfer sent = stream_.send(bytes);
-      bytes.remove_prefix(sent.bytes);
-      if (bytes.empty() || sent.ended) {
-        return {};  // If it has ended, the read says why.
-      }
-      if (Result<void> ready = wait(download_send_ms); !ready) {
-        return ready;
-      }
-    }
+  if (*got == 0) {
+    const std::string why = net::tls::failure_of(stream.stream());
+    return failure(ErrorCode::refused, why.empty() ? "the connection ended before the response was complete" : why);
   }
-
-  // Appends at least one byte.
-  Result<void> receive(std::string& into) {
-    for (;;) {
-      const net::Transfer got = stream_.read(piece_);
-      into.append(piece_.data(), got.bytes);
-      if (got.bytes > 0) {
-        return {};
-      }
-      if (got.ended) {
-        const std::string why = net::tls::failure_of(stream_);
-        return failure(ErrorCode::refused, why.empty() ? "the connection ended before the response was complete" : why);
-      }
-      if (Result<void> ready = got.blocked ? wait(download_silence_ms) : Result<void>(); !ready) {
-        return ready;
-      }
-    }
-  }
-
- private:
-  Result<void> wait(std::int64_t limit_ms) {
-    const MonoTime end = after_ms(net::monotonic_now(), limit_ms);
-    for (MonoTime now = net::monotonic_now(); now < end; now = net::monotonic_now()) {
-      poller_.wait(now, end, ready_);
-      if (!ready_.empty()) {
-        return {};
-      }
-    }
-    return failure(ErrorCode::refused, fmt::format("no answer within {} s", static_cast<double>(limit_ms) / 1000));
-  }
-
-  net::Poller poller_;
-  net::Stream stream_;
-  std::vector<net::Ready> ready_;
-  std::vector<char> piece_ = std::vector<char>(download_piece_bytes);
-};
+  into.append(buffer.data(), *got);
+  return {};
+}
 
 // The body comes from whatever listens there, and goes to a terminal.
 std::unexpected<Error> refusal(unsigned status, std::string body) {
@@ -102,7 +45,8 @@ std::unexpected<Error> refusal(unsigned status, std::string body) {
   return failure(ErrorCode::refused, fmt::format("HTTP status {}: {}", status, body));
 }
 
-Result<void> read_response(BlockingStream& stream, bool takes_any_status, const BodyReceiver& take, unsigned& status) {
+Result<void> read_response(net::BlockingStream& stream, bool takes_any_status, const BodyReceiver& take,
+                           unsigned& status) {
   beast::http::response_parser<beast::http::buffer_body> parser;
   parser.body_limit(UINT64_MAX);
   std::vector<char> body(download_piece_bytes);
@@ -110,7 +54,7 @@ Result<void> read_response(BlockingStream& stream, bool takes_any_status, const 
   std::string excuse;
   bool needs_input = true;
   while (!parser.is_done() && excuse.size() < refusal_bytes_max) {
-    if (Result<void> received = needs_input ? stream.receive(input) : Result<void>(); !received) {
+    if (Result<void> received = needs_input ? receive_more(stream, body, input) : Result<void>(); !received) {
       return received;
     }
     parser.get().body().data = body.data();
@@ -145,14 +89,19 @@ Result<void> download(const Download& request, const BodyReceiver& take, unsigne
   const std::string& host = request.server.host;
   const std::string message = fmt::format(
       "{} {} HTTP/1.1\r\nHost: {}:{}\r\n{}{}Connection: close\r\n\r\n{}", request.post ? "POST" : "GET", request.target,
-      host.contains(':') ? "[" + host + "]" : host, request.server.port,
+      with_brackets(host), request.server.port,
       request.authorization.empty() ? "" : "Authorization: " + request.authorization + "\r\n",
       request.post ? fmt::format("Content-Length: {}\r\n", request.post->size()) : "", request.post.value_or(""));
   Result<void> outcome = failure(ErrorCode::not_found, "the name has no address");
   for (const net::Address& address : *addresses) {
-    BlockingStream stream;
-    if (outcome = stream.connect(address, request); outcome) {
-      outcome = stream.send(message);
+    Result<net::Stream> opened = client::Destination{.address = address, .host = host, .tls = request.tls}.connect();
+    if (!opened) {
+      outcome = std::unexpected(opened.error());
+      continue;
+    }
+    net::BlockingStream stream(std::move(*opened));
+    if (outcome = stream.connect(client::establish_stream, {.idle_ms = request.connect_ms}); outcome) {
+      outcome = stream.send(message, {.idle_ms = download_send_ms});
       return outcome ? read_response(stream, request.takes_any_status, take, status) : outcome;
     }
   }

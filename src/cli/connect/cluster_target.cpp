@@ -1,12 +1,12 @@
 #include "cli/connect/cluster_target.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <fmt/format.h>
 #include <optional>
 #include <string_view>
 #include <utility>
 
+#include "cli/connect/text.hpp"
 #include "cli/up/access.hpp"
 #include "cli/up/control.hpp"
 
@@ -17,11 +17,6 @@ namespace {
 // The most that the protocol allows. A znode's children come in one reply, and whoever has too many must still be able
 // to list and delete them.
 constexpr std::size_t command_reply_bytes_max = INT32_MAX;
-
-std::string environment_value(const char* name) {
-  const char* const value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
 
 zk::Result<zk::ReadLevel> read_level_named(std::string_view name) {
   if (name.empty()) {

@@ -1,10 +1,11 @@
 #include <gtest/gtest.h>
 #include <string>
 
+#include "base/json_writer.hpp"
 #include "cli/connect/base64.hpp"
 #include "cli/connect/cluster_target.hpp"
-#include "cli/connect/json.hpp"
 #include "cli/connect/terminal.hpp"
+#include "cli/znodes/notation.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -18,10 +19,12 @@ TEST(terminal, escapes_what_a_terminal_would_interpret_and_nothing_else) {
 }
 
 TEST(json_output, gives_utf8_as_a_string_and_other_data_as_base64) {
-  EXPECT_EQ(JsonObject().data("é\"\\\n\x1b\x7f\xc2\x9b", false).str(), R"({"data":"é\"\\\n\u001b\u007f\u009b"})");
-  EXPECT_EQ(json_string("\xe2\x80\xae\xe2\x80\xac"), R"("\u202e\u202c")");
-  EXPECT_EQ(JsonObject().data("\xff", false).number("n", -1).str(), R"({"data_base64":"/w==","n":-1})");
-  EXPECT_EQ(JsonObject().data("", true).str(), R"({"data":null})");
+  EXPECT_EQ(znodes::znode_json("/", "é\"\\\n\x1b\x7f\xc2\x9b", false).finish(),
+            R"({"path":"/","data":"é\"\\\n\u001b\u007f\u009b"})");
+  EXPECT_EQ(JsonWriter::format("\xe2\x80\xae\xe2\x80\xac"), R"("\u202e\u202c")");
+  EXPECT_EQ(znodes::znode_json("/", "\xff", false).field("n", -1).finish(),
+            R"({"path":"/","data_base64":"/w==","n":-1})");
+  EXPECT_EQ(znodes::znode_json("/", "", true).finish(), R"({"path":"/","data":null})");
 }
 
 TEST(base64, reads_back_every_length_and_nothing_malformed) {

@@ -1,7 +1,6 @@
 #include "cli/connect/sasl_arguments.hpp"
 
-#include <cstdlib>
-
+#include "cli/connect/text.hpp"
 #include "cli/input/input_file.hpp"
 
 namespace quorate::cli {
@@ -9,18 +8,13 @@ namespace {
 
 using SaslMechanism = zk::SaslOptions::Mechanism;
 
-std::string sasl_variable(const char* name) {
-  const char* const value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
 int logins_chosen(const SaslArguments& given) {
   const bool wants_kerberos = given.kerberos || !given.keytab.empty() || !given.principal.empty();
   return (given.user.empty() ? 0 : 1) + (given.jaas.empty() ? 0 : 1) + (wants_kerberos ? 1 : 0);
 }
 
 zk::Result<zk::SaslOptions> digest_login_of(const SaslArguments& given) {
-  std::string password = sasl_variable("QUORATE_SASL_PASSWORD");
+  std::string password = environment_value("QUORATE_SASL_PASSWORD");
   if (!given.password_file.empty()) {
     const Result<std::string> line = read_first_line(given.password_file);
     if (!line || line->empty()) {
@@ -40,10 +34,10 @@ zk::Result<zk::SaslOptions> digest_login_of(const SaslArguments& given) {
 zk::Result<zk::SaslOptions> SaslArguments::options(bool reads_environment) const {
   SaslArguments given = *this;
   if (logins_chosen(given) == 0 && reads_environment) {
-    const std::string wants_kerberos = sasl_variable("QUORATE_KERBEROS");
-    given.user = sasl_variable("QUORATE_SASL_USER");
-    given.jaas = sasl_variable("QUORATE_JAAS");
-    given.keytab = sasl_variable("QUORATE_KEYTAB");
+    const std::string wants_kerberos = environment_value("QUORATE_KERBEROS");
+    given.user = environment_value("QUORATE_SASL_USER");
+    given.jaas = environment_value("QUORATE_JAAS");
+    given.keytab = environment_value("QUORATE_KEYTAB");
     given.kerberos = wants_kerberos == "1" || wants_kerberos == "true";
   }
   if (logins_chosen(given) > 1) {

@@ -20,30 +20,13 @@ std::unexpected<zk::Error> stdout_error() {
 
 }  // namespace
 
-std::size_t printable_length(std::string_view text) {
-  const auto lead = static_cast<unsigned char>(text.front());
-  if (lead < 0x80) {
-    return lead >= 0x20 && lead != 0x7F ? 1 : 0;
-  }
-  const std::size_t length = lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : 2;
-  const std::string_view character = text.substr(0, length);
-  std::string storage;
-  if (character.size() < length || as_utf8(character, storage).data() != character.data()) {
-    return 0;
-  }
-  const bool is_c1 = character <= "\xC2\x9F";
-  const bool is_bidi = character.starts_with("\xE2\x80")   ? character[2] >= '\xAA' && character[2] <= '\xAE'
-                       : character.starts_with("\xE2\x81") ? character[2] >= '\xA6' && character[2] <= '\xA9'
-                                                           : false;
-  return is_c1 || is_bidi ? 0 : length;
-}
-
 std::string escape_controls(std::string_view text, Lines lines) {
   std::string escaped;
   escaped.reserve(text.size());
   while (!text.empty()) {
     const bool is_kept = lines == Lines::keep && (text.front() == '\n' || text.front() == '\t');
-    const std::size_t length = is_kept ? 1 : printable_length(text);
+    const bool is_control = !is_kept && control_bytes(text, /*with_line_separators=*/false) > 0;
+    const std::size_t length = is_control ? 0 : character_bytes(text);
     if (length == 0) {
       escaped += fmt::format("\\x{:02x}", static_cast<unsigned char>(text.front()));
     } else {

@@ -10,9 +10,6 @@ namespace quorate::cli {
 
 enum class Lines : bool { escape, keep };
 
-// The length of the character that `text` starts with, or 0 if it is a control character or is not UTF-8.
-[[nodiscard]] std::size_t printable_length(std::string_view text);
-
 // Writes control characters (C0, DEL, C1 and the bidirectional overrides) and bytes that are not UTF-8 as \xNN. With
 // Lines::keep, line feeds and tabs stay as they are.
 [[nodiscard]] std::string escape_controls(std::string_view text, Lines lines = Lines::escape);

@@ -1,6 +1,6 @@
 #include "cli/connect/text.hpp"
 
-#include <algorithm>
+#include <cstdlib>
 #include <quorate/options.hpp>
 #include <utility>
 
@@ -8,16 +8,9 @@
 
 namespace quorate::cli {
 
-std::vector<std::string_view> pieces_of(std::string_view text, char separator) {
-  std::vector<std::string_view> pieces;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(separator), text.size());
-    if (end > 0) {
-      pieces.push_back(text.substr(0, end));
-    }
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return pieces;
+std::string environment_value(const char* name) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
 }
 
 std::string excerpt(std::string_view text, std::size_t bytes_max) {

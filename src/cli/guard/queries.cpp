@@ -5,23 +5,23 @@
 #include <quorate/election.hpp>
 #include <quorate/queue.hpp>
 
-#include "cli/connect/json.hpp"
+#include "base/json_writer.hpp"
+#include "base/text.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
 
 namespace quorate::cli::guard {
 namespace {
 
-std::string contender_as_json(const zk::Contender& contender) {
-  return JsonObject()
-      .boolean("holds", contender.holds)
-      .boolean("shared", contender.is_shared)
-      .number("fence", contender.fence)
-      .text("id", contender.identifier)
-      .text("path", contender.path)
-      .text("session", fmt::format("{:#x}", static_cast<std::uint64_t>(contender.session_id)))
-      .number("created_ms", contender.created_ms)
-      .str();
+JsonWriter contender_as_json(const zk::Contender& contender) {
+  return json_line()
+      .field("holds", contender.holds)
+      .field("shared", contender.is_shared)
+      .field("fence", contender.fence)
+      .field("id", contender.identifier)
+      .field("path", contender.path)
+      .field("session", hex_id(contender.session_id))
+      .field("created_ms", contender.created_ms);
 }
 
 zk::Result<void> print_now(std::string_view text) {
@@ -42,7 +42,7 @@ int print_contenders(const std::string& name, const ConnectionOptions& connectio
   if (!contenders) {
     return report_failure(name, contenders.error());
   }
-  std::vector<std::string> list;
+  std::vector<JsonWriter> list;
   std::string lines;
   for (const zk::Contender& contender : *contenders) {
     list.push_back(contender_as_json(contender));
@@ -50,7 +50,7 @@ int print_contenders(const std::string& name, const ConnectionOptions& connectio
                          contender.is_shared ? "shared" : "exclusive", contender.fence,
                          escape_controls(contender.identifier));
   }
-  const zk::Result<void> printed = print_now(as_json ? json_array(list) + "\n" : lines);
+  const zk::Result<void> printed = print_now(as_json ? JsonWriter::format(list) + "\n" : lines);
   return printed ? 0 : report_failure(name, printed.error());
 }
 
@@ -63,7 +63,7 @@ int watch_election(const ConnectionOptions& connection, const std::string& path,
   bool has_failed = false;
   const auto show = [as_json](const std::optional<zk::Contender>& leader) -> zk::Result<void> {
     if (as_json) {
-      return print_now(JsonObject().raw("leader", leader ? contender_as_json(*leader) : "null").str() + "\n");
+      return print_now(json_line().field("leader", leader.transform(contender_as_json)).finish() + "\n");
     }
     if (!leader) {
       report("elect", "there is no leader");

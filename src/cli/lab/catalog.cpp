@@ -29,25 +29,6 @@ lab::Words catalog_scripts(const lab::Protocol& protocol) {
   return names;
 }
 
-// `text` after `head`, wrapped so that further lines begin below its first word.
-std::string catalog_row(const std::string& head, const std::string& text) {
-  constexpr std::size_t width = 100;
-  std::string row = head;
-  std::size_t column = head.size();
-  for (const std::string& word : lab::split_words(text)) {
-    if (column > head.size() && column + 1 + word.size() > width) {
-      row += "\n" + std::string(head.size(), ' ');
-      column = head.size();
-    } else if (column > head.size()) {
-      row += ' ';
-      ++column;
-    }
-    row += word;
-    column += word.size();
-  }
-  return row + "\n";
-}
-
 // Rows without a name are list items.
 std::string catalog_section(std::string_view title, const std::vector<lab::Named>& rows) {
   std::size_t width = 0;
@@ -56,7 +37,7 @@ std::string catalog_section(std::string_view title, const std::vector<lab::Named
   }
   std::string text = rows.empty() ? "" : fmt::format("\n{}\n", title);
   for (const lab::Named& row : rows) {
-    text += catalog_row(row.name.empty() ? "  - " : fmt::format("  {:<{}}  ", row.name, width), row.summary);
+    text += lab::wrap_words(row.name.empty() ? "  - " : fmt::format("  {:<{}}  ", row.name, width), row.summary);
   }
   return text;
 }
@@ -89,9 +70,9 @@ std::string list_lab_protocols() {
   std::string text;
   for (const lab::Protocol& protocol : lab::protocols()) {
     text += fmt::format("{}: {}\n", protocol.name, protocol.summary);
-    text += catalog_row("  scenarios  ", lab::join(catalog_names(lab::scenarios_of(protocol)), 0, ", "));
+    text += lab::wrap_words("  scenarios  ", lab::join(catalog_names(lab::scenarios_of(protocol)), 0, ", "));
     if (!protocol.variants.empty()) {
-      text += catalog_row("  variants   ", lab::join(catalog_names(protocol.variants), 0, ", "));
+      text += lab::wrap_words("  variants   ", lab::join(catalog_names(protocol.variants), 0, ", "));
     }
     if (const lab::Words scripts = catalog_scripts(protocol); !scripts.empty()) {
       text += fmt::format("  scripts    {} from the core's tests, such as replication/figure_8; --json lists them\n",

@@ -169,7 +169,7 @@ Result<void> apply_setup_flags(const LabRunOptions& options, lab::Setup& setup) 
     setup.seed = *seed;
   }
   if (options.servers) {
-    const auto servers = lab::parse_number(*options.servers, 1, 100'000);
+    const auto servers = lab::parse_in_range(*options.servers, 1, 100'000);
     if (!servers) {
       return invalid(fmt::format("--servers: '{}' is not a number of servers", *options.servers));
     }

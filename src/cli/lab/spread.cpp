@@ -8,7 +8,7 @@ namespace quorate::cli {
 namespace {
 
 Result<lab::gossip::SpreadOptions> parse_spread_options(const LabSpreadOptions& options) {
-  const auto members = lab::parse_number(options.servers, 2, lab::gossip::members_max);
+  const auto members = lab::parse_in_range(options.servers, 2, lab::gossip::members_max);
   const auto loss_ppm = lab::parse_probability(options.loss);
   if (!members || !loss_ppm) {
     return std::unexpected(members ? loss_ppm.error() : members.error());

@@ -10,22 +10,9 @@ namespace {
 
 using StoryKind = lab::StoryLine::Kind;
 
-std::string wrap_narration(const std::string& text) {
-  constexpr std::size_t width = 100;
-  std::string wrapped;
-  std::size_t column = 0;
-  for (const std::string& word : lab::split_words(text)) {
-    const bool is_break = column > 0 && column + 1 + word.size() > width;
-    wrapped += is_break ? "\n" : column > 0 ? " " : "";
-    column = (is_break || column == 0 ? 0 : column + 1) + word.size();
-    wrapped += word;
-  }
-  return wrapped;
-}
-
 std::string format_story_line(const lab::StoryLine& line) {
   if (line.kind == StoryKind::narration) {
-    return wrap_narration(line.text) + "\n";
+    return lab::wrap_words("", line.text);
   }
   if (line.kind == StoryKind::picture) {
     return fmt::format("{:10}{}\n", "", line.text);
@@ -71,7 +58,7 @@ std::string format_story_counters(const lab::Session& session) {
   for (const auto& [name, value] : counters.own) {
     own.add(name, value);
   }
-  return text + ".\n" + (own.all().empty() ? "" : wrap_narration(own.text()) + "\n");
+  return text + ".\n" + (own.all().empty() ? "" : lab::wrap_words("", own.text()));
 }
 
 }  // namespace

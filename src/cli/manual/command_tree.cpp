@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <utility>
 
+#include "base/text.hpp"
+
 namespace quorate::cli::manual {
 namespace {
 
@@ -16,11 +18,9 @@ std::vector<std::string> choices_in_type_name(const std::string& type_name) {
   if (close == std::string::npos) {
     return choices;
   }
-  for (std::size_t start = open + 1; start < close;) {
-    const std::size_t end = std::min(type_name.find(',', start), close);
-    const std::string item = type_name.substr(start, end - start);
-    choices.push_back(item.substr(0, item.find("->")));
-    start = end + 1;
+  for (std::string_view rest = std::string_view(type_name).substr(open + 1, close - open - 1); !rest.empty();) {
+    const std::string_view item = take_field(rest, ',');
+    choices.emplace_back(item.substr(0, item.find("->")));
   }
   return choices;
 }

@@ -1,22 +1,18 @@
 #include "cli/manual/man_page.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <span>
 #include <vector>
+
+#include "base/text.hpp"
 
 namespace quorate::cli::manual {
 namespace {
 
 std::string page_name(std::span<const std::string> path) {
   return fmt::format("{}", fmt::join(path, "-"));
-}
-
-std::string roff_capitals(std::string text) {
-  std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return escape_roff(text);
 }
 
 std::string roff_bold(std::string_view text) {
@@ -61,7 +57,7 @@ std::string parameter_paragraph(const std::string& tag, const Parameter& paramet
 std::string option_tag(const Parameter& option) {
   std::string tag;
   for (const std::string& name : option.names) {
-    tag += (tag.empty() ? "" : ", ") + roff_bold(name);
+    append_item(tag, roff_bold(name));
   }
   return option.value_name.empty() ? tag : tag + " " + roff_italic(option.value_name);
 }
@@ -141,8 +137,8 @@ std::string man_page_file(const Command& command) {
 std::string man_page(const Command& command, std::string_view source, std::string_view date) {
   const std::string name = page_name(command.path);
   // No hyphenation and no justification: option names must stay searchable.
-  std::string out = fmt::format(".TH \"{}\" 1 \"{}\" \"{}\" \"User Commands\"\n.nh\n.ad l\n", roff_capitals(name), date,
-                                escape_roff(source));
+  std::string out = fmt::format(".TH \"{}\" 1 \"{}\" \"{}\" \"User Commands\"\n.nh\n.ad l\n", escape_roff(upper(name)),
+                                date, escape_roff(source));
   out += fmt::format(".SH NAME\n{} \\- {}\n", escape_roff(name), escape_roff(command.description));
   out += synopsis_section(command);
   out += ".SH DESCRIPTION\n" + roff_sentence(command.description);

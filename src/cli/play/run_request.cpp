@@ -93,7 +93,7 @@ Result<void> read_setup(const RequestJson& json, lab::Setup& setup) {
     setup.seed = *number;
   }
   if (!servers->empty()) {
-    const auto number = lab::parse_number(*servers, 1, run_servers_max);
+    const auto number = lab::parse_in_range(*servers, 1, run_servers_max);
     if (!number) {
       return lab::invalid("servers: " + number.error().message);
     }

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/text.hpp"
 #include "cli/connect/terminal.hpp"
-#include "cli/connect/text.hpp"
 #include "cli/shell/requests.hpp"
 #include "cli/znodes/notation.hpp"
 #include "cli/znodes/pipeline.hpp"
@@ -23,11 +23,11 @@ std::string quota_path(std::string_view path) {
 }
 
 std::string limits_path(std::string_view path) {
-  return znodes::child_path(quota_path(path), tree::quota_limits_name);
+  return child_path(quota_path(path), tree::quota_limits_name);
 }
 
 std::string stats_path(std::string_view path) {
-  return znodes::child_path(quota_path(path), tree::quota_stats_name);
+  return child_path(quota_path(path), tree::quota_stats_name);
 }
 
 std::string with_limit(std::string_view limits, std::string_view option, std::int64_t value) {
@@ -106,7 +106,7 @@ zk::Result<void> set_quota(ShellSession& session, const Call& call) {
     return refusal();
   }
   const auto& [option, text] = *call.options.begin();
-  const std::int64_t value = whole_number<std::int64_t>(text).value_or(-1);
+  const std::int64_t value = parse_number<std::int64_t>(text).value_or(-1);
   if (value < (option == "n" || option == "N" ? 1 : 0)) {
     return refusal("A quota is a number of znodes above 0, or a number of bytes from 0");
   }

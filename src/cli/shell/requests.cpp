@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.hpp"
 #include "cli/connect/base64.hpp"
 #include "cli/connect/terminal.hpp"
-#include "cli/connect/text.hpp"
 #include "cli/input/input_file.hpp"
 #include "cli/shell/quotas.hpp"
 #include "cli/znodes/notation.hpp"
@@ -91,7 +91,7 @@ zk::Result<zk::CreateOptions> create_options(const Call& call) {
   }
   if (call.has("t")) {
     constexpr std::int64_t ttl_max = (std::int64_t{1} << 40) - 1;
-    const std::int64_t ttl = whole_number<std::int64_t>(call.value("t")).value_or(0);
+    const std::int64_t ttl = parse_number<std::int64_t>(call.value("t")).value_or(0);
     if (ttl < 1 || ttl > ttl_max || call.has("e")) {
       return refusal(fmt::format("-t takes 1 to {} milliseconds, and cannot be combined with -e", ttl_max));
     }
@@ -125,7 +125,7 @@ zk::Result<void> shell_create(ShellSession& session, const Call& call) {
 }
 
 zk::Result<void> shell_set(ShellSession& session, const Call& call) {
-  const auto version = whole_number<std::int32_t>(call.value("v", "-1"));
+  const auto version = parse_number<std::int32_t>(call.value("v", "-1"));
   const std::optional<std::string> data = call.has("b") ? from_base64(call.operands[1]) : call.operands[1];
   if (!version || !data) {
     return refusal(data ? "" : "The data is not base64");
@@ -138,7 +138,7 @@ zk::Result<void> shell_set(ShellSession& session, const Call& call) {
 }
 
 zk::Result<void> shell_delete(ShellSession& session, const Call& call) {
-  const auto version = whole_number<std::int32_t>(call.value("v", call.operands.size() > 1 ? call.operands[1] : "-1"));
+  const auto version = parse_number<std::int32_t>(call.value("v", call.operands.size() > 1 ? call.operands[1] : "-1"));
   if (!version) {
     return refusal();
   }
@@ -146,7 +146,7 @@ zk::Result<void> shell_delete(ShellSession& session, const Call& call) {
 }
 
 zk::Result<void> shell_deleteall(ShellSession& session, const Call& call) {
-  const auto batch = whole_number<std::size_t>(call.value("b", "1000"));
+  const auto batch = parse_number<std::size_t>(call.value("b", "1000"));
   if (!batch) {
     return refusal();
   }
@@ -167,7 +167,7 @@ zk::Result<void> shell_get_acl(ShellSession& session, const Call& call) {
 }
 
 zk::Result<void> shell_set_acl(ShellSession& session, const Call& call) {
-  const auto version = whole_number<std::int32_t>(call.value("v", "-1"));
+  const auto version = parse_number<std::int32_t>(call.value("v", "-1"));
   const zk::Result<zk::Acl> acl = znodes::parse_acl(call.operands[1]);
   if (!version || !acl) {
     return refusal(acl ? "" : acl.error().message);
@@ -205,10 +205,7 @@ zk::Result<void> shell_sync(ShellSession& session, const Call& call) {
 }
 
 zk::Result<void> shell_add_watch(ShellSession& session, const Call& call) {
-  std::string mode = call.value("m", "PERSISTENT_RECURSIVE");
-  for (char& letter : mode) {
-    letter = letter >= 'a' && letter <= 'z' ? static_cast<char>(letter - 'a' + 'A') : letter;
-  }
+  const std::string mode = upper(call.value("m", "PERSISTENT_RECURSIVE"));
   if (mode != "PERSISTENT" && mode != "PERSISTENT_RECURSIVE") {
     return refusal();
   }
@@ -251,7 +248,7 @@ zk::Result<void> shell_count_descendants(ShellSession& session, const Call& call
 std::string client_config_text(std::string_view config) {
   std::string_view version;
   std::vector<std::string> hosts;
-  for (const std::string_view line : pieces_of(config, '\n')) {
+  for (const std::string_view line : split_nonempty(config, '\n')) {
     const std::string_view key = line.substr(0, line.find('='));
     const std::string_view value = line.substr(std::min(key.size() + 1, line.size()));
     if (key == "version") {
@@ -259,7 +256,7 @@ std::string client_config_text(std::string_view config) {
     } else if (const auto member = wire::parse_server_line(key, value); member && member->has_client) {
       const std::string& host =
           wire::is_wildcard(member->client_host) ? member->addresses.front().host : member->client_host;
-      hosts.push_back(fmt::format("{}:{}", host.contains(':') ? "[" + host + "]" : host, member->client_port));
+      hosts.push_back(host_and_port(host, member->client_port));
     }
   }
   return fmt::format("{} {}", version, fmt::join(hosts, ","));
@@ -282,7 +279,7 @@ zk::Result<std::string> members_in_file(const std::string& file) {
     return refusal(text.error().message);
   }
   std::vector<std::string> members;
-  for (const std::string_view piece : pieces_of(*text, '\n')) {
+  for (const std::string_view piece : split_nonempty(*text, '\n')) {
     std::string line(piece);
     std::erase_if(line, [](char character) { return character == ' ' || character == '\t' || character == '\r'; });
     if (line.starts_with("server.") || line.starts_with("group.") || line.starts_with("weight.")) {
@@ -293,7 +290,7 @@ zk::Result<std::string> members_in_file(const std::string& file) {
 }
 
 zk::Result<void> shell_reconfig(ShellSession& session, const Call& call) {
-  const auto version = whole_number<std::int64_t>(call.value("v", "-1"), 16);
+  const auto version = parse_number<std::int64_t>(call.value("v", "-1"), 16);
   const bool is_incremental = call.has("add") || call.has("remove");
   if (!version || (is_incremental ? 1 : 0) + (call.has("file") ? 1 : 0) + (call.has("members") ? 1 : 0) != 1) {
     return refusal();

@@ -1,7 +1,6 @@
 #include "cli/shell/shell.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 #include <deque>
 #include <fmt/format.h>
@@ -9,6 +8,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "base/text.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/shell/input.hpp"
@@ -108,7 +108,7 @@ class Interpreter {
     remember(line);
     zk::Result<Words> words = split_words(line);
     if (words && words->size() == 2 && words->front() == "redo") {
-      const std::size_t number = whole_number<std::size_t>((*words)[1]).value_or(next_number());
+      const std::size_t number = parse_number<std::size_t>((*words)[1]).value_or(next_number());
       if (number < first_number_ || number + 1 >= next_number()) {
         finish(refusal("Command index out of range"));
         return;
@@ -215,7 +215,7 @@ class Interpreter {
     if (const auto children = session_.client().children(parent, {}, completion_call)) {
       for (const std::string& name : children->names) {
         if (name.starts_with(std::string_view(text).substr(slash + 1))) {
-          candidates.push_back(znodes::child_path(parent, name));
+          candidates.push_back(child_path(parent, name));
         }
       }
     }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "cli/connect/text.hpp"
+#include "base/text.hpp"
 
 namespace quorate::cli::shell {
 
@@ -46,7 +46,7 @@ std::string Call::value(std::string_view option, std::string_view otherwise) con
 }
 
 std::optional<Call> parse_call(std::span<const std::string> words, std::string_view known) {
-  const std::vector<std::string_view> names = pieces_of(known, ' ');
+  const std::vector<std::string_view> names = split_nonempty(known, ' ');
   const auto is_known = [&](const std::string& name) { return std::ranges::find(names, name) != names.end(); };
   Call call;
   bool options_ended = false;
@@ -61,7 +61,7 @@ std::optional<Call> parse_call(std::span<const std::string> words, std::string_v
         return std::nullopt;
       }
       std::string& value = call.options[word.substr(1)];  // A repeated option makes a list, as `-add` of reconfig does.
-      value += (value.empty() ? "" : ",") + words[at];
+      append_item(value, words[at], ",");
     } else {
       for (const char letter : word.substr(1)) {
         if (!is_known(std::string(1, letter))) {

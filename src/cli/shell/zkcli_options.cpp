@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/connect/text.hpp"
+#include "base/text.hpp"
 #include "cli/input/input_file.hpp"
 #include "server/config/config_values.hpp"
 #include "server/config/properties.hpp"
@@ -94,13 +94,13 @@ class ClientProperties {
   [[nodiscard]] std::vector<std::string> list(std::string_view key) const {
     std::string value = text(key);
     std::erase(value, ' ');
-    const std::vector<std::string_view> names = pieces_of(value, ',');
+    const std::vector<std::string_view> names = split_nonempty(value, ',');
     return {names.begin(), names.end()};
   }
 
   // Java reads anything but "true" as false, which would switch a protection off silently.
   bool boolean(std::string_view key, bool otherwise) {
-    const std::string value = server::lower(text(key));
+    const std::string value = lower(text(key));
     if (!value.empty() && value != "true" && value != "false") {
       refuse(key, "must be true or false");
     }
@@ -110,7 +110,7 @@ class ClientProperties {
   std::size_t number(std::string_view key) {
     const std::string value = text(key);
     const std::int32_t read =
-        (value.starts_with("0x") ? whole_number<std::int32_t>(value.substr(2), 16) : whole_number<std::int32_t>(value))
+        (value.starts_with("0x") ? parse_number<std::int32_t>(value.substr(2), 16) : parse_number<std::int32_t>(value))
             .value_or(value.empty() ? 0 : -1);
     if (read < 0) {
       refuse(key, "must be a number from 0 to 2147483647");

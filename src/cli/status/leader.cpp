@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <string>
 #include <string_view>
+#include <utility>
 
+#include "base/text.hpp"
+#include "net/blocking_stream.hpp"
 #include "net/clock.hpp"
-#include "net/poller.hpp"
-#include "net/stream.hpp"
 #include "net/tls/session.hpp"
 
 namespace quorate::cli {
@@ -18,64 +18,32 @@ namespace {
 constexpr std::int64_t patience_ms = 1000;
 constexpr std::size_t answer_bytes_max = 65536;
 
-std::optional<std::uint64_t> number_in(const std::string& conf) {
-  constexpr std::string_view key = "\nserverId=";
-  const std::size_t at = conf.find(key);
-  std::uint64_t number = 0;
-  if (at == std::string::npos ||
-      std::from_chars(conf.data() + at + key.size(), conf.data() + conf.size(), number).ec != std::errc{}) {
-    return std::nullopt;
-  }
-  return number;
-}
-
-std::string exchange_word(net::Stream& stream, const std::string& word) {
-  net::Poller poller;
-  if (!poller.add(stream.number(), net::Interest::input_or_output, net::Tag{})) {
-    return {};
-  }
-  std::string answer;
-  bool has_asked = false;
-  std::vector<net::Ready> ready;
-  const MonoTime end = after_ms(net::monotonic_now(), patience_ms * (stream.is_encrypted() ? 3 : 1));
-  for (MonoTime now = net::monotonic_now(); now < end; now = net::monotonic_now()) {
-    poller.wait(now, end, ready);
-    if (!has_asked) {
-      const Result<bool> established = client::establish_stream(stream);
-      if (established && !*established) {
-        continue;
-      }
-      if (!established) {
-        return {};
-      }
-      (void)stream.send(word);  // If that fails, the read below ends, and may find the reason.
-      has_asked = true;
-    }
-    std::array<char, 4096> bytes;
-    for (net::Transfer got; got.bytes > 0 || !got.blocked;) {
-      got = stream.read(bytes);
-      answer.append(bytes.data(), got.bytes);
-      if (got.ended || answer.size() > answer_bytes_max) {
-        return answer;
-      }
-    }
-  }
-  return answer;
-}
-
 }  // namespace
 
 std::string ask_word(const client::Destination& server, const std::string& word, std::string* tls_failure) {
-  Result<net::Stream> stream = server.connect();
-  std::string answer = stream ? exchange_word(*stream, word) : std::string();
-  if (stream && tls_failure != nullptr && tls_failure->empty()) {
-    *tls_failure = net::tls::failure_of(*stream);
+  Result<net::Stream> opened = server.connect();
+  if (!opened) {
+    return {};
+  }
+  const std::int64_t limit_ms = patience_ms * (opened->is_encrypted() ? 3 : 1);
+  const net::BlockingStream::Timeout timeout{.idle_ms = limit_ms, .deadline = after_ms(net::monotonic_now(), limit_ms)};
+  net::BlockingStream stream(std::move(*opened));
+  std::string answer;
+  std::array<char, 4096> bytes;
+  bool has_more = stream.connect(client::establish_stream, timeout) && stream.send(word, timeout);
+  while (has_more && answer.size() <= answer_bytes_max) {
+    const std::size_t got = stream.read(bytes, timeout).value_or(0);
+    answer.append(bytes.data(), got);
+    has_more = got > 0;
+  }
+  if (tls_failure != nullptr && tls_failure->empty()) {
+    *tls_failure = net::tls::failure_of(stream.stream());
   }
   return answer;
 }
 
 std::optional<std::uint64_t> ask_number(const client::Destination& server) {
-  return number_in(ask_word(server, "conf"));
+  return parse_number<std::uint64_t>(trimmed(value_after(ask_word(server, "conf"), "serverId=")));
 }
 
 std::optional<Leader> find_leader(const std::vector<client::Destination>& servers) {

@@ -5,22 +5,12 @@
 #include <map>
 #include <utility>
 
-#include "cli/connect/json.hpp"
-#include "cli/connect/text.hpp"
+#include "base/json_writer.hpp"
+#include "base/text.hpp"
 
 namespace quorate::cli::status {
 
 namespace {
-
-// The rest of the line that starts with `key`.
-std::string_view value_after(std::string_view text, std::string_view key) {
-  for (const std::string_view line : pieces_of(text, '\n')) {
-    if (line.starts_with(key)) {
-      return line.substr(key.size());
-    }
-  }
-  return "";
-}
 
 std::string_view health_name(Health health) {
   switch (health) {
@@ -103,13 +93,12 @@ void parse_degradation_line(std::string_view line, ServerReport& report) {
   }
 }
 
-JsonObject cluster_object(const ClusterStatus& cluster, const std::vector<std::string>& members) {
+JsonWriter cluster_object(const ClusterStatus& cluster, const std::vector<JsonWriter>& members) {
   const MemberStatus* const leader = leader_of(cluster);
-  JsonObject object;
-  object.number("leader", leader == nullptr ? std::nullopt : id_of(*leader))
+  return json_line()
+      .field("leader", leader == nullptr ? std::nullopt : id_of(*leader))
       .text_or_null("version", cluster.version)
-      .raw("members", json_array(members));
-  return object;
+      .field("members", members);
 }
 
 std::string peer_address(const wire::ServerLine& line) {
@@ -124,12 +113,12 @@ ServerReport parse_report(std::string_view srvr, std::string_view mntr) {
   const bool is_running = !report.mode.empty() || srvr.contains("not currently serving");
   report.health = is_serving ? Health::healthy : is_running ? Health::no_quorum : Health::down;
   report.is_quorate = value_after(srvr, "Zookeeper version: ").contains("-quorate-");
-  report.zxid = whole_number<std::int64_t>(value_after(srvr, "Zxid: 0x"), 16);
-  if (const auto connections = whole_number<std::int64_t>(value_after(srvr, "Connections: "))) {
+  report.zxid = parse_number<std::int64_t>(value_after(srvr, "Zxid: 0x"), 16);
+  if (const auto connections = parse_number<std::int64_t>(value_after(srvr, "Connections: "))) {
     report.clients = std::max<std::int64_t>(*connections - 1, 0);  // One of them asked for this answer.
   }
   if (report.is_quorate) {
-    report.term = whole_number<std::int64_t>(value_after(mntr, "zk_term\t"));
+    report.term = parse_number<std::int64_t>(value_after(mntr, "zk_term\t"));
     parse_degradation_line(value_after(srvr, "Degradation: "), report);
   } else if (report.zxid) {
     report.term = *report.zxid >> 32;
@@ -147,19 +136,19 @@ std::string describe_split(const std::vector<MemberStatus>& servers) {
   for (const MemberStatus& server : servers) {
     if (!server.report.cluster_id.empty()) {
       std::string& list = addresses[server.report.cluster_id];
-      list += (list.empty() ? "" : ", ") + server.address;
+      append_item(list, server.address);
     }
   }
   std::string text;
   for (const auto& [id, list] : addresses) {
-    text += fmt::format("{}cluster {} has {}", text.empty() ? "" : "; ", id, list);
+    append_item(text, fmt::format("cluster {} has {}", id, list), "; ");
   }
   return addresses.size() > 1 ? text : std::string();
 }
 
 ClusterStatus parse_membership(std::string_view config) {
   ClusterStatus cluster{.version = std::string(value_after(config, "version="))};
-  for (const std::string_view text : pieces_of(config, '\n')) {
+  for (const std::string_view text : split_nonempty(config, '\n')) {
     const std::string_view key = text.substr(0, text.find('='));
     const auto line = wire::parse_server_line(key, text.substr(std::min(key.size() + 1, text.size())));
     if (!key.starts_with("server.") || !line) {
@@ -168,7 +157,7 @@ ClusterStatus parse_membership(std::string_view config) {
     MemberStatus member{.line = *line};
     const std::string& host = wire::is_wildcard(line->client_host) ? line->addresses.front().host : line->client_host;
     if (line->has_client && !wire::is_wildcard(host)) {
-      member.address = fmt::format("{}:{}", host.contains(':') ? "[" + host + "]" : host, line->client_port);
+      member.address = host_and_port(host, line->client_port);
     }
     cluster.members.push_back(std::move(member));
   }
@@ -212,25 +201,24 @@ std::string status_table(const ClusterStatus& cluster) {
 }
 
 std::string status_json(const ClusterStatus& cluster) {
-  std::vector<std::string> members;
+  std::vector<JsonWriter> members;
   members.reserve(cluster.members.size());
   for (const MemberStatus& member : cluster.members) {
-    members.push_back(JsonObject()
-                          .number("id", id_of(member))
+    members.push_back(json_line()
+                          .field("id", id_of(member))
                           .text_or_null("address", member.address)
-                          .text("role", role_name(member.report))
-                          .text("health", health_name(member.report.health))
-                          .number("term", member.report.term)
-                          .number("zxid", member.report.zxid)
-                          .number("lag", lag_of(cluster, member))
-                          .number("clients", member.report.clients)
+                          .field("role", role_name(member.report))
+                          .field("health", health_name(member.report.health))
+                          .field("term", member.report.term)
+                          .field("zxid", member.report.zxid)
+                          .field("lag", lag_of(cluster, member))
+                          .field("clients", member.report.clients)
                           .text_or_null("degradation", member.report.degradation)
                           .text_or_null("degradation_reason", member.report.degradation_reason)
-                          .text_or_null("cluster_id", member.report.cluster_id)
-                          .str());
+                          .text_or_null("cluster_id", member.report.cluster_id));
   }
-  const char* const quorum = cluster.is_quorum_unknown ? "null" : cluster.trouble.empty() ? "true" : "false";
-  return cluster_object(cluster, members).raw("quorum", quorum).str() + "\n";
+  const auto quorum = cluster.is_quorum_unknown ? std::nullopt : std::optional(cluster.trouble.empty());
+  return cluster_object(cluster, members).field("quorum", quorum).finish() + "\n";
 }
 
 std::string members_table(const ClusterStatus& cluster, bool with_health) {
@@ -257,20 +245,19 @@ std::string members_table(const ClusterStatus& cluster, bool with_health) {
 }
 
 std::string members_json(const ClusterStatus& cluster) {
-  std::vector<std::string> members;
+  std::vector<JsonWriter> members;
   for (const MemberStatus& member : cluster.members) {
     if (const std::optional<wire::ServerLine>& line = member.line) {
-      members.push_back(JsonObject()
-                            .number("id", line->id)
-                            .text("role", line->observer ? "observer" : "participant")
-                            .text("peer_address", peer_address(*line))
+      members.push_back(json_line()
+                            .field("id", line->id)
+                            .field("role", line->observer ? "observer" : "participant")
+                            .field("peer_address", peer_address(*line))
                             .text_or_null("address", member.address)
-                            .text("health", health_name(member.report.health))
-                            .boolean("leader", &member == leader_of(cluster))
-                            .str());
+                            .field("health", health_name(member.report.health))
+                            .field("leader", &member == leader_of(cluster)));
     }
   }
-  return cluster_object(cluster, members).str() + "\n";
+  return cluster_object(cluster, members).finish() + "\n";
 }
 
 }  // namespace quorate::cli::status

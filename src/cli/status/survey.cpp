@@ -1,14 +1,13 @@
 #include "cli/status/survey.hpp"
 
 #include <algorithm>
-#include <fmt/format.h>
 #include <future>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "base/text.hpp"
 #include "cli/connect/terminal.hpp"
-#include "cli/connect/text.hpp"
 #include "cli/status/leader.hpp"
 #include "cli/status/member_status.hpp"
 #include "net/address.hpp"
@@ -65,7 +64,7 @@ void ask_servers(std::vector<MemberStatus>& members, const Tls& tls) {
 std::vector<MemberStatus> ask_named_servers(std::string_view servers, const Tls& tls) {
   std::vector<MemberStatus> candidates;
   std::vector<std::size_t> ends;  // Of each name's candidates.
-  for (const std::string_view name : pieces_of(servers.substr(0, servers.find('/')), ',')) {
+  for (const std::string_view name : split_nonempty(servers.substr(0, servers.find('/')), ',')) {
     const std::vector<net::Address> addresses = tls ? std::vector<net::Address>() : resolved(name);
     for (const net::Address& address : addresses) {
       candidates.push_back({.address = net::describe(address)});
@@ -170,7 +169,7 @@ ClusterStatus cluster_status(zk::Options options, const Tls& tls) {
   options.servers.clear();
   for (const MemberStatus& server : named) {
     if (server.report.health == Health::healthy && !server.report.is_degraded()) {
-      options.servers += (options.servers.empty() ? "" : ",") + server.address;
+      append_item(options.servers, server.address, ",");
     }
   }
   if (options.servers.empty() &&
@@ -209,7 +208,7 @@ int run_status(const ConnectionOptions& connection, bool json) {
   }
   const zk::Options* const options = &target->client_options();
   const std::string_view servers = options->servers;
-  for (const std::string_view name : pieces_of(servers.substr(0, servers.find('/')), ',')) {
+  for (const std::string_view name : split_nonempty(servers.substr(0, servers.find('/')), ',')) {
     if (const auto parsed = net::parse_host_port(name, default_client_port); !parsed) {
       return report_failure("status", {.code = zk::Code::bad_arguments, .message = parsed.error().message});
     }

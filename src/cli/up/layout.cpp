@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <string_view>
 
+#include "base/text.hpp"
 #include "raft/quorum.hpp"
 
 namespace quorate::cli::up {
@@ -89,7 +90,7 @@ Result<Layout> plan_layout(const Wishes& wishes, int found) {
 std::string connection_string(const Layout& layout) {
   std::string text;
   for (const Place& place : layout.servers) {
-    text += fmt::format("{}127.0.0.1:{}", text.empty() ? "" : ",", place.client_port);
+    append_item(text, fmt::format("127.0.0.1:{}", place.client_port), ",");
   }
   return text;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "base/text.hpp"
 #include "cli/up/layout.hpp"
 
 namespace quorate::cli::up {
@@ -58,7 +59,7 @@ std::string Keys::hint() const {
   std::string text;
   for (const VerbInfo& info : verbs) {
     if (info.key != '\0') {
-      text += fmt::format("{}{} {}", text.empty() ? "" : ", ", info.key, info.name);
+      append_item(text, fmt::format("{} {}", info.key, info.name));
     }
   }
   return text + ", then the server's number; Ctrl-C stops all";

@@ -1,28 +1,17 @@
 #include "cli/up/table.hpp"
 
-#include <algorithm>
 #include <charconv>
 #include <fmt/format.h>
+
+#include "base/text.hpp"
 
 namespace quorate::cli::up {
 
 namespace {
 
-// The value of a `key<TAB>value` line; empty if there is none.
-std::string_view value_of(std::string_view mntr, std::string_view key) {
-  while (!mntr.empty()) {
-    const std::string_view line = mntr.substr(0, mntr.find('\n'));
-    mntr.remove_prefix(std::min(line.size() + 1, mntr.size()));
-    if (line.size() > key.size() && line.starts_with(key) && line[key.size()] == '\t') {
-      return line.substr(key.size() + 1);
-    }
-  }
-  return {};
-}
-
 template <class Number>
 Number number_of(std::string_view mntr, std::string_view key) {
-  const std::string_view text = value_of(mntr, key);
+  const std::string_view text = value_after(mntr, std::string(key) + '\t');
   Number number{};
   std::from_chars(text.data(), text.data() + text.size(), number);  // What is missing counts as 0.
   return number;
@@ -35,7 +24,7 @@ std::string megabytes(std::uint64_t bytes) {
 }  // namespace
 
 std::optional<Figures> parse_figures(std::string_view mntr) {
-  Figures figures{.role = std::string(value_of(mntr, "zk_server_state")),
+  Figures figures{.role = std::string(value_after(mntr, "zk_server_state\t")),
                   .term = number_of<std::uint64_t>(mntr, "zk_term"),
                   .zxid = number_of<std::int64_t>(mntr, "zk_last_zxid"),
                   .clients = number_of<std::uint64_t>(mntr, "zk_num_alive_connections"),

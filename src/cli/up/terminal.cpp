@@ -1,6 +1,5 @@
 #include "cli/up/terminal.hpp"
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdio>
@@ -8,6 +7,8 @@
 #include <string_view>
 #include <sys/ioctl.h>
 #include <unistd.h>
+
+#include "base/text.hpp"
 
 namespace quorate::cli::up {
 
@@ -57,9 +58,7 @@ void Screen::show(const std::string& table) {
   const std::size_t width = columns();
   std::string cut;
   for (std::string_view rest = table; !rest.empty(); ++lines_) {
-    const std::string_view line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
-    cut.append(line.substr(0, width)).push_back('\n');
+    cut.append(take_field(rest, '\n').substr(0, width)).push_back('\n');
   }
   print(cut);
 }

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/connect/json.hpp"
+#include "base/json_writer.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/znodes/notation.hpp"
@@ -34,7 +34,7 @@ zk::CreateMode create_mode(const Arguments& arguments) {
 }
 
 void print_path_and_stat(const std::string& path, const zk::Stat& stat) {
-  print_line(JsonObject().text("path", path).raw("stat", stat_json(stat)).str());
+  print_line(json_line().field("path", path).field("stat", stat_json(stat)).finish());
 }
 
 zk::Result<void> show_acl(zk::Client& client, const Arguments& arguments) {
@@ -42,21 +42,17 @@ zk::Result<void> show_acl(zk::Client& client, const Arguments& arguments) {
   if (!node) {
     return outcome_of(node);
   }
-  std::vector<std::string> entries;
+  std::vector<JsonWriter> entries;
   for (const zk::AclEntry& entry : node->acl) {
     if (!arguments.json) {
       print_line(acl_text(entry));
     }
     const std::string letters = permission_letters(entry.permissions);
-    entries.push_back(
-        JsonObject().text("scheme", entry.scheme).text("id", entry.id).text("permissions", letters).str());
+    entries.push_back(json_line().field("scheme", entry.scheme).field("id", entry.id).field("permissions", letters));
   }
   if (arguments.json) {
-    print_line(JsonObject()
-                   .text("path", arguments.path)
-                   .raw("acl", json_array(entries))
-                   .raw("stat", stat_json(node->stat))
-                   .str());
+    print_line(
+        json_line().field("path", arguments.path).field("acl", entries).field("stat", stat_json(node->stat)).finish());
   }
   return {};
 }
@@ -87,11 +83,7 @@ zk::Result<void> run_get(zk::Client& client, const Arguments& arguments) {
     return outcome_of(data);
   }
   if (arguments.json) {
-    print_line(JsonObject()
-                   .text("path", arguments.path)
-                   .data(data->bytes, data->is_null)
-                   .raw("stat", stat_json(data->stat))
-                   .str());
+    print_line(znode_json(arguments.path, data->bytes, data->is_null).field("stat", stat_json(data->stat)).finish());
     return {};
   }
   const bool needs_line_feed = stdout_is_terminal() && !data->bytes.empty() && !data->bytes.ends_with('\n');
@@ -139,7 +131,7 @@ zk::Result<void> run_create(zk::Client& client, const Arguments& arguments) {
 zk::Result<void> run_stat(zk::Client& client, const Arguments& arguments) {
   const zk::Result<zk::Stat> stat = stat_of(client, arguments.path);
   if (stat) {
-    print_line(arguments.json ? stat_json(*stat) : stat_text(*stat), Lines::keep);
+    print_line(arguments.json ? stat_json(*stat).finish() : stat_text(*stat), Lines::keep);
   }
   return outcome_of(stat);
 }
@@ -152,7 +144,7 @@ zk::Result<void> run_rm(zk::Client& client, const Arguments& arguments) {
     return result;
   }
   if (removed && arguments.json) {
-    print_line(JsonObject().text("path", arguments.path).number("deleted", *removed).str());
+    print_line(json_line().field("path", arguments.path).field("deleted", *removed).finish());
   }
   return outcome_of(removed);
 }
@@ -188,7 +180,7 @@ zk::Result<void> run_watch(zk::Client& client, const Arguments& arguments) {
       result = zk::error(zk::Code::no_watcher, event.path + ": the watch could not be set again after a reconnect");
     } else {
       const std::string_view type = zk::name_of(event.type);
-      print_line(arguments.json ? JsonObject().text("type", type).text("path", event.path).str()
+      print_line(arguments.json ? json_line().field("type", type).field("path", event.path).finish()
                                 : fmt::format("{} {}", type, event.path));
       result = flush_stdout();
       changes += event.type == zk::EventType::resync || event.type == zk::EventType::session_expired ? 0 : 1;
@@ -215,7 +207,7 @@ zk::Result<void> run_id(zk::Client& client, const Arguments& arguments) {
     if (!id) {
       return outcome_of(id);
     }
-    print_line(arguments.json ? JsonObject().number("id", *id).str() : std::to_string(*id));
+    print_line(arguments.json ? json_line().field("id", *id).finish() : std::to_string(*id));
   }
   return {};
 }
@@ -226,23 +218,22 @@ zk::Result<void> run_resolve(zk::Client& client, const Arguments& arguments) {
     return outcome_of(service);
   }
   std::ranges::sort(service->instances, {}, &zk::ServiceInstance::address);
-  std::vector<std::string> documents;
+  std::vector<JsonWriter> documents;
   std::string previous;
   for (const zk::ServiceInstance& instance : service->instances) {
     // An instance that was restarted is listed twice until its old session expires.
     if (!arguments.json && std::exchange(previous, instance.address()) != instance.address()) {
       print_line(instance.address());
     }
-    documents.push_back(JsonObject()
-                            .text("address", instance.address())
-                            .text("host", instance.host)
-                            .number("port", instance.port)
-                            .text("id", instance.id)
-                            .text("payload", instance.payload)
-                            .str());
+    documents.push_back(json_line()
+                            .field("address", instance.address())
+                            .field("host", instance.host)
+                            .field("port", instance.port)
+                            .field("id", instance.id)
+                            .field("payload", instance.payload));
   }
   if (arguments.json) {
-    print_line(json_array(documents));
+    print_line(JsonWriter::format(documents));
   }
   if (documents.empty()) {
     return zk::error(zk::Code::no_node, arguments.path + ": no instance is registered");

@@ -10,8 +10,8 @@
 #include <streambuf>
 #include <utility>
 
+#include "base/json_writer.hpp"
 #include "cli/connect/base64.hpp"
-#include "cli/connect/json.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/znodes/notation.hpp"
 #include "tree/path.hpp"
@@ -214,20 +214,19 @@ class DumpParser : private std::streambuf {
 }  // namespace
 
 std::string dump_record(const DumpedZnode& znode) {
-  JsonObject record;
-  record.text("path", znode.path).data(znode.data, znode.is_null);
+  JsonWriter record = znode_json(znode.path, znode.data, znode.is_null);
   std::vector<std::string> entries;
   entries.reserve(znode.acl.size());
   for (const zk::AclEntry& entry : znode.acl) {
     entries.push_back(acl_text(entry));
   }
   if (!entries.empty()) {
-    record.raw("acl", json_strings(entries));
+    record.field("acl", entries);
   }
   if (znode.is_ephemeral) {
-    record.boolean("ephemeral", true);
+    record.field("ephemeral", true);
   }
-  return record.str();
+  return record.finish();
 }
 
 zk::Result<std::vector<DumpedZnode>> parse_dump(const TextSource& source) {

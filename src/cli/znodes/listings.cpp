@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "cli/connect/json.hpp"
+#include "base/json_writer.hpp"
+#include "base/text.hpp"
 #include "cli/connect/terminal.hpp"
-#include "cli/connect/text.hpp"
 #include "cli/znodes/commands.hpp"
 #include "cli/znodes/notation.hpp"
 #include "cli/znodes/pipeline.hpp"
@@ -51,7 +51,7 @@ WalkOptions depth_limit(const Arguments& arguments) {
 void print_sorted(std::vector<std::string>& names, bool json) {
   std::ranges::sort(names);
   if (json) {
-    print_line(json_strings(names));
+    print_line(JsonWriter::format(names));
     return;
   }
   for (const std::string& name : names) {
@@ -70,7 +70,7 @@ zk::Result<void> print_json_tree(zk::Client& client, const Arguments& arguments)
     const bool has_sibling = open > node.depth;
     close_to(node.depth);
     (void)write_stdout(fmt::format(R"({}{{"name":{},"path":{},"children":[)", has_sibling ? "," : "",
-                                   json_string(tree::name_of(node.path)), json_string(node.path)));
+                                   JsonWriter::format(tree::name_of(node.path)), JsonWriter::format(node.path)));
     ++open;
   };
   return list_subtree("tree", client, arguments.path, depth_limit(arguments), visit, [&] {
@@ -120,7 +120,7 @@ zk::Result<void> run_find(zk::Client& client, const Arguments& arguments) {
   std::optional<std::uint64_t> owner;
   if (arguments.owner) {
     const std::string_view text = *arguments.owner;
-    owner = whole_number<std::uint64_t>(text.substr(text.starts_with("0x") ? 2 : 0), 16);
+    owner = parse_number<std::uint64_t>(text.substr(text.starts_with("0x") ? 2 : 0), 16);
     if (!owner) {
       return zk::error(zk::Code::bad_arguments, "--owner takes a session id in hexadecimal, such as 0x100000000000002");
     }
@@ -147,7 +147,7 @@ zk::Result<void> run_find(zk::Client& client, const Arguments& arguments) {
   };
   return list_subtree("find", client, arguments.path, options, visit, [&] {
     if (arguments.json) {
-      print_line(json_strings(paths));
+      print_line(JsonWriter::format(paths));
     }
   });
 }
@@ -159,13 +159,13 @@ zk::Result<void> run_du(zk::Client& client, const Arguments& arguments) {
     std::int64_t znodes = 0;
   };
   std::vector<Usage> open;  // The subtrees to be printed that contain the znode visited last, outermost first.
-  std::vector<std::string> documents;
+  std::vector<JsonWriter> documents;
   const auto close_to = [&](std::size_t depth) {
     for (; open.size() > depth; open.pop_back()) {
       const Usage& usage = open.back();
       if (arguments.json) {
         documents.push_back(
-            JsonObject().text("path", usage.path).number("bytes", usage.bytes).number("znodes", usage.znodes).str());
+            json_line().field("path", usage.path).field("bytes", usage.bytes).field("znodes", usage.znodes));
       } else {
         print_line(fmt::format("{}\t{}\t{}", usage.bytes, usage.znodes, usage.path), Lines::keep);
       }
@@ -184,7 +184,7 @@ zk::Result<void> run_du(zk::Client& client, const Arguments& arguments) {
   return list_subtree("du", client, arguments.path, {}, visit, [&] {
     close_to(0);
     if (arguments.json) {
-      print_line(json_array(documents));
+      print_line(JsonWriter::format(documents));
     }
   });
 }

@@ -8,7 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "cli/connect/json.hpp"
+#include "base/json_writer.hpp"
+#include "base/text.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/input/input_file.hpp"
@@ -159,12 +160,12 @@ zk::Result<void> run_load(zk::Client& client, const Arguments& arguments) {
   }
   if (arguments.json) {
     const auto is_updated = [](const LoadStep& step) { return step.exists && (step.sets_data || step.sets_acl); };
-    print_line(JsonObject()
-                   .text("path", arguments.path)
-                   .number("created", std::ranges::count(*steps, false, &LoadStep::exists))
-                   .number("updated", std::ranges::count_if(*steps, is_updated))
-                   .number("skipped_ephemerals", skipped)
-                   .str());
+    print_line(json_line()
+                   .field("path", arguments.path)
+                   .field("created", std::ranges::count(*steps, false, &LoadStep::exists))
+                   .field("updated", std::ranges::count_if(*steps, is_updated))
+                   .field("skipped_ephemerals", skipped)
+                   .finish());
   } else if (skipped > 0) {
     report("load", fmt::format("ephemeral znodes were skipped: {}", skipped));
   }

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/znodes/notation.hpp"
 #include "replica/front/digest.hpp"

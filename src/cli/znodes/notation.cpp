@@ -7,8 +7,9 @@
 #include <optional>
 #include <utility>
 
+#include "base/text.hpp"
+#include "base/utf8.hpp"
 #include "cli/connect/base64.hpp"
-#include "cli/connect/json.hpp"
 #include "cli/connect/text.hpp"
 #include "tree/path.hpp"
 
@@ -44,10 +45,6 @@ zk::Result<void> check_path(std::string_view path, bool is_sequential) {
                                ? "it must not end with /"
                                : "each name must be UTF-8 without control characters, and not empty, . or ..";
   return zk::error(zk::Code::bad_arguments, fmt::format("invalid path '{}': {}", excerpt(path), rule));
-}
-
-std::string child_path(std::string_view parent, std::string_view name) {
-  return fmt::format("{}/{}", parent == "/" ? "" : parent, name);
 }
 
 std::string permission_letters(std::int32_t permissions) {
@@ -94,7 +91,7 @@ zk::Result<zk::AclEntry> parse_acl_entry(std::string_view text) {
 
 zk::Result<zk::Acl> parse_acl(std::string_view entries_with_commas) {
   zk::Acl acl;
-  for (const std::string_view text : pieces_of(entries_with_commas, ',')) {
+  for (const std::string_view text : split_nonempty(entries_with_commas, ',')) {
     zk::Result<zk::AclEntry> entry = parse_acl_entry(text);
     if (!entry) {
       return std::unexpected(entry.error());
@@ -129,34 +126,38 @@ zk::Result<void> check_digest_id(const zk::AclEntry& entry) {
           excerpt(entry.id.substr(0, colon)), permission_letters(entry.permissions)));
 }
 
-std::string hex_text(std::int64_t number) {
-  return fmt::format("0x{:x}", static_cast<std::uint64_t>(number));
-}
-
 std::string stat_text(const zk::Stat& stat) {
   return fmt::format(
       "cZxid = {}\nctime = {}\nmZxid = {}\nmtime = {}\npZxid = {}\ncversion = {}\ndataVersion = {}\naclVersion = {}\n"
       "ephemeralOwner = {}\ndataLength = {}\nnumChildren = {}",
-      hex_text(stat.czxid), local_time_text(stat.ctime), hex_text(stat.mzxid), local_time_text(stat.mtime),
-      hex_text(stat.pzxid), stat.cversion, stat.version, stat.aversion, hex_text(stat.ephemeral_owner),
-      stat.data_length, stat.num_children);
+      hex_id(stat.czxid), local_time_text(stat.ctime), hex_id(stat.mzxid), local_time_text(stat.mtime),
+      hex_id(stat.pzxid), stat.cversion, stat.version, stat.aversion, hex_id(stat.ephemeral_owner), stat.data_length,
+      stat.num_children);
 }
 
-std::string stat_json(const zk::Stat& stat) {
+JsonWriter stat_json(const zk::Stat& stat) {
   // A session id is a string because it uses all 64 bits, and many JSON readers keep only 53.
-  return JsonObject()
-      .number("czxid", stat.czxid)
-      .number("mzxid", stat.mzxid)
-      .number("pzxid", stat.pzxid)
-      .number("ctime", stat.ctime)
-      .number("mtime", stat.mtime)
-      .number("version", stat.version)
-      .number("cversion", stat.cversion)
-      .number("aversion", stat.aversion)
-      .text_or_null("ephemeral_owner", stat.ephemeral_owner == 0 ? "" : hex_text(stat.ephemeral_owner))
-      .number("data_length", stat.data_length)
-      .number("num_children", stat.num_children)
-      .str();
+  return json_line()
+      .field("czxid", stat.czxid)
+      .field("mzxid", stat.mzxid)
+      .field("pzxid", stat.pzxid)
+      .field("ctime", stat.ctime)
+      .field("mtime", stat.mtime)
+      .field("version", stat.version)
+      .field("cversion", stat.cversion)
+      .field("aversion", stat.aversion)
+      .text_or_null("ephemeral_owner", stat.ephemeral_owner == 0 ? "" : hex_id(stat.ephemeral_owner))
+      .field("data_length", stat.data_length)
+      .field("num_children", stat.num_children);
+}
+
+JsonWriter znode_json(std::string_view path, std::string_view data, bool is_null) {
+  JsonWriter json = json_line().field("path", path);
+  if (is_null) {
+    return json.field("data", nullptr);
+  }
+  std::string storage;
+  return as_utf8(data, storage) == data ? json.field("data", data) : json.field("data_base64", to_base64(data));
 }
 
 }  // namespace quorate::cli::znodes

@@ -8,11 +8,12 @@
 #include <string>
 #include <string_view>
 
+#include "base/json_writer.hpp"
+
 namespace quorate::cli::znodes {
 
 // Errors: bad_arguments, with the rule that `path` breaks. The path of a sequential create may end in a slash.
 [[nodiscard]] zk::Result<void> check_path(std::string_view path, bool is_sequential = false);
-[[nodiscard]] std::string child_path(std::string_view parent, std::string_view name);
 
 // Letters of "cdrwa", in that order.
 [[nodiscard]] std::string permission_letters(std::int32_t permissions);
@@ -24,10 +25,10 @@ namespace quorate::cli::znodes {
 // Refuses a digest id whose hash cannot be one. It is probably a password, which servers would store and never match.
 [[nodiscard]] zk::Result<void> check_digest_id(const zk::AclEntry& entry);
 
-// A session id or a zxid as ZooKeeper shows it: "0x1f".
-[[nodiscard]] std::string hex_text(std::int64_t number);
 // The eleven lines that zkCli prints, without the last line feed. Times are local.
 [[nodiscard]] std::string stat_text(const zk::Stat& stat);
-[[nodiscard]] std::string stat_json(const zk::Stat& stat);
+[[nodiscard]] JsonWriter stat_json(const zk::Stat& stat);
+// An object that begins with "path", and with "data" if the data is UTF-8 or null, or otherwise "data_base64".
+[[nodiscard]] JsonWriter znode_json(std::string_view path, std::string_view data, bool is_null);
 
 }  // namespace quorate::cli::znodes

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.hpp"
 #include "cli/znodes/notation.hpp"
 #include "cli/znodes/pipeline.hpp"
 

@@ -1,6 +1,7 @@
 #include "client/io/channel.hpp"
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 
 namespace quorate::client {
 
@@ -100,10 +101,7 @@ Result<std::vector<Destination>> resolve_servers(std::string_view servers,
   std::vector<Destination> addresses;
   std::optional<Error> unknown;  // The name of a machine that is gone keeps nobody from the others.
   while (!servers.empty()) {
-    const std::size_t comma = servers.find(',');
-    const std::string_view part = servers.substr(0, comma);
-    servers.remove_prefix(comma == std::string_view::npos ? servers.size() : comma + 1);
-    const Result<net::HostPort> parsed = net::parse_host_port(part, default_port);
+    const Result<net::HostPort> parsed = net::parse_host_port(take_field(servers, ','), default_port);
     if (!parsed) {
       return std::unexpected(parsed.error());
     }

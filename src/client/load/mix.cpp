@@ -1,10 +1,10 @@
 #include "client/load/mix.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 
 namespace quorate::client::load {
 
@@ -19,13 +19,6 @@ std::optional<std::size_t> find_kind(std::string_view name) {
   return found == names.end() ? std::nullopt : std::optional(static_cast<std::size_t>(found - names.begin()));
 }
 
-std::optional<std::uint32_t> parse_weight(std::string_view text) {
-  std::uint32_t weight = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), weight);
-  const bool is_number = error == std::errc{} && end == text.data() + text.size();
-  return is_number && weight <= weight_max ? std::optional(weight) : std::nullopt;
-}
-
 }  // namespace
 
 std::string_view kind_name(Kind kind) {
@@ -35,9 +28,7 @@ std::string_view kind_name(Kind kind) {
 Result<Mix> Mix::parse(std::string_view text) {
   Mix mix;
   while (!text.empty()) {
-    const std::size_t comma = text.find(',');
-    const std::string_view part = text.substr(0, comma);
-    text.remove_prefix(comma == std::string_view::npos ? text.size() : comma + 1);
+    const std::string_view part = take_field(text, ',');
     const std::size_t equals = part.find('=');
     const std::optional<std::size_t> kind = find_kind(part.substr(0, equals));
     if (!kind) {
@@ -45,9 +36,10 @@ Result<Mix> Mix::parse(std::string_view text) {
           ErrorCode::invalid,
           "\"" + std::string(part) + "\" is not an operation; use create, set, get, exists, children, multi or lock");
     }
-    const std::optional<std::uint32_t> weight =
-        equals == std::string_view::npos ? std::optional<std::uint32_t>(1) : parse_weight(part.substr(equals + 1));
-    if (!weight) {
+    const std::optional<std::uint32_t> weight = equals == std::string_view::npos
+                                                    ? std::optional<std::uint32_t>(1)
+                                                    : parse_number<std::uint32_t>(part.substr(equals + 1));
+    if (!weight || *weight > weight_max) {
       return failure(ErrorCode::invalid,
                      "\"" + std::string(part) + "\": a weight is a number from 0 to " + std::to_string(weight_max));
     }
@@ -86,7 +78,7 @@ std::string describe(const Mix& mix) {
   std::string text;
   for (std::size_t kind = 0; kind < kind_count; ++kind) {
     if (const std::uint32_t weight = mix.weight(static_cast<Kind>(kind)); weight > 0) {
-      text += (text.empty() ? "" : ",") + std::string(names[kind]) + "=" + std::to_string(weight);
+      append_item(text, std::string(names[kind]) + "=" + std::to_string(weight), ",");
     }
   }
   return text;

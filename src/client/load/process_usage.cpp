@@ -1,12 +1,12 @@
 #include "client/load/process_usage.hpp"
 
 #include <array>
-#include <ctime>
 #include <fcntl.h>
 #include <string>
 #include <string_view>
 #include <unistd.h>
 
+#include "base/text.hpp"
 #include "net/descriptor.hpp"
 
 namespace quorate::client::load {
@@ -23,18 +23,8 @@ std::string read_small(const std::string& path) {
 
 // Field number `wanted` (from 0) of words with spaces between.
 std::int64_t number_at(std::string_view text, std::size_t wanted) {
-  for (; wanted > 0 && !text.empty(); --wanted) {
-    const std::size_t space = text.find(' ');
-    text.remove_prefix(space == std::string_view::npos ? text.size() : space + 1);
-  }
-  std::int64_t value = 0;
-  for (const char digit : text) {
-    if (digit < '0' || digit > '9') {
-      break;
-    }
-    value = value * 10 + (digit - '0');
-  }
-  return value;
+  const std::vector<std::string_view> fields = split(trimmed(text, "\n"), ' ');
+  return wanted < fields.size() ? parse_number<std::int64_t>(fields[wanted]).value_or(0) : 0;
 }
 
 }  // namespace
@@ -57,12 +47,6 @@ Result<ProcessUsage> read_usage(const std::vector<int>& pids) {
     usage.resident_bytes += number_at(statm, 1) * page_bytes;
   }
   return usage;
-}
-
-std::int64_t thread_cpu_us() {
-  timespec time{};
-  (void)::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-  return std::int64_t{time.tv_sec} * 1'000'000 + time.tv_nsec / 1000;
 }
 
 }  // namespace quorate::client::load

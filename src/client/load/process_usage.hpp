@@ -17,6 +17,4 @@ struct ProcessUsage {
 // The sum over these processes. An error names the one that cannot be read.
 Result<ProcessUsage> read_usage(const std::vector<int>& pids);
 
-[[nodiscard]] std::int64_t thread_cpu_us();
-
 }  // namespace quorate::client::load

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/text.hpp"
 #include "client/recipes/retrier.hpp"
 #include "client/recipes/znode_names.hpp"
 

@@ -1,8 +1,9 @@
 #include "client/recipes/counter.hpp"
 
-#include <charconv>
 #include <cstddef>
 #include <utility>
+
+#include "base/text.hpp"
 
 namespace quorate::client::recipes {
 namespace {
@@ -16,9 +17,7 @@ std::optional<std::int64_t> decode_counter(std::string_view bytes, zk::CounterFo
     return 0;
   }
   if (format == zk::CounterFormat::decimal) {
-    std::int64_t value = 0;
-    const auto [end, error] = std::from_chars(bytes.begin(), bytes.end(), value);
-    return error == std::errc{} && end == bytes.end() ? std::optional(value) : std::nullopt;
+    return parse_number<std::int64_t>(bytes);
   }
   if (bytes.size() != counter_width(format)) {
     return std::nullopt;

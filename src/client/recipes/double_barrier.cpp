@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.hpp"
 #include "client/recipes/removal.hpp"
 #include "client/recipes/znode_names.hpp"
 

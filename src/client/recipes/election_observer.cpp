@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.hpp"
 #include "client/recipes/contenders.hpp"
 #include "client/recipes/retrier.hpp"
 #include "client/recipes/znode_names.hpp"

@@ -3,6 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.hpp"
+
 namespace quorate::client::recipes {
 
 IdGenerator::IdGenerator(Session& session, std::string path) : path_(std::move(path)), scope_(session) {}

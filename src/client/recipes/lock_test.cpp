@@ -4,6 +4,7 @@
 #include <deque>
 #include <gtest/gtest.h>
 
+#include "base/text.hpp"
 #include "client/recipes/contenders.hpp"
 #include "client/testing/contender.hpp"
 

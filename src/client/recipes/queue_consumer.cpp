@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/text.hpp"
 #include "client/recipes/removal.hpp"
 
 namespace quorate::client::recipes {

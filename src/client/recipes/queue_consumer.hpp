@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text.hpp"
 #include "client/recipes/tenure.hpp"
 #include "client/recipes/ticket.hpp"
 

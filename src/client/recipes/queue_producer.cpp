@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/text.hpp"
 #include "client/recipes/retrier.hpp"
 #include "tree/path.hpp"
 

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "base/text.hpp"
 #include "client/recipes/znode_names.hpp"
 #include "client/scope.hpp"
 

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/text.hpp"
 #include "client/recipes/znode_names.hpp"
 
 namespace quorate::client::recipes {

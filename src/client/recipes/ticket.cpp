@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "base/text.hpp"
 #include "client/recipes/removal.hpp"
 #include "tree/path.hpp"
 

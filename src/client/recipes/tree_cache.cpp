@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.hpp"
 #include "tree/path.hpp"
 
 namespace quorate::client::recipes {

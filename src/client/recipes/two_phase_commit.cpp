@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "base/text.hpp"
+
 namespace quorate::client::recipes {
 namespace {
 

@@ -1,13 +1,9 @@
 #include "client/recipes/znode_names.hpp"
 
+#include "base/text.hpp"
 #include "tree/path.hpp"
 
 namespace quorate::client::recipes {
-
-std::string child_path(std::string_view parent, std::string_view name) {
-  std::string path(parent == "/" ? "" : parent);
-  return path.append("/").append(name);
-}
 
 zk::Result<void> check_recipe_path(std::string_view path) {
   if (!tree::is_valid_path(path)) {
@@ -19,14 +15,6 @@ zk::Result<void> check_recipe_path(std::string_view path) {
 zk::Error sequence_used_up(std::string_view parent) {
   return {.code = zk::Code::limit_reached,
           .message = std::string(parent) + ": its sequence numbers are used up; they start anew once it is empty"};
-}
-
-std::string hex_digits(std::uint64_t value) {
-  std::string digits(16, '0');
-  for (auto digit = digits.rbegin(); digit != digits.rend(); ++digit, value >>= 4U) {
-    *digit = "0123456789abcdef"[value & 15U];
-  }
-  return digits;
 }
 
 std::string draw_hex(Prng& prng) {

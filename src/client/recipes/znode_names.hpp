@@ -27,14 +27,11 @@ struct SequenceLimits {
   std::int64_t refuse_at = (std::int64_t{1} << 31) - (std::int64_t{1} << 20);
 };
 
-// An empty `name` keeps the slash, as a sequential znode without a prefix needs.
-[[nodiscard]] std::string child_path(std::string_view parent, std::string_view name);
 // Errors: bad_arguments.
 [[nodiscard]] zk::Result<void> check_recipe_path(std::string_view path);
 [[nodiscard]] zk::Error sequence_used_up(std::string_view parent);
 
-[[nodiscard]] std::string hex_digits(std::uint64_t value);  // Sixteen.
-[[nodiscard]] std::string draw_hex(Prng& prng);             // Thirty-two digits.
+[[nodiscard]] std::string draw_hex(Prng& prng);  // Thirty-two digits.
 [[nodiscard]] std::string draw_uuid(Prng& prng);
 
 }  // namespace quorate::client::recipes

@@ -103,13 +103,7 @@ Protocol best_effort_protocol() {
   p.servers = 2;
   p.servers_min = 2;
   p.servers_max = 2;
-  p.survives = {.loss = true,
-                .duplication = true,
-                .delay = true,
-                .partition = true,
-                .crash = true,
-                .pause = true,
-                .clock_jump = true};
+  p.survives = all_faults;
   p.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {
     return std::make_unique<best_effort::Parties>(world, setup);
   };

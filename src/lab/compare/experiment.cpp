@@ -9,7 +9,7 @@ constexpr double heartbeat_bytes = 32;
 constexpr std::size_t value_bytes = 100;
 
 std::int64_t number_in(const Fields& fields, std::string_view key) {
-  return parse_number(fields.find(key).value_or(""), 0, INT64_MAX).value_or(-1);
+  return parse_in_range(fields.find(key).value_or(""), 0, INT64_MAX).value_or(-1);
 }
 
 }  // namespace

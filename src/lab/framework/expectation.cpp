@@ -18,7 +18,7 @@ struct Comparison {
 };
 
 std::optional<std::int64_t> as_quantity(const std::string& text) {
-  const auto number = text.ends_with('s') ? parse_duration(text) : parse_number(text, INT64_MIN, INT64_MAX);
+  const auto number = text.ends_with('s') ? parse_duration(text) : parse_in_range(text, INT64_MIN, INT64_MAX);
   return number ? std::optional(*number) : std::nullopt;
 }
 

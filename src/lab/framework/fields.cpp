@@ -3,26 +3,10 @@
 #include <fmt/format.h>
 #include <utility>
 
-#include "base/utf8.hpp"
+#include "base/json_writer.hpp"
 #include "lab/framework/words.hpp"
 
 namespace quorate::lab {
-
-std::string json_string(std::string_view text) {
-  std::string storage;
-  std::string json = "\"";
-  for (const char c : as_utf8(text, storage)) {
-    if (static_cast<unsigned char>(c) < 0x20) {
-      json += fmt::format("\\u{:04x}", static_cast<int>(c));
-      continue;
-    }
-    if (c == '"' || c == '\\') {
-      json += '\\';
-    }
-    json += c;
-  }
-  return json + '"';
-}
 
 Fields& Fields::add_json(std::string_view key, std::string json, std::string text) {
   fields_.push_back(Field{.key = std::string(key), .json = std::move(json), .text = std::move(text)});
@@ -34,7 +18,7 @@ Fields& Fields::add_literal(std::string_view key, const std::string& literal) {
 }
 
 Fields& Fields::add(std::string_view key, std::string_view text) {
-  return add_json(key, json_string(text), std::string(text));
+  return add_json(key, JsonWriter::format(text, JsonStyle::trace), std::string(text));
 }
 
 Fields& Fields::add(std::string_view key, const Fields& object) {
@@ -47,12 +31,7 @@ Fields& Fields::add(std::string_view key, const std::vector<unsigned>& numbers) 
 }
 
 Fields& Fields::add(std::string_view key, const std::vector<std::string>& texts) {
-  Words quoted;
-  quoted.reserve(texts.size());
-  for (const std::string& one : texts) {
-    quoted.push_back(json_string(one));
-  }
-  return add_json(key, "[" + join(quoted, 0, ",") + "]", join(texts, 0, ","));
+  return add_json(key, JsonWriter::format(texts, JsonStyle::trace), join(texts, 0, ","));
 }
 
 Fields& Fields::add(std::string_view key, const std::vector<Fields>& objects) {
@@ -80,14 +59,11 @@ std::optional<std::string> Fields::find(std::string_view key) const {
 }
 
 std::string Fields::json() const {
-  std::string object = "{";
+  JsonWriter object(JsonStyle::trace);
   for (const Field& field : fields_) {
-    object += object.size() == 1 ? "" : ",";
-    object += json_string(field.key);
-    object += ':';
-    object += field.json;
+    object.key(field.key).literal(field.json);
   }
-  return object + '}';
+  return object.finish();
 }
 
 std::string Fields::text() const {

@@ -50,7 +50,4 @@ class Fields {
   std::vector<Field> fields_;
 };
 
-// With its quotes. Bytes that are not UTF-8 become U+FFFD.
-[[nodiscard]] std::string json_string(std::string_view text);
-
 }  // namespace quorate::lab

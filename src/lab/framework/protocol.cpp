@@ -8,7 +8,7 @@ namespace quorate::lab {
 namespace {
 
 Result<std::int64_t> number_or_duration(std::string_view word) {
-  return word.ends_with('s') ? parse_duration(word) : parse_number(word, INT64_MIN, INT64_MAX);
+  return word.ends_with('s') ? parse_duration(word) : parse_in_range(word, INT64_MIN, INT64_MAX);
 }
 
 bool is_allowed(const Parameter& parameter, const std::string& value) {
@@ -20,7 +20,7 @@ bool is_allowed(const Parameter& parameter, const std::string& value) {
   const auto low = number_or_duration(parameter.values.substr(0, dots));
   const auto high = number_or_duration(parameter.values.substr(dots + 2));
   ensure(low && high, "a parameter's range is two numbers or two durations");
-  const auto number = parameter.values.ends_with('s') ? parse_duration(value) : parse_number(value, *low, *high);
+  const auto number = parameter.values.ends_with('s') ? parse_duration(value) : parse_in_range(value, *low, *high);
   return number && *number >= *low && *number <= *high;
 }
 

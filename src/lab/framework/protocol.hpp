@@ -38,6 +38,13 @@ struct Faults {
   bool pause = false;
   bool clock_jump = false;
 };
+inline constexpr Faults all_faults{.loss = true,
+                                   .duplication = true,
+                                   .delay = true,
+                                   .partition = true,
+                                   .crash = true,
+                                   .pause = true,
+                                   .clock_jump = true};
 
 struct NodeInfo {
   std::string name;             // One word; empty means the node's number.

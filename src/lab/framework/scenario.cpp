@@ -31,7 +31,7 @@ Result<void> read_header(const Words& words, Scenario& scenario) {
     }
     scenario.setup.seed = *seed;
   } else {
-    const auto servers = parse_number(words[1], 1, 100'000);
+    const auto servers = parse_in_range(words[1], 1, 100'000);
     if (!servers) {
       return std::unexpected(servers.error());
     }

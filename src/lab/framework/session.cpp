@@ -240,7 +240,7 @@ Result<Session::Wait> Session::parse_wait(const Scenario::Line& line) const {
   wait.line = &line;
   Result<Time> length = usual_wait;
   if (words[0] == "step" && words.size() <= 2) {
-    const auto count = parse_number(words.size() == 2 ? words[1] : "1", 1, steps_max);
+    const auto count = parse_in_range(words.size() == 2 ? words[1] : "1", 1, steps_max);
     if (!count) {
       return std::unexpected(count.error());
     }

@@ -393,7 +393,7 @@ Result<Id> Simulation::parse_node(std::string_view word) const {
     const Id leader = cluster_->leader();
     return leader != 0 ? Result<Id>(leader) : failure(ErrorCode::not_found, "there is no leader at this moment");
   }
-  if (const auto number = parse_number(word, 1, size())) {
+  if (const auto number = parse_in_range(word, 1, size())) {
     return static_cast<Id>(*number);
   }
   return invalid(fmt::format("there is no node '{}': the nodes are 1 to {}", word, size()));

@@ -1,26 +1,18 @@
 #include "lab/framework/words.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 #include <optional>
+
+#include "base/text.hpp"
 
 namespace quorate::lab {
 namespace {
 
-template <class Number>
-std::optional<Number> whole_number(std::string_view word) {
-  Number number{};
-  const char* const begin = std::to_address(word.begin());
-  const char* const end = std::to_address(word.end());
-  const auto [rest, error] = std::from_chars(begin, end, number);
-  return error == std::errc{} && rest == end ? std::optional(number) : std::nullopt;
-}
-
 // "1.5" times `unit`, a power of ten, if that is a whole number.
 std::optional<std::int64_t> scaled_decimal(std::string_view word, std::int64_t unit) {
   const std::size_t dot = std::min(word.find('.'), word.size());
-  const auto whole = whole_number<std::uint32_t>(word.substr(0, dot));
+  const auto whole = parse_number<std::uint32_t>(word.substr(0, dot));
   if (!whole || dot + 1 == word.size()) {
     return std::nullopt;
   }
@@ -49,13 +41,8 @@ Words split_words(std::string_view line) {
 }
 
 Words split_at(std::string_view text, char separator) {
-  Words parts;
-  for (std::size_t at = 0; at <= text.size();) {
-    const std::size_t end = std::min(text.find(separator, at), text.size());
-    parts.emplace_back(text.substr(at, end - at));
-    at = end + 1;
-  }
-  return parts;
+  const std::vector<std::string_view> parts = split(text, separator);
+  return {parts.begin(), parts.end()};
 }
 
 std::string join(const Words& words, std::size_t from, std::string_view separator) {
@@ -67,8 +54,26 @@ std::string join(const Words& words, std::size_t from, std::string_view separato
   return text;
 }
 
-Result<std::int64_t> parse_number(std::string_view word, std::int64_t low, std::int64_t high) {
-  const auto number = whole_number<std::int64_t>(word);
+std::string wrap_words(const std::string& head, const std::string& text) {
+  constexpr std::size_t width = 100;
+  std::string row = head;
+  std::size_t column = head.size();
+  for (const std::string& word : split_words(text)) {
+    if (column > head.size() && column + 1 + word.size() > width) {
+      row += "\n" + std::string(head.size(), ' ');
+      column = head.size();
+    } else if (column > head.size()) {
+      row += ' ';
+      ++column;
+    }
+    row += word;
+    column += word.size();
+  }
+  return row + "\n";
+}
+
+Result<std::int64_t> parse_in_range(std::string_view word, std::int64_t low, std::int64_t high) {
+  const auto number = parse_number<std::int64_t>(word);
   if (!number || *number < low || *number > high) {
     return invalid(fmt::format("'{}' is not a number from {} to {}", word, low, high));
   }
@@ -76,7 +81,7 @@ Result<std::int64_t> parse_number(std::string_view word, std::int64_t low, std::
 }
 
 Result<std::uint64_t> parse_seed(std::string_view word) {
-  const auto seed = whole_number<std::uint64_t>(word);
+  const auto seed = parse_number<std::uint64_t>(word);
   if (!seed) {
     return invalid(fmt::format("'{}' is not a seed: a number from 0 to {}", word, UINT64_MAX));
   }

@@ -31,9 +31,11 @@ using Words = std::vector<std::string>;
 [[nodiscard]] Words split_at(std::string_view text, char separator);
 // The words from position `from` on.
 [[nodiscard]] std::string join(const Words& words, std::size_t from = 0, std::string_view separator = " ");
+// `text` after `head`, in whole lines of 100 columns. Further lines begin below the first word of `text`.
+[[nodiscard]] std::string wrap_words(const std::string& head, const std::string& text);
 
 // The errors quote the word and say what was expected.
-[[nodiscard]] Result<std::int64_t> parse_number(std::string_view word, std::int64_t low, std::int64_t high);
+[[nodiscard]] Result<std::int64_t> parse_in_range(std::string_view word, std::int64_t low, std::int64_t high);
 [[nodiscard]] Result<std::uint64_t> parse_seed(std::string_view word);
 // "250us", "20ms", "1.5s" or "0"; at most time_max.
 [[nodiscard]] Result<Time> parse_duration(std::string_view word);

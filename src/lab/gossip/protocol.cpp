@@ -53,7 +53,7 @@ class Group final : public Cluster {
       return {};
     }
     const Result<Id> subject = world_.parse_node(words[2]);
-    const Result<std::int64_t> incarnation = parse_number(words[3], 0, std::numeric_limits<std::int64_t>::max());
+    const Result<std::int64_t> incarnation = parse_in_range(words[3], 0, std::numeric_limits<std::int64_t>::max());
     if (!subject || !incarnation) {
       return std::unexpected(subject ? incarnation.error() : subject.error());
     }
@@ -121,13 +121,7 @@ Protocol gossip_protocol() {
   p.servers = 8;
   p.servers_min = 2;
   p.servers_max = gossip::members_max;
-  p.survives = {.loss = true,
-                .duplication = true,
-                .delay = true,
-                .partition = true,
-                .crash = true,
-                .pause = true,
-                .clock_jump = true};
+  p.survives = all_faults;
   p.random_run = {
       .busy = seconds(10), .quiet = seconds(15), .request_interval = seconds(2), .fault_interval = ms(1200)};
   p.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {

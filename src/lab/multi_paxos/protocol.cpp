@@ -123,13 +123,7 @@ Protocol multi_paxos_protocol() {
       {"window", "64", "1..10000", "The most instances that a leader keeps open."},
       {"checkpoint", "25", "1..1000000", "The number of instances from one checkpoint to the next."},
       {"detail", "off", "on|off", "Whether the story tells what happens in each instance."}};
-  protocol.survives = {.loss = true,
-                       .duplication = true,
-                       .delay = true,
-                       .partition = true,
-                       .crash = true,
-                       .pause = true,
-                       .clock_jump = true};
+  protocol.survives = all_faults;
   protocol.random_run = {
       .busy = seconds(6), .quiet = seconds(3), .request_interval = ms(60), .fault_interval = ms(500)};
   protocol.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {

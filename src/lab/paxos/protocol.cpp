@@ -66,7 +66,7 @@ class Synod final : public Cluster {
       return {};
     }
     const Result<Id> id = world_.parse_node(words[1]);
-    const Result<std::int64_t> instance = parse_number(words.size() > 2 ? words[2] : "1", 1, instances_max);
+    const Result<std::int64_t> instance = parse_in_range(words.size() > 2 ? words[2] : "1", 1, instances_max);
     if (!id || !instance) {
       return std::unexpected(id ? instance.error() : id.error());
     }
@@ -144,13 +144,7 @@ Protocol paxos_protocol() {
                        {"back-off", "on|off", "Changes the parameter of this name during a run."}};
   protocol.servers = 5;
   protocol.servers_min = 2;
-  protocol.survives = {.loss = true,
-                       .duplication = true,
-                       .delay = true,
-                       .partition = true,
-                       .crash = true,
-                       .pause = true,
-                       .clock_jump = true};
+  protocol.survives = all_faults;
   protocol.random_run = {.busy = seconds(1), .quiet = seconds(8), .request_interval = ms(8), .fault_interval = ms(60)};
   protocol.create = basic_paxos::create_synod;
   return protocol;

@@ -75,7 +75,7 @@ void Server::on_request(const Request& request) {
   std::uint64_t number = first_free_;
   std::string value = request.value;
   if (const std::size_t colon = value.find(':'); colon != std::string::npos) {
-    const Result<std::int64_t> named = parse_number(value.substr(0, colon), 1, instances_max);
+    const Result<std::int64_t> named = parse_in_range(value.substr(0, colon), 1, instances_max);
     if (!named) {
       reply(request.id, false, named.error().message);
       return;

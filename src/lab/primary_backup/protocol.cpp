@@ -164,13 +164,7 @@ Protocol primary_backup_protocol() {
   p.commands = {{"promote", "NODE", "An operator makes this server the primary of a new epoch."},
                 {"detach", "NODE", "The primary stops waiting for this backup, until the next promotion."}};
   p.servers_min = 2;
-  p.survives = {.loss = true,
-                .duplication = true,
-                .delay = true,
-                .partition = true,
-                .crash = true,
-                .pause = true,
-                .clock_jump = true};
+  p.survives = all_faults;
   p.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {
     return std::make_unique<primary_backup::Replicas>(world, setup);
   };

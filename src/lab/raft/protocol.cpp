@@ -207,14 +207,14 @@ class RaftCluster final : public Cluster {
       }
     }
     constexpr std::int64_t term_max = 1'000'000;
-    const auto term = parse_number(words[2], 0, term_max);
+    const auto term = parse_in_range(words[2], 0, term_max);
     if (!term) {
       return std::unexpected(term.error());
     }
     std::vector<raft::Entry> entries;
     for (const std::string& word : words.size() > 3 ? split_at(words[3], ',') : Words()) {
       const auto low = static_cast<std::int64_t>(entries.empty() ? 1 : raw(entries.back().term));
-      const auto entry_term = parse_number(word, low, *term);
+      const auto entry_term = parse_in_range(word, low, *term);
       if (!entry_term) {
         return invalid(entry_term.error().message + ": terms rise along the log, up to the server's term");
       }

@@ -47,7 +47,7 @@ class Pipeline final : public Cluster {
       return {};
     }
     const Result<Id> id = world_.parse_node(words[1]);
-    const Result<std::int64_t> count = parse_number(words.size() > 2 ? words[2] : "1", 0, 1'000'000);
+    const Result<std::int64_t> count = parse_in_range(words.size() > 2 ? words[2] : "1", 0, 1'000'000);
     if (!id || !count) {
       return std::unexpected(id ? count.error() : id.error());
     }
@@ -137,13 +137,7 @@ Protocol reliable_message_protocol() {
                 {"redeliver", "", "An operator puts the broker's dead letters back into the queue."}};
   p.servers_min = 3;
   p.servers_max = 3;
-  p.survives = {.loss = true,
-                .duplication = true,
-                .delay = true,
-                .partition = true,
-                .crash = true,
-                .pause = true,
-                .clock_jump = true};
+  p.survives = all_faults;
   p.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {
     return std::make_unique<reliable_message::Pipeline>(world, setup);
   };

@@ -30,7 +30,7 @@ class Shop final : public Cluster {
 
   Result<void> command(const Words& words) override {
     const Result<Id> id = world_.parse_node(words[1]);
-    const Result<std::int64_t> count = parse_number(words.size() > 3 ? words[3] : "1", 0, 1'000'000);
+    const Result<std::int64_t> count = parse_in_range(words.size() > 3 ? words[3] : "1", 0, 1'000'000);
     if (!id || !count) {
       return std::unexpected(id ? count.error() : id.error());
     }
@@ -117,13 +117,7 @@ Protocol tcc_protocol() {
       {"fail", "SERVICE try|confirm [COUNT]", "The service's next COUNT calls of that kind fail (default 1)."}};
   p.servers_min = 3;
   p.servers_max = 3;
-  p.survives = {.loss = true,
-                .duplication = true,
-                .delay = true,
-                .partition = true,
-                .crash = true,
-                .pause = true,
-                .clock_jump = true};
+  p.survives = all_faults;
   p.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {
     return std::make_unique<tcc::Shop>(world, setup);
   };

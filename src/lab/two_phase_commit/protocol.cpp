@@ -119,13 +119,7 @@ Protocol two_phase_commit_protocol() {
   p.parameters = {{"timeout", "100ms", "20ms..1s", "How long the coordinator waits; participants wait twice as long."}};
   p.commands = {{"refuse", "NODE", "The participant votes no on the next transaction."}};
   p.servers_min = 2;
-  p.survives = {.loss = true,
-                .duplication = true,
-                .delay = true,
-                .partition = true,
-                .crash = true,
-                .pause = true,
-                .clock_jump = true};
+  p.survives = all_faults;
   p.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {
     return std::make_unique<two_phase_commit::Databases>(world, setup);
   };

@@ -131,13 +131,7 @@ Protocol zab_protocol() {
       {"diff-limit", "20", "0..1000000", "A follower that lacks more committed transactions than this gets a SNAP."},
       {"counter-max", "4294967295", "1..4294967295", "The highest counter of a zxid."},
       {"detail", "off", "on|off", "Whether the story tells each vote, proposal and acknowledgement."}};
-  protocol.survives = {.loss = true,
-                       .duplication = true,
-                       .delay = true,
-                       .partition = true,
-                       .crash = true,
-                       .pause = true,
-                       .clock_jump = true};
+  protocol.survives = all_faults;
   protocol.has_fifo_links = true;
   protocol.random_run = {
       .busy = seconds(6), .quiet = seconds(4), .request_interval = ms(60), .fault_interval = ms(500)};

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <atomic>
-#include <charconv>
 #include <iterator>
 #include <utility>
 
+#include "base/text.hpp"
 #include "net/http/request_parser.hpp"
 
 namespace quorate::net::http {
@@ -26,12 +26,11 @@ bool percent_decode(std::string_view text, bool is_query, std::string& into) {
       continue;
     }
     const std::string_view digits = text.substr(at + 1, 2);
-    unsigned char byte = 0;
-    const char* end = std::from_chars(digits.data(), digits.data() + digits.size(), byte, 16).ptr;
-    if (end - digits.data() != 2) {
+    const auto byte = parse_number<unsigned char>(digits, 16);
+    if (!byte || digits.size() != 2) {
       return false;
     }
-    into += static_cast<char>(byte);
+    into += static_cast<char>(*byte);
     at += 2;
   }
   return true;

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/text.hpp"
+
 namespace quorate::net::http {
 
 namespace {
@@ -40,8 +42,7 @@ void Router::route(const Request& request, const Responder& responder) const {
       each.handler(request, responder);
       return;
     }
-    allowed += allowed.empty() ? "" : ", ";
-    allowed += each.method == "GET" ? "GET, HEAD" : each.method;
+    append_item(allowed, each.method == "GET" ? "GET, HEAD" : each.method);
   }
   Response refusal = text_response(405, "Use " + allowed + ".\n");
   refusal.headers.push_back({.name = "Allow", .value = allowed});

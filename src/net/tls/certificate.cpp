@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 #include "net/address.hpp"
 #include "net/tls/subject.hpp"
 
@@ -20,16 +21,9 @@ std::string_view bytes_of(const ASN1_STRING* text) {
           static_cast<std::size_t>(::ASN1_STRING_length(text))};
 }
 
-std::string in_lower_case(std::string_view text) {
-  std::string lower(text);
-  std::ranges::transform(lower, lower.begin(),
-                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-  return lower;
-}
-
 bool matches_host_pattern(std::string_view given_host, std::string_view given_pattern) {
-  const std::string host = in_lower_case(given_host);
-  const std::string pattern = in_lower_case(given_pattern);
+  const std::string host = lower(given_host);
+  const std::string pattern = lower(given_pattern);
   const std::size_t star = pattern.find('*');
   if (star == std::string::npos) {
     return host == pattern;

@@ -8,6 +8,7 @@
 #include <openssl/ssl.h>
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 #include "net/tls/key_manager.hpp"
 #include "net/tls/trust_manager.hpp"
 
@@ -67,7 +68,7 @@ Result<void> limit_protocols(SSL_CTX* context, const Options& options) {
     for (const std::string& suite : options.cipher_suites) {
       if (const char* name = openssl_name_of(suite); name != nullptr) {
         std::string& list = suite.contains("_WITH_") ? suites_12 : suites_13;
-        list.append(list.empty() ? "" : ":").append(name);
+        append_item(list, name, ":");
       }
     }
     has_12 = has_12 && !suites_12.empty() && ::SSL_CTX_set_cipher_list(context, suites_12.c_str()) == 1;
@@ -167,13 +168,8 @@ std::string take_error() {
 }
 
 PreSharedKey derive_pre_shared_key(std::string_view secret) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  PreSharedKey derived{.identity = "quorate-", .key = hmac_of(secret, "quorate pre-shared key")};
-  for (const char byte : hmac_of(secret, "quorate pre-shared key identity").substr(0, 8)) {
-    derived.identity += digits[static_cast<unsigned char>(byte) >> 4U];
-    derived.identity += digits[static_cast<unsigned char>(byte) & 15U];
-  }
-  return derived;
+  return {.identity = "quorate-" + bytes_to_hex(hmac_of(secret, "quorate pre-shared key identity").substr(0, 8)),
+          .key = hmac_of(secret, "quorate pre-shared key")};
 }
 
 bool is_supported_protocol(std::string_view java_name) {

@@ -1,20 +1,10 @@
 #include "net/tls/handshake_limit.hpp"
 
 #include <algorithm>
-#include <ctime>
+
+#include "net/clock.hpp"
 
 namespace quorate::net::tls {
-
-namespace {
-
-// Unlike the time of day, this does not count the time in which a busy machine runs other threads.
-std::int64_t thread_processor_us() {
-  timespec time{};
-  (void)::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-  return time.tv_sec * 1'000'000 + time.tv_nsec / 1000;
-}
-
-}  // namespace
 
 Result<bool> HandshakeLimit::run(const std::string& host, MonoTime now, Ticket& ticket,
                                  const std::function<Result<bool>()>& step) {
@@ -22,9 +12,9 @@ Result<bool> HandshakeLimit::run(const std::string& host, MonoTime now, Ticket& 
   if (ticket.is_waiting) {
     return false;
   }
-  const std::int64_t before_us = thread_processor_us();
+  const std::int64_t before_us = thread_cpu_us();
   Result<bool> outcome = step();
-  const std::int64_t spent_us = std::max<std::int64_t>(thread_processor_us() - before_us, 1);
+  const std::int64_t spent_us = std::max<std::int64_t>(thread_cpu_us() - before_us, 1);
   ticket.spent_us += spent_us;
   charge(host, now, spent_us);
   return outcome;

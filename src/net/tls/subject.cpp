@@ -1,10 +1,13 @@
 #include "net/tls/subject.hpp"
 
+#include <algorithm>
 #include <array>
 #include <openssl/x509.h>
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include "base/text.hpp"
 
 namespace quorate::net::tls {
 
@@ -48,14 +51,10 @@ std::string escaped_value(std::string_view text) {
 
 // "#" and the value's DER encoding in hexadecimal.
 std::string encoded_value(const ASN1_STRING* value) {
-  constexpr std::string_view digits = "0123456789abcdef";
   unsigned char* der = nullptr;
   const int bytes = ::i2d_ASN1_PRINTABLE(value, &der);
-  std::string out = "#";
-  for (int at = 0; at < bytes; ++at) {
-    out += digits[der[at] >> 4U];
-    out += digits[der[at] & 15U];
-  }
+  std::string out =
+      "#" + bytes_to_hex({reinterpret_cast<const char*>(der), static_cast<std::size_t>(std::max(bytes, 0))});
   OPENSSL_free(der);
   return out;
 }
@@ -94,7 +93,7 @@ std::string java_name_of(const X509_name_st* name) {
   }
   std::string out;
   for (; !parts.empty(); parts.pop_back()) {
-    out.append(out.empty() ? "" : ",").append(parts.back());
+    append_item(out, parts.back(), ",");
   }
   return out;
 }

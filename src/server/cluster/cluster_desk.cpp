@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "admin/cluster/report_codec.hpp"
+#include "base/text.hpp"
 #include "net/clock.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/true_random.hpp"
@@ -21,7 +22,7 @@ admin::MemberAnswer unasked_member(const raft::Configuration& configuration, con
   if (const auto line = wire::parse_server_line(fmt::format("server.{}", raw(member.id)), member.address)) {
     const bool has_host = line->has_client && !wire::is_wildcard(line->client_host);
     const std::string& host = has_host ? line->client_host : line->addresses.front().host;
-    answer.host = host.contains(':') ? fmt::format("[{}]", host) : host;
+    answer.host = with_brackets(host);
     answer.client_port = line->client_port;
   }
   return answer;

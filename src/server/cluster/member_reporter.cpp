@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "admin/cluster/traffic_view.hpp"
+#include "base/text.hpp"
 #include "net/clock.hpp"
 #include "replica/ended_sessions.hpp"
 #include "replica/front/session_clients.hpp"
@@ -100,7 +101,7 @@ class FrontTour {
  private:
   void add_traffic(replica::Front& front) {
     const MonoTime oldest = after_ms(now_, -replica::TrafficSample::window_ms);
-    const replica::Ring<replica::SampledRequest>& samples = front.traffic_sample().samples();
+    const auto& samples = front.traffic_sample().samples();
     admin::TrafficSum sum;
     for (std::size_t i = 0; i < samples.size(); ++i) {
       if (const replica::SampledRequest& sample = samples[i]; sample.at >= oldest) {
@@ -132,11 +133,10 @@ class FrontTour {
   }
 
   admin::ClientReport describe_client(replica::Front& front, const replica::SessionClient& client) const {
-    const std::string& ip = client.names.ip;
     admin::ClientReport report{.session = client.session,
                                .server = self_,
                                .generation = client.generation,
-                               .address = fmt::format("{}:{}", ip.contains(':') ? "[" + ip + "]" : ip, client.port),
+                               .address = host_and_port(client.names.ip, client.port),
                                .identities = client.names.identities,
                                .opened_ms = wall_ms(client.opened),
                                .heard_ms = wall_ms(client.heard),

@@ -1,8 +1,8 @@
 #include "server/config/admin_config.hpp"
 
-#include <algorithm>
 #include <utility>
 
+#include "base/text.hpp"
 #include "server/config/config.hpp"
 #include "server/config/config_values.hpp"
 #include "wire/server_line.hpp"

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "base/text.hpp"
 #include "base/text_encoding.hpp"
-#include "server/config/config_values.hpp"
 
 namespace quorate::server {
 

@@ -9,6 +9,7 @@
 #include "admin/four_letter_words.hpp"
 #include "base/ensure.hpp"
 #include "base/limits.hpp"
+#include "base/text.hpp"
 #include "replica/front/digest.hpp"
 #include "server/config/auth_config.hpp"
 #include "server/config/client_tls_config.hpp"

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.hpp"
 #include "base/text_encoding.hpp"
 
 namespace quorate::server {

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <charconv>
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 #include "wire/server_line.hpp"
 
 namespace quorate::server {
@@ -21,12 +21,6 @@ const Setting& setting_named(std::string_view name) {
 
 }  // namespace
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return out;
-}
-
 std::optional<std::int64_t> parse_integer(std::string_view text, bool hexadecimal) {
   int base = 10;
   if (hexadecimal && (text.starts_with("0x") || text.starts_with("0X"))) {
@@ -36,12 +30,7 @@ std::optional<std::int64_t> parse_integer(std::string_view text, bool hexadecima
   if (text.starts_with('+')) {
     text.remove_prefix(1);
   }
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  if (text.empty() || error != std::errc{} || end != text.data() + text.size()) {
-    return std::nullopt;
-  }
-  return number;
+  return parse_number<std::int64_t>(text, base);
 }
 
 std::optional<double> parse_fraction(std::string_view text) {
@@ -54,26 +43,12 @@ std::optional<double> parse_fraction(std::string_view text) {
   return number;
 }
 
-std::string_view trimmed(std::string_view text) {
-  const auto is_space = [](char c) { return static_cast<unsigned char>(c) <= ' '; };
-  while (!text.empty() && is_space(text.front())) {
-    text.remove_prefix(1);
-  }
-  while (!text.empty() && is_space(text.back())) {
-    text.remove_suffix(1);
-  }
-  return text;
-}
-
 std::vector<std::string> split_list(std::string_view text) {
   std::vector<std::string> parts;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(','), text.size());
-    const std::string_view part = trimmed(text.substr(0, end));
-    if (!part.empty()) {
+  for (const std::string_view field : split(text, ',')) {
+    if (const std::string_view part = trimmed(field); !part.empty()) {
       parts.emplace_back(part);
     }
-    text.remove_prefix(std::min(end + 1, text.size()));
   }
   return parts;
 }

@@ -13,9 +13,6 @@
 
 namespace quorate::server {
 
-std::string lower(std::string_view text);
-// All that Java's trim() takes off.
-std::string_view trimmed(std::string_view text);
 // Comma separated; empty parts are left out.
 std::vector<std::string> split_list(std::string_view text);
 

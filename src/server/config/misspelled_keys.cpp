@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.hpp"
+
 namespace quorate::server {
 
 namespace {
@@ -57,27 +59,6 @@ KeyWords words_of_key(std::string_view key) {
   return result;
 }
 
-// Insertions, deletions, replacements and swaps of neighbours (the optimal string alignment distance).
-std::size_t typing_errors(std::string_view typed, std::string_view meant) {
-  const std::size_t width = meant.size() + 1;
-  std::vector<std::size_t> cost((typed.size() + 1) * width);
-  for (std::size_t i = 0; i <= typed.size(); ++i) {
-    for (std::size_t j = 0; j <= meant.size(); ++j) {
-      std::size_t& here = cost[i * width + j];
-      if (i == 0 || j == 0) {
-        here = i + j;
-        continue;
-      }
-      here = std::min({cost[(i - 1) * width + j] + 1, cost[i * width + j - 1] + 1,
-                       cost[(i - 1) * width + j - 1] + (typed[i - 1] == meant[j - 1] ? 0U : 1U)});
-      if (i > 1 && j > 1 && typed[i - 1] == meant[j - 2] && typed[i - 2] == meant[j - 1]) {
-        here = std::min(here, cost[(i - 2) * width + j - 2] + 1);
-      }
-    }
-  }
-  return cost.back();
-}
-
 // Lower is closer; nullopt if the key is not a form of the name.
 std::optional<std::size_t> key_distance(const KeyWords& key, const KeyWords& name, bool is_switch) {
   constexpr std::size_t reordered = 4;
@@ -85,7 +66,8 @@ std::optional<std::size_t> key_distance(const KeyWords& key, const KeyWords& nam
   if (std::cmp_less_equal(std::popcount(key.letter_set ^ name.letter_set), 2 * errors_max) &&
       key.letters.size() <= name.letters.size() + errors_max &&
       name.letters.size() <= key.letters.size() + errors_max) {
-    if (const std::size_t errors = typing_errors(key.letters, name.letters); errors <= errors_max) {
+    if (const std::size_t errors = edit_distance(key.letters, name.letters, /*counts_swaps_once=*/true);
+        errors <= errors_max) {
       return errors;
     }
   }

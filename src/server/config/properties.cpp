@@ -1,10 +1,10 @@
 #include "server/config/properties.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <utility>
 
+#include "base/text.hpp"
 #include "base/text_encoding.hpp"
 
 namespace quorate::server {
@@ -20,15 +20,6 @@ std::string_view without_leading_blanks(std::string_view text) {
     text.remove_prefix(1);
   }
   return text;
-}
-
-std::string trimmed(std::string_view text) {
-  constexpr std::string_view blanks = " \t\f\r\n";
-  const std::size_t first = text.find_first_not_of(blanks);
-  if (first == std::string_view::npos) {
-    return {};
-  }
-  return std::string(text.substr(first, text.find_last_not_of(blanks) - first + 1));
 }
 
 bool continues(std::string_view line) {
@@ -76,15 +67,14 @@ Result<std::string> unescaped(std::string_view text, int line, std::string& need
     }
     const char c = text[++at];
     if (c == 'u') {
-      std::uint32_t code = 0;
       const std::string_view digits = text.substr(at + 1, 4);
-      const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), code, 16);
-      if (digits.size() < 4 || error != std::errc{} || end != digits.data() + 4) {
+      const auto code = parse_number<std::uint32_t>(digits, 16);
+      if (!code || digits.size() < 4) {
         return failure(ErrorCode::invalid,
                        "line " + std::to_string(line) +
                            ": \\u must be followed by four hexadecimal digits; write \\\\ for a backslash");
       }
-      append_utf8(out, code);
+      append_utf8(out, *code);
       at += 4;
       continue;
     }
@@ -116,7 +106,11 @@ Result<Property> parse_logical_line(std::string_view text, int line) {
   if (!key_text || !value_text) {
     return std::unexpected(key_text ? value_text.error() : key_text.error());
   }
-  return Property{.key = trimmed(*key_text), .value = trimmed(*value_text), .line = line, .needless_escapes = in_value};
+  constexpr std::string_view blanks = " \t\f\r\n";
+  return Property{.key = std::string(trimmed(*key_text, blanks)),
+                  .value = std::string(trimmed(*value_text, blanks)),
+                  .line = line,
+                  .needless_escapes = in_value};
 }
 
 }  // namespace

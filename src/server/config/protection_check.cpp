@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 #include "server/config/misspelled_keys.hpp"
 #include "server/config/peer_security_config.hpp"
 #include "wire/server_line.hpp"

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.hpp"
 #include "server/config/client_tls_config.hpp"
 #include "server/config/config.hpp"
 #include "server/config/config_values.hpp"

@@ -5,6 +5,8 @@
 #include <cctype>
 #include <vector>
 
+#include "base/text.hpp"
+
 namespace quorate::server {
 
 namespace {
@@ -12,45 +14,7 @@ namespace {
 // Calls `visit` with the name and each further spelling of the setting; stops when it returns true.
 template <class Visit>
 bool any_spelling(const Setting& setting, Visit visit) {
-  if (visit(setting.name)) {
-    return true;
-  }
-  std::string_view rest = setting.spellings;
-  while (!rest.empty()) {
-    const std::size_t end = std::min(rest.find(' '), rest.size());
-    if (visit(rest.substr(0, end))) {
-      return true;
-    }
-    rest.remove_prefix(std::min(end + 1, rest.size()));
-  }
-  return false;
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return out;
-}
-
-// Levenshtein's distance without regard to case.
-std::size_t distance(std::string_view first, std::string_view second) {
-  const std::string a = lower(first);
-  const std::string b = lower(second);
-  std::vector<std::size_t> row(b.size() + 1);
-  for (std::size_t column = 0; column <= b.size(); ++column) {
-    row[column] = column;
-  }
-  for (std::size_t line = 1; line <= a.size(); ++line) {
-    std::size_t diagonal = row[0];
-    row[0] = line;
-    for (std::size_t column = 1; column <= b.size(); ++column) {
-      const std::size_t above = row[column];
-      const std::size_t change = diagonal + (a[line - 1] == b[column - 1] ? 0U : 1U);
-      row[column] = std::min({change, above + 1, row[column - 1] + 1});
-      diagonal = above;
-    }
-  }
-  return row.back();
+  return visit(setting.name) || std::ranges::any_of(split_nonempty(setting.spellings, ' '), visit);
 }
 
 std::string_view words_for(Effect effect) {
@@ -140,7 +104,7 @@ std::string nearest_setting(std::string_view key) {
     if (key.size() > spelling.size() + best || spelling.size() > key.size() + best) {
       return false;  // At least that far away.
     }
-    const std::size_t away = distance(key, spelling);
+    const std::size_t away = edit_distance(lower(key), lower(spelling), /*counts_swaps_once=*/false);
     if (away < best || (away == best && nearest.empty())) {
       best = away;
       nearest = spelling;

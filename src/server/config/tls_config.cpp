@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.hpp"
 #include "server/config/config.hpp"
 #include "server/config/config_values.hpp"
 
@@ -96,7 +97,7 @@ class TlsGroupReader {
       if (is_supported(name)) {
         names.push_back(std::move(name));
       } else if (name != "TLS_EMPTY_RENEGOTIATION_INFO_SCSV") {
-        others.append(others.empty() ? "" : ", ").append(name);
+        append_item(others, name);
       }
     }
     if (names.empty() && !text(key).empty()) {

@@ -1,11 +1,11 @@
 #include "server/console/api_call.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/text.hpp"
 #include "tree/path.hpp"
 
 namespace quorate::server {
@@ -14,7 +14,7 @@ struct ApiCall::Exchange {
   std::vector<net::http::Field> parameters;
   net::http::Responder responder;
 
-  void send(int status, admin::JsonWriter& json) const {
+  void send(int status, JsonWriter& json) const {
     net::http::Response response = net::http::json_response(status, json.finish());
     response.headers = {{"Cache-Control", "no-store"},
                         {"Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'"},
@@ -29,16 +29,11 @@ struct ApiCall::Exchange {
 namespace {
 
 std::optional<std::int64_t> parse_api_integer(std::string_view text) {
-  const char* end = text.data() + text.size();
-  std::int64_t number = 0;
-  std::uint64_t bits = 0;
-  const bool is_hex = text.starts_with("0x");
-  const auto [stop, error] =
-      is_hex ? std::from_chars(text.data() + 2, end, bits, 16) : std::from_chars(text.data(), end, number);
-  if (error != std::errc{} || stop != end) {
-    return std::nullopt;
+  if (!text.starts_with("0x")) {
+    return parse_number<std::int64_t>(text);
   }
-  return is_hex ? static_cast<std::int64_t>(bits) : number;
+  const auto bits = parse_number<std::uint64_t>(text.substr(2), 16);
+  return bits ? std::optional(static_cast<std::int64_t>(*bits)) : std::nullopt;
 }
 
 // Collects the members of one object, and stops at the first thing that is nested, so that depth costs nothing.
@@ -127,19 +122,15 @@ std::optional<std::string> ApiCall::path() const {
   return std::string(text);
 }
 
-void ApiCall::reply(admin::JsonWriter& json) const {
+void ApiCall::reply(JsonWriter& json) const {
   exchange_->send(200, json);
 }
 
 void ApiCall::fail(int status, std::string_view code, std::string_view message) const {
-  admin::JsonWriter json;
+  JsonWriter json;
   json.field("error", code);
   json.field("message", message);
   exchange_->send(status, json);
-}
-
-std::string hex_id(std::int64_t id) {
-  return fmt::format("{:#x}", static_cast<std::uint64_t>(id));
 }
 
 std::optional<std::vector<net::http::Field>> parse_flat_object(std::string_view json) {

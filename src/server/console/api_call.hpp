@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "admin/json_writer.hpp"
+#include "base/json_writer.hpp"
 #include "net/http/message.hpp"
 #include "server/http/caller.hpp"
 
@@ -31,7 +31,7 @@ class ApiCall {
   [[nodiscard]] std::optional<bool> flag(std::string_view name) const;  // Missing: false.
   [[nodiscard]] std::optional<std::string> path() const;                // The znode path in the parameter `path`.
 
-  void reply(admin::JsonWriter& json) const;
+  void reply(JsonWriter& json) const;
   // Answers {"error": code, "message": message}. The code is for programs, such as "NoNode".
   void fail(int status, std::string_view code, std::string_view message) const;
 
@@ -40,9 +40,6 @@ class ApiCall {
   std::shared_ptr<const Exchange> exchange_;
   std::shared_ptr<const Caller> caller_;
 };
-
-// Session ids and zxids are sent as strings such as "0x1a", because JavaScript rounds numbers above 2^53.
-[[nodiscard]] std::string hex_id(std::int64_t id);
 
 // The members of a flat JSON object as text, without those that are null. nullopt: it is not such an object.
 [[nodiscard]] std::optional<std::vector<net::http::Field>> parse_flat_object(std::string_view json);

@@ -9,6 +9,7 @@
 #include "admin/cluster/cluster_view.hpp"
 #include "admin/cluster/session_view.hpp"
 #include "admin/cluster/traffic_view.hpp"
+#include "base/text.hpp"
 #include "net/clock.hpp"
 #include "replica/front/traffic_sample.hpp"
 #include "server/cluster/cluster_desk.hpp"
@@ -57,10 +58,10 @@ void with_survey(LoopView& loop, const ApiCall& call, const admin::Inquiry& inqu
 }
 
 void reply_from_survey(ConsoleApi& api, const ApiCall& call, const admin::Inquiry& inquiry,
-                       const std::function<admin::JsonWriter(const admin::Survey&, const admin::Viewer&)>& write) {
+                       const std::function<JsonWriter(const admin::Survey&, const admin::Viewer&)>& write) {
   api.on_loop(call, [call, inquiry, write](LoopView& loop) {
     with_survey(loop, call, inquiry, [call, write](const admin::Survey& survey, const admin::Viewer& viewer) {
-      admin::JsonWriter json = write(survey, viewer);
+      JsonWriter json = write(survey, viewer);
       call.reply(json);
     });
   });
@@ -161,7 +162,7 @@ void get_sessions(ConsoleApi& api, const ApiCall& call) {
     std::ranges::transform(found.sessions, inquiry.sessions.begin(), &admin::LiveSession::id);
     with_survey(loop, call, inquiry,
                 [call, page = std::move(found)](const admin::Survey& survey, const admin::Viewer& viewer) {
-                  admin::JsonWriter json = admin::sessions_json(survey, page, viewer);
+                  JsonWriter json = admin::sessions_json(survey, page, viewer);
                   call.reply(json);
                 });
   });
@@ -181,7 +182,7 @@ void describe_session(const ApiCall& call, const tree::Tree& tree, SessionId id,
         });
     std::ranges::sort(found.ephemerals);
   }
-  if (std::optional<admin::JsonWriter> json = admin::session_json(survey, id, live, viewer)) {
+  if (std::optional<JsonWriter> json = admin::session_json(survey, id, live, viewer)) {
     call.reply(*json);
   } else {
     call.fail(404, "NoSession",
@@ -212,7 +213,7 @@ struct OperatorChange {
   }
   void succeed(std::string_view name, std::string_view value) const {
     api.audit(call.caller(), operation, true);
-    admin::JsonWriter json;
+    JsonWriter json;
     json.field(name, value);
     call.reply(json);
   }

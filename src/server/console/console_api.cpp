@@ -145,7 +145,7 @@ void ConsoleApi::log_in(const Request& request, const ApiCall& call) {
 
 void ConsoleApi::describe_login(const ApiCall& call, std::string_view token) const {
   const Caller& caller = call.caller();
-  admin::JsonWriter json;
+  JsonWriter json;
   if (!token.empty()) {
     json.field("token", token);
   }
@@ -164,7 +164,7 @@ void ConsoleApi::describe_login(const ApiCall& call, std::string_view token) con
     return !router_.login_rules().refusal(Access::znodes, with_scheme);
   });
   std::ranges::rotate(schemes, sufficient);
-  json.array("schemes", schemes);
+  json.field("schemes", schemes);
   call.reply(json);
 }
 

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <future>
 #include <memory>
-#include <poll.h>
 #include <span>
 #include <sys/socket.h>
 #include <utility>
@@ -27,7 +26,7 @@ bool LocalSession::open(const Caller& caller) {
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return false;
   }
-  stream_ = net::Stream(net::Descriptor(ends[0]));
+  stream_ = net::BlockingStream(net::Stream(net::Descriptor(ends[0])), [this] { return !is_loop_running(); });
   // A refusal closes the server's end, which the handshake notices.
   NewClient client{.stream = net::Stream(net::Descriptor(ends[1])), .host = caller.ip, .identity = caller.identity};
   loop_.post([arriving = std::move(client)](LoopView& loop) mutable { loop.admit_client(std::move(arriving)); });
@@ -62,8 +61,9 @@ bool LocalSession::on_loop(std::function<void(LoopView&)> task) {
     done.set_value();
   });
   const MonoTime deadline = after_ms(net::monotonic_now(), timeout_ms);
-  while (ended.wait_for(std::chrono::milliseconds(look_interval_ms)) != std::future_status::ready) {
-    if (!may_wait(deadline)) {
+  while (ended.wait_for(std::chrono::milliseconds(net::BlockingStream::check_interval_ms)) !=
+         std::future_status::ready) {
+    if (net::monotonic_now() >= deadline || !is_loop_running()) {
       return false;
     }
   }
@@ -72,14 +72,8 @@ bool LocalSession::on_loop(std::function<void(LoopView&)> task) {
 
 std::optional<std::string> LocalSession::exchange(ByteView frame) {
   const MonoTime deadline = after_ms(net::monotonic_now(), timeout_ms);
-  while (!frame.empty()) {
-    const net::Transfer sent = stream_.send(frame);
-    frame.remove_prefix(sent.bytes);
-    if (sent.ended || (!frame.empty() && !await(POLLOUT, deadline))) {
-      return std::nullopt;
-    }
-  }
-  const std::optional<std::string> header = receive(4, deadline);
+  const bool is_sent = stream_.send(frame, {.idle_ms = timeout_ms, .deadline = deadline}).has_value();
+  const std::optional<std::string> header = is_sent ? receive(4, deadline) : std::nullopt;
   const std::int32_t length = header ? wire::Reader(*header).read_int() : -1;
   return length < 0 ? std::nullopt : receive(static_cast<std::size_t>(length), deadline);
 }
@@ -87,25 +81,18 @@ std::optional<std::string> LocalSession::exchange(ByteView frame) {
 std::optional<std::string> LocalSession::receive(std::size_t bytes, MonoTime deadline) {
   std::string received(bytes, '\0');
   for (std::size_t filled = 0; filled < bytes;) {
-    const net::Transfer read = stream_.read(std::span(received).subspan(filled));
-    filled += read.bytes;
-    if (filled < bytes && (read.ended || !await(POLLIN, deadline))) {
+    const auto got = stream_.read(std::span(received).subspan(filled), {.idle_ms = timeout_ms, .deadline = deadline});
+    if (got.value_or(0) == 0) {
       return std::nullopt;
     }
+    filled += *got;
   }
   return received;
 }
 
-bool LocalSession::await(short events, MonoTime deadline) const {
-  pollfd watched{.fd = stream_.number(), .events = events, .revents = 0};
-  ::poll(&watched, 1, look_interval_ms);
-  return may_wait(deadline);
-}
-
 // A loop that has ended answers nothing and may keep its sockets open, and the process waits for this thread.
-bool LocalSession::may_wait(MonoTime deadline) const {
-  const MonoTime now = net::monotonic_now();
-  return now < deadline && loop_.vitals(now).stage == admin::Stage::running;
+bool LocalSession::is_loop_running() const {
+  return loop_.vitals(net::monotonic_now()).stage == admin::Stage::running;
 }
 
 }  // namespace quorate::server

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/ids.hpp"
-#include "net/stream.hpp"
+#include "net/blocking_stream.hpp"
 #include "server/http/caller.hpp"
 #include "server/http/loop_link.hpp"
 #include "tree/status.hpp"
@@ -40,17 +40,13 @@ class LocalSession {
   [[nodiscard]] bool on_loop(std::function<void(LoopView&)> task);
 
  private:
-  static constexpr int look_interval_ms = 50;
-
   // Sends a frame, and returns the next one without its length.
   std::optional<std::string> exchange(ByteView frame);
   std::optional<std::string> receive(std::size_t bytes, MonoTime deadline);
-  // Waits for the socket, for at most `look_interval_ms`. False: give up.
-  [[nodiscard]] bool await(short events, MonoTime deadline) const;
-  [[nodiscard]] bool may_wait(MonoTime deadline) const;
+  [[nodiscard]] bool is_loop_running() const;
 
   LoopLink& loop_;
-  net::Stream stream_;
+  net::BlockingStream stream_;
   std::int32_t xid_ = 0;
   bool is_usable_ = false;
 };

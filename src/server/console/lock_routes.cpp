@@ -2,13 +2,14 @@
 
 #include <memory>
 
+#include "base/text.hpp"
 #include "server/console/lock_survey.hpp"
 #include "server/console/znode_json.hpp"
 
 namespace quorate::server {
 namespace {
 
-void write_contender(admin::JsonWriter& json, const LockContender& contender, WallTime now) {
+void write_contender(JsonWriter& json, const LockContender& contender, WallTime now) {
   json.begin_object();
   json.field("path", contender.path);
   json.field("library", contender.library);
@@ -25,7 +26,7 @@ void write_contender(admin::JsonWriter& json, const LockContender& contender, Wa
 }
 
 void write_locks(const ApiCall& call, LockSurvey& survey, WallTime now, bool may_be_outdated) {
-  admin::JsonWriter json;
+  JsonWriter json;
   json.key("locks").begin_array();
   for (const LockState& lock : survey.take_locks()) {
     json.begin_object();

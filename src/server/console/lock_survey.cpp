@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/text.hpp"
 #include "tree/path.hpp"
 #include "wire/client/lock_line.hpp"
 
@@ -70,7 +71,7 @@ class LockSurvey::Line final : public TreeWalk {
         continue;
       }
       const ContenderMark* mark = mark_of(entry.name);
-      LockContender contender{.path = path_of_child(root(), entry.name),
+      LockContender contender{.path = child_path(root(), entry.name),
                               .library = entry.name.starts_with("q_") ? "quorate"
                                          : mark != nullptr            ? mark->library
                                                                       : "other",
@@ -133,7 +134,7 @@ class LockSurvey::Line final : public TreeWalk {
 LockSurvey::LockSurvey(std::string path, Caller caller, std::size_t limit, bool is_exact)
     : path_(std::move(path)), caller_(std::move(caller)), limit_(limit), is_discovering_(!is_exact) {
   if (is_exact) {
-    unread_ = {path_, path_of_child(path_, "leases"), path_of_child(path_, "locks")};
+    unread_ = {path_, child_path(path_, "leases"), child_path(path_, "locks")};
   }
 }
 
@@ -223,7 +224,7 @@ std::vector<LockState> LockSurvey::take_locks() {
       continue;
     }
     lock.path = std::string(tree::parent_of(lock.path));
-    const auto waiters = std::ranges::find(locks_, path_of_child(lock.path, "locks"), &LockState::path);
+    const auto waiters = std::ranges::find(locks_, child_path(lock.path, "locks"), &LockState::path);
     if (waiters != locks_.end()) {
       join_semaphore(lock, *waiters);
     }

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text.hpp"
 #include "net/clock.hpp"
 #include "tree/path.hpp"
 
@@ -17,10 +18,6 @@ bool SliceTimer::spend(std::size_t bytes) {
     is_over_ = net::monotonic_now() >= until_;
   }
   return !is_over_;
-}
-
-std::string path_of_child(std::string_view parent, std::string_view name) {
-  return std::string(parent).append(parent == "/" ? "" : "/").append(name);
 }
 
 TreeWalk::TreeWalk(std::string root, Caller caller)
@@ -75,7 +72,7 @@ bool TreeWalk::step(const tree::Tree& tree, SliceTimer& timer) {
     return false;
   }
   if (next == Next::descend) {
-    directory_ = path_of_child(directory_, interrupted_at);
+    directory_ = child_path(directory_, interrupted_at);
     after_.clear();
   } else if (!interrupted_at.empty()) {
     after_ = interrupted_at;

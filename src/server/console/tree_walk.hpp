@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "base/text.hpp"
 #include "server/http/caller.hpp"
 #include "tree/tree.hpp"
 
@@ -26,8 +27,6 @@ class SliceTimer {
   std::size_t unchecked_bytes_ = 0;
   bool is_over_ = false;
 };
-
-[[nodiscard]] std::string path_of_child(std::string_view parent, std::string_view name);
 
 // A depth-first walk below a znode that can pause, while the tree changes. It lists only znodes that the caller may
 // read. A complete walk has visited every znode that existed throughout. Its position is a znode: if that is deleted
@@ -68,7 +67,7 @@ class TreeWalk {
   bool resume(const tree::Tree& tree);
   // Goes on in the current directory. False: the walk has ended.
   bool step(const tree::Tree& tree, SliceTimer& timer);
-  [[nodiscard]] std::string position() const { return after_.empty() ? directory_ : path_of_child(directory_, after_); }
+  [[nodiscard]] std::string position() const { return after_.empty() ? directory_ : child_path(directory_, after_); }
 
   const std::string root_;
   const Caller caller_;

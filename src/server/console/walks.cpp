@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "server/config/config_values.hpp"
+#include "base/text.hpp"
 
 namespace quorate::server {
 namespace {
@@ -61,7 +61,7 @@ TreeWalk::Next TreeSearch::visit(const tree::Tree& tree, std::string_view parent
     if (matches_.size() == limit_ || match_bytes_ >= listed_bytes_max) {
       return Next::stop;
     }
-    matches_.push_back({.path = path_of_child(parent, child.name), .is_in_data = !is_in_name});
+    matches_.push_back({.path = child_path(parent, child.name), .is_in_data = !is_in_name});
     match_bytes_ += matches_.back().path.size();
   }
   return Next::descend;
@@ -78,10 +78,10 @@ DeletionBatch::DeletionBatch(std::string path, Caller caller, std::size_t bytes_
 TreeWalk::Next DeletionBatch::visit(const tree::Tree& tree, std::string_view parent, const tree::ChildView& child,
                                     SliceTimer& /*timer*/) {
   if (!child.has_children) {
-    return leave(path_of_child(parent, child.name)) ? Next::sibling : Next::stop;
+    return leave(child_path(parent, child.name)) ? Next::sibling : Next::stop;
   }
   if (!may_read(tree, child.acl)) {
-    unreadable_ = path_of_child(parent, child.name);
+    unreadable_ = child_path(parent, child.name);
     return Next::stop;
   }
   return Next::descend;

@@ -8,6 +8,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/text.hpp"
 #include "net/clock.hpp"
 #include "server/console/znode_json.hpp"
 #include "server/console/znode_writer.hpp"

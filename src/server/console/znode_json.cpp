@@ -1,10 +1,9 @@
 #include "server/console/znode_json.hpp"
 
 #include <algorithm>
-#include <boost/algorithm/hex.hpp>
 #include <fmt/format.h>
-#include <iterator>
 
+#include "base/text.hpp"
 #include "server/status/ensemble_status.hpp"
 #include "wire/errors.hpp"
 
@@ -41,7 +40,7 @@ void fail_with(const ApiCall& call, tree::Status status, std::string_view path, 
             fmt::format("{}: {}.{}", path, info == table.end() ? "unknown error" : info->meaning, addition));
 }
 
-void write_stat(admin::JsonWriter& json, const tree::Stat& stat) {
+void write_stat(JsonWriter& json, const tree::Stat& stat) {
   json.key("stat").begin_object();
   json.field("czxid", hex_id(raw(stat.czxid)));
   json.field("mzxid", hex_id(raw(stat.mzxid)));
@@ -51,8 +50,7 @@ void write_stat(admin::JsonWriter& json, const tree::Stat& stat) {
   json.field("version", stat.version);
   json.field("cversion", stat.cversion);
   json.field("aversion", stat.aversion);
-  stat.ephemeral_owner == 0 ? json.field("ephemeral_owner", nullptr)
-                            : json.field("ephemeral_owner", hex_id(stat.ephemeral_owner));
+  json.text_or_null("ephemeral_owner", stat.ephemeral_owner == 0 ? "" : hex_id(stat.ephemeral_owner));
   json.field("data_length", stat.data_length);
   json.field("num_children", stat.num_children);
   json.end();
@@ -60,22 +58,6 @@ void write_stat(admin::JsonWriter& json, const tree::Stat& stat) {
 
 bool is_stale(const LoopView& loop) {
   return loop.peers != nullptr && !has_service(loop.replica, loop.config.cluster, loop.now);
-}
-
-std::string bytes_to_hex(std::string_view bytes) {
-  std::string hex;
-  boost::algorithm::hex_lower(bytes.begin(), bytes.end(), std::back_inserter(hex));
-  return hex;
-}
-
-std::optional<std::string> hex_to_bytes(std::string_view hex) {
-  std::string bytes;
-  try {
-    boost::algorithm::unhex(hex.begin(), hex.end(), std::back_inserter(bytes));
-  } catch (const boost::algorithm::hex_decode_error&) {
-    return std::nullopt;
-  }
-  return bytes;
 }
 
 }  // namespace quorate::server

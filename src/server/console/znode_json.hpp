@@ -2,11 +2,9 @@
 
 // What the routes about znodes share in their answers.
 
-#include <optional>
-#include <string>
 #include <string_view>
 
-#include "admin/json_writer.hpp"
+#include "base/json_writer.hpp"
 #include "server/console/api_call.hpp"
 #include "server/http/loop_link.hpp"
 #include "tree/status.hpp"
@@ -18,13 +16,9 @@ namespace quorate::server {
 void fail_with(const ApiCall& call, tree::Status status, std::string_view path, std::string_view addition = {});
 
 // The key "stat".
-void write_stat(admin::JsonWriter& json, const tree::Stat& stat);
+void write_stat(JsonWriter& json, const tree::Stat& stat);
 
 // This server has no leader or has not caught up, so what it reads may be out of date.
 [[nodiscard]] bool is_stale(const LoopView& loop);
-
-[[nodiscard]] std::string bytes_to_hex(std::string_view bytes);
-// nullopt: `hex` is not an even number of hexadecimal digits.
-[[nodiscard]] std::optional<std::string> hex_to_bytes(std::string_view hex);
 
 }  // namespace quorate::server

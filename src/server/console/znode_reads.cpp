@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "server/console/walks.hpp"
 #include "server/console/znode_json.hpp"
@@ -18,7 +19,7 @@ constexpr std::size_t search_text_bytes_max = 256;
 constexpr std::int64_t rows_max = 1000;
 constexpr std::int64_t rows_default = 100;
 
-void write_permissions(admin::JsonWriter& json, std::string_view key, std::int32_t bits) {
+void write_permissions(JsonWriter& json, std::string_view key, std::int32_t bits) {
   constexpr auto names = std::to_array<std::string_view>({"read", "write", "create", "delete", "admin"});
   json.key(key).begin_array();
   for (std::size_t bit = 0; bit < names.size(); ++bit) {
@@ -29,7 +30,7 @@ void write_permissions(admin::JsonWriter& json, std::string_view key, std::int32
   json.end();
 }
 
-void write_acl(admin::JsonWriter& json, tree::AclView acl) {
+void write_acl(JsonWriter& json, tree::AclView acl) {
   json.key("acl").begin_array();
   for (const tree::AclEntry& entry : acl.first(std::min(acl.size(), shown_acl_entries_max))) {
     json.begin_object();
@@ -49,7 +50,7 @@ std::string_view kind_of(const tree::Stat& stat, const tree::Expiry& expiry) {
   return expiry.is_container ? "container" : expiry.ttl_ms > 0 ? "ttl" : "persistent";
 }
 
-void write_data(admin::JsonWriter& json, const std::optional<std::string>& data) {
+void write_data(JsonWriter& json, const std::optional<std::string>& data) {
   std::string storage;
   const bool is_text = data && as_utf8(*data, storage) == *data;
   is_text ? json.field("data", *data) : json.field("data", nullptr);
@@ -69,7 +70,7 @@ void show_znode(ConsoleApi& api, const ApiCall& call, const std::string& path, L
     return;
   }
   const tree::Expiry expiry = tree.expiry_of(path);
-  admin::JsonWriter json;
+  JsonWriter json;
   json.field("path", path);
   json.field("kind", kind_of(znode->stat, expiry));
   expiry.ttl_ms > 0 ? json.field("ttl_ms", expiry.ttl_ms) : json.field("ttl_ms", nullptr);
@@ -93,11 +94,11 @@ void show_znode(ConsoleApi& api, const ApiCall& call, const std::string& path, L
 }
 
 void write_children(const ApiCall& call, const ChildPage& page, const tree::Tree& tree) {
-  admin::JsonWriter json;
+  JsonWriter json;
   json.field("total", tree.find(page.root()).value_or(tree::ZnodeView{}).stat.num_children);
   json.key("children").begin_array();
   for (const std::string& name : page.names()) {
-    const std::optional<tree::ZnodeView> child = tree.find(path_of_child(page.root(), name));
+    const std::optional<tree::ZnodeView> child = tree.find(child_path(page.root(), name));
     if (!child) {
       continue;
     }
@@ -118,7 +119,7 @@ void write_children(const ApiCall& call, const ChildPage& page, const tree::Tree
 }
 
 void write_matches(const ApiCall& call, const TreeSearch& search, const tree::Tree& /*tree*/) {
-  admin::JsonWriter json;
+  JsonWriter json;
   json.key("matches").begin_array();
   for (const TreeSearch::Match& match : search.matches()) {
     json.begin_object();

@@ -50,7 +50,7 @@ void ZnodeWriter::create(const std::string& data, tree::CreateMode mode, NewAcl 
   }
   const wire::Opcode opcode = tree::is_container(mode) ? wire::Opcode::create_container : wire::Opcode::create;
   if (const std::optional<std::string> reply = write(opcode, *request)) {
-    admin::JsonWriter json;
+    JsonWriter json;
     json.field("path", wire::decode_reply(opcode, *reply).value_or(wire::ReplyFields{}).path);
     succeed(json);
   }
@@ -59,7 +59,7 @@ void ZnodeWriter::create(const std::string& data, tree::CreateMode mode, NewAcl 
 void ZnodeWriter::set_data(const std::string& data, std::int32_t version) {
   constexpr wire::Opcode opcode = wire::Opcode::set_data;
   if (const std::optional<std::string> reply = write(opcode, wire::encode_set_data(path_, data, version))) {
-    admin::JsonWriter json;
+    JsonWriter json;
     write_stat(json, wire::decode_reply(opcode, *reply).value_or(wire::ReplyFields{}).stat.value_or(tree::Stat{}));
     succeed(json);
   }
@@ -81,7 +81,7 @@ void ZnodeWriter::remove(std::int32_t version, std::int64_t descendants_max) {
     }
     is_done = *is_gone;
   }
-  admin::JsonWriter json;
+  JsonWriter json;
   json.field("deleted", deleted_);
   json.field("done", is_done);
   succeed(json);
@@ -191,7 +191,7 @@ void ZnodeWriter::refuse_as_unavailable() {
   refuse(503, "Unavailable", "This server takes no changes now: it has no quorum, is degraded, or is at a limit.");
 }
 
-void ZnodeWriter::succeed(admin::JsonWriter& json) {
+void ZnodeWriter::succeed(JsonWriter& json) {
   api_.audit(call_.caller(), operation_, true, path_);
   call_.reply(json);
 }

@@ -40,7 +40,7 @@ class ZnodeWriter {
   void refuse(tree::Status status, std::string_view path);
   void refuse(int status, std::string_view code, std::string_view message);
   void refuse_as_unavailable();
-  void succeed(admin::JsonWriter& json);
+  void succeed(JsonWriter& json);
   [[nodiscard]] std::string progress() const;
 
   ConsoleApi& api_;

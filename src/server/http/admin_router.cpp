@@ -41,14 +41,14 @@ std::vector<std::string> own_host_names(const Config& config) {
 
 }  // namespace
 
-Response command_response(std::string_view command, admin::JsonWriter& data, std::string_view error) {
+Response command_response(std::string_view command, JsonWriter& data, std::string_view error) {
   data.field("command", command);
   error.empty() ? data.field("error", nullptr) : data.field("error", error);
   return net::http::json_response(200, data.finish());
 }
 
 Response command_response(std::string_view command, int status, std::string_view error) {
-  admin::JsonWriter nothing;
+  JsonWriter nothing;
   Response response = command_response(command, nothing, error);
   response.status = status;
   return response;

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "admin/four_letter_words.hpp"
-#include "admin/json_writer.hpp"
 #include "admin/status.hpp"
+#include "base/json_writer.hpp"
 #include "net/http/message.hpp"
 #include "net/http/router.hpp"
 #include "net/http/service.hpp"
@@ -31,7 +31,7 @@ struct AdminCommand {
 };
 
 // The answer of a command: the keys in `data`, then "command" and "error", which is null if `error` is empty.
-[[nodiscard]] net::http::Response command_response(std::string_view command, admin::JsonWriter& data,
+[[nodiscard]] net::http::Response command_response(std::string_view command, JsonWriter& data,
                                                    std::string_view error = {});
 [[nodiscard]] net::http::Response command_response(std::string_view command, int status, std::string_view error);
 

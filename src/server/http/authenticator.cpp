@@ -2,9 +2,9 @@
 
 #include <optional>
 
+#include "base/text.hpp"
 #include "net/clock.hpp"
 #include "net/http/limits.hpp"
-#include "server/config/config_values.hpp"
 #include "server/http/identities.hpp"
 
 namespace quorate::server {

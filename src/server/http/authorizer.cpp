@@ -4,9 +4,9 @@
 #include <openssl/crypto.h>
 #include <optional>
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "replica/front/digest.hpp"
-#include "server/config/config_values.hpp"
 #include "server/http/sasl_login.hpp"
 
 namespace quorate::server {

@@ -20,7 +20,7 @@ namespace {
 void add_status_command(AdminRouter& router, const admin::StatusCommand& command) {
   const auto handler = [&router, &command](const Request& /*request*/, const Responder& responder) {
     router.with_status(command.parts, [&command, responder](const admin::Snapshot& snapshot) {
-      admin::JsonWriter json;
+      JsonWriter json;
       const std::string_view error =
           command.needs_serving && !snapshot.server.serving ? admin::not_serving_error : command.write(snapshot, json);
       responder.send(command_response(command.names.front(), json, error));
@@ -34,12 +34,12 @@ void add_status_command(AdminRouter& router, const admin::StatusCommand& command
 // The answer waits for a status snapshot, which passes through every client loop after the change has.
 void change_then_answer(AdminRouter& router, std::string_view name, const Responder& responder,
                         std::function<void(LoopView&)> change,
-                        void (*write)(const admin::Snapshot&, admin::JsonWriter&) = nullptr) {
+                        void (*write)(const admin::Snapshot&, JsonWriter&) = nullptr) {
   const bool is_posted =
       router.loop().post([&router, name, responder, write, apply = std::move(change)](LoopView& loop) {
         apply(loop);
         router.with_status(loop, {}, [name, responder, write](const admin::Snapshot& snapshot) {
-          admin::JsonWriter json;
+          JsonWriter json;
           if (write != nullptr) {
             write(snapshot, json);
           }
@@ -67,9 +67,7 @@ void add_trace_mask_command(AdminRouter& router) {
     }
     change_then_answer(
         router, "set_trace_mask", responder, [value = *mask](LoopView& loop) { loop.admin.set_trace_mask(value); },
-        [](const admin::Snapshot& snapshot, admin::JsonWriter& json) {
-          json.field("tracemask", snapshot.server.trace_mask);
-        });
+        [](const admin::Snapshot& snapshot, JsonWriter& json) { json.field("tracemask", snapshot.server.trace_mask); });
   };
   router.add_command({.names = {"set_trace_mask", "stmk"}, .access = Access::super_user, .handler = handler});
 }
@@ -84,13 +82,13 @@ void add_settings_commands(AdminRouter& router) {
     for (const wire::ServerLine& line : router.config().cluster.servers) {
       text += fmt::format("server.{}={}\n", line.id, wire::canonical_value(line));
     }
-    admin::JsonWriter json;
+    JsonWriter json;
     json.field("initial_configuration", text);
     responder.send(command_response("initial_configuration", json));
   };
   router.add_command({.names = {"initial_configuration", "icfg"}, .access = Access::anyone, .handler = initial});
   const auto properties = [&router](const Request& /*request*/, const Responder& responder) {
-    admin::JsonWriter json;
+    JsonWriter json;
     for (const Effective& each : router.settings()) {
       json.field(fmt::format("zookeeper.{}", each.setting->name), each.value);
     }
@@ -99,10 +97,10 @@ void add_settings_commands(AdminRouter& router) {
   router.add_command({.names = {"system_properties", "sysp"}, .access = Access::anyone, .handler = properties});
 }
 
-void write_degradation(const admin::Snapshot& snapshot, admin::JsonWriter& json) {
+void write_degradation(const admin::Snapshot& snapshot, JsonWriter& json) {
   const admin::DegradationStatus& degradation = snapshot.server.degradation;
   json.field("level", degradation.name);
-  degradation.reason.empty() ? json.field("reason", nullptr) : json.field("reason", degradation.reason);
+  json.text_or_null("reason", degradation.reason);
   json.field("forced_level", degradation.forced_name);
 }
 
@@ -120,7 +118,7 @@ void hand_over_leadership(LoopView& loop) {
 void add_degradation_commands(AdminRouter& router) {
   const auto show = [&router](const Request& /*request*/, const Responder& responder) {
     router.with_status({}, [responder](const admin::Snapshot& snapshot) {
-      admin::JsonWriter json;
+      JsonWriter json;
       write_degradation(snapshot, json);
       responder.send(command_response("degradation", json));
     });

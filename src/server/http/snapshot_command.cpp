@@ -7,8 +7,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/text.hpp"
 #include "net/clock.hpp"
-#include "server/config/config_values.hpp"
 #include "server/disk/snapshot_order.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/worker.hpp"

@@ -20,6 +20,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.hpp"
 #include "net/clock.hpp"
 #include "net/descriptor.hpp"
 #include "server/process/line_limit.hpp"
@@ -51,8 +52,7 @@ std::string audit_line(const TimedAuditEvent& timed, LogFormat format) {
   const replica::AuditEvent& event = timed.event;
   const bool is_json = format == LogFormat::json;
   const bool has_failed = event.result == "failure";
-  const std::string session =
-      event.session == SessionId{} ? "" : fmt::format("0x{:x}", static_cast<std::uint64_t>(raw(event.session)));
+  const std::string session = event.session == SessionId{} ? "" : hex_id(raw(event.session));
   const std::array<std::pair<std::string_view, std::string_view>, 8> fields = {{{"session", session},
                                                                                 {"user", event.user},
                                                                                 {"ip", event.ip},

@@ -14,6 +14,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 
 namespace quorate::server {
@@ -89,29 +90,19 @@ void log(spdlog::level::level_enum level, std::string_view line) {
   }
 }
 
-// Bytes of the well-formed UTF-8 sequence at the start; 0 if there is none.
-std::size_t utf8_length(std::string_view text) {
-  const auto lead = static_cast<unsigned char>(text.front());
-  const std::string_view sequence = text.substr(0, lead < 0x80 ? 1 : lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4);
-  std::string repaired;
-  return as_utf8(sequence, repaired).data() == sequence.data() ? sequence.size() : 0;
-}
-
 }  // namespace
 
 std::string escape_line(std::string_view line, LogFormat format) {
-  constexpr std::string_view digits = "0123456789abcdef";
   std::string out;
   while (!line.empty() && out.size() < line_bytes_max) {
     const auto byte = static_cast<unsigned char>(line.front());
-    const std::size_t length = utf8_length(line);
+    const std::size_t length = character_bytes(line);
     // C1 controls (U+0080 to U+009F) steer terminals as the ASCII ones do.
     const bool control =
         byte < 0x20 || byte == 0x7F || (byte == 0xC2 && length == 2 && static_cast<unsigned char>(line[1]) < 0xA0);
     if (length == 0 || control) {
       out += format == LogFormat::json ? "\\\\x" : "\\x";
-      out.push_back(digits[byte >> 4U]);
-      out.push_back(digits[byte & 15U]);
+      out += bytes_to_hex(line.substr(0, 1));
       line.remove_prefix(1);
       continue;
     }

@@ -1,10 +1,10 @@
 #include "server/startup/import_stage.hpp"
 
 #include <fmt/format.h>
-#include <ranges>
 #include <string>
 #include <utility>
 
+#include "base/text.hpp"
 #include "migrate/agreement.hpp"
 #include "net/clock.hpp"
 #include "server/process/logging.hpp"
@@ -30,9 +30,9 @@ Result<void> import_at_start(const Config& config, storage::Disk& disk) {
   if (!summary) {
     return std::unexpected(summary.error());
   }
-  for (const auto piece : *summary | std::views::split('\n')) {
-    if (const std::string line(piece.begin(), piece.end()); !line.empty() && !line.starts_with("next:")) {
-      say(line);
+  for (const std::string_view line : split_nonempty(*summary, '\n')) {
+    if (!line.starts_with("next:")) {
+      say(std::string(line));
     }
   }
   return {};

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text.hpp"
 #include "replica/members/awaited_voters.hpp"
 #include "server/process/logging.hpp"
 #include "storage/whole_file.hpp"
@@ -28,7 +29,7 @@ Result<bool> must_await_voters(const Config& config, const storage::DataDirector
   std::string awaited;
   for (const NodeId id :
        replica::awaited_voters(current, config.cluster.servers, config.node, config.reconfig_enabled)) {
-    awaited += fmt::format("{}{}", awaited.empty() ? "" : ", ", raw(id));
+    append_item(awaited, std::to_string(raw(id)));
   }
   storage::Disk& disk = directory.disk();
   const std::string& data = directory.paths().data;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 #include "net/clock.hpp"
 #include "server/peers/founding_desk.hpp"
 #include "server/process/logging.hpp"
@@ -136,7 +137,7 @@ Voters find_voters(const storage::DataDirectory& directory, const paxos::Cluster
     if (member.id == self) {
       voters.has_self = member.role != raft::MemberRole::learner && member.incarnation_high == own_incarnation;
     } else if (member.role != raft::MemberRole::learner) {
-      voters.others += fmt::format("{}{}", voters.others.empty() ? "" : ", ", raw(member.id));
+      append_item(voters.others, std::to_string(raw(member.id)));
     }
   }
   return voters;

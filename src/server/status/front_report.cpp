@@ -1,12 +1,12 @@
 #include "server/status/front_report.hpp"
 
 #include <algorithm>
-#include <fmt/format.h>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
 
+#include "base/text.hpp"
 #include "tree/watch_table.hpp"
 
 namespace quorate::server {
@@ -70,9 +70,7 @@ void FrontReport::add_connection(const replica::ConnectionInfo& info, std::int32
   if (!connection_budget_.spend(info.ip.size() + 160)) {
     return;
   }
-  const std::string host =
-      info.ip.find(':') == std::string_view::npos ? std::string(info.ip) : fmt::format("[{}]", info.ip);
-  admin::ConnectionStatus status{.peer = fmt::format("{}:{}", host, info.port),
+  admin::ConnectionStatus status{.peer = host_and_port(info.ip, info.port),
                                  .reading = info.wants_input,
                                  .writing = info.has_output,
                                  .queued = info.queued,

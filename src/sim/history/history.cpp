@@ -1,11 +1,11 @@
 #include "sim/history/history.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -44,9 +44,9 @@ class Words {
 
 template <class Number>
 bool read_number(std::string_view word, Number& into) {
-  const char* const end = word.data() + word.size();
-  const auto [stop, error] = std::from_chars(word.data(), end, into);
-  return error == std::errc() && stop == end;
+  const std::optional<Number> number = parse_number<Number>(word);
+  into = number.value_or(into);
+  return number.has_value();
 }
 
 // `<invoked>..<returned>`; nothing behind the dots: never.
@@ -259,8 +259,7 @@ std::string_view describe(Verdict verdict) {
 Result<History> parse_history(std::string_view text) {
   History history;
   for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
+    const std::string_view line = take_field(text, '\n');
     const Words words(line);
     if (words.empty()) {
       continue;
