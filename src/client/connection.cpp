@@ -49,7 +49,7 @@ std::int32_t Connection::take_xid() {
 std::int32_t Connection::submit(wire::Opcode opcode, ByteView body, std::uint64_t tag) {
   ensure(stage_ == Stage::open, "requests follow the handshake and end with closeSession");
   const std::int32_t xid = take_xid();
-  pending_.push(Pending{.xid = xid, .tag = tag});
+  pending_.push_back(Pending{.xid = xid, .tag = tag});
   wire::append_request_frame(output_, xid, opcode, body);
   sent_since_tick_ = true;
   return xid;
@@ -59,7 +59,7 @@ std::int32_t Connection::submit_frame(ByteView frame, std::uint64_t tag) {
   ensure(stage_ == Stage::open, "requests follow the handshake and end with closeSession");
   ensure(frame.size() >= frame_prefix_bytes, "a frame has a length and a header");
   const std::int32_t xid = take_xid();
-  pending_.push(Pending{.xid = xid, .tag = tag});
+  pending_.push_back(Pending{.xid = xid, .tag = tag});
   const std::size_t start = output_.size();
   output_.append(frame);
   wire::put_big(output_.data() + start + xid_offset, xid);
@@ -182,7 +182,7 @@ bool Connection::take_reply(const Reply& header, Incoming& into) {
     return fail_with(ErrorCode::invalid, "the server answered xid " + std::to_string(header.xid) + " where xid " +
                                              std::to_string(expected.xid) + " was expected");
   }
-  pending_.pop();
+  pending_.pop_front();
   if (header.error == error_session_expired) {
     stage_ = Stage::closing;
   }

@@ -18,7 +18,7 @@
 #include "base/ids.hpp"
 #include "base/limits.hpp"
 #include "base/result.hpp"
-#include "client/fifo.hpp"
+#include "base/ring.hpp"
 #include "wire/opcodes.hpp"
 
 namespace quorate::client {
@@ -114,7 +114,7 @@ class Connection {
   SessionId session_{};
   Zxid last_zxid_{};
   std::int32_t next_xid_ = 1;
-  Fifo<Pending> pending_;
+  Ring<Pending> pending_;
   std::size_t pings_pending_ = 0;
   std::optional<Error> failure_;
 

@@ -297,22 +297,5 @@ TEST(Connection, part_of_the_output_may_be_sent) {
   EXPECT_TRUE(connection.output().starts_with(whole.substr(5)));
 }
 
-TEST(Fifo, keeps_the_order_while_it_grows_and_wraps) {
-  Fifo<int> fifo;
-  int pushed = 0;
-  int popped = 0;
-  for (int round = 0; round < 200; ++round) {
-    for (int times = 0; times < round % 40; ++times) {
-      fifo.push(pushed++);
-    }
-    for (int times = 0; times < round % 37 && !fifo.empty(); ++times) {
-      ASSERT_EQ(fifo.front(), popped++);
-      fifo.pop();
-    }
-    ASSERT_EQ(fifo.size(), static_cast<std::size_t>(pushed - popped));
-  }
-  EXPECT_GT(popped, 1000);
-}
-
 }  // namespace
 }  // namespace quorate::client

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "base/ring.hpp"
 #include "replica/common/client_names.hpp"
-#include "replica/common/ring.hpp"
 #include "tree/tree.hpp"
 #include "wire/command.hpp"
 

@@ -12,8 +12,8 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "base/ring.hpp"
 #include "replica/common/mailbox.hpp"
-#include "replica/common/ring.hpp"
 #include "replica/common/submission.hpp"
 #include "replica/front/close_reason.hpp"
 #include "replica/front/front_stats.hpp"

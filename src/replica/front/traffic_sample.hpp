@@ -7,7 +7,7 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/prng.hpp"
-#include "replica/common/ring.hpp"
+#include "base/ring.hpp"
 
 namespace quorate::replica {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/bytes.hpp"
-#include "replica/common/ring.hpp"
+#include "base/ring.hpp"
 
 namespace quorate::replica {
 

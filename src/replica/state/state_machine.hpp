@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/ring.hpp"
 #include "replica/common/replica_types.hpp"
-#include "replica/common/ring.hpp"
 #include "replica/members/server_list.hpp"
 #include "replica/stream/streams.hpp"
 #include "wire/peer_message.hpp"

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "base/bytes.hpp"
+#include "base/ring.hpp"
 #include "replica/common/mailbox.hpp"
-#include "replica/common/ring.hpp"
 #include "wire/command.hpp"
 
 namespace quorate::replica {

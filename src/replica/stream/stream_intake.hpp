@@ -10,8 +10,8 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "base/ring.hpp"
 #include "raft/proposal_room.hpp"
-#include "replica/common/ring.hpp"
 #include "replica/stream/own_stream.hpp"
 #include "replica/stream/streams.hpp"
 #include "wire/peer_message.hpp"

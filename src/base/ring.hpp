@@ -8,7 +8,7 @@
 
 #include "base/ensure.hpp"
 
-namespace quorate::replica {
+namespace quorate {
 
 template <class T>
 class Ring {
@@ -56,4 +56,4 @@ class Ring {
   std::size_t count_ = 0;
 };
 
-}  // namespace quorate::replica
+}  // namespace quorate
