@@ -48,7 +48,7 @@ TEST(Hosts, ANameIsResolvedForEveryAttemptAndItsLastAnswerOutlivesTheNameService
   const auto waker = std::make_shared<net::Waker>();
   const auto asked = std::make_shared<std::atomic<int>>(0);
   std::promise<void> recovery;
-  Resolver resolver(waker, [asked, hang = recovery.get_future().share()](const Endpoint&) -> Resolver::Addresses {
+  Resolver resolver(waker, [asked, hang = recovery.get_future().share()](auto, auto) -> Resolver::Addresses {
     const int question = ++*asked;
     if (question > 3) {
       hang.wait();

@@ -12,12 +12,12 @@
 #include "net/clock.hpp"
 #include "net/descriptor.hpp"
 #include "net/listener.hpp"
+#include "net/name_lookup.hpp"
 #include "net/poller.hpp"
 #include "net/waker.hpp"
 #include "server/config/client_tls_config.hpp"
 #include "server/config/loop_config.hpp"
 #include "server/loop.hpp"
-#include "server/peers/peer_names.hpp"
 #include "server/peers/peer_security.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
@@ -60,16 +60,14 @@ bool is_stopped_while_waiting(Signals* signals, std::optional<MonoTime> end, con
 // nullopt: a stop was asked for before the name service answered.
 std::optional<Result<std::vector<net::Address>>> resolve(const std::string& host, std::uint16_t port,
                                                          Signals* signals) {
-  PeerNames names(net::resolve);
-  names.ask(NodeId{}, host, port);
-  std::vector<PeerNames::Answer> answers;
-  while (answers.empty()) {
-    if (is_stopped_while_waiting(signals, std::nullopt, &names.waker())) {
+  const auto waker = std::make_shared<net::Waker>();
+  const net::NameLookup lookup(host, port, waker);
+  do {
+    if (is_stopped_while_waiting(signals, std::nullopt, waker.get())) {
       return std::nullopt;
     }
-    names.take_answers(answers);
-  }
-  return std::move(answers.front().addresses);
+  } while (lookup.answer() == nullptr);
+  return *lookup.answer();
 }
 
 using Listeners = Result<std::vector<net::Listener>>;

@@ -31,7 +31,7 @@ IoLoop::IoLoop(const zk::Options& options, std::shared_ptr<CallbackQueue> callba
       session_(std::make_unique<Session>(options, unpredictable_prng(), net::monotonic_now())),
       // The timeout of epoll stands still while the machine sleeps, and this clock does not (T-13).
       alarm_(::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK)),
-      resolver_(waker_, [](const Endpoint& endpoint) { return net::resolve(endpoint.host, endpoint.port); }),
+      resolver_(waker_),
       buffer_(read_buffer_bytes),
       tls_(std::move(tls)) {
   ensure(poller_.add(waker_->number(), net::Interest::input_level, waker_tag) &&

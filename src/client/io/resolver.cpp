@@ -1,19 +1,11 @@
 #include "client/io/resolver.hpp"
 
 #include <algorithm>
-#include <atomic>
-#include <system_error>
-#include <thread>
 #include <utility>
 
 #include "net/clock.hpp"
 
 namespace quorate::client {
-
-struct Resolver::Question {
-  std::atomic<bool> is_answered{false};
-  Addresses answer;
-};
 
 Resolver::Addresses Resolver::rotated(Name& name) {
   std::vector<net::Address> addresses = name.known;
@@ -33,28 +25,17 @@ std::optional<Resolver::Addresses> Resolver::start(const Endpoint& endpoint) {
     std::optional<Addresses> late = poll(endpoint);
     return late || name.known.empty() ? late : rotated(name);
   }
-  auto question = std::make_shared<Question>();
-  try {
-    // Detached, because getaddrinfo cannot be interrupted and closing a client must not wait for it.
-    std::thread([question, endpoint, waker = waker_, look_up = look_up_] {
-      question->answer = look_up(endpoint);
-      question->is_answered = true;
-      waker->wake();
-    }).detach();
-  } catch (const std::system_error& error) {
-    question->answer = failure(ErrorCode::busy, std::string("cannot start a thread to resolve it: ") + error.what());
-    question->is_answered = true;
-  }
-  name.question = std::move(question);
+  name.question.emplace(endpoint.host, endpoint.port, waker_, resolve_);
   return poll(endpoint);
 }
 
 std::optional<Resolver::Addresses> Resolver::poll(const Endpoint& endpoint) {
   Name& name = names_[describe(endpoint)];
-  if (!name.question || !name.question->is_answered) {
+  if (!name.question || name.question->answer() == nullptr) {
     return std::nullopt;
   }
-  Addresses answer = std::move(std::exchange(name.question, nullptr)->answer);
+  Addresses answer = *name.question->answer();
+  name.question.reset();
   if (answer && !answer->empty()) {
     name.known = *answer;
   }

@@ -4,28 +4,24 @@
 // thread that lives for that one question. While the name service fails or hangs, its last answer is used.
 
 #include <cstddef>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "base/result.hpp"
 #include "client/session.hpp"
-#include "net/address.hpp"
-#include "net/waker.hpp"
+#include "net/name_lookup.hpp"
 
 namespace quorate::client {
 
 class Resolver {
  public:
-  using Addresses = Result<std::vector<net::Address>>;
-  using LookUp = std::function<Addresses(const Endpoint&)>;  // May block.
+  using Addresses = net::NameLookup::Addresses;
 
   // `waker` is woken when an answer has come.
-  Resolver(std::shared_ptr<net::Waker> waker, LookUp look_up)
-      : waker_(std::move(waker)), look_up_(std::move(look_up)) {}
+  explicit Resolver(std::shared_ptr<net::Waker> waker, net::NameLookup::Resolve resolve = net::resolve)
+      : waker_(std::move(waker)), resolve_(std::move(resolve)) {}
 
   // The addresses to try, or nullopt: call poll() after each wake. They start at another one for each attempt, so that
   // an address that accepts connections but does not serve cannot hide the others.
@@ -33,9 +29,8 @@ class Resolver {
   [[nodiscard]] std::optional<Addresses> poll(const Endpoint& endpoint);
 
  private:
-  struct Question;
   struct Name {
-    std::shared_ptr<Question> question{};  // At most one is open for each name.
+    std::optional<net::NameLookup> question{};  // At most one is open for each name.
     std::vector<net::Address> known{};
     std::size_t turn = 0;
   };
@@ -43,7 +38,7 @@ class Resolver {
   static Addresses rotated(Name& name);
 
   std::shared_ptr<net::Waker> waker_;
-  LookUp look_up_;
+  net::NameLookup::Resolve resolve_;
   std::map<std::string, Name> names_;
 };
 

@@ -96,18 +96,14 @@ void AdminServer::open_port(std::size_t number) {
     return;
   }
   // A slow name service must delay neither the start nor the other ports.
-  const auto names = std::make_shared<PeerNames>(net::resolve);
-  names->ask(NodeId{}, config.host, config.port);
-  await_name(number, names);
+  await_name(number, net::NameLookup(config.host, config.port, nullptr));
 }
 
-void AdminServer::await_name(std::size_t number, const std::shared_ptr<PeerNames>& names) {
-  std::vector<PeerNames::Answer> answers;
-  names->take_answers(answers);
-  if (answers.empty()) {
-    service_.after(http_name_poll_ms, [this, number, names] { await_name(number, names); });
+void AdminServer::await_name(std::size_t number, const net::NameLookup& lookup) {
+  if (lookup.answer() == nullptr) {
+    service_.after(http_name_poll_ms, [this, number, lookup] { await_name(number, lookup); });
   } else {
-    listen_or_retry(number, answers.front().addresses);
+    listen_or_retry(number, *lookup.answer());
   }
 }
 

@@ -10,10 +10,10 @@
 #include "base/result.hpp"
 #include "net/address.hpp"
 #include "net/http/service.hpp"
+#include "net/name_lookup.hpp"
 #include "server/config/config.hpp"
 #include "server/http/admin_router.hpp"
 #include "server/http/loop_link.hpp"
-#include "server/peers/peer_names.hpp"
 #include "server/process/line_limit.hpp"
 #include "server/tls/reloading_context.hpp"
 
@@ -36,7 +36,7 @@ class AdminServer {
   explicit AdminServer(ConfigReading reading);
   // `number` is the port's position in the configuration.
   void open_port(std::size_t number);
-  void await_name(std::size_t number, const std::shared_ptr<PeerNames>& names);
+  void await_name(std::size_t number, const net::NameLookup& lookup);
   void listen_or_retry(std::size_t number, const Result<std::vector<net::Address>>& addresses);
   Result<void> listen(const HttpPortConfig& config, const std::vector<net::Address>& addresses);
   void complain(std::string_view peer_host, std::string_view reason);
