@@ -17,8 +17,8 @@ set(QUORATE_ALONE
   sim/history/linearizability sim/history/sequential sim/history/named_histories_test sim/history/causal_events sim/history/register_steps sim/history/sequential_test sim/storage_tests/storage_recovery_test
   sim/storage_tests/storage_repair_test sim/storage_tests/storage_snapshots_test sim/storage_tests/storage_space_test sim/storage_tests/storage_transfer_test
   sim/history/linearizability_test sim/storage_tests/storage_crash_test sim/storage_tests/storage_damage_test sim/storage_tests/storage_member_test
-  server/peers/peer_dialing server/startup/survivor server/clients/client_loop server/peers/peer_list_test cli/up/probe
-  server/startup/rejoin_stage server/startup/founding_lane server/peers/peer_arrivals cli/up/terminal)
+  server/startup/survivor server/clients/client_loop server/peers/peer_list_test cli/up/probe
+  server/startup/rejoin_stage server/startup/founding_lane cli/up/terminal)
 
 # A batch stays within one folder, so that a new file regroups only its neighbors.
 function(quorate_unite target)
