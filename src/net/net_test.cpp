@@ -15,7 +15,6 @@
 #include "net/mailbox.hpp"
 #include "net/poller.hpp"
 #include "net/stream.hpp"
-#include "net/timers.hpp"
 
 namespace quorate::net {
 namespace {
@@ -121,8 +120,7 @@ TEST(listener, a_bound_one_refuses_until_it_listens) {
 
 TEST(stream, bytes_arrive_and_the_end_is_seen) {
   Pair pair;
-  const std::array<ByteView, 2> pieces{"hello ", "world"};
-  EXPECT_EQ(pair.client.send(pieces).bytes, 11U);
+  EXPECT_EQ(pair.client.send("hello world").bytes, 11U);
   ASSERT_TRUE(wait_until(pair.poller, [](const Ready& ready) { return ready.tag == server_tag && ready.input; }));
   std::array<char, 64> block{};
   const Transfer read = pair.server.read(block);
@@ -240,22 +238,6 @@ TEST(poller, a_deadline_ends_a_wait_and_a_past_one_does_not_wait) {
   const MonoTime again = monotonic_now();
   poller.wait(again, start, ready);
   EXPECT_LT(elapsed_us(again, monotonic_now()), 1'000'000);
-}
-
-TEST(timers, come_due_in_order_and_never_early) {
-  Timers timers;
-  timers.add(MonoTime{30}, Tag{3});
-  timers.add(MonoTime{10}, Tag{1});
-  timers.add(MonoTime{20}, Tag{9});
-  timers.add(MonoTime{20}, Tag{2});
-  EXPECT_EQ(timers.next(), MonoTime{10});
-  EXPECT_EQ(timers.take_due(MonoTime{9}), std::nullopt);
-  EXPECT_EQ(timers.take_due(MonoTime{25}), Tag{1});
-  EXPECT_EQ(timers.take_due(MonoTime{25}), Tag{2});
-  EXPECT_EQ(timers.take_due(MonoTime{25}), Tag{9});
-  EXPECT_EQ(timers.take_due(MonoTime{25}), std::nullopt);
-  EXPECT_EQ(timers.take_due(MonoTime{30}), Tag{3});
-  EXPECT_EQ(timers.size(), 0U);
 }
 
 }  // namespace

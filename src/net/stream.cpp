@@ -1,7 +1,6 @@
 #include "net/stream.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <linux/sockios.h>
 #include <netinet/in.h>
@@ -9,7 +8,6 @@
 #include <string>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
-#include <sys/uio.h>
 
 namespace quorate::net {
 
@@ -93,31 +91,7 @@ Transfer Stream::read(std::span<char> into) {
 }
 
 Transfer Stream::send(ByteView bytes) {
-  return layer_ ? layer_->send(number(), std::span(&bytes, 1)) : send_socket(number(), bytes);
-}
-
-Transfer Stream::send(std::span<const ByteView> pieces) {
-  if (layer_) {
-    return layer_->send(number(), pieces);
-  }
-  std::array<iovec, 64> vectors;
-  std::size_t count = 0;
-  std::size_t wanted = 0;
-  for (const ByteView piece : pieces.first(std::min(pieces.size(), vectors.size()))) {
-    vectors[count++] = iovec{.iov_base = const_cast<char*>(piece.data()), .iov_len = piece.size()};
-    wanted += piece.size();
-  }
-  msghdr message{};
-  message.msg_iov = vectors.data();
-  message.msg_iovlen = count;
-  ssize_t sent = 0;
-  do {
-    sent = ::sendmsg(number(), &message, MSG_NOSIGNAL);
-  } while (sent < 0 && errno == EINTR);
-  if (sent < 0) {
-    return Transfer{.blocked = would_block(errno), .ended = !would_block(errno), .broken = !would_block(errno)};
-  }
-  return Transfer{.bytes = static_cast<std::size_t>(sent), .blocked = static_cast<std::size_t>(sent) < wanted};
+  return layer_ ? layer_->send(number(), bytes) : send_socket(number(), bytes);
 }
 
 void Stream::finish() {
@@ -161,10 +135,6 @@ void Stream::keep_alive() {
 void Stream::give_up_after(std::int64_t milliseconds) {
   set_option(number(), IPPROTO_TCP, TCP_USER_TIMEOUT,
              static_cast<int>(std::clamp<std::int64_t>(milliseconds, 1, 1 << 30)));
-}
-
-void Stream::limit_send_buffer(std::size_t bytes) {
-  set_option(number(), SOL_SOCKET, SO_SNDBUF, static_cast<int>(std::min<std::size_t>(bytes, 1U << 30)));
 }
 
 }  // namespace quorate::net

@@ -34,7 +34,7 @@ class StreamLayer {
  public:
   virtual ~StreamLayer() = default;
   virtual Transfer read(int socket, std::span<char> into) = 0;
-  virtual Transfer send(int socket, std::span<const ByteView> pieces) = 0;
+  virtual Transfer send(int socket, ByteView bytes) = 0;
   virtual void finish(int socket) = 0;
   [[nodiscard]] virtual std::uint64_t unacknowledged(std::uint64_t in_socket) const = 0;
 };
@@ -52,8 +52,6 @@ class Stream {
   Transfer read(std::span<char> into);
   // One system call in the usual case.
   Transfer send(ByteView bytes);
-  // Several pieces with one call, in order.
-  Transfer send(std::span<const ByteView> pieces);
 
   // Nothing more will be sent: FIN after what is under way.
   void finish();
@@ -77,7 +75,6 @@ class Stream {
   void keep_alive();  // SO_KEEPALIVE
   // The system closes it when what was sent has not arrived for so long (TCP_USER_TIMEOUT).
   void give_up_after(std::int64_t milliseconds);
-  void limit_send_buffer(std::size_t bytes);  // SO_SNDBUF
 
  private:
   Descriptor descriptor_;

@@ -18,7 +18,6 @@ namespace quorate::net::tls {
 
 namespace {
 
-constexpr std::size_t record_bytes = 16U << 10;
 // What one system call moves at most, and so the most that a connection keeps of either direction between calls.
 constexpr std::size_t batch_bytes = 128U << 10;
 
@@ -26,7 +25,6 @@ constexpr std::size_t batch_bytes = 128U << 10;
 struct ThreadBuffers {
   std::string received = std::string(batch_bytes, '\0');
   std::string sealed;
-  std::string gathered;  // Small pieces of plaintext, on their way into one record.
 };
 ThreadBuffers& thread_buffers() {
   thread_local ThreadBuffers buffers;
@@ -109,16 +107,13 @@ class Session final : public StreamLayer {
     return done.ended && done.bytes > 0 ? Transfer{.bytes = done.bytes} : done;
   }
 
-  Transfer send(int socket, std::span<const ByteView> pieces) override {
-    std::size_t offered = 0;
-    for (const ByteView piece : pieces) {
-      offered += piece.size();
-    }
+  Transfer send(int socket, ByteView bytes) override {
+    const std::size_t offered = bytes.size();
     Transfer done = flush(socket);
     done.bytes = release_withheld(offered);
     while (!done.blocked && !done.ended && done.bytes < offered) {
       const std::size_t taken = done.bytes;
-      done = seal_and_send(socket, pieces, taken);
+      done = seal_and_send(socket, bytes.substr(taken));
       done.bytes = taken + release_withheld(offered - taken);
     }
     taken_ += done.bytes;
@@ -216,26 +211,14 @@ class Session final : public StreamLayer {
     return released;
   }
 
-  // Encrypts one batch of what follows the first `skip` bytes, in records that are as full as they can be.
-  Transfer seal_and_send(int socket, std::span<const ByteView> pieces, std::size_t skip) {
+  // Encrypts and sends the first batch of `plaintext`.
+  Transfer seal_and_send(int socket, ByteView plaintext) {
     ThreadBuffers& buffers = thread_buffers();
     buffers.sealed.clear();
-    buffers.gathered.clear();
     output_ = &buffers.sealed;
-    for (ByteView piece : pieces) {
-      const std::size_t skipped = std::min(skip, piece.size());
-      skip -= skipped;
-      piece = piece.substr(skipped, batch_bytes - withheld_);
-      withheld_ += piece.size();
-      if (pieces.size() > 1 && piece.size() < record_bytes) {
-        buffers.gathered += piece;
-      } else {
-        seal(buffers.gathered);
-        buffers.gathered.clear();
-        seal(piece);
-      }
-    }
-    seal(buffers.gathered);
+    plaintext = plaintext.substr(0, batch_bytes - withheld_);
+    withheld_ += plaintext.size();
+    seal(plaintext);
     output_ = &unsent_;
     if (!failure_.empty()) {
       withheld_ = 0;
@@ -363,14 +346,6 @@ std::vector<std::string> client_chain(const Stream& stream) {
     }
   }
   return chain;
-}
-
-std::string export_keying_material(const Stream& stream, std::string_view label, std::size_t bytes) {
-  std::string material(bytes, '\0');
-  ensure(::SSL_export_keying_material(session_of(stream).ssl(), reinterpret_cast<unsigned char*>(material.data()),
-                                      bytes, label.data(), label.size(), nullptr, 0, 0) == 1,
-         "the handshake is done");
-  return material;
 }
 
 }  // namespace quorate::net::tls

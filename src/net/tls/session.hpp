@@ -56,7 +56,4 @@ bool peer_matches_host(const Stream& stream, const std::string& host);
 // On the accepting side: the client's certificate, then the others that it sent, in DER. Empty without one.
 std::vector<std::string> client_chain(const Stream& stream);
 
-// Bytes that both ends of this connection, and nobody else, can compute (RFC 5705), to bind an authentication to it.
-std::string export_keying_material(const Stream& stream, std::string_view label, std::size_t bytes);
-
 }  // namespace quorate::net::tls

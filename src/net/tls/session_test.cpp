@@ -64,8 +64,6 @@ TEST(tls, the_first_key_is_offered_and_any_is_taken) {
     EXPECT_EQ(established(*stream).protocol, "TLSv1.3");
     EXPECT_FALSE(established(*stream).subject);
   }
-  EXPECT_EQ(export_keying_material(ends.client, "a", 32), export_keying_material(ends.server, "a", 32));
-  EXPECT_NE(export_keying_material(ends.client, "a", 32), export_keying_material(ends.server, "b", 32));
 }
 
 TEST(tls, another_key_or_none_is_refused) {
@@ -100,14 +98,13 @@ TEST(tls, whatever_send_has_taken_arrives_without_another_call) {
   for (const std::size_t block_bytes : {100U, 16'384U, 200'000U}) {
     Ends ends;
     ASSERT_TRUE(ends.shake_hands());
-    ends.client.limit_send_buffer(block_bytes);
+    const int buffer_bytes = static_cast<int>(block_bytes);
+    ASSERT_EQ(::setsockopt(ends.client.number(), SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof(buffer_bytes)), 0);
     std::string received;
     std::size_t sent = 0;
     for (int round = 0; round < 1000 && sent < data.size(); ++round) {
       const ByteView rest = ByteView(data).substr(sent);
-      const std::size_t head = std::min<std::size_t>(rest.size(), 10);
-      const std::array<ByteView, 2> pieces{rest.substr(0, head), rest.substr(head)};
-      const Transfer done = round % 2 == 0 ? ends.client.send(rest) : ends.client.send(pieces);
+      const Transfer done = ends.client.send(rest);
       sent += done.bytes;
       EXPECT_EQ(done.blocked, sent < data.size());
       EXPECT_LE(ends.client.unacknowledged(), sent);
