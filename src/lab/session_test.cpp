@@ -86,36 +86,25 @@ TEST(LabSession, a_refused_action_changes_nothing) {
   }
 }
 
-TEST(LabSession, going_back_repeats_states_actions_and_the_trace) {
-  std::string trace;
-  Listeners listeners;
-  listeners.trace = [&trace](std::string_view line) { trace += line; };
-  const auto session = open_session(three_raft_servers, listeners);
-  ASSERT_TRUE(session->seek(20));
-  const std::string early = session->snapshot().json();
-  ASSERT_TRUE(session->advance_to(ms(1200)));
-  ASSERT_TRUE(session->act("crash leader"));
-  const std::uint64_t end = session->position() + 50;
-  ASSERT_TRUE(session->seek(end));
-  const std::string late = session->snapshot().json();
-  const std::string first_trace = std::exchange(trace, "");
-
-  ASSERT_TRUE(session->seek(20));
-  EXPECT_EQ(session->snapshot().json(), early);
-  ASSERT_TRUE(session->seek(end));
-  EXPECT_EQ(session->snapshot().json(), late);
-  EXPECT_EQ(trace, first_trace);
+void take_session_steps(Session& session, int count) {
+  for (int taken = 0; taken < count; ++taken) {
+    ASSERT_TRUE(session.step());
+  }
 }
 
-TEST(LabSession, an_action_in_the_past_replaces_the_later_ones) {
-  const auto session = open_session(three_raft_servers);
-  ASSERT_TRUE(session->seek(40));
-  ASSERT_TRUE(session->act("crash 1"));
-  ASSERT_TRUE(session->seek(20));
-  ASSERT_TRUE(session->act("crash 2"));
-  ASSERT_TRUE(session->seek(60));
-  EXPECT_EQ(session->state(1).find("status"), "up");
-  EXPECT_EQ(session->state(2).find("status"), "down");
+TEST(LabSession, the_same_actions_give_the_same_state_and_trace) {
+  const auto play = [] {
+    std::string trace;
+    Listeners listeners;
+    listeners.trace = [&trace](std::string_view line) { trace += line; };
+    const auto session = open_session(three_raft_servers, listeners);
+    EXPECT_TRUE(session->advance_to(ms(1200)));
+    EXPECT_TRUE(session->act("crash 2"));
+    take_session_steps(*session, 50);
+    EXPECT_EQ(session->state(2).find("status"), "down");
+    return trace + session->snapshot().json();
+  };
+  EXPECT_EQ(play(), play());
 }
 
 TEST(LabSession, a_misspelt_message_type_is_an_error) {
@@ -140,12 +129,12 @@ TEST(LabSession, a_saved_run_of_any_protocol_replays_to_the_same_state) {
     const auto session = open_session("protocol " + protocol.name + "\nseed 5\nworkload 50ms\nrun 10s\n");
     ASSERT_TRUE(session->advance_to(ms(400)));
     ASSERT_TRUE(session->act("loss 0.1"));
-    ASSERT_TRUE(session->seek(session->position() + 7));
+    take_session_steps(*session, 7);
     ASSERT_TRUE(session->act("crash 2"));
     expect_saved_run_is_equal(*session);
     ASSERT_TRUE(session->advance_to(session->now() + ms(200)));
     ASSERT_TRUE(session->act("restart 2"));
-    ASSERT_TRUE(session->seek(session->position() + 11));
+    take_session_steps(*session, 11);
     expect_saved_run_is_equal(*session);
   }
 }

@@ -104,9 +104,7 @@ Protocol best_effort_protocol() {
   p.servers_min = 2;
   p.servers_max = 2;
   p.survives = all_faults;
-  p.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {
-    return std::make_unique<best_effort::Parties>(world, setup);
-  };
+  p.create = create_cluster<best_effort::Parties>;
   return p;
 }
 

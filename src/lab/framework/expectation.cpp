@@ -1,7 +1,6 @@
 #include "lab/framework/expectation.hpp"
 
 #include <algorithm>
-#include <compare>
 #include <optional>
 
 #include "lab/framework/commands.hpp"

@@ -131,6 +131,12 @@ struct Protocol {
   Result<std::unique_ptr<Cluster>> (*create)(World& world, const Setup& setup) = nullptr;
 };
 
+// Protocol::create for a cluster whose constructor cannot fail.
+template <class T>
+Result<std::unique_ptr<Cluster>> create_cluster(World& world, const Setup& setup) {
+  return std::make_unique<T>(world, setup);
+}
+
 // Fails, with a list of the protocol's message types, if `type` is not one of them.
 [[nodiscard]] Result<void> check_message_type(const Protocol& protocol, std::string_view type);
 

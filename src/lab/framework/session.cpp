@@ -29,8 +29,8 @@ Session::Run::Run(const Protocol& protocol, const Setup& setup, const Listeners&
                  [this](std::string_view command) { return commands.execute(split_words(command)); }),
       commands(simulation) {}
 
-Session::Session(const Protocol& protocol, Scenario scenario, Listeners listeners)
-    : protocol_(protocol), scenario_(std::move(scenario)), listeners_(std::move(listeners)) {}
+Session::Session(Scenario scenario, Listeners listeners)
+    : scenario_(std::move(scenario)), listeners_(std::move(listeners)) {}
 
 Result<std::unique_ptr<Session>> Session::open(const Protocol& protocol, Scenario scenario, Listeners listeners) {
   if (!scenario.protocol.empty() && scenario.protocol != protocol.name) {
@@ -42,7 +42,7 @@ Result<std::unique_ptr<Session>> Session::open(const Protocol& protocol, Scenari
   }
   scenario.protocol = protocol.name;
   scenario.setup = std::move(*setup);
-  std::unique_ptr<Session> session(new Session(protocol, std::move(scenario), std::move(listeners)));
+  std::unique_ptr<Session> session(new Session(std::move(scenario), std::move(listeners)));
   for (const Scenario::Line& line : session->scenario_.lines) {
     const Words& words = line.words;
     if (words[0] == "expect" || is_wait(words)) {
@@ -53,16 +53,12 @@ Result<std::unique_ptr<Session>> Session::open(const Protocol& protocol, Scenari
       return error_in(line, checked.error());
     }
   }
-  if (const auto begun = session->begin(); !begun) {
+  session->run_ = std::make_unique<Run>(protocol, session->scenario_.setup, session->listeners_);
+  const Result<void> started = session->run_->simulation.start();
+  if (const auto begun = started ? session->update_wait() : started; !begun) {
     return std::unexpected(begun.error());
   }
   return session;
-}
-
-Result<void> Session::begin() {
-  run_ = std::make_unique<Run>(protocol_, scenario_.setup, listeners_);
-  auto started = run_->simulation.start();
-  return started ? update_wait() : started;
 }
 
 Result<void> Session::finish() {
@@ -93,69 +89,25 @@ Result<void> Session::advance_to(Time time) {
   return {};
 }
 
-Result<void> Session::seek(std::uint64_t target) {
-  if (target < position()) {
-    if (auto begun = begin(); !begun) {
-      return begun;
-    }
-  }
-  while (position() < target) {
-    const auto stepped = step();
-    if (!stepped || !*stepped) {
-      return stepped ? Result<void>() : std::unexpected(stepped.error());
-    }
-  }
-  return {};
-}
-
 Result<void> Session::act(std::string_view command) {
   const auto parsed = parse_scenario(command);
   if (!parsed || parsed->lines.size() != 1 || command.contains('\n')) {
     return invalid("an action is one line of text with one command");
   }
-  Action action{
-      .position = position(), .time = now(), .was_drained = run_->is_drained, .words = parsed->lines[0].words};
-  if (auto done = run_action(action.words); !done) {
+  if (auto done = run_command(parsed->lines[0].words); !done) {
     return done;
   }
-  actions_.resize(run_->next_action - 1);
-  actions_.push_back(std::move(action));
+  run_->has_acted = true;
+  ++run_->position;
   return update_wait();
 }
 
-Result<void> Session::run_action(const Words& words) {
-  auto done = run_command(words);
-  if (done) {
-    ++run_->next_action;
-    ++run_->position;
-  }
-  return done;
-}
-
-// A recorded action takes the place of the step that followed it, at the time at which it was taken.
 Result<bool> Session::take_step(Time limit, bool stops_at_end) {
   if (position() >= steps_max || counters().requests > requests_max ||
       simulation().network().in_flight().size() > in_flight_max) {
     return invalid(fmt::format("the run is too large: the limits are {} steps, {} requests and {} messages in flight",
                                steps_max, requests_max, in_flight_max));
   }
-  const bool has_action = run_->next_action < actions_.size() && actions_[run_->next_action].position == position();
-  if (!has_action) {
-    return play(limit, stops_at_end);
-  }
-  const Action& action = actions_[run_->next_action];
-  if (action.was_drained) {
-    auto stepped = play(std::min(limit, action.time), false);
-    if (!stepped || limit < action.time) {
-      return stepped;
-    }
-  }
-  auto done = run_action(action.words);
-  done = done ? update_wait() : done;
-  return done ? Result<bool>(true) : std::unexpected(done.error());
-}
-
-Result<bool> Session::play(Time limit, bool stops_at_end) {
   while (run_->wait) {
     const Time end = run_->wait->end;
     auto stepped = run_event(std::min(end, limit));
@@ -187,7 +139,7 @@ Result<bool> Session::run_event(Time limit) {
   if (run.wait && run.wait->events) {
     --*run.wait->events;
   }
-  const auto done = run.commands.late_error() || run.next_action > 0 ? update_wait() : run.commands.late_error();
+  const auto done = run.commands.late_error() || run.has_acted ? update_wait() : run.commands.late_error();
   return done ? Result<bool>(true) : std::unexpected(done.error());
 }
 
@@ -271,7 +223,7 @@ Result<Session::Wait> Session::parse_wait(const Scenario::Line& line) const {
 }
 
 Result<void> Session::run_line(const Scenario::Line& line) {
-  const bool is_changed = run_->next_action > 0;
+  const bool is_changed = run_->has_acted;
   if (line.words[0] != "expect") {
     const auto done = run_command(line.words);
     if (!done && is_changed) {
@@ -309,7 +261,7 @@ Result<void> Session::run_command(const Words& words) {
 }
 
 void Session::note_failure(const Scenario::Line& line, const std::string& found) {
-  if (run_->next_action == 0) {
+  if (!run_->has_acted) {
     run_->failures.push_back(fmt::format("{}: {}", place_of(line), found));
   }
 }

@@ -1,10 +1,8 @@
 #pragma once
 
-// A run that can be stepped, inspected, given faults, rewound and saved: what `quorate lab run` and the playground
-// drive.
+// A run that can be stepped, inspected, given faults and saved: what `quorate lab run` and the playground drive.
 //
-// A step is one scenario command that takes no time, one event of the simulation, or one action of the user. Events are
-// closures and cannot be copied, so going back means replaying the scenario and the recorded actions from the start.
+// A step is one scenario command that takes no time, one event of the simulation, or one action of the user.
 
 #include <cstddef>
 #include <cstdint>
@@ -42,13 +40,10 @@ class Session {
   Result<bool> step_in_scenario(Time limit);
   // Takes all steps up to this time.
   Result<void> advance_to(Time time);
-  // Goes to the state after this many steps, backwards or forwards. Going back sends the trace again from its first
-  // line. Recorded actions stay, and happen again when their step is reached.
-  Result<void> seek(std::uint64_t position);
 
   // Runs a command that takes no time, such as "crash 2" or "drop message 17", as the next step, and records it.
-  // Actions that were recorded for later steps are forgotten. From here on the scenario's expectations are ignored, and
-  // its commands are skipped if they no longer apply. A command that fails changes nothing.
+  // From here on the scenario's expectations are ignored, and its commands are skipped if they no longer apply. A
+  // command that fails changes nothing.
   Result<void> act(std::string_view command);
   // A scenario file that repeats everything up to now exactly.
   [[nodiscard]] std::string save() const;
@@ -60,7 +55,6 @@ class Session {
   // The scenario is meant to go on after a violation.
   [[nodiscard]] bool expects_violation() const { return expects_violation_; }
   [[nodiscard]] const Scenario& scenario() const { return scenario_; }
-  // Valid until the next seek().
   [[nodiscard]] const Simulation& simulation() const { return run_->simulation; }
   [[nodiscard]] Fields state(Id id) const { return simulation().state(id); }
   [[nodiscard]] Fields facts() const { return simulation().facts(); }
@@ -82,13 +76,7 @@ class Session {
     Words condition;                      // run until.
     bool is_settle = false;
   };
-  struct Action {
-    std::uint64_t position = 0;
-    Time time = 0;
-    bool was_drained = false;
-    Words words;
-  };
-  // All that a replay builds again.
+  // What is built once the scenario has been checked.
   struct Run {
     Run(const Protocol& protocol, const Setup& setup, const Listeners& listeners);
 
@@ -96,7 +84,7 @@ class Session {
     Commands commands;
     std::uint64_t position = 0;
     std::size_t next_line = 0;
-    std::size_t next_action = 0;
+    bool has_acted = false;  // An action of the user has changed the run.
     std::optional<Wait> wait;
     bool is_drained = false;  // Every event up to the present time has run.
     std::size_t expectations_met = 0;
@@ -107,26 +95,21 @@ class Session {
     std::uint64_t journal_events = 0;
   };
 
-  Session(const Protocol& protocol, Scenario scenario, Listeners listeners);
-  Result<void> begin();
+  Session(Scenario scenario, Listeners listeners);
   Result<bool> take_step(Time limit, bool stops_at_end);
-  Result<bool> play(Time limit, bool stops_at_end);
   Result<bool> run_event(Time limit);
   Result<void> update_wait();
   Result<void> end_wait_at_deadline();
   [[nodiscard]] Result<Wait> parse_wait(const Scenario::Line& line) const;
   Result<void> run_line(const Scenario::Line& line);
   Result<void> run_command(const Words& words);
-  Result<void> run_action(const Words& words);
   void note_failure(const Scenario::Line& line, const std::string& found);
   void add_elapsed(Scenario& journal) const;
   void add_to_journal(const Words& words);
 
-  const Protocol& protocol_;
   Scenario scenario_;
   Listeners listeners_;
   bool expects_violation_ = false;
-  std::vector<Action> actions_;
   std::unique_ptr<Run> run_;
 };
 

@@ -31,8 +31,6 @@ class Simulation final : public World {
   Result<void> start();
   // Runs the next step if it is due at or before `end`. Otherwise moves the time to `end` and returns false.
   bool step(Time end);
-  // Nothing at all is scheduled.
-  [[nodiscard]] bool is_idle() const { return scheduler_.waiting() == 0; }
   // No message, disk write or deferred event is about to reach a running node. Timers do not count.
   [[nodiscard]] bool is_settled() const;
 

@@ -124,9 +124,7 @@ Protocol gossip_protocol() {
   p.survives = all_faults;
   p.random_run = {
       .busy = seconds(10), .quiet = seconds(15), .request_interval = seconds(2), .fault_interval = ms(1200)};
-  p.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {
-    return std::make_unique<gossip::Group>(world, setup);
-  };
+  p.create = create_cluster<gossip::Group>;
   return p;
 }
 

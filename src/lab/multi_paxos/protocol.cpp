@@ -126,9 +126,7 @@ Protocol multi_paxos_protocol() {
   protocol.survives = all_faults;
   protocol.random_run = {
       .busy = seconds(6), .quiet = seconds(3), .request_interval = ms(60), .fault_interval = ms(500)};
-  protocol.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {
-    return std::make_unique<multi_paxos::Parliament>(world, setup);
-  };
+  protocol.create = create_cluster<multi_paxos::Parliament>;
   return protocol;
 }
 

@@ -165,9 +165,7 @@ Protocol primary_backup_protocol() {
                 {"detach", "NODE", "The primary stops waiting for this backup, until the next promotion."}};
   p.servers_min = 2;
   p.survives = all_faults;
-  p.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {
-    return std::make_unique<primary_backup::Replicas>(world, setup);
-  };
+  p.create = create_cluster<primary_backup::Replicas>;
   return p;
 }
 

@@ -111,9 +111,7 @@ Protocol redlock_protocol() {
                   {"work", "200ms", "1ms..500ms", "How long a holder works between its read and its write."}};
   p.servers = 5;
   p.survives = {.loss = true, .duplication = true, .delay = true, .partition = true, .crash = true};
-  p.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {
-    return std::make_unique<redlock::Deployment>(world, setup);
-  };
+  p.create = create_cluster<redlock::Deployment>;
   return p;
 }
 

@@ -138,9 +138,7 @@ Protocol reliable_message_protocol() {
   p.servers_min = 3;
   p.servers_max = 3;
   p.survives = all_faults;
-  p.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {
-    return std::make_unique<reliable_message::Pipeline>(world, setup);
-  };
+  p.create = create_cluster<reliable_message::Pipeline>;
   return p;
 }
 

@@ -118,9 +118,7 @@ Protocol tcc_protocol() {
   p.servers_min = 3;
   p.servers_max = 3;
   p.survives = all_faults;
-  p.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {
-    return std::make_unique<tcc::Shop>(world, setup);
-  };
+  p.create = create_cluster<tcc::Shop>;
   return p;
 }
 

@@ -120,9 +120,7 @@ Protocol two_phase_commit_protocol() {
   p.commands = {{"refuse", "NODE", "The participant votes no on the next transaction."}};
   p.servers_min = 2;
   p.survives = all_faults;
-  p.create = [](World& world, const Setup& setup) -> Result<std::unique_ptr<Cluster>> {
-    return std::make_unique<two_phase_commit::Databases>(world, setup);
-  };
+  p.create = create_cluster<two_phase_commit::Databases>;
   return p;
 }
 
