@@ -86,7 +86,6 @@ class Connection {
 
   [[nodiscard]] bool is_open() const { return stage_ == Stage::open; }
   [[nodiscard]] SessionId session() const { return session_; }
-  [[nodiscard]] std::int32_t timeout_ms() const { return timeout_ms_; }
   [[nodiscard]] Zxid last_zxid() const { return last_zxid_; }
   [[nodiscard]] std::size_t requests_pending() const { return pending_.size(); }
   // Set once, for good: what the server did wrong, or that it is silent.

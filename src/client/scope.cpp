@@ -12,31 +12,6 @@ namespace {
 constexpr zk::Duration retry_pause_min{10};
 constexpr zk::Duration retry_pause_max{1000};
 
-template <class T>
-void submit_scoped(SessionCore& core, const std::shared_ptr<bool>& is_live, Operation<T> operation,
-                   zk::Callback<T> done, const zk::CallOptions& call) {
-  Request& request = operation.request;
-  request.deadline = deadline_of(call, core.options(), core.now());
-  request.session_id = call.session_id;
-  request.is_live = is_live;
-  if (done) {
-    request.done = [decode = operation.decode, done = std::move(done)](const Answer& answer) mutable {
-      done(decode(answer));
-    };
-  }
-  core.submit(std::move(request));
-}
-
-template <class T>
-Handle submit_watched(SessionCore& core, const std::shared_ptr<bool>& is_live, std::uint64_t owner,
-                      Operation<T> operation, EventHandler on_event, zk::Callback<T> done,
-                      const zk::CallOptions& call) {
-  const Registration key{.owner = owner, .serial = core.next_serial()};
-  operation.request.watch(key, std::move(on_event));
-  submit_scoped(core, is_live, std::move(operation), std::move(done), call);
-  return Handle{key.serial};
-}
-
 // One run of Scope::ensure_path(). It climbs until a create finds its parent, and then descends. The scope drops the
 // callbacks that hold it, so it never outlives its scope's use.
 class PathMaker : public std::enable_shared_from_this<PathMaker> {
@@ -107,6 +82,30 @@ class PathMaker : public std::enable_shared_from_this<PathMaker> {
 
 }  // namespace
 
+template <class T>
+void Scope::submit(Operation<T> operation, zk::Callback<T> done, const zk::CallOptions& call) {
+  SessionCore& core = session_->core();
+  Request& request = operation.request;
+  request.deadline = deadline_of(call, core.options(), core.now());
+  request.session_id = call.session_id;
+  request.is_live = is_live_;
+  if (done) {
+    request.done = [decode = operation.decode, done = std::move(done)](const Answer& answer) mutable {
+      done(decode(answer));
+    };
+  }
+  core.submit(std::move(request));
+}
+
+template <class T>
+Handle Scope::submit_watched(Operation<T> operation, EventHandler on_event, zk::Callback<T> done,
+                             const zk::CallOptions& call) {
+  const Registration key{.owner = owner_, .serial = session_->core().next_serial()};
+  operation.request.watch(key, std::move(on_event));
+  submit(std::move(operation), std::move(done), call);
+  return Handle{key.serial};
+}
+
 Scope::Scope(Session& session)
     : session_(&session),
       core_(session.core().weak_from_this()),
@@ -136,72 +135,50 @@ void Scope::cancel(Handle handle) {
 
 void Scope::create(std::string_view path, ByteView data, const zk::CreateOptions& how, zk::Callback<zk::Created> done,
                    zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  submit_scoped(core, is_live_, core.operations().create(path, data, how), std::move(done), call);
+  submit(session_->core().operations().create(path, data, how), std::move(done), call);
 }
 
 void Scope::remove(std::string_view path, std::int32_t version, zk::Callback<void> done, zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  submit_scoped(core, is_live_, core.operations().remove(path, version), std::move(done), call);
+  submit(session_->core().operations().remove(path, version), std::move(done), call);
 }
 
 void Scope::set(std::string_view path, ByteView data, std::int32_t version, zk::Callback<zk::Stat> done,
                 zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  submit_scoped(core, is_live_, core.operations().set(path, data, version), std::move(done), call);
+  submit(session_->core().operations().set(path, data, version), std::move(done), call);
 }
 
 void Scope::get(std::string_view path, zk::Callback<zk::Data> done, zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  submit_scoped(core, is_live_, core.operations().get(path), std::move(done), call);
+  submit(session_->core().operations().get(path), std::move(done), call);
 }
 
 void Scope::exists(std::string_view path, zk::Callback<std::optional<zk::Stat>> done, zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  submit_scoped(core, is_live_, core.operations().exists(path), std::move(done), call);
+  submit(session_->core().operations().exists(path), std::move(done), call);
 }
 
 void Scope::children(std::string_view path, zk::Callback<zk::Children> done, zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  submit_scoped(core, is_live_, core.operations().children(path), std::move(done), call);
+  submit(session_->core().operations().children(path), std::move(done), call);
 }
 
 void Scope::get_acl(std::string_view path, zk::Callback<zk::NodeAcl> done, zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  submit_scoped(core, is_live_, core.operations().get_acl(path), std::move(done), call);
-}
-
-void Scope::set_acl(std::string_view path, const zk::Acl& acl, std::int32_t version, zk::Callback<zk::Stat> done,
-                    zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  submit_scoped(core, is_live_, core.operations().set_acl(path, acl, version), std::move(done), call);
+  submit(session_->core().operations().get_acl(path), std::move(done), call);
 }
 
 void Scope::multi(const std::vector<zk::Op>& operations, zk::Callback<std::vector<zk::OpResult>> done,
                   zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  submit_scoped(core, is_live_, core.operations().multi(operations), std::move(done), call);
+  submit(session_->core().operations().multi(operations), std::move(done), call);
 }
 
 void Scope::multi_read(const std::vector<zk::ReadOp>& operations,
                        zk::Callback<std::vector<zk::Result<zk::ReadResult>>> done, zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  submit_scoped(core, is_live_, core.operations().multi_read(operations), std::move(done), call);
+  submit(session_->core().operations().multi_read(operations), std::move(done), call);
 }
 
 void Scope::sync(std::string_view path, zk::Callback<Synced> done, zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  submit_scoped(core, is_live_, core.operations().timed_sync(path), std::move(done), call);
-}
-
-void Scope::count_descendants(std::string_view path, zk::Callback<std::int32_t> done, zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  submit_scoped(core, is_live_, core.operations().count_descendants(path), std::move(done), call);
+  submit(session_->core().operations().timed_sync(path), std::move(done), call);
 }
 
 void Scope::ephemerals(std::string_view prefix, zk::Callback<std::vector<std::string>> done, zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  submit_scoped(core, is_live_, core.operations().ephemerals(prefix), std::move(done), call);
+  submit(session_->core().operations().ephemerals(prefix), std::move(done), call);
 }
 
 void Scope::ensure_path(std::string_view path, zk::CreateMode mode, zk::Callback<void> done, zk::CallOptions call) {
@@ -210,30 +187,23 @@ void Scope::ensure_path(std::string_view path, zk::CreateMode mode, zk::Callback
 
 Handle Scope::watch_data(std::string_view path, EventHandler on_event, zk::Callback<zk::Data> done,
                          zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  return submit_watched(core, is_live_, owner_, core.operations().get(path), std::move(on_event), std::move(done),
-                        call);
+  return submit_watched(session_->core().operations().get(path), std::move(on_event), std::move(done), call);
 }
 
 Handle Scope::watch_exists(std::string_view path, EventHandler on_event, zk::Callback<std::optional<zk::Stat>> done,
                            zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  return submit_watched(core, is_live_, owner_, core.operations().exists(path), std::move(on_event), std::move(done),
-                        call);
+  return submit_watched(session_->core().operations().exists(path), std::move(on_event), std::move(done), call);
 }
 
 Handle Scope::watch_children(std::string_view path, EventHandler on_event, zk::Callback<zk::Children> done,
                              zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  return submit_watched(core, is_live_, owner_, core.operations().children(path), std::move(on_event), std::move(done),
-                        call);
+  return submit_watched(session_->core().operations().children(path), std::move(on_event), std::move(done), call);
 }
 
 Handle Scope::add_watch(std::string_view path, zk::WatchMode mode, EventHandler on_event, zk::Callback<void> done,
                         zk::CallOptions call) {
-  SessionCore& core = session_->core();
-  return submit_watched(core, is_live_, owner_, core.operations().add_watch(path, mode), std::move(on_event),
-                        std::move(done), call);
+  return submit_watched(session_->core().operations().add_watch(path, mode), std::move(on_event), std::move(done),
+                        call);
 }
 
 Handle Scope::on_state(StateHandler on_change) {

@@ -28,6 +28,9 @@
 
 namespace quorate::client {
 
+template <class T>
+struct Operation;
+
 // Names a watch, a timer or a listener for Scope::cancel(). Handle{} names nothing.
 enum class Handle : std::uint64_t {};
 
@@ -61,14 +64,11 @@ class Scope {
   void exists(std::string_view path, zk::Callback<std::optional<zk::Stat>> done, zk::CallOptions call = {});
   void children(std::string_view path, zk::Callback<zk::Children> done, zk::CallOptions call = {});
   void get_acl(std::string_view path, zk::Callback<zk::NodeAcl> done, zk::CallOptions call = {});
-  void set_acl(std::string_view path, const zk::Acl& acl, std::int32_t version, zk::Callback<zk::Stat> done,
-               zk::CallOptions call = {});
   void multi(const std::vector<zk::Op>& operations, zk::Callback<std::vector<zk::OpResult>> done,
              zk::CallOptions call = {});
   void multi_read(const std::vector<zk::ReadOp>& operations, zk::Callback<std::vector<zk::Result<zk::ReadResult>>> done,
                   zk::CallOptions call = {});
   void sync(std::string_view path, zk::Callback<Synced> done, zk::CallOptions call = {});
-  void count_descendants(std::string_view path, zk::Callback<std::int32_t> done, zk::CallOptions call = {});
   void ephemerals(std::string_view prefix, zk::Callback<std::vector<std::string>> done, zk::CallOptions call = {});
   // Creates `path` and its missing ancestors without data, as `persistent` or `container`. Those that exist are fine.
   // It can be repeated after any error.
@@ -100,6 +100,12 @@ class Scope {
   Handle retry(std::uint32_t attempt, Task task);
 
  private:
+  template <class T>
+  void submit(Operation<T> operation, zk::Callback<T> done, const zk::CallOptions& call);
+  template <class T>
+  Handle submit_watched(Operation<T> operation, EventHandler on_event, zk::Callback<T> done,
+                        const zk::CallOptions& call);
+
   Session* session_;
   std::weak_ptr<SessionCore> core_;
   std::shared_ptr<bool> is_live_;  // Shared with pending calls. reset() clears it and takes a new one.

@@ -1,7 +1,6 @@
 #include "client/io/resolver.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include "net/clock.hpp"
 

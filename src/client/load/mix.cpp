@@ -70,10 +70,6 @@ Kind Mix::pick(Prng& prng) const {
   fail("the weights add up to their total");
 }
 
-bool Mix::needs_keys() const {
-  return weight(Kind::create) + weight(Kind::lock) < total_;
-}
-
 std::string describe(const Mix& mix) {
   std::string text;
   for (std::size_t kind = 0; kind < kind_count; ++kind) {

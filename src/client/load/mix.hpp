@@ -33,8 +33,6 @@ class Mix {
 
   [[nodiscard]] Kind pick(Prng& prng) const;
   [[nodiscard]] std::uint32_t weight(Kind kind) const { return weights_[static_cast<std::size_t>(kind)]; }
-  // Whether any operation needs the keys to stand.
-  [[nodiscard]] bool needs_keys() const;
 
  private:
   std::array<std::uint32_t, kind_count> weights_{};

@@ -54,10 +54,5 @@ TEST(Mix, picks_by_weight) {
   EXPECT_EQ(counts[static_cast<std::size_t>(Kind::create)], 0);
 }
 
-TEST(Mix, knows_whether_keys_must_stand) {
-  EXPECT_FALSE(Mix::parse("create=3,lock=1")->needs_keys());
-  EXPECT_TRUE(Mix::parse("create=3,get=1")->needs_keys());
-}
-
 }  // namespace
 }  // namespace quorate::client::load

@@ -1,6 +1,5 @@
 #include "client/load/preparation.hpp"
 
-#include <algorithm>
 #include <utility>
 #include <variant>
 

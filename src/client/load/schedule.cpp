@@ -33,12 +33,6 @@ std::uint64_t Schedule::due_in_all(MonoTime now) const {
   return count;
 }
 
-std::uint64_t Schedule::due(std::uint64_t connection, MonoTime now) const {
-  ensure(connection < connections_, "a connection of this schedule");
-  const std::uint64_t all = due_in_all(now);
-  return all <= connection ? 0 : (all - connection - 1) / connections_ + 1;
-}
-
 MonoTime Schedule::intended(std::uint64_t connection, std::uint64_t sequence) const {
   ensure(connection < connections_, "a connection of this schedule");
   return intended_in_all(sequence * connections_ + connection);

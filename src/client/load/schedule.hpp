@@ -15,8 +15,6 @@ class Schedule {
   // Operation number n (from 0) is meant to start n / rate after `start`, at connection n modulo `connections`.
   Schedule(MonoTime start, double operations_a_second, std::uint64_t connections);
 
-  // How many operations of this connection are meant to have started.
-  [[nodiscard]] std::uint64_t due(std::uint64_t connection, MonoTime now) const;
   // The intended start of this connection's operation number `sequence` (from 0).
   [[nodiscard]] MonoTime intended(std::uint64_t connection, std::uint64_t sequence) const;
   // How many operations of all connections are meant to have started.

@@ -18,17 +18,12 @@ TEST(Schedule, spreads_operations_evenly_over_time_and_connections) {
   EXPECT_EQ(schedule.intended(1, 0), after_ms(start, 1));
   EXPECT_EQ(schedule.intended(3, 2), after_ms(start, 11));
   EXPECT_EQ(schedule.due_in_all(after_ms(start, 11)), 12U);
-  EXPECT_EQ(schedule.due(3, after_ms(start, 11)), 3U);
-  EXPECT_EQ(schedule.due(0, after_ms(start, 11)), 3U);
-  EXPECT_EQ(schedule.due(0, after_ms(start, 12)), 4U);
 }
 
 TEST(Schedule, nothing_is_due_before_the_start) {
   const Schedule schedule(start, 10.0, 3);
   EXPECT_EQ(schedule.due_in_all(after_us(start, -1)), 0U);
-  EXPECT_EQ(schedule.due(0, after_us(start, -1)), 0U);
   EXPECT_EQ(schedule.due_in_all(start), 1U);
-  EXPECT_EQ(schedule.due(1, start), 0U);
 }
 
 TEST(Schedule, due_and_intended_agree_at_every_rate) {
@@ -40,11 +35,6 @@ TEST(Schedule, due_and_intended_agree_at_every_rate) {
       const std::uint64_t due = schedule.due_in_all(now);
       ASSERT_LE(schedule.intended_in_all(due - 1), now) << rate;
       ASSERT_GT(schedule.intended_in_all(due), now) << rate;
-      std::uint64_t sum = 0;
-      for (std::uint64_t connection = 0; connection < 5; ++connection) {
-        sum += schedule.due(connection, now);
-      }
-      ASSERT_EQ(sum, due) << rate;
     }
   }
 }

@@ -2,7 +2,6 @@
 
 #include <array>
 #include <cstring>
-#include <span>
 
 #include "base/ensure.hpp"
 #include "wire/client/requests.hpp"
@@ -52,19 +51,18 @@ Workload::Workload(const Layout& layout)
       path_(layout.root + "/d0000000/k000000000"),
       expected_value_(layout.value_bytes, '\0'),
       set_(plan_set()),
-      get_(plan_path_request(wire::Opcode::get_data, true)),
-      exists_(plan_path_request(wire::Opcode::exists, true)),
+      get_(plan_path_request(wire::Opcode::get_data)),
+      exists_(plan_path_request(wire::Opcode::exists)),
       multi_(plan_multi()),
-      create_(plan_create()),
-      remove_(plan_path_request(wire::Opcode::remove, false)) {
+      create_(plan_create()) {
   ensure(layout.keys > 0 && layout.keys <= keys_max, "a load has keys, at most what nine digits name");
   const std::string directory = path_.substr(0, layout.root.size() + directory_tail_bytes);
   directory_frame_ = make_frame(wire::Opcode::create, create_body(directory, {}, 0));
   children_frame_ = make_frame(wire::Opcode::get_children, wire::encode_read(directory, false));
 }
 
-Workload::Template Workload::plan_path_request(wire::Opcode opcode, bool is_watch) const {
-  const std::string body = is_watch ? wire::encode_read(path_, false) : wire::encode_delete(path_, any_version);
+Workload::Template Workload::plan_path_request(wire::Opcode opcode) const {
+  const std::string body = wire::encode_read(path_, false);
   return Template{.frame = make_frame(opcode, body), .path = frame_prefix_bytes + length_bytes};
 }
 
@@ -144,9 +142,6 @@ ByteView Workload::multi_frame(std::uint64_t key) {
 }
 ByteView Workload::create_key_frame(std::uint64_t key) {
   return filled(create_, key);
-}
-ByteView Workload::remove_key_frame(std::uint64_t key) {
-  return filled(remove_, key);
 }
 
 ByteView Workload::children_frame(std::uint64_t key) {

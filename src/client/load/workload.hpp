@@ -39,7 +39,6 @@ class Workload {
   ByteView multi_frame(std::uint64_t key);
   ByteView create_key_frame(std::uint64_t key);
   ByteView create_directory_frame(std::uint64_t directory);
-  ByteView remove_key_frame(std::uint64_t key);
 
   // Whether a reply without an error is right: its shape, its length, its content. Null views: it is; otherwise what is
   // wrong. The reply to create_key is judged as `create`.
@@ -64,7 +63,7 @@ class Workload {
   void place_path(std::string& bytes, std::size_t at, std::uint64_t key) const;
   void place_value(std::string& bytes, std::size_t at, std::uint64_t key) const;
   ByteView filled(Template& plan, std::uint64_t key) const;
-  Template plan_path_request(wire::Opcode opcode, bool is_watch) const;
+  Template plan_path_request(wire::Opcode opcode) const;
   Template plan_set() const;
   Template plan_create() const;
   Template plan_multi() const;
@@ -81,7 +80,6 @@ class Workload {
   Template exists_;
   Template multi_;
   Template create_;
-  Template remove_;
   std::string directory_frame_;
   std::string children_frame_;
 };

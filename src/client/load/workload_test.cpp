@@ -47,7 +47,6 @@ TEST(Workload, frames_name_the_key_they_are_for) {
   EXPECT_EQ(path_in(workload.get_frame(some_key)), path);
   EXPECT_EQ(path_in(workload.exists_frame(some_key)), path);
   EXPECT_EQ(path_in(workload.create_key_frame(some_key)), path);
-  EXPECT_EQ(path_in(workload.remove_key_frame(some_key)), path);
   EXPECT_EQ(path_in(workload.children_frame(some_key)), "/bench/d0001234");
   EXPECT_EQ(path_in(workload.create_directory_frame(1234)), "/bench/d0001234");
   EXPECT_EQ(path_in(workload.get_frame(0)), "/bench/d0000000/k000000000") << "no digit is left from the key before";
