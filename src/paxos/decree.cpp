@@ -6,13 +6,6 @@
 
 namespace quorate::paxos {
 
-void Output::clear() {
-  persist.reset();
-  token.reset();
-  send.clear();
-  send_after_sync.clear();
-}
-
 namespace {
 
 std::string text(const Ballot& ballot) {

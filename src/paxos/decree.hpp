@@ -95,14 +95,21 @@ struct Durable {
 enum class PersistToken : std::uint64_t {};
 
 // Fields stand in the order in which the shell obeys them.
-struct Output {
-  std::optional<Durable> persist;
+template <class State, class Outgoing>
+struct Effects {
+  std::optional<State> persist;
   std::optional<PersistToken> token;      // Set with `persist`.
-  std::vector<Envelope> send;             // May leave at once.
-  std::vector<Envelope> send_after_sync;  // Leave when `token` is durable.
+  std::vector<Outgoing> send;             // May leave at once.
+  std::vector<Outgoing> send_after_sync;  // Leave when `token` is durable.
 
-  void clear();
+  void clear() {
+    persist.reset();
+    token.reset();
+    send.clear();
+    send_after_sync.clear();
+  }
 };
+using Output = Effects<Durable, Envelope>;
 
 struct Config {
   NodeId self{};

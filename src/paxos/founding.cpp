@@ -22,13 +22,6 @@ std::vector<NodeId> ids_of(const std::vector<Listed>& listed) {
 
 }  // namespace
 
-void FoundingOutput::clear() {
-  persist.reset();
-  token.reset();
-  send.clear();
-  send_after_sync.clear();
-}
-
 Founding::Founding(FoundingConfig config, FoundingState recovered, Prng prng)
     : config_(std::move(config)), state_(std::move(recovered)), prng_(prng) {
   ensure(config_.incarnation != Incarnation{}, "a server has an incarnation before it speaks (R-118)");

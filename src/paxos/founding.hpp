@@ -82,15 +82,7 @@ struct FoundingState {
   friend bool operator==(const FoundingState&, const FoundingState&) = default;
 };
 
-// Fields stand in the order in which the shell obeys them.
-struct FoundingOutput {
-  std::optional<FoundingState> persist;
-  std::optional<PersistToken> token;              // Set with `persist`.
-  std::vector<FoundingEnvelope> send;             // May leave at once.
-  std::vector<FoundingEnvelope> send_after_sync;  // Leave when `token` is durable.
-
-  void clear();
-};
+using FoundingOutput = Effects<FoundingState, FoundingEnvelope>;
 
 struct Listed {
   NodeId id{};

@@ -67,7 +67,6 @@ class FoundingWorld {
   [[nodiscard]] std::size_t packets() const { return network_.size(); }
   [[nodiscard]] std::size_t writes(NodeId id) const { return servers_.at(id).writes.size(); }
   [[nodiscard]] MonoTime now() const { return now_; }
-  [[nodiscard]] unsigned incarnations(NodeId id) const { return servers_.at(id).incarnations; }
   // How many clusters were founded, one after the other's disks were gone.
   [[nodiscard]] std::size_t clusters_founded() const { return ledger_.size(); }
   // Rare states that were reached, with their counts (I-505).
