@@ -5,7 +5,6 @@
 #include <bit>
 #include <charconv>
 #include <cstdint>
-#include <optional>
 #include <set>
 #include <utility>
 #include <vector>

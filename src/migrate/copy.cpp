@@ -4,7 +4,6 @@
 #include <array>
 #include <bit>
 #include <fmt/format.h>
-#include <functional>
 #include <map>
 #include <ranges>
 #include <tuple>

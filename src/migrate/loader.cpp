@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <optional>
 #include <ranges>
-#include <span>
 #include <utility>
 
 #include "migrate/compression.hpp"

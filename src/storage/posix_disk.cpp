@@ -18,8 +18,6 @@
 #include <unistd.h>
 #include <utility>
 
-#include "base/ensure.hpp"
-
 namespace quorate::storage {
 namespace {
 

@@ -1,12 +1,10 @@
 // From a snapshot's items back to a tree. Items come in any order, so a znode is only put into its place in memory
 // here; linking.cpp makes a tree of them all.
 
-#include <cstddef>
 #include <memory>
 #include <string>
 #include <utility>
 #include <variant>
-#include <vector>
 
 #include "base/ensure.hpp"
 #include "base/limits.hpp"

@@ -3,7 +3,6 @@
 
 #include <iterator>
 #include <span>
-#include <string>
 #include <utility>
 #include <variant>
 #include <vector>

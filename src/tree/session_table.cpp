@@ -1,7 +1,5 @@
 #include "tree/session_table.hpp"
 
-#include <algorithm>
-
 #include "base/ensure.hpp"
 
 namespace quorate::tree {

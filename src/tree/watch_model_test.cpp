@@ -209,7 +209,7 @@ class WatchModelTest : public testing::TestWithParam<std::uint64_t> {
     ASSERT_EQ(table.watch_count(), data.size() + model.pairs(false).size());
     ASSERT_EQ(table.empty(), model.registrations.empty());
     std::set<std::pair<std::uint32_t, std::string>> walked;
-    table.for_each_data_watch([&](std::string_view path, WatcherId watcher) {
+    table.walk_data_watches(0, SIZE_MAX, [&](std::string_view path, WatcherId watcher) {
       EXPECT_TRUE(walked.emplace(std::to_underlying(watcher), path).second);
     });
     ASSERT_EQ(walked, data);

@@ -211,20 +211,6 @@ class WatchRegistry {
       }
     }
   }
-  // The watcher's paths in the data registry, each once.
-  template <class Visit>
-  void for_each_data_path(const Watcher& watcher, const Visit& visit) const {
-    for (std::uint32_t slot = watcher.head; slot != no_watch;) {
-      const Registration& registration = registrations_[slot];
-      if (is_first_in_data(registration.watcher, registration.path, registration.kind)) {
-        visit(text_of(registration.path));
-      }
-      slot = registration.in_watcher.next;
-      if (slot == watcher.head) {
-        break;
-      }
-    }
-  }
   // The watcher's registrations, until a visit returns false.
   template <class Visit>
   void for_each_watch(const Watcher& watcher, const Visit& visit) const {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <limits>
 #include <utility>
 
 #include "base/scratch.hpp"
@@ -171,10 +170,6 @@ std::size_t WatchTable::data_watcher_count() const {
   return registry_->data_watchers();
 }
 
-void WatchTable::for_each_data_watch(const std::function<void(std::string_view, WatcherId)>& visit) const {
-  walk_data_watches(0, std::numeric_limits<std::size_t>::max(), visit);
-}
-
 std::uint32_t WatchTable::walk_data_watches(std::uint32_t cursor, std::size_t limit,
                                             const std::function<void(std::string_view, WatcherId)>& visit) const {
   std::size_t visited = 0;
@@ -196,12 +191,6 @@ std::uint32_t WatchTable::walk_data_watches(std::uint32_t cursor, std::size_t li
     }
   }
   return 0;
-}
-
-void WatchTable::for_each_data_path(WatcherId watcher, const std::function<void(std::string_view)>& visit) const {
-  if (const auto* found = registry_->find_watcher(std::to_underlying(watcher)); found != nullptr) {
-    registry_->for_each_data_path(*found, visit);
-  }
 }
 
 void WatchTable::for_each_watch(WatcherId watcher,

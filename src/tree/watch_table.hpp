@@ -115,15 +115,11 @@ class WatchTable {
   [[nodiscard]] std::size_t data_watch_count() const;
   [[nodiscard]] std::size_t data_path_count() const;
   [[nodiscard]] std::size_t data_watcher_count() const;
-  // Each (path, watcher) of the data registry once, path after path.
-  void for_each_data_watch(const std::function<void(std::string_view path, WatcherId)>& visit) const;
-  // The same in slices, so that nobody holds the loop: start with cursor 0, go on with what it returns until that is 0
-  // again. Visits a path's watchers together and stops after the path that fills `limit`. What changes between the
-  // slices may be seen or not.
+  // Visits each (path, watcher) of the data registry once, in slices, so that nobody holds the loop: start with cursor
+  // 0, go on with what it returns until that is 0 again. Visits a path's watchers together and stops after the path
+  // that fills `limit`. What changes between the slices may be seen or not.
   std::uint32_t walk_data_watches(std::uint32_t cursor, std::size_t limit,
                                   const std::function<void(std::string_view path, WatcherId)>& visit) const;
-  // One watcher's paths in the data registry, each once.
-  void for_each_data_path(WatcherId watcher, const std::function<void(std::string_view path)>& visit) const;
   // One watcher's registrations of every kind, until a visit returns false.
   void for_each_watch(WatcherId watcher, const std::function<bool(std::string_view path, WatchKind)>& visit) const;
   [[nodiscard]] std::size_t bytes() const;

@@ -468,7 +468,7 @@ TEST_F(WatchTableTest, walking_in_slices_visits_each_data_watch_once) {
     }
   }
   Strings whole;
-  table.for_each_data_watch([&](std::string_view path, WatcherId watcher) {
+  table.walk_data_watches(0, SIZE_MAX, [&](std::string_view path, WatcherId watcher) {
     whole.push_back(std::string{path} + " " + std::to_string(std::to_underlying(watcher)));
   });
   EXPECT_EQ(whole.size(), table.data_watch_count());
@@ -485,10 +485,6 @@ TEST_F(WatchTableTest, walking_in_slices_visits_each_data_watch_once) {
   } while (cursor != 0);
   EXPECT_EQ(sliced, whole);
   EXPECT_GT(slices, 10);
-
-  Strings of_one;
-  table.for_each_data_path(WatcherId{1}, [&](std::string_view path) { of_one.emplace_back(path); });
-  EXPECT_EQ(of_one.size(), 66U);
 }
 
 TEST_F(WatchTableTest, a_hundred_thousand_watches_take_little_memory) {

@@ -1,8 +1,6 @@
 #include "wire/configuration.hpp"
 
 #include <algorithm>
-#include <functional>
-#include <limits>
 #include <utility>
 
 #include "base/ensure.hpp"

@@ -4,7 +4,6 @@
 
 #include "base/checksum.hpp"
 #include "base/ensure.hpp"
-#include "base/limits.hpp"
 #include "wire/packing.hpp"
 
 namespace quorate::wire {

@@ -5,7 +5,6 @@
 #include <variant>
 #include <vector>
 
-#include "base/ensure.hpp"
 #include "wire/batch.hpp"
 #include "wire/payload_fields.hpp"
 

@@ -1,7 +1,6 @@
 #include "wire/replies.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "base/ensure.hpp"
