@@ -24,6 +24,14 @@ Index HeldEntries::of(const raft::Configuration& configuration, NodeId id) const
   return is_known ? held->second.index : Index{};
 }
 
+RestartCheck::Incumbent HeldEntries::incumbent(const raft::Core& core, NodeId id, bool has_had_leader,
+                                               const std::function<bool(NodeId)>& is_connected) {
+  note(core);
+  const auto is_present = [&](NodeId each) { return each != id && (each == core.self() || is_connected(each)); };
+  return {.held = of(core.configuration(), id),
+          .is_dispensable = has_had_leader && has_majority(core.configuration(), is_present)};
+}
+
 void HeldEntries::raise(const raft::Configuration& configuration, NodeId id, Index index) {
   if (const raft::Member* const member = raft::find_member(configuration, id)) {
     const Index highest = std::max(index, of(configuration, id));

@@ -6,6 +6,7 @@
 #include "base/ids.hpp"
 #include "raft/configuration.hpp"
 #include "raft/core.hpp"
+#include "replica/members/restart_check.hpp"
 
 namespace quorate::replica {
 
@@ -17,6 +18,9 @@ class HeldEntries {
   void note(const raft::Core& core);
   // For the incarnation that `configuration` names; 0: nothing is known.
   [[nodiscard]] Index of(const raft::Configuration& configuration, NodeId id) const;
+  // Calls note(), and returns `held` and `is_dispensable` for the member `id`.
+  [[nodiscard]] RestartCheck::Incumbent incumbent(const raft::Core& core, NodeId id, bool has_had_leader,
+                                                  const std::function<bool(NodeId)>& is_connected);
 
  private:
   struct Held {

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "replica/members/server_list.hpp"
+
 namespace quorate::replica {
 
 namespace {
@@ -20,22 +22,13 @@ bool is_incarnation(const paxos::Incarnation& incarnation, std::uint64_t high, s
   return incarnation.high == high && incarnation.low == low;
 }
 
-Result<wire::ServerLine> line_of(NodeId id, const std::string& address) {
-  return wire::parse_server_line("server." + std::to_string(raw(id)), address);
-}
-
 // Its line says that it votes, and it does not yet: whoever led when it was admitted did not come to that.
 bool waits_for_its_vote(const raft::Member& member) {
-  const auto line = line_of(member.id, member.address);
+  const auto line = parse_line(member.id, member.address);
   return member.role == raft::MemberRole::learner && line && !line->observer;
 }
 
 }  // namespace
-
-const wire::ServerLine* Joiners::find_listed(NodeId id) const {
-  const auto found = std::ranges::find(listed_, raw(id), &wire::ServerLine::id);
-  return found == listed_.end() ? nullptr : &*found;
-}
 
 // A link that only seems to stand breaks sooner than that. So this is no successor, and the member may come back from a
 // restart (F-702).
@@ -112,9 +105,10 @@ std::optional<Joiners::Step> Joiners::step_for(const raft::Configuration& curren
   }
   // The files say where it is, and who was a member comes back as what it was. Whoever is neither listed nor was a
   // member until it lost its disk waits for the operator.
-  const wire::ServerLine* listed = find_listed(id);
+  const wire::ServerLine* listed = find_line(listed_, id);
   const auto departed = departed_.find(id);
-  const auto former = departed == departed_.end() ? failure(ErrorCode::not_found, "") : line_of(id, departed->second);
+  const auto former =
+      departed == departed_.end() ? failure(ErrorCode::not_found, "") : parse_line(id, departed->second);
   if (listed == nullptr) {
     return former ? std::optional(admit(current, joiner, *former)) : std::nullopt;
   }
@@ -132,7 +126,7 @@ std::optional<Joiners::Step> Joiners::promote(const raft::Configuration& current
     // operator's.
     const bool was_there =
         std::ranges::find(current.removed, member.id, &raft::RemovedMember::id) != current.removed.end();
-    const bool is_meant = find_listed(member.id) != nullptr || (was_there && !refused_.contains(member.id));
+    const bool is_meant = find_line(listed_, member.id) != nullptr || (was_there && !refused_.contains(member.id));
     if (waits_for_its_vote(member) && is_meant && is_connected(member.id)) {
       first = first == NodeId{} ? member.id : first;
       next = next == NodeId{} && member.id > promoted_ ? member.id : next;
@@ -151,8 +145,8 @@ std::optional<Joiners::Step> Joiners::promote(const raft::Configuration& current
 
 // As the files have it now, in the role that the member has. Who listens everywhere has a better one in the log.
 std::string Joiners::address_of(const raft::Member& member) const {
-  const wire::ServerLine* listed = find_listed(member.id);
-  const auto former = line_of(member.id, member.address);
+  const wire::ServerLine* listed = find_line(listed_, member.id);
+  const auto former = parse_line(member.id, member.address);
   if (listed == nullptr || !former || wire::is_wildcard(listed->addresses.front().host)) {
     return member.address;
   }

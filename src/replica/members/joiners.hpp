@@ -89,8 +89,6 @@ class Joiners {
                                             const paxos::Incarnation& successor,
                                             const std::function<bool(NodeId)>& is_connected, MonoTime now);
 
-  [[nodiscard]] const wire::ServerLine* find_listed(NodeId id) const;
-
   std::span<const wire::ServerLine> listed_;
   std::int64_t election_ms_;
   std::map<NodeId, Joiner> joiners_;

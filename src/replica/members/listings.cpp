@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "replica/members/server_list.hpp"
+
 namespace quorate::replica {
 
 std::vector<NodeId> listed_ids(std::span<const wire::ServerLine> lines) {
@@ -12,11 +14,6 @@ std::vector<NodeId> listed_ids(std::span<const wire::ServerLine> lines) {
     ids.push_back(node_id(line.id));
   }
   return ids;
-}
-
-const wire::ServerLine* Listings::own_line(NodeId id) const {
-  const auto found = std::ranges::find(own_, raw(id), &wire::ServerLine::id);
-  return found == own_.end() ? nullptr : &*found;
 }
 
 void Listings::observe(const raft::Configuration& current, const std::function<MemberReport(NodeId)>& report_of,
@@ -80,7 +77,7 @@ std::optional<Joiners::Step> Listings::retire(const raft::Configuration& current
 std::map<NodeId, std::string> Listings::still_listed(const std::map<NodeId, std::string>& departed) const {
   std::map<NodeId, std::string> kept;
   for (const auto& [id, address] : departed) {
-    if (const wire::ServerLine* line = own_line(id)) {
+    if (const wire::ServerLine* line = find_line(own_, id)) {
       kept[id] = wire::canonical_value(*line);
     } else if (listed_.contains(id)) {
       kept[id] = address;
@@ -95,7 +92,7 @@ paxos::Seats Listings::recalled(const raft::Configuration& committed, const paxo
     const paxos::Seat seat{.id = gone.id, .incarnation = {.high = gone.incarnation_high, .low = gone.incarnation_low}};
     const bool is_free =
         raft::find_member(committed, gone.id) == nullptr || std::ranges::find(at_address, seat) != at_address.end();
-    if (is_free && own_line(gone.id) != nullptr) {
+    if (is_free && find_line(own_, gone.id) != nullptr) {
       seats.push_back(seat);
     }
   }

@@ -60,8 +60,6 @@ class Listings {
   [[nodiscard]] paxos::Seats recalled(const raft::Configuration& committed, const paxos::Seats& at_address) const;
 
  private:
-  [[nodiscard]] const wire::ServerLine* own_line(NodeId id) const;
-
   NodeId self_;
   std::span<const wire::ServerLine> own_;
   std::map<NodeId, MonoTime> unlinked_since_;

@@ -158,6 +158,15 @@ bool add_joining(std::string_view text, ServerList& servers) {
 
 }  // namespace
 
+const wire::ServerLine* find_line(ServerLines lines, NodeId id) {
+  const auto found = std::ranges::find(lines, raw(id), &wire::ServerLine::id);
+  return found == lines.end() ? nullptr : &*found;
+}
+
+Result<wire::ServerLine> parse_line(NodeId id, const std::string& address) {
+  return wire::parse_server_line("server." + std::to_string(raw(id)), address);
+}
+
 ServerList servers_of(const raft::Configuration& configuration) {
   ServerList servers;
   for (const raft::Member& member : configuration.members) {

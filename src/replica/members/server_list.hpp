@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,6 +22,12 @@
 namespace quorate::replica {
 
 using ServerList = std::vector<wire::ServerLine>;  // Ascending by id, each id once.
+using ServerLines = std::span<const wire::ServerLine>;
+
+// Null if no line has this id.
+[[nodiscard]] const wire::ServerLine* find_line(ServerLines lines, NodeId id);
+// Parses the address of a member. Errors as wire::parse_server_line(), also for an empty address.
+[[nodiscard]] Result<wire::ServerLine> parse_line(NodeId id, const std::string& address);
 
 // The members that are what their addresses say: a learner whose line says participant is on its way to its vote, and
 // not shown yet. Empty for a server alone, whose member has no address.

@@ -131,6 +131,13 @@ Result<paxos::FoundingState> founding_state(const Config& config, const storage:
   return state;
 }
 
+wire::PeerIdentity identity_of(const storage::Identity& identity) {
+  return {.cluster = {.high = identity.cluster_high, .low = identity.cluster_low},
+          .server = identity.node,
+          .incarnation = {.high = identity.incarnation_high, .low = identity.incarnation_low},
+          .start = identity.starts};
+}
+
 raft::Configuration founders_configuration(const paxos::Cluster& cluster) {
   raft::Configuration configuration;
   for (const paxos::Founder& founder : cluster.founders) {

@@ -13,6 +13,7 @@
 #include "raft/configuration.hpp"
 #include "server/config/config.hpp"
 #include "storage/data_directory.hpp"
+#include "wire/peer_hello.hpp"
 
 namespace quorate::server {
 
@@ -47,6 +48,8 @@ class FoundingDesk {
 // What the directory says of its cluster. One that began alone has no record: its identity names a cluster, whose
 // founder it is. Errors as read_founding().
 Result<paxos::FoundingState> founding_state(const Config& config, const storage::DataDirectory& directory);
+
+[[nodiscard]] wire::PeerIdentity identity_of(const storage::Identity& identity);
 
 // The configuration with which the cluster's log begins: every founder votes.
 [[nodiscard]] raft::Configuration founders_configuration(const paxos::Cluster& cluster);

@@ -14,6 +14,7 @@
 #include "base/ids.hpp"
 #include "net/name_lookup.hpp"
 #include "paxos/founding.hpp"
+#include "replica/members/peer_list.hpp"
 #include "replica/members/restart_check.hpp"
 #include "wire/peer_hello.hpp"
 #include "wire/peer_message.hpp"
@@ -26,16 +27,7 @@ inline constexpr std::int64_t peer_tick_ms = 250;
 inline constexpr std::int64_t peer_handshake_timeout_ms = 3000;  // From the TCP connection to the answered hello.
 inline constexpr std::int64_t peer_pings_per_timeout = 4;
 
-// Another server, as this one knows it now.
-struct Peer {
-  NodeId id{};
-  // Of the member in the current configuration, or of the joining server. Zero: only bootstrap lanes are dialed.
-  paxos::Incarnation incarnation;
-  std::string host;  // Empty if it is unknown; the peer may still connect to this server.
-  std::uint16_t port = 0;
-
-  friend bool operator==(const Peer&, const Peer&) = default;
-};
+using replica::Peer;
 
 struct PeerPortConfig {
   wire::PeerIdentity self;

@@ -1,6 +1,7 @@
 #pragma once
 
-// Applies replica::awaited_voters() at a start, and remembers the operator's --found, which overrides it.
+// Applies MembershipManager::awaited_voters() at a start, and remembers the operator's --found, which overrides it
+//
 
 #include "base/result.hpp"
 #include "raft/configuration.hpp"

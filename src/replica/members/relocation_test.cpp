@@ -1,20 +1,20 @@
 // Which addresses a server may dial (F-706).
 
-#include "server/peers/relocation.hpp"
+#include "replica/members/relocation.hpp"
 
 #include <gtest/gtest.h>
 #include <string>
 #include <vector>
 
-namespace quorate::server::relocation_test {
+namespace quorate::replica::relocation_test {
 namespace {
 
 using Hosts = std::vector<std::string>;  // Of servers 1, 2, and so on.
 
-ClusterConfig file(const Hosts& hosts) {
-  ClusterConfig listed;
+ServerList file(const Hosts& hosts) {
+  ServerList listed;
   for (const std::string& host : hosts) {
-    listed.servers.push_back(wire::ServerLine{.id = listed.servers.size() + 1, .addresses = {{host, 2888, 3888}}});
+    listed.push_back(wire::ServerLine{.id = listed.size() + 1, .addresses = {{host, 2888, 3888}}});
   }
   return listed;
 }
@@ -46,7 +46,7 @@ TEST(Relocation, compares_the_others_if_the_own_address_is_a_wildcard) {
 
 TEST(Relocation, tries_a_logged_address_only_if_a_reconfig_may_explain_it) {
   const raft::Configuration moved = logged({"m", "b", "c"});
-  const ClusterConfig stale = file({"a", "b", "c"});
+  const ServerList stale = file({"a", "b", "c"});
   EXPECT_TRUE(may_be_at_logged_address(stale, moved, initial, first, 0));
   EXPECT_FALSE(may_be_at_logged_address(stale, moved, initial, first, listed_address(stale, first)));
   EXPECT_FALSE(may_be_at_logged_address(file({"x", "y", "z"}), initial, initial, first, 0));
@@ -62,4 +62,4 @@ TEST(Relocation, leaves_only_listed_addresses) {
 }
 
 }  // namespace
-}  // namespace quorate::server::relocation_test
+}  // namespace quorate::replica::relocation_test

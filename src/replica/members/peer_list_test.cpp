@@ -1,19 +1,18 @@
 // Whom the peer port knows, and where.
 
-#include "server/peers/peer_list.hpp"
+#include "replica/members/peer_list.hpp"
 
 #include <gtest/gtest.h>
 
-namespace quorate::server {
+namespace quorate::replica::peer_list_test {
 namespace {
 
 constexpr NodeId self{1};
 
-ClusterConfig listed(std::initializer_list<std::uint64_t> ids) {
-  ClusterConfig cluster;
+ServerList listed(std::initializer_list<std::uint64_t> ids) {
+  ServerList cluster;
   for (const std::uint64_t id : ids) {
-    cluster.servers.push_back(
-        wire::ServerLine{.id = id, .addresses = {{"listed", static_cast<std::uint16_t>(100 + id), 1}}});
+    cluster.push_back(wire::ServerLine{.id = id, .addresses = {{"listed", static_cast<std::uint16_t>(100 + id), 1}}});
   }
   return cluster;
 }
@@ -69,7 +68,7 @@ TEST(PeerList, of_several_removed_data_directories_the_last_one_is_served) {
 
 TEST(PeerList, who_is_to_be_a_member_is_looked_for_and_never_this_server_itself) {
   std::vector<Peer> peers = {{.id = NodeId{2}, .incarnation = {12, 2}, .host = "b", .port = 1}};
-  add_wanted(peers, listed({1, 2, 3}).servers, self);
+  add_wanted(peers, listed({1, 2, 3}), self);
   ASSERT_EQ(peers.size(), 2U);
   EXPECT_EQ(peers[0].host, "b") << "who is known already stays";
   EXPECT_EQ(peers[1], (Peer{.id = NodeId{3}, .incarnation = {}, .host = "listed", .port = 103}));
@@ -92,4 +91,4 @@ TEST(PeerList, votes_and_addresses_that_differ_are_named_too) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::replica::peer_list_test

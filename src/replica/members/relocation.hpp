@@ -9,24 +9,23 @@
 
 #include "base/ids.hpp"
 #include "raft/configuration.hpp"
-#include "server/config/cluster_config.hpp"
-#include "server/peers/peer_port.hpp"
+#include "replica/members/peer_list.hpp"
 
-namespace quorate::server {
+namespace quorate::replica {
 
 // wire::address_digest() of a server's line in zoo.cfg, or in a configuration of the log. 0: it has no line there, or
 // one with a wildcard address.
-[[nodiscard]] std::uint64_t listed_address(const ClusterConfig& listed, NodeId id);
+[[nodiscard]] std::uint64_t listed_address(ServerLines listed, NodeId id);
 [[nodiscard]] std::uint64_t logged_address(const raft::Configuration& configuration, NodeId id);
 
 // Whether this server's address in zoo.cfg differs from its logged one. If either is unknown the other members decide:
 // true if zoo.cfg lists none of them at an address from `current` or `initial`, the cluster's first configuration.
-[[nodiscard]] bool is_relocated(const ClusterConfig& listed, const raft::Configuration& current,
+[[nodiscard]] bool is_relocated(ServerLines listed, const raft::Configuration& current,
                                 const raft::Configuration& initial, NodeId self);
 
 // Whether a reconfig may have moved this member since zoo.cfg was written, so that its logged address is worth a try.
 // `announced` is the address that it gave in its last greeting; 0: none.
-[[nodiscard]] bool may_be_at_logged_address(const ClusterConfig& listed, const raft::Configuration& current,
+[[nodiscard]] bool may_be_at_logged_address(ServerLines listed, const raft::Configuration& current,
                                             const raft::Configuration& initial, NodeId id, std::uint64_t announced);
 
 // A member that a reconfig has moved may come back as a new incarnation while the leader's zoo.cfg still has its old
@@ -34,6 +33,6 @@ namespace quorate::server {
 void keep_former_address(raft::Member& joiner, const std::string& former, std::uint64_t announced);
 
 // Clears the addresses of peers that zoo.cfg does not list. They may still connect to this server.
-void forget_unlisted_addresses(std::vector<Peer>& peers, const ClusterConfig& listed);
+void forget_unlisted_addresses(std::vector<Peer>& peers, ServerLines listed);
 
-}  // namespace quorate::server
+}  // namespace quorate::replica

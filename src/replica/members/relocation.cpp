@@ -1,11 +1,9 @@
-#include "server/peers/relocation.hpp"
-
-#include <fmt/format.h>
+#include "replica/members/relocation.hpp"
 
 #include "wire/peer_hello.hpp"
 #include "wire/server_line.hpp"
 
-namespace quorate::server {
+namespace quorate::replica {
 
 namespace {
 
@@ -15,14 +13,14 @@ std::uint64_t peer_address_digest(const wire::ServerLine& line) {
 }
 
 std::uint64_t line_digest(NodeId id, const std::string& value) {
-  const auto line = wire::parse_server_line(fmt::format("server.{}", raw(id)), value);
+  const auto line = parse_line(id, value);
   return line ? peer_address_digest(*line) : 0;
 }
 
 }  // namespace
 
-std::uint64_t listed_address(const ClusterConfig& listed, NodeId id) {
-  const wire::ServerLine* const line = listed.find(id);
+std::uint64_t listed_address(ServerLines listed, NodeId id) {
+  const wire::ServerLine* const line = find_line(listed, id);
   return line == nullptr ? 0 : peer_address_digest(*line);
 }
 
@@ -31,7 +29,7 @@ std::uint64_t logged_address(const raft::Configuration& configuration, NodeId id
   return member == nullptr ? 0 : line_digest(id, member->address);
 }
 
-bool is_relocated(const ClusterConfig& listed, const raft::Configuration& current, const raft::Configuration& initial,
+bool is_relocated(ServerLines listed, const raft::Configuration& current, const raft::Configuration& initial,
                   NodeId self) {
   const std::uint64_t own_listed = listed_address(listed, self);
   const std::uint64_t own_logged = logged_address(current, self);
@@ -55,7 +53,7 @@ bool is_relocated(const ClusterConfig& listed, const raft::Configuration& curren
 
 // A server that joins a restored cluster is logged at its real address, so it is not relocated, while the others'
 // logged addresses are still those of the original.
-bool may_be_at_logged_address(const ClusterConfig& listed, const raft::Configuration& current,
+bool may_be_at_logged_address(ServerLines listed, const raft::Configuration& current,
                               const raft::Configuration& initial, NodeId id, std::uint64_t announced) {
   const std::uint64_t logged = logged_address(current, id);
   const bool was_never_moved = logged == logged_address(initial, id);
@@ -70,13 +68,13 @@ void keep_former_address(raft::Member& joiner, const std::string& former, std::u
   }
 }
 
-void forget_unlisted_addresses(std::vector<Peer>& peers, const ClusterConfig& listed) {
+void forget_unlisted_addresses(std::vector<Peer>& peers, ServerLines listed) {
   for (Peer& peer : peers) {
-    if (listed.find(peer.id) == nullptr) {
+    if (find_line(listed, peer.id) == nullptr) {
       peer.host.clear();
       peer.port = 0;
     }
   }
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::replica

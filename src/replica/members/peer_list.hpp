@@ -11,17 +11,24 @@
 #include "paxos/cluster.hpp"
 #include "raft/configuration.hpp"
 #include "raft/progress.hpp"
-#include "server/config/cluster_config.hpp"
-#include "server/peers/peer_port.hpp"
-#include "storage/data_directory.hpp"
-#include "wire/peer_hello.hpp"
+#include "replica/members/server_list.hpp"
 
-namespace quorate::server {
+namespace quorate::replica {
 
-[[nodiscard]] wire::PeerIdentity identity_of(const storage::Identity& identity);
+// Another server, as this one knows it now.
+struct Peer {
+  NodeId id{};
+  // Of the member by the present configuration, or of who is being admitted. 0, 0: no member, this side opens founding
+  // lanes only.
+  paxos::Incarnation incarnation;
+  std::string host;  // Empty: unknown; it may connect to this server all the same.
+  std::uint16_t port = 0;
+
+  friend bool operator==(const Peer&, const Peer&) = default;
+};
 
 // All that are listed but `self`, as strangers.
-[[nodiscard]] std::vector<Peer> listed_peers(const ClusterConfig& listed, NodeId self);
+[[nodiscard]] std::vector<Peer> listed_peers(ServerLines listed, NodeId self);
 
 struct PeerList {
   std::vector<Peer> peers;
@@ -38,13 +45,13 @@ struct Served {
   // Members that are looked for where the log has them, whatever the server lines say.
   std::span<const NodeId> elsewhere = {};
 };
-[[nodiscard]] PeerList peers_of(const raft::Configuration& configuration, const Served& served,
-                                const ClusterConfig& listed, NodeId self);
+[[nodiscard]] PeerList peers_of(const raft::Configuration& configuration, const Served& served, ServerLines listed,
+                                NodeId self);
 
 // Adds who is to be a member and is not known yet, as strangers; `self` may be one of them.
 void add_wanted(std::vector<Peer>& peers, const std::vector<wire::ServerLine>& wanted, NodeId self);
 
 // How the server lines differ from the members that the log names; empty: they do not (design chapter 5).
-[[nodiscard]] std::string difference_between(const ClusterConfig& listed, const raft::Configuration& configuration);
+[[nodiscard]] std::string difference_between(ServerLines listed, const raft::Configuration& configuration);
 
-}  // namespace quorate::server
+}  // namespace quorate::replica
