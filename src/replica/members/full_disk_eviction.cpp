@@ -1,0 +1,26 @@
+#include "replica/members/full_disk_eviction.hpp"
+
+namespace quorate::replica {
+
+bool FullDiskEviction::update(bool is_full, Index last, Index foreign_write, MonoTime now) {
+  constexpr std::int64_t settle_us = 1'000'000;  // Until the writes in flight when the disk filled up are in the log.
+  constexpr std::int64_t series_us = 5'000'000;  // A shorter series may be the backlog of servers that are full too.
+  constexpr std::int64_t pause_us = 30'000'000;
+  if (!is_full) {
+    had_space_ = now;
+  }
+  if (elapsed_us(had_space_, now) <= settle_us) {
+    seen_ = last;
+    last_write_.reset();
+    return false;
+  }
+  const auto is_in_series = [&] { return last_write_ && elapsed_us(*last_write_, now) < pause_us; };
+  if (foreign_write > seen_) {
+    seen_ = foreign_write;
+    first_write_ = is_in_series() ? first_write_ : now;
+    last_write_ = now;
+  }
+  return is_in_series() && elapsed_us(first_write_, *last_write_) > series_us;
+}
+
+}  // namespace quorate::replica
