@@ -158,16 +158,7 @@ void ClientLoop::wait() {
 
 void ClientLoop::dispatch() {
   for (const net::Ready& ready : ready_) {
-    if (kind_of(ready.tag) != TagKind::inbox) {
-      port_.on_ready(ready, now_);
-      continue;
-    }
-    inbox_.waker().drain();
-    inbox_.take_all(tasks_);
-    for (Task& task : tasks_) {
-      task();
-    }
-    tasks_.clear();
+    kind_of(ready.tag) == TagKind::inbox ? run_tasks(inbox_, tasks_) : port_.on_ready(ready, now_);
   }
 }
 

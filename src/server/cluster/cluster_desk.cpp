@@ -165,6 +165,24 @@ Result<void> ClusterDesk::hand_over(NodeId successor, admin::LeaderCause cause) 
   return begun;
 }
 
+bool ClusterDesk::hand_over_before_stop(MonoTime now) {
+  constexpr std::int64_t election_timeouts_max = 3;
+  const auto* leader = std::get_if<raft::Leader>(&replica_.core().role_state());
+  const NodeId successor = peers_ && leader != nullptr ? peers_->successor(last_successor_) : NodeId{};
+  if (successor == NodeId{}) {
+    return false;
+  }
+  if (!stop_deadline_) {
+    stop_deadline_ = after_ms(now, election_timeouts_max * config_.cluster.election_ms);
+    log_info(fmt::format("stopping: transferring leadership to server {}", raw(successor)));
+  }
+  // If the transfer fails, for example because the successor's disk is full, another follower is tried.
+  if (!leader->transfer && hand_over(successor, admin::LeaderCause::shutdown)) {
+    last_successor_ = successor;
+  }
+  return now < *stop_deadline_;
+}
+
 void ClusterDesk::abdicate(admin::LeaderCause cause, NodeId successor) {
   const MonoTime now = net::monotonic_now();
   const admin::Abdication abdication{.term = replica_.core().term(), .cause = cause, .successor = successor};

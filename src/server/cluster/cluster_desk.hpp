@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -41,6 +42,9 @@ class ClusterDesk {
 
   // Begins a transfer of leadership and tells the other members why. Errors: those of Replica::transfer_leadership().
   Result<void> hand_over(NodeId successor, admin::LeaderCause cause);
+  // Call it in every turn of a server that is about to stop. A leader transfers its leadership first, so that writes
+  // pause for a moment and not for an election. True: the stop has to wait for that.
+  [[nodiscard]] bool hand_over_before_stop(MonoTime now);
 
   // In every turn, after the peers were read.
   void turn(MonoTime now);
@@ -70,7 +74,9 @@ class ClusterDesk {
   std::uint64_t last_number_;
   std::size_t reports_for_peers_ = 0;  // In progress.
   std::vector<std::move_only_function<bool()>> awaited_;
-  MonoTime explained_until_{};  // The other members know why this leader is handing over.
+  MonoTime explained_until_{};             // The other members know why this leader is handing over.
+  std::optional<MonoTime> stop_deadline_;  // A stop waits no longer for another leader.
+  NodeId last_successor_{};                // The server that was last asked to take over before the stop.
 };
 
 }  // namespace quorate::server

@@ -65,7 +65,7 @@ void Snapshotter::consider(bool due, bool disk_full, std::uint64_t log_segments,
   // While writes are refused none becomes due by their number. None begins behind a purge, which may have to read an
   // old snapshot first: what changes meanwhile would wait in memory.
   const bool relieves = disk_full && log_segments > 1 && replica_.applied() > newest_;
-  if ((due || relieves) && !running_ && !failed_ && purges_ == 0 && now >= not_before_) {
+  if ((due || relieves) && !is_running() && !failed_ && purges_ == 0 && now >= not_before_) {
     begin(now);
   }
 }
@@ -101,7 +101,6 @@ void Snapshotter::stop_walking() {
 }
 
 void Snapshotter::begin(MonoTime now) {
-  running_ = true;
   walking_ = true;
   began_ = now;
   const wire::SnapshotHeader header = replica_.snapshot_header();
@@ -115,7 +114,7 @@ void Snapshotter::begin(MonoTime now) {
 }
 
 bool Snapshotter::step(MonoTime turn) {
-  if (!running_ || is_abandoned_ || writer_ == nullptr) {
+  if (!is_running() || is_abandoned_) {
     return false;
   }
   if (walking_ && writer_->has_room()) {
@@ -165,7 +164,7 @@ void Snapshotter::hand_over() {
 }
 
 void Snapshotter::abandon() {
-  if (!running_ || is_abandoned_) {
+  if (!is_running() || is_abandoned_) {
     return;
   }
   stop_walking();
@@ -179,7 +178,6 @@ void Snapshotter::abandon() {
 void Snapshotter::drop() {
   // It removes its file, which is nothing for the loop to wait for.
   worker_.post([writer = std::move(writer_)] {});
-  running_ = false;
   walking_ = false;
   is_abandoned_ = false;
 }
@@ -221,7 +219,6 @@ void Snapshotter::took(const Result<bool>& more) {
     return;
   }
   writer_.reset();
-  running_ = false;
   newest_ = point_.index;
   newest_time_ = net::wall_now();
   wait_ms_ = 0;

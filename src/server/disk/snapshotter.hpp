@@ -54,7 +54,7 @@ class Snapshotter {
   // So far over it that nothing may be applied before some of it is written: the next report from the disk wakes the
   // loop.
   [[nodiscard]] bool is_overfull() const { return walking_ && writer_->is_overfull(); }
-  [[nodiscard]] bool is_running() const { return running_; }
+  [[nodiscard]] bool is_running() const { return writer_ != nullptr; }
   [[nodiscard]] Index newest() const { return newest_; }  // Of the snapshots that count.
   [[nodiscard]] WallTime newest_time() const { return newest_time_; }
   // Another server's snapshot is about to take the place of the state: one that is being taken leads nowhere.
@@ -98,11 +98,10 @@ class Snapshotter {
   TreeLock& lock_;  // The walk marks what it has written.
   Worker& worker_;
   Inbox& inbox_;
-  storage::SnapshotKeeper keeper_;  // The worker's, after the constructor.
-  std::unique_ptr<storage::SnapshotWriter> writer_;
+  storage::SnapshotKeeper keeper_;                   // The worker's, after the constructor.
+  std::unique_ptr<storage::SnapshotWriter> writer_;  // Null unless a snapshot is being taken.
   raft::LogId point_;
   MonoTime began_{};
-  bool running_ = false;
   bool walking_ = false;
   bool job_under_way_ = false;
   MonoTime job_began_{};

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/clients/client_door.hpp"
-#include "server/clients/tls_acceptor.hpp"
 #include "server/status/ensemble_status.hpp"
 
 namespace quorate::server {
@@ -65,9 +63,8 @@ void LoopLink::report(const LoopView& view) {
                        .is_removed = view.replica.is_removed() || is_refused,
                        .degradation = degradation.level == 0 ? "" : admin::describe(degradation)};
   const auto is_remote = [](const net::Listener& listener) { return !listener.address().is_loopback(); };
-  ClientPorts ports{.has_remote_plaintext =
-                        view.plain_port != nullptr && std::ranges::any_of(view.plain_port->listeners(), is_remote),
-                    .tls = view.tls != nullptr && *view.tls ? (*view.tls)->context() : nullptr};
+  ClientPorts ports{.has_remote_plaintext = std::ranges::any_of(view.clients.door().listeners(), is_remote),
+                    .tls = view.clients.tls() != nullptr ? view.clients.tls()->context() : nullptr};
   const std::lock_guard lock(mutex_);
   if (view_) {
     vitals_ = std::move(vitals);

@@ -21,9 +21,7 @@
 
 namespace quorate::server {
 
-class ClientDoor;
 class ClusterDesk;
-class TlsAcceptor;
 
 // How clients can reach a running server.
 struct ClientPorts {
@@ -35,6 +33,7 @@ struct ClientPorts {
 struct LoopView {
   const Config& config;
   replica::Replica& replica;
+  const ClientService& clients;
   AdminDesk& admin;
   ClusterDesk& cluster;
   DegradationControl& degradation;
@@ -46,8 +45,6 @@ struct LoopView {
   const MonoTime& now;
   // Serves a connection as if the client port had accepted it. False: a limit on connections refuses it.
   std::function<bool(NewClient&&)> admit_client = {};
-  const ClientDoor* plain_port = nullptr;
-  const std::unique_ptr<TlsAcceptor>* tls = nullptr;  // Empty without TLS for clients, and while the server stops.
 };
 
 // Connects the HTTP thread, which lives as long as the process, with the main loop, which exists only once the data is

@@ -32,6 +32,15 @@ bool add_thread(std::vector<std::thread>& threads, const std::function<void()>& 
 
 }  // namespace
 
+void run_tasks(Inbox& inbox, std::vector<Task>& buffer) {
+  inbox.waker().drain();
+  inbox.take_all(buffer);
+  for (Task& task : buffer) {
+    task();
+  }
+  buffer.clear();
+}
+
 Worker::Worker(const char* name, Priority priority)
     : thread_([this, name = std::string(name), priority] {
         (void)::pthread_setname_np(::pthread_self(), name.c_str());

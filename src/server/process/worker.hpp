@@ -16,6 +16,9 @@ using Task = std::move_only_function<void()>;
 // The tasks that a loop runs at the start of its turn.
 using Inbox = net::Mailbox<Task>;
 
+// Runs the tasks that wait in `inbox`, whose waker has fired. `buffer` keeps its memory for the next call.
+void run_tasks(Inbox& inbox, std::vector<Task>& buffer);
+
 class Worker {
  public:
   enum class Priority { normal, background };

@@ -73,19 +73,59 @@ void add_own_client_address(const Config& config, std::vector<wire::ServerLine>&
 
 }  // namespace
 
-AdminDesk::AdminDesk(const Config& config, Sources sources, std::size_t descriptors_max, MonoTime started)
+AdminDesk::AdminDesk(const Config& config, const Sources& sources)
     : config_(config),
-      sources_(std::move(sources)),
+      sources_(sources),
       whitelist_(config.four_letter_words, config.serves_read_only),
-      descriptors_max_(descriptors_max),
-      started_(started) {
+      started_(net::monotonic_now()) {
+  fronts_.reserve(1 + sources.clients.loops().all().size());
+  fronts_.push_back({.front = sources.clients.front(), .port = sources.clients.port()});
+  for (const std::unique_ptr<ClientLoop>& loop : sources.clients.loops().all()) {
+    fronts_.push_back({.front = loop->front(), .port = loop->port(), .loop = loop.get()});
+  }
   (void)environment();  // The first call reads a file, which must not happen during service.
+}
+
+void AdminDesk::take(std::uint32_t front, replica::Front::AdminRequest request) {
+  if (!answer_unpaused(front, request)) {
+    words_.push_back({.front = front, .request = std::move(request)});
+  }
+}
+
+bool AdminDesk::answer_words(MonoTime now) {
+  sources_.clients.front().take_admin_requests(own_words_);
+  for (replica::Front::AdminRequest& request : own_words_) {
+    words_.push_back({.front = 0, .request = std::move(request)});
+  }
+  // Answering pauses all client loops, and anybody can send words, so the pauses are short and spaced out.
+  constexpr std::int64_t pause_interval_ms = 10;
+  constexpr std::int64_t pause_ms_max = 5;
+  ClientLoops& loops = sources_.clients.loops();
+  if (words_.empty() || (!loops.empty() && now < next_pause_)) {
+    return false;
+  }
+  const auto paused = loops.pause();
+  const MonoTime end = after_ms(net::monotonic_now(), pause_ms_max);
+  do {
+    const WaitingWord& word = words_.front();
+    answer(word.front, word.request, now, net::wall_now());
+    if (word.front != 0) {
+      loops.at(word.front).wake();
+    }
+    words_.pop_front();
+  } while (!words_.empty() && net::monotonic_now() < end);
+  next_pause_ = after_ms(net::monotonic_now(), pause_interval_ms);
+  return true;
+}
+
+std::optional<MonoTime> AdminDesk::deadline() const {
+  return words_.empty() ? std::nullopt : std::optional(next_pause_);
 }
 
 void AdminDesk::answer(std::uint32_t front, const replica::Front::AdminRequest& request, MonoTime now, WallTime wall) {
   now_ = now;
   wall_ = wall;
-  const Clients& asking = sources_.clients[front];
+  const Clients& asking = fronts_[front];
   if (!asking.front.awaits_word(request.connection)) {
     return;  // Who has gone meanwhile costs nothing.
   }
@@ -98,10 +138,10 @@ void AdminDesk::answer(std::uint32_t front, const replica::Front::AdminRequest& 
   }
   log_debug(fmt::format("four-letter word {} from {}", name, asking.port.host_of(request.connection)));
   FrontReport fronts(whitelist_.allows(*word) ? admin::parts_of(*word) : admin::Parts{}, now, wall);
-  std::ranges::for_each(sources_.clients, [&](const Clients& each) { fronts.add(each.front, each.port); });
+  std::ranges::for_each(fronts_, [&](const Clients& each) { fronts.add(each.front, each.port); });
   const admin::Answer answer = admin::answer(
       *word, std::string_view(request.rest).substr(0, admin::argument_bytes(*word)), whitelist_, gather(fronts));
-  std::ranges::for_each(sources_.clients, [&](const Clients& each) { reset_front(each.front, answer.effect); });
+  std::ranges::for_each(fronts_, [&](const Clients& each) { reset_front(each.front, answer.effect); });
   if (answer.effect == admin::Effect::set_trace_mask) {
     trace_mask_ = answer.trace_mask;
   }
@@ -111,7 +151,7 @@ void AdminDesk::answer(std::uint32_t front, const replica::Front::AdminRequest& 
 bool AdminDesk::answer_unpaused(std::uint32_t front, const replica::Front::AdminRequest& request) {
   using enum admin::Word;
   const std::optional<admin::Word> known = admin::recognise({request.word.data(), request.word.size()});
-  const Clients& asking = sources_.clients[front];
+  const Clients& asking = fronts_[front];
   if (!known || (*known != mntr && *known != srvr && *known != ruok && *known != isro && *known != clid) ||
       asking.loop == nullptr || unpaused_words_ == unpaused_words_max) {
     return false;
@@ -133,15 +173,15 @@ bool AdminDesk::answer_unpaused(std::uint32_t front, const replica::Front::Admin
 void AdminDesk::collect(const admin::Parts& parts, Receiver receiver) {
   auto collection =
       std::make_unique<Collection>(FrontReport(parts, net::monotonic_now(), net::wall_now()), std::move(receiver));
-  collection->report.add(sources_.clients.front().front, sources_.clients.front().port);
+  collection->report.add(fronts_.front().front, fronts_.front().port);
   visit(1, std::move(collection));
 }
 
 // It is called on the loop before `front`, and reads only what does not change after the start.
 void AdminDesk::visit(std::size_t front, std::unique_ptr<Collection> collection) {
-  if (front < sources_.clients.size()) {
-    sources_.clients[front].loop->post([this, front, passed = std::move(collection)]() mutable {
-      passed->report.add(sources_.clients[front].front, sources_.clients[front].port);
+  if (front < fronts_.size()) {
+    fronts_[front].loop->post([this, front, passed = std::move(collection)]() mutable {
+      passed->report.add(fronts_[front].front, fronts_[front].port);
       visit(front + 1, std::move(passed));
     });
     return;
@@ -155,18 +195,18 @@ void AdminDesk::visit(std::size_t front, std::unique_ptr<Collection> collection)
 
 // It is called on the loop of `front`.
 void AdminDesk::visit_from(std::size_t front, FrontVisitor visitor, Task done) {
-  visitor(sources_.clients[front].front);
-  if (front + 1 == sources_.clients.size()) {
+  visitor(fronts_[front].front);
+  if (front + 1 == fronts_.size()) {
     done();
     return;
   }
-  sources_.clients[front + 1].loop->post([this, front, next = std::move(visitor), then = std::move(done)]() mutable {
+  fronts_[front + 1].loop->post([this, front, next = std::move(visitor), then = std::move(done)]() mutable {
     visit_from(front + 1, std::move(next), std::move(then));
   });
 }
 
 void AdminDesk::reset(admin::Effect effect) {
-  for (const Clients& each : sources_.clients) {
+  for (const Clients& each : fronts_) {
     if (each.loop == nullptr) {
       reset_front(each.front, effect);
     } else {
@@ -219,7 +259,7 @@ void AdminDesk::gather_server(admin::ServerStatus& into) const {
     into.serving = has_service(sources_.replica, config_.cluster, now_);
     into.role = role_in(sources_.replica);
     into.ensemble = ensemble_status(sources_.replica, *sources_.peers, config_.cluster, now_);
-    into.read_only_mode = sources_.clients.front().front.is_read_only();
+    into.read_only_mode = fronts_.front().front.is_read_only();
     into.serving = into.serving || into.read_only_mode;
     into.role = into.read_only_mode ? admin::Role::read_only : into.role;
   }
@@ -236,7 +276,7 @@ void AdminDesk::gather_server(admin::ServerStatus& into) const {
   into.ephemerals = tree.ephemeral_count();
   into.data_bytes = static_cast<std::uint64_t>(std::max<std::int64_t>(tree.approximate_data_size(), 0));
   into.sessions = tree.sessions().size();
-  into.files_max = descriptors_max_;
+  into.files_max = sources_.clients.limits().descriptors_max();
   into.uptime_ms = static_cast<std::uint64_t>(elapsed_us(started_, now_) / 1000);
   into.trace_mask = trace_mask_;
   into.degradation = sources_.degradation.status(now_);
@@ -257,9 +297,9 @@ std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontSt
   const replica::ReplicaStats& replica = sources_.replica.stats();
   metrics->read_latency_us = front.read_latency_us;
   metrics->update_latency_us = front.write_latency_us;
-  metrics->fsync_us = sources_.log.stats().flush_us;
-  metrics->snapshot_us = sources_.snapshotter.stats().took_us;
-  metrics->snapshots_failed = sources_.snapshotter.stats().failed;
+  metrics->fsync_us = sources_.storage.log().stats().flush_us;
+  metrics->snapshot_us = sources_.storage.snapshotter().stats().took_us;
+  metrics->snapshots_failed = sources_.storage.snapshotter().stats().failed;
   metrics->startup_us = once(sources_.start.whole_us);
   metrics->startup_snapshot_load_us = once(sources_.start.snapshot_us);
   metrics->startup_log_load_us = once(sources_.start.log_us);
@@ -269,13 +309,13 @@ std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontSt
   metrics->changed_watches = replica.changed_watches;
   metrics->children_watches = replica.children_watches;
   metrics->propagation_ms = replica.propagation_ms;
-  metrics->batch_entries = sources_.log.stats().batch_entries;
+  metrics->batch_entries = sources_.storage.log().stats().batch_entries;
   metrics->commits = raw(sources_.replica.core().commit_index());
   metrics->proposals = replica.proposals;
   if (sources_.peers) {
     metrics->elections = replica.elections;
     metrics->election_us = replica.election_us;
-    metrics->snapshots_sent = sources_.catch_up->snapshots_sent();
+    metrics->snapshots_sent = sources_.storage.catch_up()->snapshots_sent();
     metrics->log_syncs = replica.log_syncs;
     metrics->forwarded_resumes = replica.forwarded_resumes;
     metrics->peer_links_refused = sources_.peers->link_stats().refused;
@@ -283,8 +323,8 @@ std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontSt
     metrics->digest_mismatches = replica.disputed_at ? 1 : 0;  // Where it is this server's, the process has ended.
   }
   metrics->connection_requests = front.sessions_connected;
-  metrics->connections_rejected = sources_.door.refused();
-  gather_tls(sources_.tls.get(), *metrics);
+  metrics->connections_rejected = sources_.clients.door().refused();
+  gather_tls(sources_.clients.tls(), *metrics);
   metrics->connections_dropped = front.clients_vanished + front.slow_readers_closed + front.malformed_closed +
                                  front.handshakes_timed_out + front.connections_rate_limited +
                                  front.large_requests_rejected + front.late_requests_dropped;
@@ -295,7 +335,7 @@ std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontSt
   metrics->response_bytes = front.bytes_sent;
   metrics->watch_bytes = front.event_bytes;
   metrics->stale_requests_dropped = front.late_requests_dropped;
-  metrics->is_disk_full = sources_.log.is_disk_full();
+  metrics->is_disk_full = sources_.storage.log().is_disk_full();
   metrics->writes_refused = replica.refused;
   metrics->writes_refused_for_memory = replica.refused_for_memory;
   metrics->connections_rate_limited = front.connections_rate_limited;
@@ -305,7 +345,7 @@ std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontSt
   metrics->ensemble_names_accepted = front.ensemble_names_accepted;
   metrics->ensemble_names_refused = front.ensemble_names_refused;
   metrics->ensemble_names_skipped = front.ensemble_names_skipped;
-  metrics->slow_fsyncs = sources_.log.stats().slow_flushes;
+  metrics->slow_fsyncs = sources_.storage.log().stats().slow_flushes;
   return metrics;
 }
 
@@ -354,8 +394,9 @@ void AdminDesk::gather_ephemerals(admin::Snapshot& into) const {
 }
 
 void AdminDesk::gather_configuration(admin::ConfigurationStatus& into) const {
-  into.client_port =
-      sources_.door.listeners().empty() ? config_.port : sources_.door.listeners().front().address().port();
+  into.client_port = sources_.clients.door().listeners().empty()
+                         ? config_.port
+                         : sources_.clients.door().listeners().front().address().port();
   into.admin_port = open_admin_port();
   into.is_admin_https = std::ranges::any_of(config_.admin.ports, [](const HttpPortConfig& port) {
     return port.has_commands && port.security == HttpPortConfig::Security::tls;
@@ -379,11 +420,11 @@ void AdminDesk::gather_configuration(admin::ConfigurationStatus& into) const {
 }
 
 void AdminDesk::gather_directories(admin::DirectoryStatus& into) const {
-  into.log_bytes = sources_.log.wal().disk_bytes();
-  into.data_bytes = sources_.snapshotter.disk_bytes();
-  if (const Index newest = sources_.snapshotter.newest(); newest != Index{}) {
+  into.log_bytes = sources_.storage.log().wal().disk_bytes();
+  into.data_bytes = sources_.storage.snapshotter().disk_bytes();
+  if (const Index newest = sources_.storage.snapshotter().newest(); newest != Index{}) {
     into.snapshot_zxid = sources_.replica.zxid_of(newest);
-    into.snapshot_seconds = raw(sources_.snapshotter.newest_time()) / 1000;
+    into.snapshot_seconds = raw(sources_.storage.snapshotter().newest_time()) / 1000;
   }
   if (config_.data_directory == config_.log_directory) {
     // One directory for both: both say the same (operations 2.2).

@@ -5,9 +5,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
-#include <string>
+#include <optional>
 #include <vector>
 
 #include "admin/four_letter_words.hpp"
@@ -15,14 +16,9 @@
 #include "base/ids.hpp"
 #include "replica/front/front.hpp"
 #include "replica/replica.hpp"
-#include "server/clients/client_door.hpp"
-#include "server/clients/client_loop.hpp"
-#include "server/clients/client_port.hpp"
-#include "server/clients/tls_acceptor.hpp"
+#include "server/clients/client_service.hpp"
 #include "server/config/config.hpp"
-#include "server/disk/catch_up_desk.hpp"
-#include "server/disk/log_writer.hpp"
-#include "server/disk/snapshotter.hpp"
+#include "server/disk/storage_service.hpp"
 #include "server/peers/peer_desk.hpp"
 #include "server/process/worker.hpp"
 #include "server/startup/start.hpp"
@@ -33,34 +29,25 @@ namespace quorate::server {
 
 class AdminDesk {
  public:
-  // Of one loop.
-  struct Clients {
-    replica::Front& front;
-    const ClientPort& port;
-    ClientLoop* loop = nullptr;  // Null: the main loop.
-  };
   struct Sources {
-    std::vector<Clients> clients;  // By the front's number.
     const replica::Replica& replica;
-    const ClientDoor& door;
-    const std::unique_ptr<TlsAcceptor>& tls;  // Null without TLS for clients.
-    const LogWriter& log;
-    const Snapshotter& snapshotter;
+    ClientService& clients;
+    StorageService& storage;
     const StartFigures& start;
-    const std::unique_ptr<PeerDesk>& peers;  // Both null for a server that runs alone.
-    const std::unique_ptr<CatchUpDesk>& catch_up;
+    const std::unique_ptr<PeerDesk>& peers;  // Null for a server that runs alone.
     const DegradationControl& degradation;
     Inbox& inbox;
     paxos::ClusterId cluster;
   };
-  AdminDesk(const Config& config, Sources sources, std::size_t descriptors_max, MonoTime started);
+  AdminDesk(const Config& config, const Sources& sources);
 
-  void add(const Clients& clients) { sources_.clients.push_back(clients); }
-  // Other loops than the caller's stand still meanwhile.
-  void answer(std::uint32_t front, const replica::Front::AdminRequest& request, MonoTime now, WallTime wall);
-  // Answers in a later turn, without pausing anything: for the words that monitoring sends all the time. False: this
-  // word needs answer(), or too many are in progress.
-  [[nodiscard]] bool answer_unpaused(std::uint32_t front, const replica::Front::AdminRequest& request);
+  // Takes a word that a client loop has handed over. It is answered in this turn or a later one.
+  void take(std::uint32_t front, replica::Front::AdminRequest request);
+  // Answers the waiting words, and those of the main loop's own front, for a few milliseconds at most. Call it once a
+  // turn. True: it has answered some, and the replies are still to be sent.
+  [[nodiscard]] bool answer_words(MonoTime now);
+  // When answer_words() has to be called again, if words wait.
+  [[nodiscard]] std::optional<MonoTime> deadline() const;
 
   // Lets each client loop add its part between two of its turns, then calls `receiver` on the main loop.
   using Receiver = std::function<void(const std::shared_ptr<const admin::Snapshot>&)>;
@@ -74,10 +61,25 @@ class AdminDesk {
   void set_trace_mask(std::int64_t mask) { trace_mask_ = mask; }
 
  private:
+  // Of one loop.
+  struct Clients {
+    replica::Front& front;
+    const ClientPort& port;
+    ClientLoop* loop = nullptr;  // Null: the main loop.
+  };
+  struct WaitingWord {
+    std::uint32_t front = 0;
+    replica::Front::AdminRequest request;
+  };
   struct Collection {
     FrontReport report;
     Receiver receiver;
   };
+  // Other loops than the caller's stand still meanwhile.
+  void answer(std::uint32_t front, const replica::Front::AdminRequest& request, MonoTime now, WallTime wall);
+  // Answers in a later turn, without pausing anything: for the words that monitoring sends all the time. False: this
+  // word needs answer(), or too many are in progress.
+  [[nodiscard]] bool answer_unpaused(std::uint32_t front, const replica::Front::AdminRequest& request);
   void visit(std::size_t front, std::unique_ptr<Collection> collection);
   void visit_from(std::size_t front, FrontVisitor visitor, Task done);
   admin::Snapshot gather(FrontReport& fronts) const;
@@ -92,11 +94,14 @@ class AdminDesk {
 
   const Config& config_;
   Sources sources_;
+  std::vector<Clients> fronts_;  // By their numbers.
   admin::Whitelist whitelist_;
-  std::size_t descriptors_max_;
   MonoTime started_;
   std::int64_t trace_mask_ = 306;
   std::size_t unpaused_words_ = 0;  // In progress.
+  std::vector<replica::Front::AdminRequest> own_words_;
+  std::deque<WaitingWord> words_;
+  MonoTime next_pause_{};  // The client loops are not paused again before this.
   MonoTime now_{};
   WallTime wall_{};
 };

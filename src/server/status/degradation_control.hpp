@@ -5,10 +5,8 @@
 #include "admin/status.hpp"
 #include "base/ids.hpp"
 #include "replica/front/degradation.hpp"
-#include "replica/front/front.hpp"
 #include "replica/replica.hpp"
-#include "server/clients/client_limits.hpp"
-#include "server/clients/client_loops.hpp"
+#include "server/clients/client_service.hpp"
 #include "server/config/config.hpp"
 #include "server/disk/log_writer.hpp"
 
@@ -19,14 +17,9 @@ namespace quorate::server {
 // contact already enforce, so it ends as soon as its cause does. Main loop only.
 class DegradationControl {
  public:
-  struct Sources {
-    const replica::Replica& replica;
-    const LogWriter& log;
-    ClientLimits& limits;
-    replica::Front& front;
-    ClientLoops& client_loops;
-  };
-  DegradationControl(const Config& config, const Sources& sources) : config_(config), sources_(sources) {}
+  DegradationControl(const Config& config, const replica::Replica& replica, const LogWriter& log,
+                     ClientService& clients)
+      : config_(config), replica_(replica), log_(log), clients_(clients) {}
 
   // Each client loop obeys it before it runs any task that is posted later.
   void force(replica::Degradation level);
@@ -45,7 +38,9 @@ class DegradationControl {
   [[nodiscard]] Cause automatic(MonoTime now) const;
 
   const Config& config_;
-  Sources sources_;
+  const replica::Replica& replica_;
+  const LogWriter& log_;
+  ClientService& clients_;
   replica::Degradation forced_ = replica::Degradation::normal;
   bool is_moving_clients_ = false;
   const char* connection_limit_ = nullptr;  // The limit that was reached at the last tick.

@@ -1,0 +1,204 @@
+#include "server/clients/client_service.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "server/config/client_tls_config.hpp"
+#include "server/config/loop_config.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/loop_tags.hpp"
+#include "server/process/true_random.hpp"
+
+namespace quorate::server {
+
+ClientService::ClientService(const Config& config, Ports ports, const ClientLimitsConfig& limits,
+                             replica::Replica& replica, net::Poller& poller, Inbox& inbox, const MonoTime& now,
+                             const std::function<void(std::uint32_t, std::unique_ptr<Handover>)>& on_handover)
+    : config_(config),
+      replica_(replica),
+      now_(now),
+      front_(front_config(config), replica.tree(), Prng(true_random())),
+      limits_(limits),
+      port_(limits_, poller, front_),
+      sasl_(config.sasl, limits_, front_, [&inbox](Task task) { inbox.post(std::move(task)); }),
+      loops_(config, client_loops(config), replica.tree(), limits_, on_handover),
+      door_(poller, limits_, std::move(ports.plain), config.keep_alive,
+            [this](NewClient&& client) { on_accepted(std::move(client)); }) {
+  if (ports.secure.context) {
+    tls_ = std::make_unique<TlsAcceptor>(config, std::move(ports.secure), limits_, [this, &inbox](NewClient&& client) {
+      inbox.post([this, established = std::move(client)]() mutable { on_established(std::move(established)); });
+    });
+  }
+  port_.explain_with(loops_.disconnect_cause());
+  std::uint32_t number = 0;
+  replica.attach(number, mail_, front_.watches());
+  for (const std::unique_ptr<ClientLoop>& loop : loops_.all()) {
+    replica.attach(++number, loop->mail(), loop->front().watches());
+  }
+}
+
+void ClientService::start() {
+  started_ = now_;
+  loops_.start();
+  if (limits_.is_tight()) {
+    log_warning(fmt::format("the open file limit is {}, which allows only {} clients; raise ulimit -n to serve more",
+                            limits_.descriptors_max(), limits_.descriptors_max() - limits_.kept_descriptors()));
+  }
+  door_.open();
+  if (tls_) {
+    tls_->start();
+  }
+}
+
+void ClientService::stop_accepting() {
+  door_.close();
+  tls_.reset();
+}
+
+bool ClientService::admit(NewClient&& client) {
+  if (limits_.enter(client.host) != nullptr) {
+    return false;
+  }
+  assign(std::move(client));
+  return true;
+}
+
+// On a unified port only the first byte tells whether a client uses TLS, and the acceptor's thread waits for it.
+void ClientService::on_accepted(NewClient&& client) {
+  if (!tls_) {
+    assign(std::move(client));
+  } else if (config_.client_tls->is_unified) {
+    tls_->take_undecided(std::move(client));
+  } else {
+    on_established(std::move(client));
+  }
+}
+
+void ClientService::on_established(NewClient&& client) {
+  if (!tls_) {
+    return;  // The server has begun to stop while this connection waited in the inbox.
+  }
+  if (!client.stream.is_encrypted()) {
+    tls_->note_plaintext(client);
+  }
+  assign(std::move(client));
+}
+
+void ClientService::assign(NewClient&& client) {
+  loops_.empty() ? port_.take(std::move(client), now_) : loops_.let_in(std::move(client));
+}
+
+void ClientService::on_ready(const net::Ready& ready) {
+  kind_of(ready.tag) == TagKind::listener ? door_.on_ready(ready, now_) : port_.on_ready(ready, now_);
+}
+
+void ClientService::submit(std::uint32_t front, const Handover& handover) {
+  loops_.at(front).taken(handover);
+  if (handover.has_room) {
+    loops_.has_room();
+  }
+  for (const replica::Front::Touch& touch : handover.touches) {
+    replica_.touch(touch.session, touch.at);
+  }
+  for (const replica::Submission& write : handover.writes) {
+    if (!replica_.submit(front, write)) {
+      loops_.at(front).refuse(write, replica_.last_refusal());
+    }
+  }
+}
+
+bool ClientService::read_requests() {
+  port_.read(now_);
+  const bool has_work = serve();
+  // This precedes the replica's tick, so that a session whose request has just arrived does not expire.
+  front_.take_touches(touches_);
+  for (const replica::Front::Touch& touch : touches_) {
+    replica_.touch(touch.session, touch.at);
+  }
+  return has_work;
+}
+
+void ClientService::submit() {
+  for (const replica::Submission& write : front_.submissions()) {
+    if (front_.is_wanted(write) && !replica_.submit(0, write)) {
+      front_.refused(write, replica_.last_refusal());
+    }
+  }
+  front_.clear_submissions();
+}
+
+void ClientService::end_barrier(std::uint32_t front, std::uint64_t id, bool has_passed) {
+  if (front != 0) {
+    loops_.at(front).end_barrier(id, has_passed);
+  } else if (has_passed) {
+    front_.barrier_passed(id);
+    has_passed_barrier_ = true;
+  } else {
+    front_.barrier_refused(id);
+  }
+}
+
+bool ClientService::take_news() {
+  return has_mail() || std::exchange(has_passed_barrier_, false);
+}
+
+void ClientService::send_replies() {
+  sasl_.forward();
+  port_.obey();
+}
+
+void ClientService::publish_contact(bool is_evicting, bool is_disk_full) {
+  MonoTime while_flushing{};
+  if (!is_evicting && !replica_.is_forming()) {
+    leader_contact_ = replica_.leader_contact();
+    while_flushing = replica_.contact_while_flushing();
+  }
+  const raft::Core& core = replica_.core();
+  const MonoTime last_heard = std::max({core.contact(), leader_contact_, started_});
+  loops_.disconnect_cause().update({.is_removed = replica_.is_removed(),
+                                    .is_leader = core.role() == raft::Role::leader,
+                                    .is_disk_full = is_disk_full,
+                                    .silence_us = elapsed_us(last_heard, now_),
+                                    .flush_us = core.flush_wait_us(),
+                                    .applied = replica_.applied(),
+                                    .received = core.log().last().index,
+                                    .durable = core.durable_index(),
+                                    .committed = replica_.known_commit()});
+  front_.set_leader_contact(leader_contact_, while_flushing);
+  loops_.set_leader_contact(leader_contact_, while_flushing);
+}
+
+void ClientService::tick() {
+  port_.tick(now_);
+  front_.tick(now_);
+  door_.tick();
+}
+
+void ClientService::follow_port(std::uint16_t port) {
+  if (door_.listeners().empty()) {
+    return;  // A server that has only a secure port never opens a plaintext one.
+  }
+  const std::uint16_t present = door_.listeners().front().address().port();
+  if (port == 0 || port == present || !replica_.is_serving()) {
+    return;
+  }
+  if (const Result<void> moved = door_.move(port, client_backlog(config_)); moved) {
+    log_warning(
+        fmt::format("using client port {} from the cluster configuration instead of {}: update this server's "
+                    "configuration file, or change the port with quorate members add",
+                    port, present));
+  } else if (std::exchange(unavailable_port_, port) != port) {
+    log_error(fmt::format("cannot listen on client port {} from the cluster configuration; retrying: {}", port,
+                          moved.error().message));
+  }
+}
+
+void ClientService::discard_mail() {
+  mail_.clear();
+  for (const std::unique_ptr<ClientLoop>& loop : loops_.all()) {
+    loop->mail().clear();
+  }
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,44 @@
+#include "server/service_log.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+
+#include "net/clock.hpp"
+#include "replica/front/keeper_tree.hpp"
+
+namespace quorate::server {
+
+void ServiceLog::announce() {
+  has_announced_ = true;
+  const auto took_us =
+      static_cast<std::uint64_t>(std::max<std::int64_t>(0, elapsed_us(started_, net::monotonic_now())));
+  figures_.log_us = figures_.log_us.value_or(0) + took_us;
+  figures_.whole_us = figures_.whole_us.value_or(0) + took_us;
+  changes_.begin(replica_.stats(), replica_.tree().quota_excess());
+  log_info(fmt::format("serving after {} ms", took_us / 1000));
+  if (config_.keeper_extensions && replica_.tree().find(replica::keeper_path)) {
+    log_warning(
+        "keeperExtensions=true, but the tree has its own znode /keeper, so the extensions are not announced to "
+        "ClickHouse; delete that znode to announce them");
+  }
+}
+
+void ServiceLog::tick() {
+  if (!has_announced_) {
+    return;
+  }
+  const replica::ReplicaStats& stats = replica_.stats();
+  const raft::Core& core = replica_.core();
+  for (const std::optional<EventLine>& line :
+       {changes_.expiries(stats), changes_.quotas(replica_.tree().quota_excess()),
+        changes_.memory(stats, replica_.tree().live_bytes(), config_.tree_bytes_max.value_or(0)),
+        changes_.log_length(stats, replica_.needs_snapshot()), changes_.dispute(stats, core.configuration()),
+        changes_.clock(replica_.log_time(), net::wall_now()),
+        config_.cluster.is_alone() ? std::nullopt : changes_.leader(core.leader(), config_.node, core.term())}) {
+    if (line) {
+      log_line(*line);
+    }
+  }
+}
+
+}  // namespace quorate::server

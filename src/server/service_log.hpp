@@ -1,0 +1,38 @@
+#pragma once
+
+// Tells the operator that a server has begun to serve, and from then on what changes in its replica. What happened
+// before, while the log was replayed or the server caught up, is not news and is never logged.
+
+#include "replica/replica.hpp"
+#include "server/config/config.hpp"
+#include "server/process/event_lines.hpp"
+#include "server/startup/start.hpp"
+
+namespace quorate::server {
+
+class ServiceLog {
+ public:
+  // `figures` covers the start until the log was read.
+  ServiceLog(const Config& config, const replica::Replica& replica, const StartFigures& figures)
+      : config_(config), replica_(replica), figures_(figures) {}
+
+  // Notes when the loop began to run.
+  void start(MonoTime now) { started_ = now; }
+  // Logs that the server serves, and adds the time since start() to the figures.
+  void announce();
+  // Logs what has changed since the last call. Call it once a second.
+  void tick();
+
+  [[nodiscard]] bool has_announced() const { return has_announced_; }
+  [[nodiscard]] const StartFigures& figures() const { return figures_; }
+
+ private:
+  const Config& config_;
+  const replica::Replica& replica_;
+  StartFigures figures_;
+  ChangeLines changes_;
+  MonoTime started_{};
+  bool has_announced_ = false;
+};
+
+}  // namespace quorate::server
