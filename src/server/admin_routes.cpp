@@ -1,14 +1,7 @@
 #include "server/admin_routes.hpp"
 
-#include "server/console/cluster_routes.hpp"
 #include "server/console/console_api.hpp"
-#include "server/console/lock_routes.hpp"
-#include "server/console/znode_changes.hpp"
-#include "server/console/znode_reads.hpp"
-#include "server/http/commands.hpp"
-#include "server/http/monitoring.hpp"
 #include "server/http/sasl_login.hpp"
-#include "server/http/snapshot_command.hpp"
 
 namespace quorate::server {
 

@@ -40,7 +40,7 @@ std::unexpected<StartFailure> cannot_listen(const Config& config, const Error& e
                                    : fmt::format("--client-port {}", config.port == 65535 ? 2181 : config.port + 1);
     message += "; stop the process that uses the port, or choose another port: " + remedy;
   }
-  return std::unexpected(StartFailure{.code = ExitCode::cannot_listen, .message = std::move(message)});
+  return start_failure(ExitCode::cannot_listen, std::move(message));
 }
 
 // Waits until `end`, or until `waker` is woken. True: a stop was asked for meanwhile.
@@ -96,7 +96,7 @@ Listeners bind(std::vector<net::Address> addresses) {
 using Taken = Started<Listeners>;
 
 std::unexpected<StartFailure> stopped() {
-  return std::unexpected(StartFailure{.code = ExitCode::stopped, .message = "stopped while waiting for the port"});
+  return start_failure(ExitCode::stopped, "stopped while waiting for the port");
 }
 
 // Takes the port at all of the host's addresses. Nobody can connect yet. Errors: refused: nobody knows the host's name
@@ -185,11 +185,11 @@ Started<std::vector<net::Listener>> open_peer_port(const Config& config, Signals
   Listeners& listeners = *taken;
   if (!listeners) {
     const Error& trouble = listeners.error();
-    return std::unexpected(StartFailure{
-        .code = ExitCode::cannot_listen,
-        .message = fmt::format(
+    return start_failure(
+        ExitCode::cannot_listen,
+        fmt::format(
             "cannot open the port for {}: {}{}", whose, trouble.message,
-            trouble.code == ErrorCode::busy ? "" : "; if this address is behind NAT, add quorumListenOnAllIPs=true")});
+            trouble.code == ErrorCode::busy ? "" : "; if this address is behind NAT, add quorumListenOnAllIPs=true"));
   }
   log_info(fmt::format("peer port {}", net::describe(listeners->front().address())));
   warn_of_loopback(address.host, *listeners);
@@ -204,8 +204,7 @@ Taken take_client_port(const Config& config, const std::string& host, std::uint1
 }
 
 std::unexpected<StartFailure> cannot_listen_securely(const Error& error) {
-  return std::unexpected(
-      StartFailure{.code = ExitCode::cannot_listen, .message = "secureClientPort: " + error.message});
+  return start_failure(ExitCode::cannot_listen, "secureClientPort: " + error.message);
 }
 
 // Loads the certificates and binds the port. Nobody can connect yet.
@@ -216,7 +215,7 @@ Started<SecurePort> take_secure_port(const Config& config, Signals* signals) {
   }
   Result<std::unique_ptr<ReloadingContext>> context = ReloadingContext::open("client", config.client_tls->tls);
   if (!context) {
-    return std::unexpected(StartFailure{.code = ExitCode::invalid_config, .message = context.error().message});
+    return start_failure(ExitCode::invalid_config, context.error().message);
   }
   secure.context = std::move(*context);
   if (config.client_tls->port != 0) {
@@ -261,17 +260,16 @@ Started<std::unique_ptr<Server>> Server::start(Config config, storage::Disk& dis
   if (config.peer_security_config != nullptr) {
     auto security = PeerSecurity::open(*config.peer_security_config);
     if (!security) {
-      return std::unexpected(StartFailure{.code = ExitCode::invalid_config, .message = security.error().message});
+      return start_failure(ExitCode::invalid_config, security.error().message);
     }
     config.peer_security = std::move(*security);
   }
   const std::size_t descriptors = net::raise_descriptor_limit();
   if (descriptors < descriptors_min) {
-    return std::unexpected(StartFailure{
-        .code = ExitCode::unexpected,
-        .message =
-            fmt::format("the open file limit is {}, but a server needs {} before its first client: raise ulimit -n",
-                        descriptors, descriptors_min)});
+    return start_failure(
+        ExitCode::unexpected,
+        fmt::format("the open file limit is {}, but a server needs {} before its first client: raise ulimit -n",
+                    descriptors, descriptors_min));
   }
   // Who connects while data is read would wait without a word, where a refusal sends it to another server, or to a
   // retry: so the clients' port is taken now, and opened afterwards.

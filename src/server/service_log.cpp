@@ -36,7 +36,7 @@ void ServiceLog::tick() {
         changes_.clock(replica_.log_time(), net::wall_now()),
         config_.cluster.is_alone() ? std::nullopt : changes_.leader(core.leader(), config_.node, core.term())}) {
     if (line) {
-      log_line(*line);
+      log_at(line->level, line->text);
     }
   }
 }

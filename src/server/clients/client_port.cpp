@@ -211,7 +211,7 @@ void ClientPort::begin_close(std::uint32_t slot, const replica::Front::Action& a
   connection.close_end = after_ms(now_, close_total_ms);
   ++closing_;
   if (const std::optional<EventLine> line = close_lines_.line_for(action, connection.host, connection.port, now_)) {
-    log_line(*line);
+    log_at(line->level, line->text);
   }
 }
 

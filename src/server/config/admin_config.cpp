@@ -26,7 +26,6 @@ class AdminConfigReader {
     config_.idle_ms = idle_ms == 0 ? INT32_MAX : idle_ms;
     config_.x509_super_user = values_.text("X509AuthenticationProvider.superUser");
     config_.is_snapshot_enabled = values_.is_true("admin.snapshot.enabled");
-    config_.is_restore_enabled = values_.is_true("admin.restore.enabled");
     config_.has_console = values_.is_true("admin.enableConsole");
     config_.console_hosts = split_list(values_.text("admin.consoleHosts"));
     for (const std::string& host : config_.console_hosts) {

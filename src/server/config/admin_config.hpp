@@ -31,7 +31,6 @@ struct AdminConfig {
   std::int64_t idle_ms = 30'000;
   std::string x509_super_user;  // The subject of its certificate; empty: none.
   bool is_snapshot_enabled = true;
-  bool is_restore_enabled = true;
   bool has_console = true;
   std::vector<std::string> console_hosts;  // Names in the Host header that it accepts besides the server's own.
   std::int64_t rate_limit_ms = 0;          // Between two snapshots.

@@ -32,15 +32,7 @@ class AuthReader {
   }
 
  private:
-  void report(Finding::Severity severity, std::string origin, std::string text) {
-    reading_.findings.push_back(Finding{.severity = severity, .origin = std::move(origin), .text = std::move(text)});
-  }
-  void error(std::string_view key, std::string text) {
-    report(Finding::Severity::error, values_.origin_of(key), std::move(text));
-  }
-  void warn(std::string origin, std::string text) {
-    report(Finding::Severity::warning, std::move(origin), std::move(text));
-  }
+  void error(std::string_view key, std::string text) { reading_.error(values_.origin_of(key), std::move(text)); }
 
   [[nodiscard]] std::string how_to_enable_sasl() const {
     return std::string("set ") + jaas_key + " to a JAAS file with a section " + values_.text("sasl.serverconfig");
@@ -55,7 +47,7 @@ class AuthReader {
     const auth::JaasSection* section = config_.jaas ? config_.jaas->find(name) : nullptr;
     if (section == nullptr) {
       for (const GivenValue& user : super_users) {
-        warn(user.origin, "superUser has no effect without SASL; " + how_to_enable_sasl());
+        reading_.warn(user.origin, "superUser has no effect without SASL; " + how_to_enable_sasl());
       }
       if (config_.jaas && values_.find("sasl.serverconfig") != nullptr) {
         error("sasl.serverconfig", "the JAAS file has no section " + name);
@@ -82,11 +74,12 @@ class AuthReader {
 
   void judge_users(const SaslConfig& sasl, const std::string& section) {
     if (sasl.server.passwords.empty()) {
-      warn(sasl.origin, "no client can log in with SASL: the JAAS section " + section +
-                            " has neither user_NAME options nor a Krb5LoginModule");
+      reading_.warn(sasl.origin, "no client can log in with SASL: the JAAS section " + section +
+                                     " has neither user_NAME options nor a Krb5LoginModule");
     }
     if (sasl.server.passwords.contains("super") && std::ranges::count(sasl.super_users, "super") == 0) {
-      warn(sasl.origin, "unlike in ZooKeeper, the SASL user super has no special rights; add superUser=super for them");
+      reading_.warn(sasl.origin,
+                    "unlike in ZooKeeper, the SASL user super has no special rights; add superUser=super for them");
     }
   }
 
@@ -101,8 +94,9 @@ class AuthReader {
     }
     for (const char* key : {"kerberos.removeHostFromPrincipal", "kerberos.removeRealmFromPrincipal"}) {
       if (values_.is_true(key) && values_.text(key) != "true") {
-        warn(values_.origin_of(key), std::string(key) + ": ZooKeeper reads \"" + values_.text(key) +
-                                         "\" as false and Quorate as true, so identities differ; write true or false");
+        reading_.warn(values_.origin_of(key),
+                      std::string(key) + ": ZooKeeper reads \"" + values_.text(key) +
+                          "\" as false and Quorate as true, so identities differ; write true or false");
       }
     }
   }
@@ -114,35 +108,38 @@ class AuthReader {
     }
     const auto letter = std::ranges::find_if(escapes.text, [](unsigned char c) { return std::isalnum(c) != 0; });
     const bool has_letter = letter != escapes.text.end();
-    report(has_letter ? Finding::Severity::error : Finding::Severity::warning, escapes.origin,
-           fmt::format("security.auth_to_local: in a file, \\{0} stands for {0} alone, as in ZooKeeper; write \\\\{0}",
-                       has_letter ? *letter : escapes.text.front()));
+    reading_.add(
+        has_letter ? Finding::Severity::error : Finding::Severity::warning, escapes.origin,
+        fmt::format("security.auth_to_local: in a file, \\{0} stands for {0} alone, as in ZooKeeper; write \\\\{0}",
+                    has_letter ? *letter : escapes.text.front()));
   }
 
   // Classes are recognised by their last part (operations 1.9); an unknown one would leave ACLs that nobody can match.
   void read_provider(const GivenValue& line) {
     const std::string name = line.text.substr(line.text.rfind('.') + 1);
     if (name == "DigestAuthenticationProvider" || name == "IPAuthenticationProvider") {
-      report(Finding::Severity::note, line.origin, name + " is built in");
+      reading_.add(Finding::Severity::note, line.origin, name + " is built in");
     } else if (name == "SASLAuthenticationProvider") {
       config_.sasl_scheme = true;
       if (!config_.sasl) {
-        warn(line.origin, "ACLs may use the scheme sasl, but no client can log in with SASL; " + how_to_enable_sasl());
+        reading_.warn(line.origin,
+                      "ACLs may use the scheme sasl, but no client can log in with SASL; " + how_to_enable_sasl());
       }
     } else if (name == "X509AuthenticationProvider") {
       config_.has_x509_provider = true;
       if (!config_.client_tls) {
-        warn(line.origin,
-             "ACLs may use the scheme x509, but no client can present a certificate; set secureClientPort and a key "
-             "store");
+        reading_.warn(
+            line.origin,
+            "ACLs may use the scheme x509, but no client can present a certificate; set secureClientPort and a key "
+            "store");
       }
     } else if (name == "EnsembleAuthenticationProvider") {
       config_.ensemble_names.emplace();
     } else if (name == "KeyAuthenticationProvider") {
-      warn(line.origin, name + " has no effect in this version: it is not supported");
+      reading_.warn(line.origin, name + " has no effect in this version: it is not supported");
     } else {
-      report(Finding::Severity::error, line.origin,
-             "the authentication provider \"" + line.text + "\" is not known; Java classes cannot be loaded");
+      reading_.error(line.origin,
+                     "the authentication provider \"" + line.text + "\" is not known; Java classes cannot be loaded");
     }
   }
 
@@ -151,7 +148,8 @@ class AuthReader {
       std::vector<std::string>& names = config_.ensemble_names.emplace(split_list(given->text));
       if (names.empty()) {
         names.emplace_back();  // As in ZooKeeper, an empty list matches no client's name.
-        warn(given->origin, "ensembleAuthName is empty, so every client that sends an ensemble name is disconnected");
+        reading_.warn(given->origin,
+                      "ensembleAuthName is empty, so every client that sends an ensemble name is disconnected");
       }
     }
   }
@@ -174,14 +172,15 @@ class AuthReader {
       refuse_if_overridden("requireClientAuthScheme", required, "enforce.auth.schemes");
     } else if (!required.empty()) {
       enforce("requireClientAuthScheme", required);
-      warn(values_.origin_of("requireClientAuthScheme"),
-           fmt::format("ZooKeeper ignores requireClientAuthScheme and serves clients that have not logged in. Quorate "
-                       "enforces it: every client that does not authenticate with {} will be refused, monitoring and "
-                       "command-line tools included. Remove the line if such clients must be served",
-                       fmt::join(required, " or ")));
+      reading_.warn(
+          values_.origin_of("requireClientAuthScheme"),
+          fmt::format("ZooKeeper ignores requireClientAuthScheme and serves clients that have not logged in. Quorate "
+                      "enforces it: every client that does not authenticate with {} will be refused, monitoring and "
+                      "command-line tools included. Remove the line if such clients must be served",
+                      fmt::join(required, " or ")));
     } else if (!listed.empty()) {
-      warn(values_.origin_of("enforce.auth.schemes"),
-           "enforce.auth.schemes has no effect without enforce.auth.enabled=true: clients need no login");
+      reading_.warn(values_.origin_of("enforce.auth.schemes"),
+                    "enforce.auth.schemes has no effect without enforce.auth.enabled=true: clients need no login");
     }
   }
 
@@ -213,14 +212,15 @@ class AuthReader {
   void read_audit() {
     if (!values_.is_true("audit.enable")) {
       if (const GivenValue* file = values_.find("audit.file")) {
-        warn(file->origin, "audit.file has no effect without audit.enable=true");
+        reading_.warn(file->origin, "audit.file has no effect without audit.enable=true");
       }
       return;
     }
     config_.audit_file = values_.text("audit.file");
     if (std::exchange(config_.checks_acls_early, false)) {
-      warn(values_.origin_of("enableEagerACLCheck"),
-           "enableEagerACLCheck is turned off by audit.enable: the writes that it rejects would not be audited");
+      reading_.warn(
+          values_.origin_of("enableEagerACLCheck"),
+          "enableEagerACLCheck is turned off by audit.enable: the writes that it rejects would not be audited");
     }
   }
 
@@ -237,16 +237,13 @@ void read_jaas(const GivenValues& values, const ConfigInput& input, ConfigReadin
     return;
   }
   const std::string path = auth::path_of_url(named->text);
-  const Result<std::string> text =
-      input.read_file ? input.read_file(path) : Result<std::string>(failure(ErrorCode::not_found, "cannot be read"));
+  const Result<std::string> text = input.read(path);
   Result<auth::JaasFile> file = text ? auth::parse_jaas(*text, auth::environment_properties())
                                      : Result<auth::JaasFile>(std::unexpected(text.error()));
   if (file) {
     reading.config.jaas = std::make_shared<const auth::JaasFile>(*std::move(file));
   } else {
-    reading.findings.push_back(Finding{.severity = Finding::Severity::error,
-                                       .origin = named->origin,
-                                       .text = "JAAS file " + path + ": " + file.error().message});
+    reading.error(named->origin, "JAAS file " + path + ": " + file.error().message);
   }
 }
 
@@ -256,22 +253,18 @@ void read_auth_config(const GivenValues& values, const AuthLines& lines, ConfigR
 
 void check_auth(ConfigReading& reading) {
   if (const Result<void> writable = check_audit_file(reading.config.audit_file.value_or("")); !writable) {
-    reading.findings.push_back(
-        Finding{.severity = Finding::Severity::error, .origin = "audit.file", .text = writable.error().message});
+    reading.error("audit.file", writable.error().message);
   }
   if (!reading.config.sasl) {
     return;
   }
   if (const Result<void> usable = auth::check_sasl_server(reading.config.sasl->server); !usable) {
-    reading.findings.push_back(Finding{
-        .severity = Finding::Severity::error, .origin = reading.config.sasl->origin, .text = usable.error().message});
+    reading.error(reading.config.sasl->origin, usable.error().message);
   }
   // Only a warning: the server can still vote, and serve clients that do not use Kerberos.
   if (const Result<void> cache = reading.config.sasl->server.kerberos ? auth::check_replay_cache() : Result<void>();
       !cache) {
-    reading.findings.push_back(Finding{.severity = Finding::Severity::warning,
-                                       .origin = reading.config.sasl->origin,
-                                       .text = "every Kerberos login will fail: " + cache.error().message});
+    reading.warn(reading.config.sasl->origin, "every Kerberos login will fail: " + cache.error().message);
   }
 }
 

@@ -18,10 +18,9 @@ void warn_of_unused_tls_keys(const GivenValues& values, ConfigReading& reading) 
     const bool is_of_client_tls = (setting.name.starts_with("ssl.") && !setting.name.starts_with("ssl.quorum.")) ||
                                   setting.name == "secureClientPortAddress";
     if (const GivenValue* given = values.find(setting); is_of_client_tls && given != nullptr && !given->text.empty()) {
-      reading.findings.push_back({Finding::Severity::warning, given->origin,
-                                  std::string(setting.name) +
+      reading.warn(given->origin, std::string(setting.name) +
                                       " has no effect: TLS for clients needs secureClientPort or "
-                                      "client.portUnification=true"});
+                                      "client.portUnification=true");
       return;
     }
   }

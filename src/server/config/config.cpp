@@ -52,10 +52,6 @@ class Reader {
   }
 
  private:
-  void report(Severity severity, std::string origin, std::string text) {
-    reading_.findings.push_back(Finding{.severity = severity, .origin = std::move(origin), .text = std::move(text)});
-  }
-
   // Of the findings from position `first` on, keeps findings_max of each severity and counts the rest.
   void cap_findings(std::size_t first) {
     std::vector<Finding> all = std::exchange(reading_.findings, {});
@@ -67,8 +63,8 @@ class Reader {
     }
     for (const auto& [severity, count] : counts) {
       if (count > findings_max) {
-        report(severity, input_.file_name.empty() ? "arguments" : input_.file_name,
-               std::to_string(count - findings_max) + " more like these are not shown");
+        reading_.add(severity, input_.file_name.empty() ? "arguments" : input_.file_name,
+                     std::to_string(count - findings_max) + " more like these are not shown");
       }
     }
   }
@@ -79,7 +75,7 @@ class Reader {
     }
     Result<std::vector<Property>> properties = parse_properties(*input_.file_text);
     if (!properties) {
-      report(Severity::error, input_.file_name, properties.error().message);
+      reading_.error(input_.file_name, properties.error().message);
       return;
     }
     for (const Property& property : *properties) {
@@ -97,9 +93,8 @@ class Reader {
       take(key.substr(property_prefix.size()), value, origin, is_flag);  // As after Java's -D.
     } else if (key.starts_with(property_prefix) && find_setting(key.substr(property_prefix.size())) != nullptr) {
       // Of a line that did nothing for years nobody expects that it switches off ACLs after a move.
-      report(Severity::warning, origin,
-             key + " is a Java system property and has no effect in a file, as in ZooKeeper; write " +
-                 key.substr(property_prefix.size()) + " to set it");
+      reading_.warn(origin, key + " is a Java system property and has no effect in a file, as in ZooKeeper; write " +
+                                key.substr(property_prefix.size()) + " to set it");
       protections_.note_ignored(key, {.text = value, .origin = origin});
     } else if (const Setting* setting = find_setting(key); setting != nullptr) {
       take_setting(*setting, value, origin, is_flag);
@@ -112,13 +107,12 @@ class Reader {
     } else if (is_numbered(key, "superUser")) {
       auth_lines_.super_users.push_back({.text = value, .origin = origin});
     } else if (is_java_setting(key)) {
-      report(Severity::warning, origin, key + " does not apply: it configures ZooKeeper's threads, JVM or libraries");
+      reading_.warn(origin, key + " does not apply: it configures ZooKeeper's threads, JVM or libraries");
     } else {
       // The search is slow, and beyond the cap nobody sees its result.
       const std::string nearest = ++unknown_keys_ <= findings_max ? nearest_setting(key) : std::string();
-      report(Severity::warning, origin,
-             "unknown setting \"" + key + "\" is ignored" +
-                 (nearest.empty() ? std::string() : "; did you mean " + nearest + "?"));
+      reading_.warn(origin, "unknown setting \"" + key + "\" is ignored" +
+                                (nearest.empty() ? std::string() : "; did you mean " + nearest + "?"));
       protections_.note_ignored(key, {.text = value, .origin = origin});
     }
   }
@@ -127,19 +121,19 @@ class Reader {
   void take_share(const std::string& key, const std::string& value, const std::string& origin) {
     const bool is_weight = is_numbered(key, "weight");
     if (is_weight ? value == "1" : !std::exchange(has_group_, true)) {
-      report(Severity::warning, origin, key + " has no effect: every voter has one vote");
+      reading_.warn(origin, key + " has no effect: every voter has one vote");
     } else {
-      report(Severity::error, origin,
-             key + "=" + value + ": weighted and hierarchical quorums are not supported; " +
-                 (is_weight ? "remove the line, and make servers of weight 0 observers" : "remove the group lines"));
+      reading_.error(origin, key + "=" + value + ": weighted and hierarchical quorums are not supported; " +
+                                 (is_weight ? "remove the line, and make servers of weight 0 observers"
+                                            : "remove the group lines"));
     }
   }
 
   void take_setting(const Setting& setting, const std::string& value, const std::string& origin, bool is_flag) {
     if (const GivenValue* earlier = values_.find(setting);
         earlier != nullptr && (!is_flag || (setting.is_protection_switch() && earlier->text != value))) {
-      report(Severity::warning, origin,
-             std::string(setting.name) + " was already set at " + earlier->origin + "; the last one wins");
+      reading_.warn(origin,
+                    std::string(setting.name) + " was already set at " + earlier->origin + "; the last one wins");
     }
     if (!is_well_formed(setting, value, origin)) {
       malformed_.insert(setting.name);
@@ -158,13 +152,13 @@ class Reader {
         !value.empty() && value != setting.standard && (lower(value) != "false" || setting.effect == Effect::ignored);
     const std::string name(setting.name);
     if (setting.effect == Effect::upcoming && asks_for_it) {
-      report(Severity::warning, origin, name + " has no effect in this version: " + std::string(setting.meaning));
+      reading_.warn(origin, name + " has no effect in this version: " + std::string(setting.meaning));
     } else if (setting.effect == Effect::ignored && asks_for_it) {
-      report(Severity::warning, origin, name + " does not apply: " + std::string(setting.meaning));
+      reading_.warn(origin, name + " does not apply: " + std::string(setting.meaning));
     } else if (setting.effect == Effect::implied) {
-      report(Severity::note, origin, name + " is not needed: " + std::string(setting.meaning));
+      reading_.add(Severity::note, origin, name + " is not needed: " + std::string(setting.meaning));
     } else if (setting.effect == Effect::ignored) {
-      report(Severity::note, origin, name + " is accepted without effect");
+      reading_.add(Severity::note, origin, name + " is accepted without effect");
     }
   }
 
@@ -177,28 +171,26 @@ class Reader {
         return is_number_in_range(setting, value, origin);
       case Kind::decimal:
         if (!parse_fraction(value)) {
-          report(Severity::error, origin, name + ": \"" + value + "\" is not a number; write one like 0.33");
+          reading_.error(origin, name + ": \"" + value + "\" is not a number; write one like 0.33");
           return false;
         }
         return true;
       case Kind::boolean:
         if (folded != "true" && folded != "false") {
-          report(Severity::error, origin,
-                 name + ": \"" + value + "\" is neither true nor false" + remedy(folded, "true", "false"));
+          reading_.error(origin,
+                         name + ": \"" + value + "\" is neither true nor false" + remedy(folded, "true", "false"));
           return false;
         }
         return true;
       case Kind::lenient:
         if (folded != "true" && folded != "false") {
-          report(Severity::warning, origin,
-                 name + ": \"" + value + "\" is read as false, as ZooKeeper does; write true or false");
+          reading_.warn(origin, name + ": \"" + value + "\" is read as false, as ZooKeeper does; write true or false");
         }
         return true;
       case Kind::yes_no:
         if (value != "yes" && value != "no" && folded != setting.standard) {
-          report(Severity::warning, origin,
-                 name + ": \"" + value + "\" is read as " + std::string(setting.standard) +
-                     ", as ZooKeeper does; write yes or no in lower case");
+          reading_.warn(origin, name + ": \"" + value + "\" is read as " + std::string(setting.standard) +
+                                    ", as ZooKeeper does; write yes or no in lower case");
         }
         return true;
       case Kind::text:
@@ -211,18 +203,18 @@ class Reader {
   bool is_number_in_range(const Setting& setting, const std::string& value, const std::string& origin) {
     const std::optional<std::int64_t> number = parse_integer(value, setting.kind == Kind::size);
     if (!number) {
-      report(Severity::error, origin,
-             std::string(setting.name) + ": \"" + value + "\" is not a whole decimal number" +
-                 (setting.unit.empty() ? std::string() : " (" + std::string(setting.unit) + ")") +
-                 (setting.standard.empty() ? std::string() : "; the default is " + std::string(setting.standard)));
+      reading_.error(
+          origin, std::string(setting.name) + ": \"" + value + "\" is not a whole decimal number" +
+                      (setting.unit.empty() ? std::string() : " (" + std::string(setting.unit) + ")") +
+                      (setting.standard.empty() ? std::string() : "; the default is " + std::string(setting.standard)));
       return false;
     }
     if (*number < setting.minimum || *number > setting.maximum) {
       const std::int64_t nearest = std::clamp(*number, setting.minimum, setting.maximum);
-      report(setting.takes_nearest ? Severity::warning : Severity::error, origin,
-             std::string(setting.name) + ": " + value + " is out of range (" + std::to_string(setting.minimum) +
-                 " to " + std::to_string(setting.maximum) + "); the nearest value" +
-                 (setting.takes_nearest ? " is used: " : " is ") + std::to_string(nearest));
+      reading_.add(setting.takes_nearest ? Severity::warning : Severity::error, origin,
+                   std::string(setting.name) + ": " + value + " is out of range (" + std::to_string(setting.minimum) +
+                       " to " + std::to_string(setting.maximum) + "); the nearest value" +
+                       (setting.takes_nearest ? " is used: " : " is ") + std::to_string(nearest));
       return setting.takes_nearest;
     }
     return true;
@@ -241,13 +233,13 @@ class Reader {
   void take_server(const std::string& key, const std::string& value, const std::string& origin) {
     Result<wire::ServerLine> line = wire::parse_server_line(key, value);
     if (!line) {
-      report(Severity::error, origin, key + ": " + line.error().message);
+      reading_.error(origin, key + ": " + line.error().message);
       return;
     }
     if (const auto earlier = servers_.find(line->id);
         earlier != servers_.end() && !earlier->second.secure_part.empty() && secure_part_of(value).empty()) {
-      report(Severity::error, origin,
-             key + " has a secure client port at " + earlier->second.origin + ", but none here; remove one of the two");
+      reading_.error(origin, key + " has a secure client port at " + earlier->second.origin +
+                                 ", but none here; remove one of the two");
     }
     servers_.insert_or_assign(line->id,
                               GivenServer{.line = *line, .origin = origin, .secure_part = secure_part_of(value)});
@@ -259,20 +251,17 @@ class Reader {
       return;
     }
     if (!servers_.empty()) {
-      report(Severity::error, named->origin,
-             "server lines must be either in this file or in dynamicConfigFile, not in both");
+      reading_.error(named->origin, "server lines must be either in this file or in dynamicConfigFile, not in both");
       return;
     }
-    Result<std::string> text = input_.read_file
-                                   ? input_.read_file(named->text)
-                                   : Result<std::string>(failure(ErrorCode::not_found, "it cannot be read"));
+    Result<std::string> text = input_.read(named->text);
     if (!text) {
-      report(Severity::error, named->origin, "dynamicConfigFile " + named->text + ": " + text.error().message);
+      reading_.error(named->origin, "dynamicConfigFile " + named->text + ": " + text.error().message);
       return;
     }
     Result<std::vector<Property>> properties = parse_properties(*text);
     if (!properties) {
-      report(Severity::error, named->text, properties.error().message);
+      reading_.error(named->text, properties.error().message);
       return;
     }
     for (const Property& property : *properties) {
@@ -282,8 +271,7 @@ class Reader {
       } else if (is_numbered(property.key, "group") || is_numbered(property.key, "weight")) {
         take_share(property.key, property.value, origin);
       } else if (property.key != "version") {
-        report(Severity::error, origin,
-               "\"" + property.key + "\" is not allowed here: only server, group and weight lines are");
+        reading_.error(origin, "\"" + property.key + "\" is not allowed here: only server, group and weight lines are");
       }
     }
   }
@@ -302,21 +290,21 @@ class Reader {
     Config& config = reading_.config;
     const bool from_file = input_.file_text.has_value();
     if (from_file && values_.find("dataDir") == nullptr && !malformed_.contains("dataDir")) {
-      report(Severity::error, input_.file_name, "dataDir is missing; add a line like dataDir=/var/lib/quorate");
+      reading_.error(input_.file_name, "dataDir is missing; add a line like dataDir=/var/lib/quorate");
     }
     // Which line is this server's has been asked for then, and that one may name the port.
     const bool is_own_line_unknown = servers_.size() > 1 && config.cluster.servers.empty();
     if (from_file && values_.find("clientPort") == nullptr && !malformed_.contains("clientPort") &&
         !is_own_line_unknown && config.has_plain_port) {
       const GivenValue* host = values_.find("clientPortAddress");
-      report(Severity::error, host != nullptr ? host->origin : input_.file_name,
-             "clientPort is missing; add the line clientPort=2181");
+      reading_.error(host != nullptr ? host->origin : input_.file_name,
+                     "clientPort is missing; add the line clientPort=2181");
     }
     config.data_directory = values_.text("dataDir");
     config.log_directory = values_.find("dataLogDir") != nullptr ? values_.text("dataLogDir") : config.data_directory;
     for (const char* name : {"dataDir", "dataLogDir"}) {
       if (const GivenValue* value = values_.find(name); value != nullptr && value->text.empty()) {
-        report(Severity::error, value->origin, std::string(name) + " is empty; set it to a directory");
+        reading_.error(value->origin, std::string(name) + " is empty; set it to a directory");
       }
     }
     if (values_.find("clientPortAddress") != nullptr) {
@@ -338,10 +326,10 @@ class Reader {
     const std::int64_t patience =
         std::min<std::int64_t>(config.min_session_timeout_ms / 2, config.cluster.leader_silence_ms);
     if (!config.cluster.servers.empty() && patience < 3 * config.cluster.heartbeat_ms) {
-      report(Severity::warning, values_.origin_of("heartbeatInterval"),
-             "heartbeatInterval is " + std::to_string(config.cluster.heartbeat_ms) +
-                 " ms, but clients are disconnected when the leader is silent for " + std::to_string(patience) +
-                 " ms; raise minSessionTimeout, tickTime or syncLimit, or lower heartbeatInterval");
+      reading_.warn(values_.origin_of("heartbeatInterval"),
+                    "heartbeatInterval is " + std::to_string(config.cluster.heartbeat_ms) +
+                        " ms, but clients are disconnected when the leader is silent for " + std::to_string(patience) +
+                        " ms; raise minSessionTimeout, tickTime or syncLimit, or lower heartbeatInterval");
     }
   }
 
@@ -353,17 +341,17 @@ class Reader {
     for (const char* name : {"minSessionTimeout", "maxSessionTimeout"}) {
       // A timeout of 0 is how a refused session is told from a granted one (protocol 1.5).
       if (values_.number(name) == 0) {
-        report(Severity::error, values_.origin_of(name),
-               std::string(name) + ": 0 is not a valid session timeout; write at least 1, or -1 for the default");
+        reading_.error(
+            values_.origin_of(name),
+            std::string(name) + ": 0 is not a valid session timeout; write at least 1, or -1 for the default");
       }
     }
     const std::int64_t shortest = minimum == -1 ? std::int64_t{2} * config.tick_ms : minimum;
     const std::int64_t longest = maximum == -1 ? std::int64_t{20} * config.tick_ms : maximum;
     if (shortest > longest) {
-      report(Severity::error,
-             minimum != -1 ? values_.origin_of("minSessionTimeout") : values_.origin_of("maxSessionTimeout"),
-             "minSessionTimeout is " + std::to_string(shortest) + " ms, which exceeds maxSessionTimeout of " +
-                 std::to_string(longest) + " ms");
+      reading_.error(minimum != -1 ? values_.origin_of("minSessionTimeout") : values_.origin_of("maxSessionTimeout"),
+                     "minSessionTimeout is " + std::to_string(shortest) + " ms, which exceeds maxSessionTimeout of " +
+                         std::to_string(longest) + " ms");
     }
     config.min_session_timeout_ms = static_cast<std::int32_t>(shortest);
     config.max_session_timeout_ms = static_cast<std::int32_t>(longest);
@@ -377,8 +365,8 @@ class Reader {
     if (const auto level = replica::parse_read_level(values_.text("readLevel"))) {
       config.read_level = *level;
     } else {
-      report(
-          Severity::error, values_.origin_of("readLevel"),
+      reading_.error(
+          values_.origin_of("readLevel"),
           "readLevel: \"" + values_.text("readLevel") + "\" is not a read level; write session, linearizable or lease");
     }
     config.throttled_op_wait_ms = values_.number("throttledOpWaitTime");
@@ -404,8 +392,8 @@ class Reader {
     Config& config = reading_.config;
     config.force_sync = values_.text("forceSync") != "no";
     if (!config.force_sync) {
-      report(Severity::warning, values_.origin_of("forceSync"),
-             "forceSync=no: writes are acknowledged before they are on disk; a crash of the machine loses them");
+      reading_.warn(values_.origin_of("forceSync"),
+                    "forceSync=no: writes are acknowledged before they are on disk; a crash of the machine loses them");
     }
     config.sync_warning_us = values_.number("fsync.warningthresholdms") * 1000;
     config.snapshot_entries = static_cast<std::uint64_t>(std::max<std::int64_t>(values_.number("snapCount"), 2));
@@ -425,7 +413,7 @@ class Reader {
     config.checks_acls_early = values_.is_true("enableEagerACLCheck");
     config.skip_acl = values_.text("skipACL") == "yes";
     if (config.skip_acl) {
-      report(Severity::warning, values_.origin_of("skipACL"), "skipACL=yes: ACLs are not checked");
+      reading_.warn(values_.origin_of("skipACL"), "skipACL=yes: ACLs are not checked");
     }
     config.enforce_quota = values_.is_true("enforceQuota");
     config.imports_zookeeper_data = values_.is_true("importZooKeeperData");
@@ -446,15 +434,15 @@ class Reader {
     Config& config = reading_.config;
     config.super_digest = values_.text("DigestAuthenticationProvider.superDigest");
     if (!config.super_digest.empty() && !config.super_digest.starts_with("super:")) {
-      report(Severity::warning, values_.origin_of("DigestAuthenticationProvider.superDigest"),
-             "superDigest must have the form super:<base64>; no password can match this value");
+      reading_.warn(values_.origin_of("DigestAuthenticationProvider.superDigest"),
+                    "superDigest must have the form super:<base64>; no password can match this value");
     }
     config.digest_enabled = values_.is_true("DigestAuthenticationProvider.enabled");
     config.digest_algorithm = values_.text("DigestAuthenticationProvider.digestAlg");
     if (!replica::is_digest_algorithm(config.digest_algorithm)) {
-      report(Severity::error, values_.origin_of("DigestAuthenticationProvider.digestAlg"),
-             "digestAlg: unknown hash function \"" + config.digest_algorithm +
-                 "\"; use, for example, SHA1, SHA-256 or SHA-512");
+      reading_.error(values_.origin_of("DigestAuthenticationProvider.digestAlg"),
+                     "digestAlg: unknown hash function \"" + config.digest_algorithm +
+                         "\"; use, for example, SHA1, SHA-256 or SHA-512");
     }
     fill_four_letter_words();
     read_peer_security(values_, input_, reading_);
@@ -465,8 +453,8 @@ class Reader {
     reading_.config.four_letter_words = split_list(values_.text("4lw.commands.whitelist"));
     for (const std::string& word : reading_.config.four_letter_words) {
       if (word != "*" && !admin::recognise(word)) {
-        report(Severity::warning, values_.origin_of("4lw.commands.whitelist"),
-               "there is no four-letter word \"" + word + "\"; separate words with commas");
+        reading_.warn(values_.origin_of("4lw.commands.whitelist"),
+                      "there is no four-letter word \"" + word + "\"; separate words with commas");
       }
     }
   }

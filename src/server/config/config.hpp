@@ -137,6 +137,10 @@ struct ConfigInput {
   std::vector<FlagValue> flags;          // They win over the file.
   // Reads a file that the configuration names (dynamicConfigFile, myid); an error if it cannot be read.
   std::function<Result<std::string>(const std::string& path)> read_file;
+
+  [[nodiscard]] Result<std::string> read(const std::string& path) const {
+    return read_file ? read_file(path) : failure(ErrorCode::not_found, "cannot be read");
+  }
 };
 
 struct ConfigReading {
@@ -145,6 +149,15 @@ struct ConfigReading {
   std::vector<Finding> findings;     // In order of appearance.
 
   [[nodiscard]] bool is_usable() const;
+  void add(Finding::Severity severity, std::string origin, std::string text) {
+    findings.push_back({severity, std::move(origin), std::move(text)});
+  }
+  void warn(std::string origin, std::string text) {
+    add(Finding::Severity::warning, std::move(origin), std::move(text));
+  }
+  void error(std::string origin, std::string text) {
+    add(Finding::Severity::error, std::move(origin), std::move(text));
+  }
 };
 
 ConfigReading read_config(const ConfigInput& input);

@@ -42,8 +42,7 @@ ConfigReading load_config(const std::string& path, std::vector<FlagValue> flags)
     Result<std::string> text = read_file(path);
     if (!text) {
       ConfigReading reading;
-      reading.findings.push_back(
-          Finding{.severity = Finding::Severity::error, .origin = path, .text = text.error().message});
+      reading.error(path, text.error().message);
       return reading;
     }
     input.file_text = std::move(*text);

@@ -13,8 +13,6 @@ namespace quorate::server {
 
 namespace {
 
-using Severity = Finding::Severity;
-
 Result<std::string> first_line(const Result<std::string>& file) {
   const Result<std::string> text = file ? decode_text(*file) : file;
   if (!text) {
@@ -34,12 +32,11 @@ class ServersReader {
       judge_addresses(server);
     }
     for (const ListFault& fault : faults_of(lines_)) {
-      report(Severity::error, servers_.at(fault.server).origin, fault.text);
+      reading_.error(servers_.at(fault.server).origin, fault.text);
     }
     const std::string type = lower(values_.text("peerType"));
     if (type != "participant" && type != "observer") {
-      report(Severity::error, values_.origin_of("peerType"),
-             "peerType: \"" + type + "\" is neither participant nor observer");
+      reading_.error(values_.origin_of("peerType"), "peerType: \"" + type + "\" is neither participant nor observer");
     }
     const auto voters = std::ranges::count(lines_, false, &wire::ServerLine::observer);
     if (voters == 0) {
@@ -52,30 +49,26 @@ class ServersReader {
   }
 
  private:
-  void report(Severity severity, std::string origin, std::string text) {
-    reading_.findings.push_back(Finding{.severity = severity, .origin = std::move(origin), .text = std::move(text)});
-  }
-
   void judge_addresses(const GivenServer& server) {
     if (server.line.addresses.size() < 2) {
       return;
     }
     const std::string name = "server." + std::to_string(server.line.id);
     if (!values_.is_true("multiAddress.enabled")) {
-      report(Severity::error, server.origin,
-             name + " has several addresses, but multiAddress.enabled is not set; add multiAddress.enabled=true");
+      reading_.error(
+          server.origin,
+          name + " has several addresses, but multiAddress.enabled is not set; add multiAddress.enabled=true");
     } else {
-      report(Severity::warning, server.origin, name + " has several addresses: only the first one is used");
+      reading_.warn(server.origin, name + " has several addresses: only the first one is used");
     }
   }
 
   void judge_no_voters() {
     if (!servers_.empty()) {
-      report(Severity::error, servers_.begin()->second.origin,
-             "only observers are listed; add at least one participant");
+      reading_.error(servers_.begin()->second.origin, "only observers are listed; add at least one participant");
     } else if (!values_.is_true("standaloneEnabled")) {
-      report(Severity::error, values_.origin_of("standaloneEnabled"),
-             "standaloneEnabled=false needs a server line; add one for this server, or remove the setting");
+      reading_.error(values_.origin_of("standaloneEnabled"),
+                     "standaloneEnabled=false needs a server line; add one for this server, or remove the setting");
     } else {
       take_number();
     }
@@ -85,8 +78,7 @@ class ServersReader {
   void take_number() {
     reading_.config.is_node_free = true;
     const std::string path = values_.text("dataDir") + "/myid";
-    const Result<std::string> file =
-        input_.read_file ? input_.read_file(path) : Result<std::string>(failure(ErrorCode::not_found, "no files"));
+    const Result<std::string> file = input_.read(path);
     const std::string text =
         values_.find("myid") != nullptr ? values_.text("myid") : first_line(file).value_or(file.value_or(""));
     const std::int64_t number = parse_integer(text, false).value_or(-1);
@@ -94,20 +86,20 @@ class ServersReader {
       reading_.config.node = node_id(static_cast<std::uint64_t>(number));
       note_id_origin(text, path);
     } else if (!text.empty()) {
-      report(Severity::warning, path,
-             "\"" + text.substr(0, 40) + "\" is not a server id from 0 to " + std::to_string(server_id_max) +
-                 ": running standalone with id 1");
+      reading_.warn(path, "\"" + text.substr(0, 40) + "\" is not a server id from 0 to " +
+                              std::to_string(server_id_max) + ": running standalone with id 1");
     }
   }
 
   void run_alone() {
     const auto& [line, origin, secure_part] = servers_.begin()->second;
     if (lines_.size() > 1) {
-      report(Severity::error, origin,
-             "observers cannot follow a standalone server; add standaloneEnabled=false for a cluster with one voter");
+      reading_.error(
+          origin,
+          "observers cannot follow a standalone server; add standaloneEnabled=false for a cluster with one voter");
       return;
     }
-    report(Severity::warning, origin, "only one server line: running standalone");
+    reading_.warn(origin, "only one server line: running standalone");
     reading_.config.node = node_id(line.id);
     take_client_part(line, origin);
     take_secure_part(secure_part, origin);
@@ -120,13 +112,14 @@ class ServersReader {
     }
     const auto own = servers_.find(*id);
     if (own == servers_.end()) {
-      report(Severity::error, id_origin_,
-             "this server's id is " + std::to_string(*id) + ", but there is no line server." + std::to_string(*id));
+      reading_.error(id_origin_, "this server's id is " + std::to_string(*id) + ", but there is no line server." +
+                                     std::to_string(*id));
       return;
     }
     if (voters % 2 == 0) {
-      report(Severity::warning, servers_.begin()->second.origin,
-             std::to_string(voters) + " voters tolerate no more failures than one fewer would; use an odd number");
+      reading_.warn(
+          servers_.begin()->second.origin,
+          std::to_string(voters) + " voters tolerate no more failures than one fewer would; use an odd number");
     }
     judge_peer_type(own->second.line);
     reading_.config.node = node_id(*id);
@@ -147,19 +140,17 @@ class ServersReader {
     if (values_.find("myid") != nullptr) {
       id_origin_ = values_.origin_of("myid");
     } else {
-      const Result<std::string> file =
-          first_line(input_.read_file ? input_.read_file(id_origin_)
-                                      : Result<std::string>(failure(ErrorCode::not_found, "cannot be read")));
+      const Result<std::string> file = first_line(input_.read(id_origin_));
       if (!file) {
-        report(Severity::error, id_origin_,
-               file.error().message + "; write this server's id into it, the N of its server.N line");
+        reading_.error(id_origin_,
+                       file.error().message + "; write this server's id into it, the N of its server.N line");
         return std::nullopt;
       }
       text = *file;
     }
     const std::optional<std::int64_t> number = parse_integer(text, false);
     if (!number || *number < 0) {
-      report(Severity::error, id_origin_, "\"" + text.substr(0, 40) + "\" is not a server id");
+      reading_.error(id_origin_, "\"" + text.substr(0, 40) + "\" is not a server id");
       return std::nullopt;
     }
     note_id_origin(text, id_origin_);
@@ -176,9 +167,9 @@ class ServersReader {
   void judge_peer_type(const wire::ServerLine& own) {
     const std::string type = lower(values_.text("peerType"));
     if (values_.find("peerType") != nullptr && (type == "observer") != own.observer) {
-      report(Severity::warning, values_.origin_of("peerType"),
-             "peerType is " + type + ", but this server's line says " + (own.observer ? "observer" : "participant") +
-                 ": the server line takes precedence");
+      reading_.warn(values_.origin_of("peerType"), "peerType is " + type + ", but this server's line says " +
+                                                       (own.observer ? "observer" : "participant") +
+                                                       ": the server line takes precedence");
     }
   }
 
@@ -191,10 +182,10 @@ class ServersReader {
     cluster.leader_silence_ms = values_.number("syncLimit") * tick;
     // A lost heartbeat or two must not cost a leader.
     if (cluster.election_ms < 4 * cluster.heartbeat_ms) {
-      report(Severity::error, values_.origin_of("electionTimeout"),
-             "electionTimeout is " + std::to_string(cluster.election_ms) +
-                 " ms; write at least four times heartbeatInterval, which is " + std::to_string(cluster.heartbeat_ms) +
-                 " ms");
+      reading_.error(values_.origin_of("electionTimeout"),
+                     "electionTimeout is " + std::to_string(cluster.election_ms) +
+                         " ms; write at least four times heartbeatInterval, which is " +
+                         std::to_string(cluster.heartbeat_ms) + " ms");
     }
   }
 
@@ -204,16 +195,15 @@ class ServersReader {
     }
     if (const GivenValue* given = values_.find("clientPort"); given != nullptr) {
       if (parse_integer(given->text, false) != line.client_port) {
-        report(Severity::error, origin,
-               "the client port " + std::to_string(line.client_port) + " here differs from clientPort at " +
-                   given->origin);
+        reading_.error(origin, "the client port " + std::to_string(line.client_port) +
+                                   " here differs from clientPort at " + given->origin);
       }
       take_client_host(line, origin);
       return;
     }
     if (const GivenValue* address = values_.find("clientPortAddress"); address != nullptr) {
-      report(Severity::error, address->origin,
-             "clientPortAddress requires clientPort; add clientPort, or put the address in the server line");
+      reading_.error(address->origin,
+                     "clientPortAddress requires clientPort; add clientPort, or put the address in the server line");
       return;
     }
     values_.set("clientPort", GivenValue{.text = std::to_string(line.client_port), .origin = origin});
@@ -231,15 +221,15 @@ class ServersReader {
     const std::string host = has_host ? wire::without_brackets(part.substr(0, colon)) : "";
     const std::int64_t port = parse_integer(has_host ? part.substr(colon + 1) : part, false).value_or(0);
     if (port < 1 || port > UINT16_MAX) {
-      report(Severity::error, origin, "\"" + part + "\" is not a secure client port; write [host:]port");
+      reading_.error(origin, "\"" + part + "\" is not a secure client port; write [host:]port");
       return;
     }
     if (const GivenValue* given = values_.find("secureClientPort"); given == nullptr) {
       values_.set("secureClientPort", GivenValue{.text = std::to_string(port), .origin = origin});
     } else if (parse_integer(given->text, false) != port) {
-      report(Severity::error, origin,
-             "the secure client port " + std::to_string(port) + " here differs from secureClientPort at " +
-                 given->origin + "; use the same port in both, or remove one");
+      reading_.error(origin, "the secure client port " + std::to_string(port) +
+                                 " here differs from secureClientPort at " + given->origin +
+                                 "; use the same port in both, or remove one");
     }
     if (host.empty() || wire::is_wildcard(host)) {
       return;
@@ -248,9 +238,9 @@ class ServersReader {
     if (address.empty() || wire::is_wildcard(address)) {
       values_.set("secureClientPortAddress", GivenValue{.text = host, .origin = origin});
     } else if (!may_be_one_host(address, host)) {
-      report(Severity::error, origin,
-             "the secure client address " + host + " here differs from secureClientPortAddress at " +
-                 values_.origin_of("secureClientPortAddress") + "; use the same address in both, or remove one");
+      reading_.error(origin, "the secure client address " + host + " here differs from secureClientPortAddress at " +
+                                 values_.origin_of("secureClientPortAddress") +
+                                 "; use the same address in both, or remove one");
     }
   }
 
@@ -267,9 +257,9 @@ class ServersReader {
     if (may_be_one_host(host, line.client_host)) {
       return;
     }
-    report(Severity::error, origin,
-           "the client address " + line.client_host + " here differs from clientPortAddress=" + address->text + " at " +
-               address->origin + "; use the same address in both, or remove one");
+    reading_.error(origin, "the client address " + line.client_host +
+                               " here differs from clientPortAddress=" + address->text + " at " + address->origin +
+                               "; use the same address in both, or remove one");
   }
 
   const GivenServers& servers_;

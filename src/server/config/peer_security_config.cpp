@@ -48,11 +48,9 @@ class PeerSecurityReader {
 
  private:
   void refuse(std::string_view setting, std::string text) {
-    reading_.findings.push_back({Finding::Severity::error, values_.origin_of(setting), std::move(text)});
+    reading_.error(values_.origin_of(setting), std::move(text));
   }
-  void warn(std::string_view setting, std::string text) {
-    reading_.findings.push_back({Finding::Severity::warning, values_.origin_of(setting), std::move(text)});
-  }
+  void warn(std::string_view setting, std::string text) { reading_.warn(values_.origin_of(setting), std::move(text)); }
 
   void read_secrets() {
     config_.secret_file = values_.text("clusterSecretFile");
@@ -60,9 +58,7 @@ class PeerSecurityReader {
       refuse("clusterSecretFile", "clusterSecretFile is empty; name a file, or remove the line");
       return;
     }
-    const Result<std::string> file = input_.read_file
-                                         ? input_.read_file(config_.secret_file)
-                                         : Result<std::string>(failure(ErrorCode::not_found, "cannot be read"));
+    const Result<std::string> file = input_.read(config_.secret_file);
     if (!file) {  // The value is not repeated, because it may be the secret itself in place of a path.
       refuse("clusterSecretFile", "the file that clusterSecretFile names " + file.error().message);
       return;
@@ -176,7 +172,7 @@ void check_peer_security(ConfigReading& reading) {
   }
   if (config != nullptr && config->sasl && reading.is_usable()) {
     if (const Result<void> usable = check_peer_sasl(*config->sasl); !usable) {
-      reading.findings.push_back({Finding::Severity::error, "quorum.auth.enableSasl", usable.error().message});
+      reading.error("quorum.auth.enableSasl", usable.error().message);
     }
   }
 }

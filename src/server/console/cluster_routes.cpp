@@ -1,5 +1,3 @@
-#include "server/console/cluster_routes.hpp"
-
 #include <algorithm>
 #include <fmt/format.h>
 #include <optional>
@@ -13,6 +11,7 @@
 #include "net/clock.hpp"
 #include "replica/front/traffic_sample.hpp"
 #include "server/cluster/cluster_desk.hpp"
+#include "server/console/console_api.hpp"
 
 namespace quorate::server {
 

@@ -56,4 +56,15 @@ class ConsoleApi {
   std::map<std::string, Route, std::less<>> routes_;  // Last: a handler may own a thread that uses the rest.
 };
 
+// ---- The groups of routes, each in a file of its own.
+
+// The routes that speak for all members: cluster, leader/*, sessions, session/* and traffic (docs/http-api.md).
+void add_cluster_routes(ConsoleApi& api);
+// GET znode, children and search.
+void add_znode_reads(ConsoleApi& api);
+// POST znode/create, znode/set and znode/delete.
+void add_znode_changes(ConsoleApi& api);
+// GET locks.
+void add_lock_routes(ConsoleApi& api);
+
 }  // namespace quorate::server

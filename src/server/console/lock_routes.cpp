@@ -1,8 +1,7 @@
-#include "server/console/lock_routes.hpp"
-
 #include <memory>
 
 #include "base/text.hpp"
+#include "server/console/console_api.hpp"
 #include "server/console/lock_survey.hpp"
 #include "server/console/znode_json.hpp"
 

@@ -1,5 +1,3 @@
-#include "server/console/znode_changes.hpp"
-
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -10,6 +8,7 @@
 
 #include "base/text.hpp"
 #include "net/clock.hpp"
+#include "server/console/console_api.hpp"
 #include "server/console/znode_json.hpp"
 #include "server/console/znode_writer.hpp"
 #include "server/process/worker.hpp"

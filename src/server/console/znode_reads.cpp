@@ -1,11 +1,10 @@
-#include "server/console/znode_reads.hpp"
-
 #include <array>
 #include <memory>
 #include <utility>
 
 #include "base/text.hpp"
 #include "base/utf8.hpp"
+#include "server/console/console_api.hpp"
 #include "server/console/walks.hpp"
 #include "server/console/znode_json.hpp"
 #include "tree/path.hpp"

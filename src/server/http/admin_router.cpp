@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "net/clock.hpp"
+#include "server/http/identities.hpp"
 #include "server/process/audit_log.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/process_facts.hpp"
@@ -61,8 +62,7 @@ AdminRouter::AdminRouter(const ConfigReading& reading, net::http::Service& servi
       host_names_(own_host_names(reading.config)),
       scans_(service, loop),
       login_rules_(reading.config, loop),
-      authenticator_(reading.config, service, scans_, login_rules_),
-      authorizer_(reading.config) {
+      authenticator_(reading.config, service, scans_, login_rules_) {
   for (const char* method : {"GET", "POST"}) {
     for (const char* rest : {"", "/*"}) {
       admin_routes_.add(
@@ -108,7 +108,7 @@ void AdminRouter::run_for_super_user(const AdminCommand& command, const Request&
     refuse(command.names.front(), request, responder, refusal->status, refusal->message);
     return;
   }
-  const Authorizer::Decision decision = authorizer_.check(request);
+  const SuperUserCheck decision = check_super_user(config(), request);
   const auto conclude = [this, &command, decision, kept = std::make_shared<const Request>(request), responder] {
     if (decision.status == 200) {
       audit(command.names.front(), decision.user, *kept);

@@ -14,7 +14,6 @@
 #include "net/http/service.hpp"
 #include "server/config/config.hpp"
 #include "server/http/authenticator.hpp"
-#include "server/http/authorizer.hpp"
 #include "server/http/login_rules.hpp"
 #include "server/http/loop_link.hpp"
 #include "server/http/loop_scans.hpp"
@@ -91,12 +90,20 @@ class AdminRouter {
   LoopScans scans_;
   LoginRules login_rules_;
   Authenticator authenticator_;
-  Authorizer authorizer_;
   LineLimit refusal_lines_;
   net::http::Router admin_routes_;
   net::http::Router metrics_routes_;
   std::map<std::string_view, AdminCommand> commands_;  // Under each of their names.
   std::map<std::string, Access> routes_;
 };
+
+// ---- The groups of routes, each in a file of its own.
+
+// ZooKeeper's AdminServer commands (operations 3.2) other than snapshot and restore, and those for degradation levels.
+void add_admin_commands(AdminRouter& router);
+// /metrics, /livez, /readyz and /startupz, on every HTTP port. The probes never wait for the main loop.
+void add_monitoring_routes(AdminRouter& router);
+// The admin command `snapshot` (operations 3.3): has a snapshot written and streams its file to the super user.
+void add_snapshot_command(AdminRouter& router);
 
 }  // namespace quorate::server

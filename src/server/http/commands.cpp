@@ -1,12 +1,12 @@
-#include "server/http/commands.hpp"
+#include "admin/commands.hpp"
 
 #include <fmt/format.h>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include "admin/commands.hpp"
 #include "server/config/config_values.hpp"
+#include "server/http/admin_router.hpp"
 #include "server/process/logging.hpp"
 #include "wire/server_line.hpp"
 

@@ -7,6 +7,7 @@
 #include "net/clock.hpp"
 #include "replica/front/digest.hpp"
 #include "server/config/auth_config.hpp"
+#include "server/http/authenticator.hpp"
 #include "server/http/sasl_login.hpp"
 
 namespace quorate::server {
@@ -26,6 +27,20 @@ std::optional<replica::VerifiedIdentity> sasl_identity(const SaslConfig& sasl, s
   }
   return replica::VerifiedIdentity{
       .scheme = "sasl", .id = user, .is_super = std::ranges::count(sasl.super_users, user) > 0};
+}
+
+replica::VerifiedIdentity digest_identity(const Config& config, std::string_view secret) {
+  std::string storage;
+  const std::string id = replica::digest_id(as_utf8(secret, storage), config.digest_algorithm);
+  return {.scheme = "digest", .id = id, .is_super = equals_in_constant_time(id, config.super_digest)};
+}
+
+std::optional<replica::VerifiedIdentity> x509_identity(const Config& config, const std::string& subject) {
+  if (subject.empty()) {
+    return std::nullopt;
+  }
+  return replica::VerifiedIdentity{
+      .scheme = "x509", .id = subject, .is_super = subject == config.admin.x509_super_user};
 }
 
 }  // namespace
@@ -55,17 +70,26 @@ std::optional<replica::VerifiedIdentity> claimed_identity(const Config& config, 
   if (scheme == "sasl") {
     return sasl_identity(*config.sasl, secret);
   }
-  if (scheme == "digest") {
-    std::string storage;
-    const std::string id = replica::digest_id(as_utf8(secret, storage), config.digest_algorithm);
-    return replica::VerifiedIdentity{
-        .scheme = "digest", .id = id, .is_super = equals_in_constant_time(id, config.super_digest)};
+  return scheme == "digest" ? digest_identity(config, secret) : x509_identity(config, subject);
+}
+
+SuperUserCheck check_super_user(const Config& config, const net::http::Request& request) {
+  if (!request.header("authorization")) {
+    return {.status = 401, .error = "Auth info is missing for the command"};
   }
-  if (subject.empty()) {
-    return std::nullopt;
+  const auto [scheme, secret] = authorization_of(request);
+  std::optional<replica::VerifiedIdentity> identity;
+  if (scheme == "digest" && config.digest_enabled && !secret.empty()) {
+    identity = digest_identity(config, secret);
+    identity->id = identity->id.substr(0, identity->id.find(':'));
+  } else {
+    identity = scheme == "x509" ? x509_identity(config, request.client_subject) : ticket_holder(scheme, secret);
   }
-  return replica::VerifiedIdentity{
-      .scheme = "x509", .id = subject, .is_super = subject == config.admin.x509_super_user};
+  if (!identity && scheme != "ip") {
+    return {.status = 401, .error = "Not authenticated"};
+  }
+  return identity && identity->is_super ? SuperUserCheck{.error = {}, .user = identity->id}
+                                        : SuperUserCheck{.status = 403, .error = "Not authorized"};
 }
 
 std::optional<bool> find_in_acls(const tree::AclTable& acls, const tree::Identity& identity, std::uint32_t& next,

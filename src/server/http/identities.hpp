@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "net/http/message.hpp"
 #include "server/config/config.hpp"
 #include "server/http/caller.hpp"
 
@@ -21,6 +22,15 @@ namespace quorate::server {
 [[nodiscard]] std::optional<replica::VerifiedIdentity> claimed_identity(const Config& config, std::string_view scheme,
                                                                         std::string_view secret,
                                                                         const std::string& subject);
+
+struct SuperUserCheck {
+  int status = 200;        // Otherwise 401 or 403.
+  std::string_view error;  // In ZooKeeper's words.
+  std::string user = {};   // Of an accepted request.
+};
+// Whether the header "Authorization" of `request` proves that it comes from the super user. Unlike in ZooKeeper, the
+// ACL of the root grants nothing here, because it is usually open.
+[[nodiscard]] SuperUserCheck check_super_user(const Config& config, const net::http::Request& request);
 
 // Looks for an ACL that names `identity`, from the id `next` on and until the clock passes `until`. nullopt: call
 // again.

@@ -1,5 +1,3 @@
-#include "server/http/monitoring.hpp"
-
 #include <memory>
 #include <string>
 #include <sys/resource.h>
@@ -9,6 +7,7 @@
 #include "admin/probes.hpp"
 #include "admin/prometheus.hpp"
 #include "net/clock.hpp"
+#include "server/http/admin_router.hpp"
 #include "server/process/process_facts.hpp"
 
 namespace quorate::server {

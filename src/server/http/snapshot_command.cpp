@@ -1,5 +1,3 @@
-#include "server/http/snapshot_command.hpp"
-
 #include <algorithm>
 #include <atomic>
 #include <fmt/format.h>
@@ -10,6 +8,7 @@
 #include "base/text.hpp"
 #include "net/clock.hpp"
 #include "server/disk/snapshot_order.hpp"
+#include "server/http/admin_router.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/worker.hpp"
 #include "storage/posix_disk.hpp"

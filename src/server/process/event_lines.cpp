@@ -142,21 +142,4 @@ std::optional<EventLine> ChangeLines::clock(WallTime log_time, WallTime clock) {
                                        behind_ms / 1000)};
 }
 
-void log_line(const EventLine& line) {
-  switch (line.level) {
-    case LogLevel::debug:
-      log_debug(line.text);
-      break;
-    case LogLevel::info:
-      log_info(line.text);
-      break;
-    case LogLevel::warning:
-      log_warning(line.text);
-      break;
-    case LogLevel::error:
-      log_error(line.text);
-      break;
-  }
-}
-
 }  // namespace quorate::server

@@ -75,6 +75,4 @@ class ChangeLines {
   bool is_out_of_memory_ = false;
 };
 
-void log_line(const EventLine& line);
-
 }  // namespace quorate::server

@@ -133,6 +133,9 @@ void stop_logging() {
   logging() = Logging{};
 }
 
+void log_at(LogLevel level, std::string_view line) {
+  log(level_of(level), line);
+}
 void log_debug(std::string_view line) {
   log(spdlog::level::debug, line);
 }

@@ -18,6 +18,7 @@ void start_logging(LogLevel level, LogFormat format);
 void stop_logging();
 
 // Text from clients may stand in a line: control characters and what is not UTF-8 are escaped, lines are cut (S-504).
+void log_at(LogLevel level, std::string_view line);
 void log_debug(std::string_view line);
 void log_info(std::string_view line);
 void log_warning(std::string_view line);

@@ -72,10 +72,7 @@ Result<std::string> export_for_zookeeper(storage::Disk& disk, const storage::Pat
       !usable) {
     return std::unexpected(usable.error());
   }
-  const raft::Recovered& log = recovery->log.recovered;
-  const raft::LogId last = log.entries.empty()
-                               ? log.snapshot
-                               : raft::LogId{.term = log.entries.back().term, .index = log.entries.back().index};
+  const raft::LogId last = last_of(recovery->log.recovered);
   Survivor state(assemble(*directory, paxos::Cluster{}, *recovery, std::move(tree)));
   const std::string name = fmt::format("snapshot.{:x}", raw(state.tree().last_zxid()));
   Result<void> done = disk.make_directory(to);

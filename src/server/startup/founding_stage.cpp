@@ -49,14 +49,14 @@ Started<void> speak(FoundingDesk& desk, FoundingLane& lane, IsOver is_over) {
   std::vector<paxos::FoundingEnvelope> outgoing;
   for (MonoTime now = net::monotonic_now(); !is_over(now);) {
     if (!lane.wait(received)) {
-      return std::unexpected(StartFailure{.code = ExitCode::stopped, .message = "stopped before bootstrap completed"});
+      return start_failure(ExitCode::stopped, "stopped before bootstrap completed");
     }
     for (const auto& [from, message] : received) {
       desk.receive(from, message);
     }
     now = net::monotonic_now();
     if (const Result<void> turned = desk.turn(now); !turned) {
-      return std::unexpected(StartFailure{.code = ExitCode::data_directory, .message = turned.error().message});
+      return start_failure(ExitCode::data_directory, turned.error().message);
     }
     // After the turn that ends it too: what the others wait for. They would ask again, but later.
     desk.take_outgoing(outgoing);

@@ -15,6 +15,7 @@
 #include "server/process/process_facts.hpp"
 #include "server/process/true_random.hpp"
 #include "server/startup/import_report.hpp"
+#include "server/startup/stored_state.hpp"
 #include "storage/posix_disk.hpp"
 #include "storage/snapshots.hpp"
 #include "storage/whole_file.hpp"
@@ -29,13 +30,8 @@ constexpr const char* forming_name = "import-forming";
 constexpr raft::LogId imported_point{.term = Term{1}, .index = Index{1}};
 constexpr const char* imported_snapshot = "/snapshots/00000000000000000001.snapshot";
 
-storage::Paths import_paths(const Config& config) {
-  const bool is_one = storage::is_same_directory(config.data_directory, config.log_directory);
-  return {.data = config.data_directory, .log = is_one ? config.data_directory : config.log_directory};
-}
-
 Result<migrate::Source> open_zookeeper_source(const Config& config) {
-  const storage::Paths paths = import_paths(config);
+  const storage::Paths paths = paths_of(config);
   return migrate::open_source(paths.data, paths.log, usable_memory());
 }
 
@@ -129,7 +125,7 @@ Result<void> move_if_present(storage::Disk& disk, const std::string& directory, 
 
 // The identity goes first: without it, no server starts on what a crash leaves behind.
 Result<void> set_quorate_data_aside(const Config& config, storage::Disk& disk, const ImportOptions& options) {
-  const storage::Paths paths = import_paths(config);
+  const storage::Paths paths = paths_of(config);
   std::string aside = "/replaced-1";
   for (int number = 2;
        disk.exists(paths.data + aside).value_or(false) || disk.exists(paths.log + aside).value_or(false); ++number) {
@@ -391,7 +387,7 @@ Result<storage::DataDirectory> open_for_import(const Config& config, storage::Di
   const storage::Identity fresh{.node = record.copy.server,
                                 .incarnation_high = record.incarnation.high,
                                 .incarnation_low = record.incarnation.low};
-  Result<storage::DataDirectory> directory = storage::DataDirectory::open(disk, import_paths(config), fresh);
+  Result<storage::DataDirectory> directory = storage::DataDirectory::open(disk, paths_of(config), fresh);
   if (!directory) {
     return directory;
   }
@@ -399,8 +395,7 @@ Result<storage::DataDirectory> open_for_import(const Config& config, storage::Di
     return failure(ErrorCode::refused,
                    config.data_directory + " holds other Quorate data beside an import: run quorate import --replace");
   }
-  const auto clock = static_cast<std::uint64_t>(std::max<std::int64_t>(raw(net::wall_now()), 1));
-  if (const Result<void> begun = directory->begin_start(0, config.cluster.is_alone() ? 0 : clock); !begun) {
+  if (const Result<void> begun = directory->begin_start(0, clock_for_starts(config)); !begun) {
     return std::unexpected(begun.error());
   }
   return directory;

@@ -18,7 +18,7 @@ namespace {
 
 std::unexpected<StartFailure> import_failed(const Error& error) {
   const ExitCode code = error.code == ErrorCode::corrupt ? ExitCode::damaged_data : ExitCode::data_directory;
-  return std::unexpected(StartFailure{.code = code, .message = "import: " + error.message});
+  return start_failure(code, "import: " + error.message);
 }
 
 Result<void> import_at_start(const Config& config, storage::Disk& disk) {
@@ -71,8 +71,7 @@ Started<void> agree_on_origin(const Config& config, storage::DataDirectory& dire
   std::vector<PeerPort::FoundingReceived> received;
   while (!record.decree.chosen) {
     if (!lane.wait(received)) {
-      return std::unexpected(
-          StartFailure{.code = ExitCode::stopped, .message = "stopped before the imported data was compared"});
+      return start_failure(ExitCode::stopped, "stopped before the imported data was compared");
     }
     const MonoTime now = net::monotonic_now();
     for (const auto& [from, message] : received) {

@@ -82,8 +82,7 @@ Started<bool> await_others(const Config& config, const storage::Identity& identi
   while (!survey.is_led() && now < ends) {
     lane.send(survey.ask(now));
     if (!lane.wait(received)) {
-      return std::unexpected(
-          StartFailure{.code = ExitCode::stopped, .message = "stopped before the other servers responded"});
+      return start_failure(ExitCode::stopped, "stopped before the other servers responded");
     }
     now = net::monotonic_now();
     for (const auto& [from, message] : received) {

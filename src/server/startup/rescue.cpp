@@ -40,8 +40,7 @@ struct End {
 End end_of(const storage::Recovery& recovery) {
   const raft::Recovered& log = recovery.log.recovered;
   End end{.zxid_base = recovery.header ? recovery.header->zxid_base : Zxid{},
-          .last = log.entries.empty() ? log.snapshot
-                                      : raft::LogId{.term = log.entries.back().term, .index = log.entries.back().index},
+          .last = last_of(log),
           .acknowledged = std::max(log.commit_hint, log.snapshot.index),
           .damage = {}};
   if (!recovery.may_start()) {
@@ -79,10 +78,9 @@ std::string describe_next(const std::string& to, NodeId node) {
 // Two states are the same if they end with the same entry of the same cluster. The entry's time tells clones apart.
 paxos::Backup identify_backup(const replica::Restored& restored) {
   const raft::Recovered& log = restored.log;
-  const bool has_entries = !log.entries.empty();
-  const std::string entry = fmt::format("{} {} {}", raw(has_entries ? log.entries.back().term : log.snapshot.term),
-                                        raw(has_entries ? log.entries.back().index : log.snapshot.index),
-                                        raw(has_entries ? log.entries.back().time : log.time));
+  const raft::LogId last = last_of(log);
+  const WallTime time = log.entries.empty() ? log.time : log.entries.back().time;
+  const std::string entry = fmt::format("{} {} {}", raw(last.term), raw(last.index), raw(time));
   return {.fingerprint = checksum(entry, restored.cluster_high),
           .source = {.high = restored.cluster_high, .low = restored.cluster_low}};
 }

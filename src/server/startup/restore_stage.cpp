@@ -47,10 +47,9 @@ Started<void> finish_restore(const Config& config, storage::DataDirectory& direc
   });
   // A restored directory has no log of its own yet.
   if (!directory.names_in(directory.log_directory()).value_or(std::vector<std::string>()).empty()) {
-    return std::unexpected(StartFailure{
-        .code = ExitCode::data_directory,
-        .message = fmt::format("{} holds a log from before the restore: move it away, and start the server again",
-                               directory.log_directory())});
+    return start_failure(ExitCode::data_directory,
+                         fmt::format("{} holds a log from before the restore: move it away, and start the server again",
+                                     directory.log_directory()));
   }
   std::optional<paxos::Cluster> cluster = state.cluster;
   if (!cluster && has_other_voters && !config.cluster.is_alone()) {
@@ -67,7 +66,7 @@ Started<void> finish_restore(const Config& config, storage::DataDirectory& direc
                                 ? keep_backup(directory)
                                 : give_up_backup(directory, *cluster, state.restore.backup.value_or(paxos::Backup{}));
   if (!done) {
-    return std::unexpected(StartFailure{.code = ExitCode::data_directory, .message = done.error().message});
+    return start_failure(ExitCode::data_directory, done.error().message);
   }
   return {};
 }

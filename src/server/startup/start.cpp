@@ -43,7 +43,7 @@ std::unexpected<StartFailure> failed(const Error& error) {
   } else if (error.code == ErrorCode::unsupported) {
     code = ExitCode::newer_format;
   }
-  return std::unexpected(StartFailure{.code = code, .message = error.message});
+  return start_failure(code, error.message);
 }
 
 // A server that runs alone is its own cluster from the first moment on; others found one, or join one.
@@ -54,12 +54,6 @@ storage::Identity fresh_identity(const Config& config) {
           .node = config.node,
           .incarnation_high = true_random(),
           .incarnation_low = true_random()};
-}
-
-// Spelled in two ways it would be locked twice, and the second lock be refused.
-storage::Paths paths_of(const Config& config) {
-  const bool is_one = storage::is_same_directory(config.data_directory, config.log_directory);
-  return {.data = config.data_directory, .log = is_one ? config.data_directory : config.log_directory};
 }
 
 bool lists_others(const Config& config) {
@@ -176,12 +170,6 @@ StartFigures figures_of(const storage::Recovery& recovery, MonoTime start, MonoT
     figures.snapshot_us = microseconds(start, snapshot_read);
   }
   return figures;
-}
-
-// In a cluster the time counts the starts: a data directory that was put in the place of a newer one (a machine's image
-// from yesterday) must not use a counter again with which it has written before.
-std::uint64_t clock_for_starts(const Config& config) {
-  return config.cluster.is_alone() ? 0 : static_cast<std::uint64_t>(std::max<std::int64_t>(raw(net::wall_now()), 1));
 }
 
 Error begun_by_member(const Config& config) {
@@ -326,7 +314,7 @@ Started<OpenedData> read_back(const Config& config, std::unique_ptr<storage::Dat
   Result<storage::Recovery> recovery = read_state(*directory, stop, tree, snapshot_read);
   // Before damage is judged: a snapshot that was left off is none.
   if (stop.was_asked_for()) {
-    return std::unexpected(StartFailure{.code = ExitCode::stopped, .message = "stopped while loading the data"});
+    return start_failure(ExitCode::stopped, "stopped while loading the data");
   }
   if (!recovery) {
     return failed(recovery.error());
@@ -392,11 +380,10 @@ Started<OpenedData> begin_anew(const Config& config, const StartFailure& damage,
     return std::unexpected(others.error());
   }
   if (!*others) {
-    return std::unexpected(StartFailure{
-        .code = ExitCode::damaged_data,
-        .message = fmt::format("cannot resync: no listed server reports a leader. Nothing was changed. Start a "
-                               "majority of the servers and then this one, or see what would be lost with: {}",
-                               verify_command(config))});
+    return start_failure(ExitCode::damaged_data,
+                         fmt::format("cannot resync: no listed server reports a leader. Nothing was changed. Start a "
+                                     "majority of the servers and then this one, or see what would be lost with: {}",
+                                     verify_command(config)));
   }
   if (const Result<void> begun = directory->begin_anew(fresh_identity(config)); !begun) {
     return failed(begun.error());
@@ -454,7 +441,7 @@ std::optional<StartFailure> predict_refusal(const Config& config, storage::Disk&
 Started<OpenedData> open_data(const Config& config, storage::Disk& disk, std::vector<net::Listener>& peers,
                               Signals* signals, Doorkeeper* door) {
   if (std::optional<std::string> words = find_divergence(disk, config.data_directory)) {
-    return std::unexpected(StartFailure{.code = ExitCode::diverged, .message = std::move(*words)});
+    return start_failure(ExitCode::diverged, std::move(*words));
   }
   if (const std::optional<Error> refusal = refuse_place(config, disk)) {
     return failed(*refusal);

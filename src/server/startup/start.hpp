@@ -30,6 +30,10 @@ struct StartFailure {
   std::string message;
 };
 
+inline std::unexpected<StartFailure> start_failure(ExitCode code, std::string message) {
+  return std::unexpected(StartFailure{.code = code, .message = std::move(message)});
+}
+
 template <class T>
 class [[nodiscard]] Started : public std::expected<T, StartFailure> {
  public:

@@ -7,6 +7,7 @@
 #include "server/peers/founding_desk.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/worker.hpp"
+#include "storage/posix_disk.hpp"
 #include "storage/snapshots.hpp"
 
 namespace quorate::server {
@@ -30,6 +31,19 @@ bool StopWatch::look() {
     asked_ = true;
   }
   return asked_;
+}
+
+storage::Paths paths_of(const Config& config) {
+  const bool is_one = storage::is_same_directory(config.data_directory, config.log_directory);
+  return {.data = config.data_directory, .log = is_one ? config.data_directory : config.log_directory};
+}
+
+std::uint64_t clock_for_starts(const Config& config) {
+  return config.cluster.is_alone() ? 0 : static_cast<std::uint64_t>(std::max<std::int64_t>(raw(net::wall_now()), 1));
+}
+
+raft::LogId last_of(const raft::Recovered& log) {
+  return log.entries.empty() ? log.snapshot : raft::LogId{log.entries.back().term, log.entries.back().index};
 }
 
 Result<storage::Recovery> read_state(storage::DataDirectory& directory, StopWatch& stop, tree::Tree& tree,

@@ -9,6 +9,7 @@
 #include "base/result.hpp"
 #include "paxos/cluster.hpp"
 #include "replica/replica.hpp"
+#include "server/config/config.hpp"
 #include "server/process/signals.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/recovery.hpp"
@@ -34,6 +35,13 @@ class StopWatch {
   const MonoTime began_;
   std::atomic<MonoTime> next_line_;
 };
+
+// One directory that the configuration spells in two ways would be locked twice, and the second lock refused.
+[[nodiscard]] storage::Paths paths_of(const Config& config);
+// In a cluster the time counts the starts: a data directory that was put in the place of a newer one (a machine's image
+// from yesterday) must not use a counter again with which it has written before.
+[[nodiscard]] std::uint64_t clock_for_starts(const Config& config);
+[[nodiscard]] raft::LogId last_of(const raft::Recovered& log);
 
 // The newest usable snapshot into `tree`, and the log behind it. `snapshot_read`: when the snapshot was through, if
 // there is one. An error with `stop` asked for is that stop.
