@@ -23,27 +23,17 @@ class List {
   }
   void counter(std::string_view name, std::uint64_t value) { number(name, Kind::counter, shown(value)); }
   void number(std::string_view name, Kind kind, std::int64_t value) {
-    Metric metric;
-    metric.name = name;
-    metric.kind = kind;
-    metric.value = value;
-    metrics_.push_back(metric);
+    metrics_.push_back({.name = name, .kind = kind, .value = value, .is_ours = is_ours_});
   }
   void fraction(std::string_view name, std::uint64_t numerator, std::uint64_t denominator) {
-    Metric metric;
-    metric.name = name;
-    metric.kind = Kind::fraction;
-    metric.numerator = numerator;
-    metric.denominator = denominator;
-    metrics_.push_back(metric);
+    metrics_.push_back({.name = name,
+                        .kind = Kind::fraction,
+                        .numerator = numerator,
+                        .denominator = denominator,
+                        .is_ours = is_ours_});
   }
   void histogram(std::string_view name, Kind kind, const Histogram& values, std::uint64_t unit) {
-    Metric metric;
-    metric.name = name;
-    metric.kind = kind;
-    metric.histogram = &values;
-    metric.unit = unit;
-    metrics_.push_back(metric);
+    metrics_.push_back({.name = name, .kind = kind, .histogram = &values, .is_ours = is_ours_, .unit = unit});
   }
   void sizes(std::string_view last, std::string_view maximum, std::string_view minimum, const SizeStatus& sizes) {
     number(last, Kind::gauge, sizes.last);
@@ -51,17 +41,12 @@ class List {
     number(minimum, Kind::gauge, sizes.minimum);
   }
   // What is added from now on is not ZooKeeper's.
-  void begin_ours() { ours_begin_ = metrics_.size(); }
-  std::vector<Metric> take() {
-    for (std::size_t at = ours_begin_; at < metrics_.size(); ++at) {
-      metrics_[at].is_ours = true;
-    }
-    return std::move(metrics_);
-  }
+  void begin_ours() { is_ours_ = true; }
+  std::vector<Metric> take() { return std::move(metrics_); }
 
  private:
   std::vector<Metric> metrics_;
-  std::size_t ours_begin_ = SIZE_MAX;
+  bool is_ours_ = false;
 };
 
 constexpr std::uint64_t milliseconds = 1000;  // Recorded in microseconds, shown in milliseconds.

@@ -1,23 +1,13 @@
 #include "admin/status.hpp"
 
+#include <array>
 #include <fmt/format.h>
 
 namespace quorate::admin {
 
 std::string_view describe(Role role) {
-  switch (role) {
-    case Role::standalone:
-      return "standalone";
-    case Role::leader:
-      return "leader";
-    case Role::follower:
-      return "follower";
-    case Role::observer:
-      return "observer";
-    case Role::read_only:
-      return "read-only";
-  }
-  return "unknown";
+  constexpr std::array<std::string_view, 5> role_names{"standalone", "leader", "follower", "observer", "read-only"};
+  return role_names.at(static_cast<std::size_t>(role));
 }
 
 std::string describe(const DegradationStatus& degradation) {
