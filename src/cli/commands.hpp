@@ -15,13 +15,7 @@ namespace quorate::cli {
 void add_serve(CLI::App& app, int& exit_code);
 void add_check_config(CLI::App& app, int& exit_code);
 void add_bench(CLI::App& app, int& exit_code);
-void add_verify(CLI::App& app, int& exit_code);
-void add_repair(CLI::App& app, int& exit_code);
-void add_rescue(CLI::App& app, int& exit_code);
-void add_import(CLI::App& app, int& exit_code);
-void add_export(CLI::App& app, int& exit_code);
-void add_backup(CLI::App& app, int& exit_code);
-void add_restore(CLI::App& app, int& exit_code);
+void add_data_commands(CLI::App& app, int& exit_code);  // backup, verify, import and the like.
 void add_sim(CLI::App& app, int& exit_code);
 void add_up(CLI::App& app, int& exit_code);
 void add_members(CLI::App& app, int& exit_code);

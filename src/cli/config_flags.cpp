@@ -54,8 +54,7 @@ void take_listen(const std::string& listen, std::vector<server::FlagValue>& flag
   }
   const Result<net::HostPort> address = net::parse_host_port(listen, 2181);
   if (!address) {
-    trouble.findings.push_back(server::Finding{
-        .severity = server::Finding::Severity::error, .origin = "--listen", .text = address.error().message});
+    trouble.error("--listen", address.error().message);
     return;
   }
   flags.push_back({"clientPortAddress", address->host, "--listen"});
@@ -124,8 +123,7 @@ server::ConfigReading read_configuration(const ConfigArguments& arguments) {
   for (const std::string& assignment : arguments.assignments) {
     const std::size_t equals = assignment.find('=');
     if (equals == std::string::npos) {
-      trouble.findings.push_back(server::Finding{
-          .severity = server::Finding::Severity::error, .origin = "--set", .text = "expected --set NAME=VALUE"});
+      trouble.error("--set", "expected --set NAME=VALUE");
       continue;
     }
     flags.push_back(

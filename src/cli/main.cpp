@@ -1,4 +1,4 @@
-// quorate: one binary, a file for each command.
+// quorate: one binary, a file for each command or group of commands.
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -67,13 +67,7 @@ int run(int count, char** arguments) {
   quorate::cli::add_why(app, exit_code);
   quorate::cli::add_check_config(app, exit_code);
   quorate::cli::add_bench(app, exit_code);
-  quorate::cli::add_backup(app, exit_code);
-  quorate::cli::add_restore(app, exit_code);
-  quorate::cli::add_verify(app, exit_code);
-  quorate::cli::add_repair(app, exit_code);
-  quorate::cli::add_rescue(app, exit_code);
-  quorate::cli::add_import(app, exit_code);
-  quorate::cli::add_export(app, exit_code);
+  quorate::cli::add_data_commands(app, exit_code);
   quorate::cli::add_sim(app, exit_code);
   quorate::cli::add_lab(app, exit_code);
   quorate::cli::add_play(app, exit_code);

@@ -1,6 +1,7 @@
 // quorate serve: one server, until it is told to stop.
 
 #include <CLI/CLI.hpp>
+#include <array>
 #include <cstdint>
 #include <cstdio>
 #include <fmt/format.h>
@@ -46,19 +47,9 @@ server::LogLevel level_named(const std::string& name) {
 }
 
 void log_findings(const server::ConfigReading& reading) {
+  constexpr std::array levels{server::LogLevel::info, server::LogLevel::warning, server::LogLevel::error};
   for (const server::Finding& finding : reading.findings) {
-    const std::string line = server::describe(finding);
-    switch (finding.severity) {
-      case server::Finding::Severity::note:
-        server::log_info(line);
-        break;
-      case server::Finding::Severity::warning:
-        server::log_warning(line);
-        break;
-      case server::Finding::Severity::error:
-        server::log_error(line);
-        break;
-    }
+    server::log_at(levels.at(std::to_underlying(finding.severity)), server::describe(finding));
   }
 }
 
@@ -126,8 +117,7 @@ void open_audit_log(server::ConfigReading& reading, server::LogFormat format) {
   }
   auto opened = server::AuditLog::open(*reading.config.audit_file, format);
   if (!opened) {
-    reading.findings.push_back(
-        {.severity = server::Finding::Severity::error, .origin = "audit.file", .text = opened.error().message});
+    reading.error("audit.file", opened.error().message);
     return;
   }
   reading.config.audit = *std::move(opened);

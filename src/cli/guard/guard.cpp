@@ -59,24 +59,17 @@ zk::HolderCallbacks Guard::callbacks() {
           .on_warning = [this](const std::string& text) { post([this, text] { report(name_, "warning: " + text); }); }};
 }
 
-void Guard::post(std::function<void()> task) {
-  const std::scoped_lock lock(mutex_);
-  posted_.push_back(std::move(task));
-  waker_.wake();
-}
-
 int Guard::take_events(zk::BootClock::time_point limit) {
   using std::chrono::milliseconds;
   const milliseconds left = std::chrono::ceil<milliseconds>(std::min<zk::BootClock::duration>(
       std::max(limit, zk::BootClock::now()) - zk::BootClock::now(), std::chrono::hours(1)));
-  std::array<pollfd, 2> sources{pollfd{signals_.number(), POLLIN, 0}, pollfd{waker_.number(), POLLIN, 0}};
+  std::array<pollfd, 2> sources{pollfd{signals_.number(), POLLIN, 0}, pollfd{posted_.waker().number(), POLLIN, 0}};
   (void)::poll(sources.data(), sources.size(), static_cast<int>(std::max<std::int64_t>(left.count(), 0)));
   if (sources[1].revents != 0) {
-    waker_.drain();
+    posted_.waker().drain();
   }
-  std::unique_lock lock(mutex_);
-  const std::vector<std::function<void()>> tasks = std::exchange(posted_, {});
-  lock.unlock();
+  std::vector<std::function<void()>> tasks;
+  posted_.take_all(tasks);
   for (const auto& task : tasks) {
     task();
   }

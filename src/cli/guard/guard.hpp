@@ -2,7 +2,6 @@
 
 #include <csignal>
 #include <functional>
-#include <mutex>
 #include <optional>
 #include <quorate/holding.hpp>
 #include <string>
@@ -11,7 +10,7 @@
 #include "cli/guard/process_group.hpp"
 #include "cli/guard/watchdog.hpp"
 #include "net/descriptor.hpp"
-#include "net/waker.hpp"
+#include "net/mailbox.hpp"
 
 namespace quorate::cli::guard {
 
@@ -32,7 +31,7 @@ class Guard {
 
   [[nodiscard]] zk::HolderCallbacks callbacks();
   // Runs `task` on the main thread, inside await() or run(). Any thread may call it.
-  void post(std::function<void()> task);
+  void post(std::function<void()> task) { posted_.post(std::move(task)); }
 
   // Waits until a posted task has made `is_done` true, and returns nullopt. If a signal or the timeout comes first,
   // returns the exit code.
@@ -57,9 +56,7 @@ class Guard {
   std::string name_;
   sigset_t original_mask_{};
   net::Descriptor signals_;
-  net::Waker waker_;
-  std::mutex mutex_;
-  std::vector<std::function<void()>> posted_;  // A few for each session timeout, taken whenever this process runs.
+  net::Mailbox<std::function<void()>> posted_;  // A few for each session timeout, taken whenever this process runs.
 
   int forwarded_signal_ = 0;
   bool is_enforcing_ = false;

@@ -4,18 +4,20 @@
 
 #include <CLI/CLI.hpp>
 #include <cstdio>
+#include <fmt/format.h>
 #include <memory>
 
 #include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/lab/catalog.hpp"
-#include "cli/lab/compare.hpp"
-#include "cli/lab/explore.hpp"
 #include "cli/lab/history.hpp"
+#include "cli/lab/output_file.hpp"
 #include "cli/lab/run.hpp"
 #include "cli/lab/spread.hpp"
 #include "lab/compare/comparison.hpp"
+#include "lab/compare/report.hpp"
 #include "lab/protocols.hpp"
+#include "paxos/decree_search.hpp"
 #include "server/process/exit_codes.hpp"
 
 namespace quorate::cli {
@@ -26,6 +28,11 @@ int report_lab_error(const Error& error) {
   const std::string message = excerpt(error.message, message_bytes_max);
   std::fprintf(stderr, "quorate lab: %s\n", escape_controls(message, Lines::keep).c_str());
   return static_cast<int>(server::ExitCode::invalid_config);
+}
+
+// 0: the invariants held; 1: they did not.
+int lab_exit_code(const Result<bool>& has_held) {
+  return !has_held ? report_lab_error(has_held.error()) : *has_held ? 0 : 1;
 }
 
 void add_lab_run(CLI::App& parent, int& exit_code) {
@@ -70,10 +77,30 @@ void add_lab_run(CLI::App& parent, int& exit_code) {
   value("--save", options->save, "FILE", "Write the run as a scenario file, to edit and run again")->excludes(seeds);
   command->add_flag("--verbose", options->is_verbose, "Tell the whole story, with every message")->excludes(seeds);
   command->add_flag("--json", options->is_json, "Print the final state and the result as JSON");
-  command->callback([options, &exit_code] {
-    const Result<bool> has_held = run_lab(*options);
-    exit_code = !has_held ? report_lab_error(has_held.error()) : *has_held ? 0 : 1;
-  });
+  command->callback([options, &exit_code] { exit_code = lab_exit_code(run_lab(*options)); });
+}
+
+struct LabCompareOptions {
+  std::uint64_t seeds = 5;
+  bool is_json = false;
+  std::optional<std::string> svg;
+};
+
+Result<bool> compare_lab_protocols(const LabCompareOptions& options) {
+  const Result<lab::compare::Comparison> comparison = lab::compare::measure(options.seeds);
+  if (!comparison) {
+    fmt::print(stderr, "quorate lab: {}\n", comparison.error().message);
+    return false;
+  }
+  if (options.svg) {
+    LabOutputFile file(*options.svg);
+    file.write(as_svg(*comparison));
+    if (const Result<void> closed = file.close(); !closed) {
+      return std::unexpected(closed.error());
+    }
+  }
+  std::fputs((options.is_json ? as_json(*comparison) : as_text(*comparison)).c_str(), stdout);
+  return true;
 }
 
 void add_lab_compare(CLI::App& parent, int& exit_code) {
@@ -87,10 +114,17 @@ void add_lab_compare(CLI::App& parent, int& exit_code) {
       ->add_option_function<std::string>(
           "--svg", [options](const std::string& path) { options->svg = path; }, "Also write plots to this file")
       ->type_name("FILE");
-  command->callback([options, &exit_code] {
-    const Result<bool> has_held = compare_lab_protocols(*options);
-    exit_code = !has_held ? report_lab_error(has_held.error()) : *has_held ? 0 : 1;
-  });
+  command->callback([options, &exit_code] { exit_code = lab_exit_code(compare_lab_protocols(*options)); });
+}
+
+bool explore_paxos(unsigned ballots) {
+  const paxos::SearchResult result = paxos::search_decree(ballots);
+  fmt::print("Basic Paxos with 3 acceptors and 2 proposers, {} ballot{} each.\n", ballots, ballots == 1 ? "" : "s");
+  fmt::print("{} states, {} of them with a chosen value; {} transitions.\n", result.states, result.states_with_a_value,
+             result.transitions);
+  fmt::print("{}.\n",
+             result.violation.empty() ? "The invariants hold in every state" : "VIOLATED: " + result.violation);
+  return result.violation.empty();
 }
 
 void add_lab_explore(CLI::App& parent, int& exit_code) {
@@ -109,10 +143,7 @@ void add_lab_spread(CLI::App& parent, int& exit_code) {
   command->add_option("--servers", options->servers, "The number of members, 2 to 512; default 64")->type_name("N");
   command->add_option("--seeds", options->seeds, "One run for each seed; default 1..100")->type_name("A..B");
   command->add_option("--loss", options->loss, "Lose this share of the messages, such as 0.1")->type_name("P");
-  command->callback([options, &exit_code] {
-    const Result<bool> is_within = show_lab_spread(*options);
-    exit_code = !is_within ? report_lab_error(is_within.error()) : *is_within ? 0 : 1;
-  });
+  command->callback([options, &exit_code] { exit_code = lab_exit_code(show_lab_spread(*options)); });
 }
 
 void add_lab_history(CLI::App& parent, int& exit_code) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <map>
 #include <span>
 #include <vector>
 
@@ -100,31 +101,13 @@ std::string escape_roff(std::string_view text) {
   // A line that begins with a full stop is a request, and one that begins with a space breaks the paragraph.
   std::string out =
       !text.empty() && (text.front() == '.' || static_cast<unsigned char>(text.front()) <= ' ') ? "\\&" : "";
+  static const std::map<char, std::string_view> escapes{{'\\', "\\e"},  {'-', "\\-"},   {'\'', "\\(aq"}, {'"', "\\(dq"},
+                                                        {'`', "\\(ga"}, {'^', "\\(ha"}, {'~', "\\(ti"}};
   for (const char c : text) {
-    switch (c) {
-      case '\\':
-        out += "\\e";
-        break;
-      case '-':
-        out += "\\-";
-        break;
-      case '\'':
-        out += "\\(aq";
-        break;
-      case '"':
-        out += "\\(dq";
-        break;
-      case '`':
-        out += "\\(ga";
-        break;
-      case '^':
-        out += "\\(ha";
-        break;
-      case '~':
-        out += "\\(ti";
-        break;
-      default:
-        out += static_cast<unsigned char>(c) < ' ' ? ' ' : c;
+    if (const auto escape = escapes.find(c); escape != escapes.end()) {
+      out += escape->second;
+    } else {
+      out += static_cast<unsigned char>(c) < ' ' ? ' ' : c;
     }
   }
   return out;

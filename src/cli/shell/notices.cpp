@@ -1,17 +1,9 @@
 #include "cli/shell/notices.hpp"
 
 #include <fmt/format.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 #include <utility>
 
 namespace quorate::cli::shell {
-
-Notices::Notices() : descriptor_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
-
-Notices::~Notices() {
-  ::close(descriptor_);
-}
 
 void Notices::post(const std::string& text) {
   constexpr std::size_t bytes_max = 1U << 20;
@@ -21,13 +13,12 @@ void Notices::post(const std::string& text) {
   } else {
     ++dropped_;
   }
-  (void)::eventfd_write(descriptor_, 1);
+  waker_.wake();
 }
 
 std::string Notices::take() {
   const std::lock_guard lock(mutex_);
-  eventfd_t posts = 0;
-  (void)::eventfd_read(descriptor_, &posts);
+  waker_.drain();
   if (dropped_ > 0) {
     text_ += fmt::format("{} more events were not shown\n", std::exchange(dropped_, 0));
   }

@@ -1,0 +1,312 @@
+// The commands that work on stored data: backup, restore, verify, repair, rescue, import and export.
+
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <fmt/format.h>
+#include <memory>
+#include <optional>
+#include <sstream>
+#include <string>
+
+#include "base/result.hpp"
+#include "cli/backup/backup.hpp"
+#include "cli/commands.hpp"
+#include "cli/config_flags.hpp"
+#include "cli/connect/flags.hpp"
+#include "cli/connect/terminal.hpp"
+#include "cli/input/input_file.hpp"
+#include "net/clock.hpp"
+#include "server/process/exit_codes.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/worker.hpp"
+#include "server/startup/divergence_mark.hpp"
+#include "server/startup/export.hpp"
+#include "server/startup/import.hpp"
+#include "server/startup/rescue.hpp"
+#include "storage/posix_disk.hpp"
+#include "storage/repair.hpp"
+#include "storage/verify.hpp"
+
+namespace quorate::cli {
+
+namespace {
+
+int exit_code_of(const Error& error) {
+  switch (error.code) {
+    case ErrorCode::corrupt:
+      return static_cast<int>(server::ExitCode::damaged_data);
+    case ErrorCode::unsupported:
+      return static_cast<int>(server::ExitCode::newer_format);
+    case ErrorCode::refused:
+      return static_cast<int>(server::ExitCode::unexpected);
+    default:
+      return static_cast<int>(server::ExitCode::data_directory);
+  }
+}
+
+int fail_command(const char* name, const Error& error) {
+  std::fprintf(stderr, "quorate %s: %s\n", name, error.message.c_str());
+  return exit_code_of(error);
+}
+
+// One directory that is spelled in two ways would be locked twice.
+storage::Paths locked_once(storage::Paths paths) {
+  if (storage::is_same_directory(paths.data, paths.log)) {
+    paths.log.clear();
+  }
+  return paths;
+}
+
+int run_verify(const storage::Paths& paths, bool is_verbose) {
+  storage::PosixDisk disk;
+  const auto report = storage::verify(disk, locked_once(paths), server::run_in_parallel, is_verbose);
+  if (!report) {
+    return fail_command("verify", report.error());
+  }
+  std::fputs(report->text.c_str(), stdout);
+  if (const auto words = server::find_divergence(disk, paths.data)) {
+    std::printf("DIVERGED: %s\n", words->c_str());
+    return static_cast<int>(server::ExitCode::diverged);
+  }
+  switch (report->verdict) {
+    case storage::Verdict::sound:
+      return 0;
+    case storage::Verdict::damaged_spares:
+      return static_cast<int>(server::ExitCode::unexpected);
+    case storage::Verdict::stops_start:
+      break;
+  }
+  return static_cast<int>(server::ExitCode::damaged_data);
+}
+
+int run_repair(const storage::Paths& paths, bool act) {
+  storage::PosixDisk disk;
+  const auto report =
+      storage::repair(disk, locked_once(paths), server::run_in_parallel, act, /*is_log_named=*/!paths.log.empty());
+  if (!report) {
+    return fail_command("repair", report.error());
+  }
+  std::fputs(report->text.c_str(), stdout);
+  if (!report->done) {
+    std::fputs("nothing was changed; run the same command with --yes to apply the repair\n", stdout);
+  }
+  return 0;
+}
+
+struct RescueOptions {
+  storage::Paths from;
+  std::string to;
+  bool act = false;
+};
+
+int run_rescue(const RescueOptions& options) {
+  storage::PosixDisk disk;
+  const auto report = server::rescue(disk, locked_once(options.from), options.to, options.act);
+  if (!report) {
+    return fail_command("rescue", report.error());
+  }
+  std::fputs(report->text.c_str(), stdout);
+  if (!report->done) {
+    std::fputs("nothing was written; run the same command with --yes to create the new cluster\n", stdout);
+  }
+  return 0;
+}
+
+struct RestoreOptions {
+  std::string file;
+  std::string directory;
+  std::optional<std::int64_t> id;
+};
+
+int run_backup(const backup::BackupOptions& options) {
+  const Result<std::string> done = backup::take_backup(options);
+  if (done) {
+    std::fputs(done->c_str(), stdout);
+    return 0;
+  }
+  std::fprintf(stderr, "quorate backup: %s\n", escape_controls(done.error().message, Lines::keep).c_str());
+  const ErrorCode code = done.error().code;
+  if (code == ErrorCode::corrupt || code == ErrorCode::unsupported) {
+    return exit_code_of(done.error());
+  }
+  return static_cast<int>(code == ErrorCode::invalid ? server::ExitCode::invalid_config : server::ExitCode::unexpected);
+}
+
+// --myid and a file `myid` in the directory must agree.
+Result<NodeId> restored_server(const RestoreOptions& options) {
+  constexpr std::size_t myid_bytes_max = 4096;
+  std::int64_t id = options.id.value_or(1);
+  const Result<std::string> text = read_text_file(options.directory + "/myid", myid_bytes_max);
+  if (!text && text.error().code == ErrorCode::invalid) {
+    return std::unexpected(text.error());
+  }
+  if (text && (!(std::istringstream(*text) >> id) || id < 0 || id != options.id.value_or(id))) {
+    return failure(ErrorCode::invalid,
+                   fmt::format("{}/myid holds no server id, or another one than --myid", options.directory));
+  }
+  return node_id(static_cast<std::uint64_t>(id));
+}
+
+int run_restore(const RestoreOptions& options) {
+  const Result<NodeId> node = restored_server(options);
+  storage::PosixDisk disk;
+  const Result<std::string> done =
+      node ? server::restore(disk, options.file, options.directory, *node) : std::unexpected(node.error());
+  if (!done) {
+    std::fprintf(stderr, "quorate restore: %s\n", done.error().message.c_str());
+    return node ? exit_code_of(done.error()) : static_cast<int>(server::ExitCode::invalid_config);
+  }
+  std::fputs(done->c_str(), stdout);
+  return 0;
+}
+
+int run_import(const ConfigArguments& arguments, server::ImportOptions options) {
+  const server::ConfigReading reading = read_configuration(arguments);
+  for (const server::Finding& finding : reading.findings) {
+    // A dry run is where an operator learns what will differ from ZooKeeper.
+    if (finding.severity >=
+        (options.is_dry_run ? server::Finding::Severity::warning : server::Finding::Severity::error)) {
+      std::fprintf(stderr, "quorate import: %s\n",
+                   server::escape_line(server::describe(finding), server::LogFormat::text).c_str());
+    }
+  }
+  if (!reading.is_usable()) {
+    return static_cast<int>(server::ExitCode::invalid_config);
+  }
+  options.progress = [began = net::monotonic_now()](const std::string& line) {
+    std::fprintf(stderr, "%5.1f s  %s\n", static_cast<double>(elapsed_us(began, net::monotonic_now())) / 1e6,
+                 line.c_str());
+  };
+  options.warn = [](const std::string& line) { std::fprintf(stderr, "warning: %s\n", line.c_str()); };
+  storage::PosixDisk disk;
+  const Result<std::string> summary = server::import_zookeeper_data(reading.config, disk, options);
+  if (!summary) {
+    std::fprintf(stderr, "quorate import: %s\n", summary.error().message.c_str());
+    if (summary.error().code == ErrorCode::corrupt && !options.accepts_loss) {
+      std::fputs(
+          "Nothing was imported. In an ensemble, move this server's version-2 away and let it resync from the others. "
+          "If the loss is acceptable, --accept-loss imports what can be read.\n",
+          stderr);
+    }
+    return exit_code_of(summary.error());
+  }
+  std::fputs(summary->c_str(), stdout);
+  return 0;
+}
+
+struct ExportArguments {
+  storage::Paths from;
+  std::string to;
+};
+
+int run_export(const ExportArguments& arguments) {
+  storage::PosixDisk disk;
+  const Result<std::string> summary = server::export_for_zookeeper(disk, locked_once(arguments.from), arguments.to);
+  if (!summary) {
+    return fail_command("export", summary.error());
+  }
+  std::fputs(summary->c_str(), stdout);
+  return 0;
+}
+
+void add_backup(CLI::App& app, int& exit_code) {
+  CLI::App* command =
+      app.add_subcommand("backup", "Save a consistent snapshot of a running cluster to a file, and verify it");
+  auto options = std::make_shared<backup::BackupOptions>();
+  command->add_option("file", options->file, "The backup file; an existing one is replaced")->required();
+  add_admin_flags(*command, options->connection);
+  command->callback([options, &exit_code] { exit_code = run_backup(*options); });
+}
+
+void add_restore(CLI::App& app, int& exit_code) {
+  CLI::App* command = app.add_subcommand(
+      "restore",
+      "Create a new cluster's first data directory from a backup file, with a new cluster id and no sessions");
+  auto options = std::make_shared<RestoreOptions>();
+  command->add_option("file", options->file, "A file that quorate backup has written")->required();
+  command->add_option("directory", options->directory, "The data directory to write; must be new or empty")->required();
+  command->add_option("--myid", options->id, "Id of the server that will use it. Default: its file myid, or 1")
+      ->check(CLI::Range(std::int64_t{0}, std::int64_t{INT64_MAX}).description(""));
+  command->callback([options, &exit_code] { exit_code = run_restore(*options); });
+}
+
+void add_verify(CLI::App& app, int& exit_code) {
+  CLI::App* command = app.add_subcommand(
+      "verify",
+      "Check a stopped server's data directory without changing it. Exit 0: intact; 1: damaged without data loss; 21: "
+      "acknowledged writes may be missing; 25: its state diverged from the cluster's; 3: unreadable");
+  auto paths = std::make_shared<storage::Paths>();
+  command->add_option("directory", paths->data, "The data directory (dataDir)")->required();
+  command->add_option("--log-dir", paths->log, "The log directory, if separate (dataLogDir)");
+  auto is_verbose = std::make_shared<bool>(false);
+  command->add_flag("--verbose", *is_verbose, "Also show counters that are zero");
+  command->callback([paths, is_verbose, &exit_code] { exit_code = run_verify(*paths, *is_verbose); });
+}
+
+void add_repair(CLI::App& app, int& exit_code) {
+  CLI::App* command =
+      app.add_subcommand("repair",
+                         "Truncate a standalone server's damaged log after its last valid entry. Acknowledged writes "
+                         "may be lost; the removed data is kept in quarantine-<n>. Without --yes, only show the plan");
+  auto paths = std::make_shared<storage::Paths>();
+  auto act = std::make_shared<bool>(false);
+  command->add_option("directory", paths->data, "The data directory (dataDir)")->required();
+  command->add_option("--log-dir", paths->log, "The log directory, if separate (dataLogDir)");
+  command->add_flag("--yes", *act, "Apply the repair");
+  command->callback([paths, act, &exit_code] { exit_code = run_repair(*paths, *act); });
+}
+
+void add_rescue(CLI::App& app, int& exit_code) {
+  CLI::App* command = app.add_subcommand(
+      "rescue",
+      "Create a new cluster from one stopped server's data after a majority of the disks is permanently lost. "
+      "Acknowledged writes may be lost. The old directory is not modified. Without --yes, only show the plan");
+  auto options = std::make_shared<RescueOptions>();
+  command->add_option("directory", options->from.data, "The surviving data directory (dataDir)")->required();
+  command->add_option("new-directory", options->to, "The new cluster's first data directory; must not exist")
+      ->required();
+  command->add_option("--log-dir", options->from.log, "The surviving log directory, if separate (dataLogDir)");
+  command->add_flag("--yes", options->act, "Write the new data directory");
+  command->callback([options, &exit_code] { exit_code = run_rescue(*options); });
+}
+
+void add_import(CLI::App& app, int& exit_code) {
+  CLI::App* command = app.add_subcommand(
+      "import", "Convert a stopped ZooKeeper server's data in place. ZooKeeper's files (version-2) are not modified");
+  auto options = std::make_shared<server::ImportOptions>();
+  command->add_flag("--dry-run", options->is_dry_run, "Read and check the data, but write nothing");
+  command->add_flag("--replace", options->replaces, "Move existing Quorate data to replaced-N and import again");
+  command->add_flag("--accept-loss", options->accepts_loss,
+                    "Import what can be read of damaged data. In an ensemble, this server's data then does not count");
+  command->add_flag("--ignore-digest", options->ignores_digest,
+                    "Import even if the tree differs from ZooKeeper's digest");
+  command->add_flag("--trust-logs", options->trusts_logs,
+                    "Import even if the transaction logs look cut short or missing, because ZooKeeper left them so");
+  command->add_flag("--trust-server-lines", options->trusts_server_lines,
+                    "Take ZooKeeper's voters from the server lines alone, even if /zookeeper/config names others");
+  command->add_flag("--trust-ensemble", options->trusts_ensemble,
+                    "Count this server's data even if it is too far behind to share a transaction with the others'");
+  const std::shared_ptr<ConfigArguments> config = add_config_arguments(*command);
+  command->callback([config, options, &exit_code] { exit_code = run_import(*config, *options); });
+}
+
+void add_export(CLI::App& app, int& exit_code) {
+  CLI::App* command = app.add_subcommand(
+      "export", "Write a stopped server's data as a directory on which ZooKeeper starts. The source is not modified");
+  auto arguments = std::make_shared<ExportArguments>();
+  command->add_option("directory", arguments->from.data, "Quorate's data directory (dataDir)")->required();
+  command->add_option("output", arguments->to, "ZooKeeper's new dataDir; its version-2 must be missing or empty")
+      ->required();
+  command->add_option("--log-dir", arguments->from.log, "Quorate's log directory, if separate (dataLogDir)");
+  command->callback([arguments, &exit_code] { exit_code = run_export(*arguments); });
+}
+
+}  // namespace
+
+void add_data_commands(CLI::App& app, int& exit_code) {
+  for (const auto add : {add_backup, add_restore, add_verify, add_repair, add_rescue, add_import, add_export}) {
+    add(app, exit_code);
+  }
+}
+
+}  // namespace quorate::cli
