@@ -31,7 +31,7 @@ constexpr std::int64_t quiet_us = 5'000'000;     // After the last answer (I-405
 
 std::vector<raft::Member> founders(const Knobs& knobs) {
   std::vector<raft::Member> members;
-  for (unsigned id = 1; id <= knobs.servers + knobs.learners; ++id) {
+  for (unsigned id = 1; id <= (knobs.scenario == Scenario::imported ? 1 : knobs.servers + knobs.learners); ++id) {
     const raft::MemberRole role = id <= knobs.servers ? raft::MemberRole::voter : raft::MemberRole::learner;
     members.push_back(raft::Member{.id = NodeId{id},
                                    .incarnation_high = id,
@@ -118,9 +118,8 @@ World::World(const Plan& plan, Trace::Sink sink)
       workload_(make_workload(plan_, around_)) {
   founding_.members = founders(plan_.knobs);
   Prng seeds = fork(plan.seed, 2);
-  const unsigned members = plan_.knobs.servers + plan_.knobs.learners;
-  for (unsigned id = 1; id <= members + plan_.knobs.spares; ++id) {
-    servers_.push_back(workload_->make_server(NodeId{id}, founding_, id <= members, seeds.next_u64()));
+  for (unsigned id = 1; id <= plan_.knobs.servers + plan_.knobs.learners + plan_.knobs.spares; ++id) {
+    servers_.push_back(workload_->make_server(NodeId{id}, founding_, id <= founding_.members.size(), seeds.next_u64()));
   }
   nemesis_ = std::make_unique<Nemesis>(around_, servers_, *workload_, fork(plan.seed, 3));
 }
@@ -401,6 +400,9 @@ std::string World::why_not_converged() const {
     if (!is_current) {
       return fmt::format("{}; {}", raft::describe(server.core()), raft::describe(leader));
     }
+    if (std::string work = server.unfinished_membership_work(); !work.empty()) {
+      return work;
+    }
   }
   return {};
 }
@@ -572,7 +574,7 @@ void World::count_faults(Report& report) const {
     // chronicle of the replica's state untrue.
     const auto fault = static_cast<Fault::Kind>(kind);
     const bool is_for_replicas = fault == Fault::Kind::crowded || fault == Fault::Kind::twin ||
-                                 fault == Fault::Kind::edit_files || fault == Fault::Kind::roll_empty;
+                                 (fault >= Fault::Kind::edit_files && fault <= Fault::Kind::relocate);
     if (plan_.program == ProgramKind::registers ? is_for_replicas : fault == Fault::Kind::relapse) {
       continue;
     }

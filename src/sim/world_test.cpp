@@ -69,6 +69,32 @@ TEST(World, the_whole_replica_keeps_its_rules_and_its_trace) {  // I-2xx, I-3xx,
   }
 }
 
+TEST(World, membership_scenarios_reach_their_goals) {  // F-706
+  const auto expect_goal = [](auto is_drawn, const std::string& goal) {
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+      const Plan plan = short_plan(seed, "crashes", ProgramKind::replica);
+      if (!is_drawn(plan)) {
+        continue;
+      }
+      const Report report = run(plan);
+      ASSERT_FALSE(report.violation) << seed << ": " << report.violation->invariant << " " << report.violation->words;
+      if (report.goals.at(goal) > 0) {
+        return;
+      }
+    }
+    ADD_FAILURE() << "not reached: " << goal;
+  };
+  const auto relocates = [](const Plan& plan) {
+    return std::ranges::find(plan.faults, Fault::Kind::relocate, &Fault::kind) != plan.faults.end();
+  };
+  expect_goal(relocates, "rounds with a member reached at its logged address");
+  expect_goal([](const Plan& plan) { return plan.knobs.scenario == Scenario::files; },
+              "logged addresses updated from the files");
+  expect_goal([](const Plan& plan) { return plan.knobs.scenario == Scenario::imported; },
+              "first voters added in one change");
+  expect_goal([](const Plan& plan) { return plan.knobs.scenario == Scenario::upgrade; }, "rises of the feature level");
+}
+
 TEST(World, watching_a_run_does_not_change_it) {
   const Plan plan = short_plan(5, "swarm");
   EXPECT_EQ(run(plan).digest, trace(plan).report.digest);

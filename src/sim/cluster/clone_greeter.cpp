@@ -1,6 +1,5 @@
 #include "sim/cluster/clone_greeter.hpp"
 
-#include <algorithm>
 #include <fmt/format.h>
 
 #include "sim/judges/judges.hpp"
@@ -47,15 +46,6 @@ bool CloneGreeter::is_linked(const Server& other) const {
          !around_.network.is_cut(other.id(), member_->id());
 }
 
-bool CloneGreeter::is_dispensable() const {
-  const auto is_present = [this](NodeId id) {
-    return id != original_->id() && std::ranges::any_of(*servers_, [this, id](const auto& server) {
-             return server->id() == id && is_linked(*server);
-           });
-  };
-  return member_->core().leader() != NodeId{} && replica::has_majority(member_->core().configuration(), is_present);
-}
-
 // As the peer port does: a link ends with its process, or after two election timeouts of silence.
 void CloneGreeter::ping(MonoTime now) {
   const bool runs = original_->is_serving() && original_->lives() == original_start_;
@@ -76,12 +66,11 @@ void CloneGreeter::greet() {
     return;
   }
   ping(now);
-  held_.note(member_->core());
-  const replica::RestartCheck::Incumbent incumbent{.start = original_start_,
-                                                   .address = original_address,
-                                                   .heard = heard_,
-                                                   .held = held_.of(member_->core().configuration(), original_->id()),
-                                                   .is_dispensable = is_dispensable()};
+  auto incumbent = held_.incumbent(member_->core(), original_->id(), member_->core().leader() != NodeId{},
+                                   [this](NodeId id) { return is_linked(*(*servers_)[raw(id) - 1]); });
+  incumbent.start = original_start_;
+  incumbent.address = original_address;
+  incumbent.heard = heard_;
   const std::int64_t election_us = around_.knobs.timing.election_us;
   const wire::Verdict verdict = check_.judge(original_start_ + 1, origin_, incumbent, election_us / 1000, now);
   const auto violate = [this](const char* what) {

@@ -38,7 +38,6 @@ class CloneGreeter {
   void greet();
   void ping(MonoTime now);
   [[nodiscard]] bool is_linked(const Server& other) const;
-  [[nodiscard]] bool is_dispensable() const;
 
   Surroundings around_;
   const Servers* servers_;

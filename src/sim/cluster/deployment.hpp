@@ -33,8 +33,9 @@ class MachineSet {
 
 // What is installed on a machine. A process reads it when it starts.
 struct Deployment {
-  MachineSet listed;            // The server lines of its file.
-  bool is_old_release = false;  // The binary cannot report them to the leader.
+  MachineSet listed;  // The server lines of its file.
+  MachineSet moved;   // The machines that its file lists at their second host. Its own line says where it listens.
+  bool is_old_release = false;  // The binary cannot report its file to the leader.
 
   friend bool operator==(const Deployment&, const Deployment&) = default;
 };

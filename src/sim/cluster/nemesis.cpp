@@ -420,7 +420,7 @@ bool Nemesis::may_lose(const Server& server) const {
     ++voters;
     const bool is_lost = each == &server || each == nullptr || each->incarnation() != member.incarnation_high ||
                          each->is_out() || each->is_in_doubt() ||
-                         (around_.knobs.is_managed_by_files && !supervisor_.is_listed(member.id));
+                         (around_.knobs.scenario == Scenario::files && !supervisor_.is_listed(member.id));
     lost += is_lost ? 1U : 0U;
   }
   return lost <= (voters - 1) / 2 && is_followed(*leading);

@@ -62,6 +62,7 @@ class Nemesis {
   [[nodiscard]] std::vector<raft::Member> draw_members(const Server& leading, std::uint64_t seed) const;
   bool edit_files(const Fault& fault);
   bool roll_empty(std::uint32_t id, std::int64_t pace_us);
+  void relocate(Server& server);
   bool lose_joiner(const Fault& fault);
   bool exchange_directories(const Fault& fault, Server& server);
   bool put_back(const Fault& fault, Server& server);
@@ -103,6 +104,7 @@ class Nemesis {
   const Workload& workload_;
   Prng prng_;
   Supervisor supervisor_;
+  MachineSet relocated_;  // An operator has asked for their second hosts.
   bool is_healed_ = false;
   bool is_at_rest_ = false;
   bool is_ruined_ = false;

@@ -6,6 +6,7 @@
 #include "base/ensure.hpp"
 #include "sim/cluster/clone_greeter.hpp"
 #include "sim/cluster/nemesis.hpp"
+#include "sim/cluster/place.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -43,6 +44,13 @@ bool Nemesis::let_operators(const Fault& fault, Server& server) {
       return edit_files(fault);
     case Fault::Kind::roll_empty:
       return roll_empty(1, fault.for_us);
+    case Fault::Kind::relocate:
+      if (relocated_.contains(server.id())) {
+        return false;
+      }
+      relocated_.insert(server.id());
+      relocate(server);
+      return true;
     case Fault::Kind::transfer: {
       Server* from = leader();
       return from != nullptr && (fault.amount == 0 || server.id() != from->id()) &&
@@ -76,6 +84,22 @@ bool Nemesis::roll_empty(std::uint32_t id, std::int64_t pace_us) {
   }
   until(pace_us, [this, id, pace_us] { (void)roll_empty(id + 1, pace_us); });
   return true;
+}
+
+// The operator asks for the server's new address, and moves the server once that is committed. The other servers' files
+// stay as they are.
+void Nemesis::relocate(Server& server) {
+  if (Server* leading = leader(); leading != nullptr && is_settled(leading->core())) {
+    const raft::Configuration& committed = leading->core().configuration();
+    const raft::Member* member = raft::find_member(committed, server.id());
+    if (member != nullptr && member->address == place_of(member->id, member->role, true)) {
+      return supervisor_.move(server);
+    }
+    if (!is_healed_) {
+      (void)leading->change_members(committed.members, relocated_);
+    }
+  }
+  around_.scheduler.after(supervision_us, [this, &server] { relocate(server); });
 }
 
 // The leader may still take a lost joiner for a healthy one, and give it its vote: the others have to be able to do
@@ -233,7 +257,7 @@ bool Nemesis::was_removed(const raft::Configuration& now, const Server& server) 
 
 void Nemesis::replace_lost() {
   Server* from = leader();
-  if (is_at_rest_ || around_.knobs.is_managed_by_files || from == nullptr || !is_settled(from->core())) {
+  if (is_at_rest_ || around_.knobs.scenario == Scenario::files || from == nullptr || !is_settled(from->core())) {
     return;
   }
   const raft::Configuration& now = from->core().configuration();

@@ -128,6 +128,12 @@ void Network::break_link(NodeId from, NodeId to, std::int64_t microseconds) {
   }
 }
 
+void Network::set_misdialed(NodeId from, NodeId to, bool is_misdialed) {
+  if (std::exchange(is_misdialed_[link(from, to)], is_misdialed) != is_misdialed) {
+    tell_changes(from, to);
+  }
+}
+
 void Network::mend_all() {
   name_lag_us_ = 0;
   cuts_.fill(0);

@@ -84,8 +84,7 @@ class Network {
   void hush(NodeId from, NodeId to, std::int64_t microseconds);
   [[nodiscard]] bool is_cut(NodeId from, NodeId to) const {
     // Whoever is found by the other speaks over the other's link.
-    return cuts_[link(from, to)] > 0 ||
-           (is_unfound_[link(from, to)] && (cuts_[link(to, from)] > 0 || is_unfound_[link(to, from)]));
+    return cuts_[link(from, to)] > 0 || (cannot_dial(from, to) && (cuts_[link(to, from)] > 0 || cannot_dial(to, from)));
   }
   // Everything to or from this server takes so much longer (F-108).
   void set_lag(NodeId id, std::int64_t microseconds) { lag_[raw(id)] = microseconds; }
@@ -100,6 +99,8 @@ class Network {
   void set_name_lag(std::int64_t microseconds) { name_lag_us_ = microseconds; }
   // F-112: the link breaks, for who is there has moved, and `from` is told the old address for so long.
   void break_link(NodeId from, NodeId to, std::int64_t microseconds);
+  // Whether `from` dials an address at which `to` does not listen. Healing does not change that.
+  void set_misdialed(NodeId from, NodeId to, bool is_misdialed);
   // Its process is a new one, and has no links yet.
   void begin_anew(NodeId id);
 
@@ -110,6 +111,9 @@ class Network {
 
  private:
   static std::size_t link(NodeId from, NodeId to);
+  [[nodiscard]] bool cannot_dial(NodeId from, NodeId to) const {
+    return is_unfound_[link(from, to)] || is_misdialed_[link(from, to)];
+  }
   [[nodiscard]] std::int64_t draw_delay(NodeId from, NodeId to);
   void lose(NodeId from, NodeId to);
   void trace_drop(Speaker from, NodeId to, const wire::PeerMessage& message, std::string_view reason);
@@ -138,6 +142,7 @@ class Network {
   std::array<bool, servers_max> is_nameless_{};
   std::int64_t name_lag_us_ = 0;
   std::array<bool, servers_max * servers_max> is_unfound_{};
+  std::array<bool, servers_max * servers_max> is_misdialed_{};
   std::array<bool, servers_max * servers_max> is_told_cut_{};
   // When the newest message of each link's two lanes arrives.
   std::array<std::array<MonoTime, 2>, servers_max * servers_max> newest_{};

@@ -1,7 +1,8 @@
 #pragma once
 
-// Where a machine is, as a server line has it (operations 1.5). Nobody looks there: it is what clients read and change.
+// The address of a machine, as a server line has it (operations 1.5). Each machine has a second host to move to.
 
+#include <cstdint>
 #include <fmt/format.h>
 #include <string>
 
@@ -10,9 +11,15 @@
 
 namespace quorate::sim {
 
+inline constexpr std::uint16_t peer_port = 2888;
+
+[[nodiscard]] inline std::string host_of(NodeId id, bool is_moved) {
+  return fmt::format("{}{}", is_moved ? 't' : 's', raw(id));
+}
+
 // With what it is to be: a learner is an observer, unless it is on its way to its vote.
-[[nodiscard]] inline std::string place_of(NodeId id, raft::MemberRole role) {
-  return fmt::format("s{0}:2888:3888:{1};s{0}:2181", raw(id),
+[[nodiscard]] inline std::string place_of(NodeId id, raft::MemberRole role, bool is_moved = false) {
+  return fmt::format("{0}:{1}:3888:{2};{0}:2181", host_of(id, is_moved), peer_port,
                      role == raft::MemberRole::voter ? "participant" : "observer");
 }
 

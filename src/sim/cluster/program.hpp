@@ -61,9 +61,8 @@ class Program {
   // The state that sink() took last, from a peer, replaces everything.
   virtual void install(const raft::SnapshotId& id, const wire::SnapshotHeader& header) = 0;
 
-  // what the cluster has agreed to write, and what all its members know (0: that is not known).
+  // what the cluster has agreed to write.
   [[nodiscard]] virtual std::uint32_t feature_level() const { return wire::first_feature_level; }
-  virtual void set_common_level(std::uint32_t /*level*/) {}
 
   // ---- What comes out.
   [[nodiscard]] virtual bool has_output() const = 0;

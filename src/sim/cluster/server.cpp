@@ -62,7 +62,7 @@ Server::Server(NodeId id, const Surroundings& around, const raft::Configuration&
   if (is_founder) {
     around_.judges.begins_at(id, around_.knobs.first_term);
   }
-  set_version(1 + static_cast<std::uint32_t>(seed % 2));
+  set_version(around_.knobs.scenario == Scenario::upgrade ? 1 : 1 + static_cast<std::uint32_t>(seed % 2));
   if (around_.knobs.mixes_priorities && seed % 3 == 0) {
     priority_ = 1 + static_cast<unsigned>(seed % raft::priority_default);
   }
@@ -226,6 +226,7 @@ void Server::start() {
                             restart.log.entries.size()));
   restart.prng = Prng(prng_.next_u64());
   process_->program->begin(std::move(restart));
+  began(founding_, counters_);
   conduct_.begins(core());
   process_->role = core().role();
   look_for_space();
@@ -303,7 +304,7 @@ void Server::set_version(std::uint32_t feature_level) {
   version_ = std::min(feature_level, wire::known_feature_level());
 }
 
-// R-121, as the server's desk for peers does it. False: the cluster writes what this version cannot read, so it ends,
+// False: the cluster writes what this version cannot read, so it ends,
 // and somebody puts the newer one in its place.
 bool Server::agree_on_version() {
   Process& process = *process_;
@@ -313,11 +314,6 @@ bool Server::agree_on_version() {
     crash(false);
     return false;
   }
-  std::uint32_t common = process.version;
-  for (const raft::Member& member : core().configuration().members) {
-    common = member.id == id_ ? common : std::min(common, process.versions[raw(member.id)]);
-  }
-  process.program->set_common_level(common);
   const std::uint32_t level = process.program->feature_level();
   const std::uint32_t before = std::exchange(process.feature_level, level);
   counters_.raised_levels += before != 0 && level > before && core().role() == raft::Role::leader ? 1U : 0U;
@@ -328,6 +324,7 @@ void Server::tick() {
   if (!agree_on_version()) {
     return;
   }
+  before_tick();
   conduct_.ticks(core(), now());
   process_->program->tick(now(), clock_.wall(around_.scheduler.now()));
   judge_leadership();
@@ -387,7 +384,6 @@ void Server::deliver(Speaker from, wire::PeerMessage&& message) {
   }
   process_->heard[raw(from.id)] = from.incarnation;
   process_->spoke[raw(from.id)] = around_.scheduler.now();
-  process_->versions[raw(from.id)] = from.version;
   if (from.life > process_->lives[raw(from.id)]) {
     note_life(from.id, from.life);
   }
@@ -412,7 +408,6 @@ void Server::deliver(Speaker from, wire::PeerMessage&& message) {
 
 void Server::lost(NodeId peer) {
   if (is_serving() && !is_paused()) {
-    process_->versions[raw(peer)] = 0;
     process_->program->unreachable(peer);
     turn();
   }
@@ -446,12 +441,12 @@ void Server::gone(NodeId peer) {
   }
 }
 
-Result<void> Server::change_members(std::vector<raft::Member> target) {
+Result<void> Server::change_members(std::vector<raft::Member> target, const MachineSet& moved) {
   if (!is_serving() || is_paused()) {
     return failure(ErrorCode::refused, "it is down");
   }
   for (raft::Member& member : target) {
-    member.address = place_of(member.id, member.role);
+    member.address = place_of(member.id, member.role, moved.contains(member.id));
   }
   Result<void> begun = process_->program->change_members(std::move(target));
   turn();

@@ -60,7 +60,8 @@ class Server {
   void meets_anew(NodeId peer, std::uint64_t life);
   // A reconnect to this peer was refused: its process is gone.
   void gone(NodeId peer);
-  Result<void> change_members(std::vector<raft::Member> target);
+  // An operator's request. The members in `moved` get the address of their second host.
+  Result<void> change_members(std::vector<raft::Member> target, const MachineSet& moved = {});
   Result<void> transfer(NodeId target);
   void take_snapshot();
 
@@ -116,6 +117,10 @@ class Server {
   // ---- What can be seen.
   [[nodiscard]] NodeId id() const { return id_; }
   [[nodiscard]] std::uint64_t lives() const { return lives_; }
+  // The highest feature level that its running process supports.
+  [[nodiscard]] std::uint32_t version() const { return version_; }
+  // What its program's membership policy has yet to achieve; empty if nothing. It is up.
+  [[nodiscard]] virtual std::string unfinished_membership_work() const { return {}; }
   // The highest feature level that a process of this machine has known.
   [[nodiscard]] std::uint32_t newest_version() const { return newest_version_; }
   // Whether a message is for an earlier process than this one.
@@ -135,6 +140,9 @@ class Server {
  protected:
   // What a new process runs. It lives as long as that, and the counters longer.
   virtual std::unique_ptr<Program> boot(Counters& counters) = 0;
+  // The program has begun, with the cluster's first configuration.
+  virtual void began(const raft::Configuration& /*initial*/, Counters& /*counters*/) {}
+  virtual void before_tick() {}
   // That process has ended, by a loss of power or not.
   virtual void ended(bool /*power*/) {}
 

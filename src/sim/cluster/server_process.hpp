@@ -76,8 +76,7 @@ struct Server::Process {
   Index durable{};
 
   std::uint32_t version = 0;
-  std::uint32_t feature_level = 0;                             // In force, as of the last tick.
-  std::array<std::uint32_t, Network::servers_max> versions{};  // Of those who speak to it; 0: of nobody.
+  std::uint32_t feature_level = 0;  // In force, as of the last tick.
 
   // As of the last turn.
   raft::Role role = raft::Role::follower;

@@ -36,6 +36,10 @@ bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, st
     }
   }
   steps_.insert(steps_.begin(), upgrades.begin(), upgrades.end());
+  const NodeId mover{1 + static_cast<std::uint32_t>(prng.below(servers_.size()))};
+  if (listed_.contains(mover) && next->contains(mover)) {
+    moved_.contains(mover) ? moved_.erase(mover) : moved_.insert(mover);
+  }
   listed_ = *next;
   roll(pace_us);
   return true;
@@ -57,11 +61,18 @@ void Supervisor::take_step() {
   if (listed_.contains(step.server)) {
     around_.trace.event(step.server, "files", step.is_old_release ? "edited, old release" : "edited");
     off_.erase(step.server);
-    server.deploy({.listed = listed_, .is_old_release = step.is_old_release});
+    server.deploy({.listed = listed_, .moved = moved_, .is_old_release = step.is_old_release});
   } else {
     around_.trace.event(step.server, "files", "switched off");
     off_.insert(step.server);
   }
+  stop_(server);
+}
+
+void Supervisor::move(Server& server) {
+  around_.trace.event(server.id(), "files", "moved");
+  moved_.insert(server.id());
+  server.deploy({.listed = listed_, .moved = moved_});
   stop_(server);
 }
 

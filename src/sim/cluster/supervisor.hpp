@@ -1,8 +1,8 @@
 #pragma once
 
 // A chart or supervisor that manages a simulated cluster by its configuration files (F-507). It edits the server lines,
-// restarts the servers one at a time, and switches off the machines that are no longer listed. It never talks to the
-// cluster, so the run converges only if the leader retires those machines by itself.
+// restarts the servers one at a time, moves some to another host, and switches off the machines that are no longer
+// listed. It never talks to the cluster, so the run converges only if the leader retires those machines by itself.
 
 #include <cstdint>
 #include <functional>
@@ -26,6 +26,8 @@ class Supervisor {
   // Starts one edit, drawn from `seed`, with `pace_us` between two restarts. `current` is the leader's settled
   // configuration. False: the previous edit has not taken effect yet, or a member has lost data.
   bool edit(const raft::Configuration& current, std::uint64_t seed, std::int64_t pace_us);
+  // Restarts the server on its second host. Only its own file is edited.
+  void move(Server& server);
   // Completes the edit under way at once, and upgrades servers of the old release.
   void finish();
 
@@ -45,6 +47,7 @@ class Supervisor {
   Servers& servers_;
   std::function<void(Server&)> stop_;
   MachineSet listed_;
+  MachineSet moved_;
   MachineSet off_;
   std::vector<Step> steps_;  // The last one is next.
 };

@@ -59,6 +59,14 @@ struct Counters {
   std::uint64_t last_witnesses = 0;     // It ended, for the others had lost what is committed here.
   std::uint64_t refused_strangers = 0;  // Messages of another cluster.
   std::uint64_t deep_truncations = 0;   // Of entries in an earlier segment of the log than the newest one.
+  // Of the membership policy. A round is one call of replica::MembershipManager::manage().
+  std::array<std::uint64_t, 4> membership_changes{};  // Accepted ones, by MembershipManager::Change::Kind.
+  std::uint64_t resets = 0;
+  std::uint64_t relocated_rounds = 0;
+  std::uint64_t logged_address_rounds = 0;  // A member is reached at its logged address, and listed at another.
+  std::uint64_t forming_rounds = 0;
+  std::uint64_t held_level_rounds = 0;  // The leader supports a useful feature level that is not in force.
+  std::uint64_t eviction_rounds = 0;    // Clients are disconnected because the disk is full.
 };
 
 }  // namespace quorate::sim

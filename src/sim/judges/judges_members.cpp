@@ -59,7 +59,10 @@ void Judges::judge_configuration(const raft::Core& core, Server& server, const r
   }
   for (const raft::Member& member : after.members) {
     const bool is_new = member.role == raft::MemberRole::voter && raft::find_member(before, member.id) == nullptr;
-    if (is_new && !before.members.empty()) {
+    // a sole voter adds all listed voters at once, including those that have never run.
+    const bool is_vacant = raft::is_awaited(member) &&
+                           std::ranges::count(before.members, raft::MemberRole::voter, &raft::Member::role) == 1;
+    if (is_new && !is_vacant && !before.members.empty()) {
       violate("R-406", fmt::format("{} gives server {} a vote that was no learner", name(core.self()), raw(member.id)));
     }
   }

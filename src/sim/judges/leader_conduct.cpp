@@ -273,6 +273,8 @@ void LeaderConduct::judge_rule(const raft::Core& core, const raft::Leader& leade
   promises_.clear();
   std::size_t sound = 0;
   bool is_switch = voters_of(before.configuration) != voters_of(rule_.configuration);
+  // a sole voter promotes all listed voters at once. Only a majority of them has to be present.
+  const bool is_first = leader.change && leader.change->is_forced && voters_of(before.configuration) == 1;
   for (const raft::Member& member : rule_.configuration.members) {
     departed_.erase(member.id);
     const bool is_new = !has_vote(before.configuration, member.id);
@@ -280,13 +282,13 @@ void LeaderConduct::judge_rule(const raft::Core& core, const raft::Leader& leade
       continue;
     }
     is_switch = is_switch || is_new;
-    sound += is_new || member.id == core.self() || answers(core, member.id, decided_) ? 1U : 0U;
-    if (const raft::Progress* progress = is_new ? find(core, member.id) : nullptr) {
+    sound += (is_new && !is_first) || member.id == core.self() || answers(core, member.id, decided_) ? 1U : 0U;
+    if (const raft::Progress* progress = is_new && !is_first ? find(core, member.id) : nullptr) {
       judge_promotion(core, *progress);
     }
   }
   const bool is_free = leader.change && !leader.change->is_forced && !raft::is_joint(before.configuration);
-  if (is_switch && is_free && sound <= voters_of(rule_.configuration) / 2) {
+  if (is_switch && (is_free || is_first) && sound <= voters_of(rule_.configuration) / 2) {
     violate(core, "R-414", "gives the cluster to voters of whom a majority is not there");
   }
   for (const raft::Member& member : before.configuration.members) {

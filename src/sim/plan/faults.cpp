@@ -8,7 +8,7 @@
 #include <tuple>
 
 #include "base/ensure.hpp"
-#include "sim/plan/file_changes.hpp"
+#include "sim/plan/membership_scenarios.hpp"
 #include "sim/plan/restores.hpp"
 #include "sim/plan/scenes.hpp"
 
@@ -234,6 +234,7 @@ constexpr std::array names{
     Name{Kind::clone, "clone"},
     Name{Kind::edit_files, "edit_files"},
     Name{Kind::roll_empty, "roll_empty"},
+    Name{Kind::relocate, "relocate"},
 };
 
 unsigned machines_of(const Knobs& knobs) {
@@ -553,7 +554,7 @@ Plan make_plan(std::uint64_t seed, const PlanOptions& options) {
     // The recipes meet the same servers and faults as the replica's own users.
     plan.program = options.program == ProgramKind::recipes ? ProgramKind::replica : options.program;
     draw_cluster(prng, plan);
-    draw_file_changes(plan);
+    draw_membership_scenario(plan);
     plan.program = options.program;
   }
   std::ranges::sort(plan.faults, {},

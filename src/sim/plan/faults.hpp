@@ -91,6 +91,7 @@ struct Fault {
     twin,         // F-702: another machine uses its number, with a data directory of its own.
     edit_files,   // F-507: server lines change, drawn with `amount`; one server restarts every `for_us`.
     roll_empty,   // F-507: one server after the other comes back with an empty disk, every `for_us`.
+    relocate,     // A reconfig changes its address, and it moves there.
     transfer,     // to somebody; `amount` 1: to this one, unless it leads.
     snapshot,     // F-503: now.
     found,        // F-704: it is told to found a cluster. Of founders alone.

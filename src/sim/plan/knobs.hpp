@@ -13,6 +13,13 @@ namespace quorate::sim {
 
 inline constexpr unsigned weak_keys = 2;  // Registers behind the others.
 
+enum class Scenario : std::uint8_t {
+  none,
+  files,     // F-507: reconfig is off, and a supervisor edits the server lines.
+  imported,  // server 1 starts as the only voter, and the others are listed and empty.
+  upgrade,   // F-207: every server starts in the release of the first feature level.
+};
+
 struct Knobs {
   unsigned servers = 3;   // Voters at the start.
   unsigned learners = 0;  // The same, without a vote.
@@ -39,10 +46,10 @@ struct Knobs {
   std::size_t mail_a_call = 8192;  // Answers and events that a client loop hands out before it looks at anything else.
   std::int32_t session_tick_ms = 200;
   unsigned users = 8;
-  bool users_stay = false;           // Each knows one server alone, as who runs beside it does.
-  bool sets_acls = false;            // They change who may do what, all the time.
-  bool asks_for_leases = true;       // Some of them choose reads that may rest on the leader's lease.
-  bool is_managed_by_files = false;  // F-507: reconfig is off, and a supervisor edits the server lines.
+  bool users_stay = false;      // Each knows one server alone, as who runs beside it does.
+  bool sets_acls = false;       // They change who may do what, all the time.
+  bool asks_for_leases = true;  // Some of them choose reads that may rest on the leader's lease.
+  Scenario scenario = Scenario::none;
   bool allows_single_voter = false;  // standaloneEnabled=false
   std::size_t tree_bytes_max = 0;    // F-208: what would make the tree larger is refused; 0: nothing.
 

@@ -1,20 +1,18 @@
-#include "sim/plan/file_changes.hpp"
+#include "sim/plan/membership_scenarios.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
+#include <string_view>
 #include <vector>
 
-namespace quorate::sim {
+#include "wire/feature_level.hpp"
 
-void draw_file_changes(Plan& plan) {
-  if (plan.program != ProgramKind::replica || plan.knobs.spares == 0 || plan.profile == "scenes") {
-    return;
-  }
-  Prng prng(plan.seed * 2 + 19'000'000'001);
-  plan.knobs.is_managed_by_files = prng.chance(1, 3);
-  if (!plan.knobs.is_managed_by_files) {
-    plan.knobs.allows_single_voter = prng.chance(1, 2);
-    return;
-  }
+namespace quorate::sim {
+namespace {
+
+void draw_file_edits(Prng& prng, Plan& plan) {
+  plan.knobs.scenario = Scenario::files;
   std::erase_if(plan.faults, [](const Fault& fault) {
     return fault.kind >= Fault::Kind::members && fault.kind <= Fault::Kind::lose_joiner;
   });
@@ -24,6 +22,59 @@ void draw_file_changes(Plan& plan) {
                                 .at_us = at,
                                 .for_us = prng.between(100'000, 3'000'000),
                                 .amount = prng.between(0, 1'000'000)});
+  }
+}
+
+// Adds a copy of `fault` for each server, which begins by its `at_us` and lasts up to its `for_us`.
+void draw_for_each_server(Prng& prng, Plan& plan, const Fault& fault) {
+  for (std::uint32_t id = 1; id <= plan.knobs.servers; ++id) {
+    plan.faults.push_back(Fault{.kind = fault.kind,
+                                .at_us = prng.between(0, fault.at_us),
+                                .for_us = prng.between(0, fault.for_us),
+                                .server = NodeId{id},
+                                .amount = fault.amount});
+  }
+}
+
+void draw_added_scenario(Plan& plan) {
+  Prng prng(plan.seed * 2 + 23'000'000'001);
+  switch (prng.below(8)) {
+    case 0:
+      plan.knobs.spares = 2;
+      return draw_file_edits(prng, plan);
+    case 1:
+      return draw_for_each_server(prng, plan, {.kind = Fault::Kind::relocate, .at_us = plan.safety_us - 1});
+    case 2:  // The servers appear one by one, so that the sole voter has to wait.
+      plan.knobs.scenario = Scenario::imported;
+      return draw_for_each_server(prng, plan, {.kind = Fault::Kind::kill, .for_us = plan.safety_us / 2});
+    case 3:
+      plan.knobs.scenario = Scenario::upgrade;
+      return draw_for_each_server(prng, plan,
+                                  {.kind = Fault::Kind::upgrade,
+                                   .at_us = plan.safety_us - 1,
+                                   .for_us = 3'000'000,
+                                   .amount = wire::keeper_level});
+    default:
+      return;
+  }
+}
+
+}  // namespace
+
+void draw_membership_scenario(Plan& plan) {
+  constexpr std::array<std::string_view, 6> hosts{"network", "partitions", "crashes", "power", "disks", "clocks"};
+  if (plan.program != ProgramKind::replica) {
+    return;
+  }
+  if (std::ranges::find(hosts, plan.profile) != hosts.end()) {
+    draw_added_scenario(plan);
+  } else if (plan.knobs.spares > 0 && plan.profile != "scenes") {
+    Prng prng(plan.seed * 2 + 19'000'000'001);
+    if (prng.chance(1, 3)) {
+      draw_file_edits(prng, plan);
+    } else {
+      plan.knobs.allows_single_voter = prng.chance(1, 2);
+    }
   }
 }
 

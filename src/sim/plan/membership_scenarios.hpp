@@ -1,14 +1,15 @@
 #pragma once
 
-// How the members of a simulated cluster of replicas are managed: by reconfig, or by configuration files.
+// The part of a plan that exercises the servers' membership policy. It uses random sequences of its own, so the other
+// faults of a seed stay the same.
 
 #include "sim/plan/faults.hpp"
 
 namespace quorate::sim {
 
-// In a third of the replica runs that have spare machines, turns reconfig off and replaces the operators' changes with
-// edited files and rolling replacements. In half of the others, lets reconfig leave a single voter. Uses its own random
-// sequence, so the other faults of a seed stay the same.
-void draw_file_changes(Plan& plan);
+// A third of the replica runs that have spare machines are managed by files instead of reconfig; in half of the others
+// reconfig may leave a single voter. Half of the runs of the profiles that neither change members nor lose data get one
+// of four scenarios: membership by files, relocation by reconfig, an import, or a rolling upgrade.
+void draw_membership_scenario(Plan& plan);
 
 }  // namespace quorate::sim

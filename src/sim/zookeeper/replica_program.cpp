@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <ranges>
 #include <utility>
 
 #include "replica/front/digest.hpp"
+#include "replica/membership_manager.hpp"
 #include "sim/zookeeper/user_requests.hpp"
 
 namespace quorate::sim {
@@ -13,11 +15,19 @@ namespace {
 constexpr std::int64_t container_check_ms = 1'000;
 constexpr std::uint64_t loops_max = 16;  // A barrier's number for the replica has its loop in it.
 
+raft::Configuration newest_configuration_of(const Restart& restart) {
+  const auto entries = restart.log.entries | std::views::reverse;
+  const auto newest = std::ranges::find(entries, raft::EntryKind::configuration, &raft::Entry::kind);
+  return newest == entries.end() ? restart.log.configuration : *restart.config.codec.decode(newest->command.view());
+}
+
 }  // namespace
 
-ReplicaProgram::ReplicaProgram(NodeId id, const Surroundings& around, const Chronicle& chronicle, Counters& counters,
+ReplicaProgram::ReplicaProgram(NodeId id, std::span<const wire::ServerLine> listed, const Surroundings& around,
+                               const Chronicle& chronicle, Counters& counters,
                                std::function<void(std::size_t loop)> has_mail)
     : id_(id),
+      listed_(listed),
       around_(around),
       chronicle_(chronicle),
       counters_(counters),
@@ -37,20 +47,24 @@ void ReplicaProgram::begin(Restart restart) {
   config.raft = restart.config;
   config.stream =
       wire::StreamId{.server = id_, .incarnation = restart.identity.incarnation_high, .start = restart.identity.starts};
-  config.term_start = wire::TermStart{
-      .leader = id_,
-      .switches = {.extended_types = true, .reconfig_enabled = !knobs.is_managed_by_files, .leases = knobs.has_leases},
-      .hash_secret = restart.prng.next_u64()};
+  config.term_start = wire::TermStart{.leader = id_,
+                                      .switches = {.extended_types = true,
+                                                   .reconfig_enabled = knobs.scenario != Scenario::files,
+                                                   .leases = knobs.has_leases},
+                                      .hash_secret = restart.prng.next_u64()};
   config.tick_ms = knobs.session_tick_ms;
   config.snapshot_entries = knobs.snapshot_entries;
   config.container_check_ms = container_check_ms;
   config.tree_bytes_max = knobs.tree_bytes_max;
   restart.log.time = loaded_.last_time();
+  const std::vector<NodeId> awaited = replica::MembershipManager::awaited_voters(
+      newest_configuration_of(restart), listed_, id_, knobs.scenario != Scenario::files);
   replica::Restored restored{.log = std::move(restart.log),
                              .tree = std::move(loaded_),
                              .streams = {},
                              .cluster_high = restart.identity.cluster_high,
-                             .cluster_low = restart.identity.cluster_low};
+                             .cluster_low = restart.identity.cluster_low,
+                             .is_forming = !awaited.empty()};
   if (restart.header) {
     restored.zxid_base = restart.header->zxid_base;
     restored.streams = restart.header->streams;
@@ -58,7 +72,6 @@ void ReplicaProgram::begin(Restart restart) {
     restored.pending_change = restart.header->pending_change;
   }
   replica_.emplace(config, std::move(restored), Prng(restart.prng.next_u64()));
-  replica_->allow_single_voter(knobs.allows_single_voter);
   for (std::uint32_t loop = 0; loop < knobs.client_loops; ++loop) {
     replica::FrontConfig front;
     front.min_session_timeout_ms = 1;
@@ -74,12 +87,6 @@ void ReplicaProgram::install(const raft::SnapshotId& id, const wire::SnapshotHea
   loaded_ = replica().install(id, header, std::move(loaded_));
   for (std::size_t loop = 0; loop < loops_.size(); ++loop) {
     has_mail_(loop);
-  }
-}
-
-void ReplicaProgram::set_common_level(std::uint32_t level) {
-  if (std::exchange(common_level_, level) != level) {
-    replica().set_common_level(level);
   }
 }
 

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -35,9 +36,9 @@ class ReplicaProgram final : public Program {
     std::vector<Barrier> barriers;  // That have ended.
   };
 
-  // `has_mail`: for the client loop of this number.
-  ReplicaProgram(NodeId id, const Surroundings& around, const Chronicle& chronicle, Counters& counters,
-                 std::function<void(std::size_t loop)> has_mail);
+  // `listed`: the server lines of its file. `has_mail`: for the client loop of this number.
+  ReplicaProgram(NodeId id, std::span<const wire::ServerLine> listed, const Surroundings& around,
+                 const Chronicle& chronicle, Counters& counters, std::function<void(std::size_t loop)> has_mail);
 
   // Whoever tells it something lets the server turn afterwards.
   [[nodiscard]] replica::Replica& replica() {
@@ -79,7 +80,6 @@ class ReplicaProgram final : public Program {
   void install(const raft::SnapshotId& id, const wire::SnapshotHeader& header) override;
 
   [[nodiscard]] std::uint32_t feature_level() const override { return replica_->feature_level(); }
-  void set_common_level(std::uint32_t level) override;
 
   [[nodiscard]] bool has_output() const override { return is_stirred_ || replica_->has_output(); }
   void take_output(replica::Output& into) override;
@@ -104,6 +104,7 @@ class ReplicaProgram final : public Program {
   void judge_stream(Index index) const;
 
   NodeId id_;
+  std::span<const wire::ServerLine> listed_;
   Surroundings around_;
   const Chronicle& chronicle_;
   Counters& counters_;
@@ -112,7 +113,6 @@ class ReplicaProgram final : public Program {
   std::optional<replica::Replica> replica_;
   std::deque<ClientLoop> loops_;  // They stay where they are.
   std::set<NodeId> unreachable_;
-  std::uint32_t common_level_ = 0;
   bool is_stirred_ = false;  // It was told something since its last output.
   bool wants_snapshot_ = false;
 };

@@ -1,7 +1,6 @@
 #include "sim/zookeeper/replica_server.hpp"
 
 #include <algorithm>
-#include <fmt/format.h>
 #include <utility>
 
 #include "base/ensure.hpp"
@@ -24,7 +23,8 @@ std::vector<wire::ServerLine> server_lines(const Knobs& knobs, std::size_t machi
       continue;
     }
     const auto role = deployment || id <= knobs.servers ? raft::MemberRole::voter : raft::MemberRole::learner;
-    const auto line = wire::parse_server_line(fmt::format("server.{}", id), place_of(NodeId{id}, role));
+    const auto line = replica::parse_line(
+        NodeId{id}, place_of(NodeId{id}, role, deployment && deployment->moved.contains(NodeId{id})));
     ensure(line.has_value(), "a machine's place is a server line");
     lines.push_back(*line);
   }
@@ -58,21 +58,36 @@ ReplicaServer::ReplicaServer(NodeId id, const Surroundings& around, const raft::
 // ---- Its life.
 
 std::unique_ptr<Program> ReplicaServer::boot(Counters& counters) {
-  auto program =
-      std::make_unique<ReplicaProgram>(id(), around(), chronicle_, counters, [this](std::size_t loop) { wake(loop); });
+  listed_ = server_lines(around().knobs, all_.size(), deployment());
+  auto program = std::make_unique<ReplicaProgram>(id(), listed_, around(), chronicle_, counters,
+                                                  [this](std::size_t loop) { wake(loop); });
   program_ = program.get();
   loops_ = std::vector<Loop>(around().knobs.client_loops);
-  listed_ = server_lines(around().knobs, all_.size(), deployment());
-  listed_ids_ = replica::listed_ids(listed_);
-  reports_files_ = !deployment() || !deployment()->is_old_release;
-  listings_.emplace(id(), listed_);
-  joiners_.emplace(listed_, around().knobs.timing.election_us / 1000);
-  later(look_us, [this] { look_after_time(); });
+  eviction_ = {};
+  is_evicting_ = false;
+  contact_ = {};
+  later(look_us, [this, &counters] { look_after_time(counters); });
   return program;
+}
+
+// An old release neither reports its file nor acts on those of others, exactly like a server with reconfig enabled.
+void ReplicaServer::began(const raft::Configuration& initial, Counters& counters) {
+  const Knobs& knobs = around().knobs;
+  const bool is_old_release = deployment() && deployment()->is_old_release;
+  const replica::MembershipSettings settings{
+      .self = {.id = id(), .incarnation = {.high = incarnation(), .low = raw(id())}},
+      .listed = listed_,
+      .election_ms = knobs.timing.election_us / 1000,
+      .supported_level = is_old_release ? wire::first_feature_level : version(),
+      .reconfig_enabled = knobs.scenario != Scenario::files || is_old_release,
+      .allows_single_voter = knobs.allows_single_voter,
+      .has_keeper_extensions = knobs.has_keeper_extensions};
+  membership_.emplace(settings, initial, program_->replica(), all_, around(), counters);
 }
 
 // Where the machine stands, its system closes what the process had open; without power there is silence.
 void ReplicaServer::ended(bool power) {
+  membership_.reset();
   for (const Connection& connection : std::exchange(connections_, {})) {
     if (!power) {
       hang_up_on(connection);
@@ -80,144 +95,19 @@ void ReplicaServer::ended(bool power) {
   }
 }
 
-void ReplicaServer::look_after_time() {
-  later(clock().world_us(look_us), [this] { look_after_time(); });
+void ReplicaServer::look_after_time(Counters& counters) {
+  later(clock().world_us(look_us), [this, &counters] { look_after_time(counters); });
   program_->reconnect();
-  hear_strangers();
-  admit();
-  program_->replica().set_disk_space(is_low_on_space() ? replica::DiskSpace::low : replica::DiskSpace::enough,
-                                     log_room());
+  membership_->run_round(now());
+  replica::Replica& state = program_->replica();
+  state.set_disk_space(is_low_on_space() ? replica::DiskSpace::low : replica::DiskSpace::enough, log_room());
+  is_evicting_ = eviction_.update(is_low_on_space() && state.is_serving(), core().log().last().index,
+                                  state.stats().newest_foreign_write, now());
+  counters.eviction_rounds += is_evicting_ ? 1U : 0U;
   for (std::size_t loop = 0; loop < loops_.size(); ++loop) {
     program_->loops()[loop].front.tick(now());
     wake(loop);
   }
-}
-
-// Who is no member asks everybody whether it may be one, and says which data directory it has (server::PeerDesk).
-void ReplicaServer::hear_strangers() {
-  for (const ReplicaServer* other : all_) {
-    if (other->twin() != 0) {
-      hear_twin(other->id(), other->twin());
-    }
-    const raft::Member* member = raft::find_member(core().configuration(), other->id());
-    const bool is_stranger = member == nullptr || member->incarnation_high != other->incarnation();
-    const bool is_cut = around().network.is_cut(other->id(), id()) || around().network.is_cut(id(), other->id());
-    if (is_stranger && !is_cut && other->is_serving() && !other->is_paused()) {
-      const raft::Member it = other->as_member(raft::MemberRole::voter);
-      program_->replica().set_candidate(it.id, {.high = it.incarnation_high, .low = it.incarnation_low});
-      const paxos::Seat seat{.id = it.id, .incarnation = {.high = it.incarnation_high, .low = it.incarnation_low}};
-      joiners_->asked(seat, false, now());
-      joiners_->found_at_home(seat);
-    }
-  }
-}
-
-// F-702: it asks as everybody does, while the member of its number may be here.
-void ReplicaServer::hear_twin(NodeId id, std::uint64_t incarnation) {
-  const paxos::Seat seat{.id = id, .incarnation = {.high = incarnation, .low = raw(id)}};
-  program_->replica().set_candidate(id, {.high = seat.incarnation.high, .low = seat.incarnation.low});
-  joiners_->asked(seat, is_linked(id), now());
-}
-
-// Nobody who asks takes the place of a member that is here.
-void ReplicaServer::judge_admission(const std::vector<raft::Member>& target) const {
-  for (const raft::Member& member : core().configuration().members) {
-    const auto same = std::ranges::find(target, member.id, &raft::Member::id);
-    const bool stays = same != target.end() && same->incarnation_high == member.incarnation_high;
-    if (!stays && !raft::is_awaited(member) && is_linked(member.id)) {
-      around().judges.violate("F-702",
-                              fmt::format("server {} is here, and another one takes its place", raw(member.id)));
-    }
-  }
-}
-
-// Who asks is taken in, and who lost its disk replaced, by the rule that servers have for it.
-void ReplicaServer::admit() {
-  if (core().role() != raft::Role::leader) {
-    joiners_->pause();
-    return;
-  }
-  const bool uses_files = around().knobs.is_managed_by_files && reports_files_;
-  if (uses_files && manage_by_files()) {
-    return;
-  }
-  const std::map<NodeId, std::string>& departed = program_->replica().departed();
-  joiners_->set_departed(uses_files ? listings_->still_listed(departed) : departed);
-  joiners_->set_refused(program_->replica().refused_joiners());
-  std::optional<replica::Joiners::Step> step =
-      joiners_->next(core().configuration(), [this](NodeId id) { return is_linked(id); }, now());
-  if (!step) {
-    return;
-  }
-  judge_admission(step->target);
-  if (program_->replica().change_members(std::move(step->target))) {
-    ++admissions_;
-    around().trace.event(id(), "admits", step->words);
-  } else {
-    joiners_->put_off();
-  }
-}
-
-// The leader's part of R-420, as in server::PeerDesk. Returns whether a retirement has begun.
-bool ReplicaServer::manage_by_files() {
-  if (std::exchange(led_term_, core().term()) != core().term()) {
-    listings_->reset();
-  }
-  const auto report_of = [this](NodeId member) {
-    const ReplicaServer& other = *all_[raw(member) - 1];
-    const std::span<const raft::Progress> peers = core().peers();
-    const auto peer = std::ranges::find(peers, member, &raft::Progress::id);
-    return replica::MemberReport{.is_linked = is_linked(member),
-                                 .has_acknowledged = peer != peers.end() && peer->match() > Index{},
-                                 .listed = other.reports_files_ ? &other.listed_ids_ : nullptr};
-  };
-  listings_->observe(core().configuration(), report_of, now());
-  paxos::Seats answering;  // Every machine is at the address of its id.
-  for (const ReplicaServer* other : all_) {
-    const bool is_cut = around().network.is_cut(other->id(), id()) || around().network.is_cut(id(), other->id());
-    if (other->is_serving() && other->reports_files_ && !is_cut) {
-      answering.push_back({.id = other->id(), .incarnation = {.high = other->incarnation(), .low = raw(other->id())}});
-    }
-  }
-  for (const paxos::Seat& seat :
-       listings_->recalled(core().configuration_at(core().commit_index()).configuration, answering)) {
-    if (paxos::holds(answering, seat)) {
-      all_[raw(seat.id) - 1]->recall();
-    }
-  }
-  const std::optional<replica::Joiners::Step> step = listings_->retire(core().configuration());
-  if (!step) {
-    return false;
-  }
-  check_retirement(step->target);
-  if (!program_->replica().change_members(step->target)) {
-    return false;
-  }
-  ++retirements_;
-  around().trace.event(id(), "retires", step->words);
-  return true;
-}
-
-// R-420, against the files that the running processes have really read, including those that cannot report them.
-void ReplicaServer::check_retirement(const std::vector<raft::Member>& target) const {
-  const std::vector<raft::Member>& members = core().configuration().members;
-  for (const raft::Member& gone : members) {
-    const auto keeps_it = [&](const raft::Member& member) {
-      const std::vector<NodeId>& ids = all_[raw(member.id) - 1]->listed_ids_;
-      return is_linked(member.id) && (member.id == gone.id || std::ranges::find(ids, gone.id) != ids.end());
-    };
-    if (std::ranges::find(target, gone) == target.end() && std::ranges::any_of(members, keeps_it)) {
-      around().judges.violate("R-420",
-                              fmt::format("server {} is retired while it is reachable or listed", raw(gone.id)));
-    }
-  }
-}
-
-bool ReplicaServer::is_linked(NodeId member) const {
-  const ReplicaServer& other = *all_[raw(member) - 1];
-  const raft::Member* known = raft::find_member(core().configuration(), member);
-  return known != nullptr && known->incarnation_high == other.incarnation() && other.is_serving() &&
-         !around().network.is_cut(member, id()) && !around().network.is_cut(id(), member);
 }
 
 // ---- Client loops.
@@ -243,7 +133,10 @@ void ReplicaServer::serve(std::size_t number) {
       clients.front.barrier_refused(barrier.id);
     }
   }
-  clients.front.set_leader_contact(program_->replica().leader_contact(), program_->replica().contact_while_flushing());
+  const replica::Replica& state = program_->replica();
+  const bool keeps_clients = !is_evicting_ && !state.is_forming();
+  contact_ = keeps_clients ? state.leader_contact() : contact_;
+  clients.front.set_leader_contact(contact_, keeps_clients ? state.contact_while_flushing() : MonoTime{});
   if (clients.front.serve(clients.mail, now())) {
     wake(number);
   }

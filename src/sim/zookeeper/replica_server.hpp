@@ -13,9 +13,9 @@
 
 #include "base/bytes.hpp"
 #include "base/prng.hpp"
-#include "replica/members/joiners.hpp"
-#include "replica/members/listings.hpp"
+#include "replica/members/full_disk_eviction.hpp"
 #include "sim/cluster/server.hpp"
+#include "sim/zookeeper/membership_driver.hpp"
 #include "sim/zookeeper/replica_program.hpp"
 
 namespace quorate::sim {
@@ -41,10 +41,9 @@ class ReplicaServer final : public Server {
   void send(ConnectionId connection, std::string bytes);
   void hang_up(ConnectionId connection);
 
-  // Steps by which it, as a leader, has let others in or made room for them.
-  [[nodiscard]] std::uint64_t admissions() const { return admissions_; }
-  // Members that it has retired because no file listed them.
-  [[nodiscard]] std::uint64_t retirements() const { return retirements_; }
+  // Of the process that is up.
+  [[nodiscard]] const MembershipDriver& membership() const { return *membership_; }
+  [[nodiscard]] std::string unfinished_membership_work() const override { return membership_->unfinished_work(); }
 
  private:
   struct Arrival {
@@ -80,6 +79,8 @@ class ReplicaServer final : public Server {
   };
 
   std::unique_ptr<Program> boot(Counters& counters) override;
+  void began(const raft::Configuration& initial, Counters& counters) override;
+  void before_tick() override { membership_->update_feature_level(); }
   void ended(bool power) override;
 
   void wake(std::size_t loop);
@@ -87,14 +88,7 @@ class ReplicaServer final : public Server {
   void gather(std::size_t loop);
   void submit_handed(std::size_t loop);
   void answer(std::size_t loop);
-  void look_after_time();
-  void hear_strangers();
-  void hear_twin(NodeId id, std::uint64_t incarnation);
-  void judge_admission(const std::vector<raft::Member>& target) const;
-  void admit();
-  bool manage_by_files();
-  void check_retirement(const std::vector<raft::Member>& target) const;
-  [[nodiscard]] bool is_linked(NodeId member) const;
+  void look_after_time(Counters& counters);
   void send(Connection& connection, Arrival&& arrival);
   void schedule_arrival(MonoTime when, ConnectionId id);
   void arrive(ConnectionId id);
@@ -108,13 +102,10 @@ class ReplicaServer final : public Server {
   Prng chance_;
   ReplicaProgram* program_ = nullptr;  // Of the process that is up.
   std::vector<wire::ServerLine> listed_;
-  std::optional<replica::Joiners> joiners_;  // Of that process, too.
-  std::optional<replica::Listings> listings_;
-  std::vector<NodeId> listed_ids_;
-  bool reports_files_ = true;  // False for the old release.
-  Term led_term_{};
-  std::uint64_t admissions_ = 0;
-  std::uint64_t retirements_ = 0;
+  std::optional<MembershipDriver> membership_;  // Of that process, too.
+  replica::FullDiskEviction eviction_;
+  bool is_evicting_ = false;
+  MonoTime contact_{};  // With a leader, as the fronts are told.
   std::vector<Loop> loops_;
   std::vector<Connection> connections_;
   std::uint64_t last_connection_ = 0;

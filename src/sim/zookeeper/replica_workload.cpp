@@ -54,7 +54,8 @@ ReplicaWorkload::~ReplicaWorkload() = default;
 std::unique_ptr<Server> ReplicaWorkload::make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
                                                      std::uint64_t seed) {
   auto server = std::make_unique<ReplicaServer>(id, around_, founding, is_founder, seed, servers_, chronicle_);
-  if (around_.knobs.has_keeper_extensions && !(around_.knobs.has_old_server && id == NodeId{1})) {
+  if (around_.knobs.has_keeper_extensions && around_.knobs.scenario != Scenario::upgrade &&
+      !(around_.knobs.has_old_server && id == NodeId{1})) {
     server->set_version(wire::keeper_level);
   }
   servers_.push_back(server.get());
@@ -129,9 +130,19 @@ void ReplicaWorkload::add_to(Report& report) const {
   report.goals["expiries made void by a resume"] += chronicle_.outlived();
   report.goals["watch events"] += society_.events;
   for (const ReplicaServer* server : servers_) {
-    report.goals["writes refused for memory"] += server->counters().refused_for_memory;
-    report.goals["servers let in, or their former selves removed"] += server->admissions();
-    report.goals["members retired because no file lists them"] += server->retirements();
+    const Counters& counters = server->counters();
+    const auto [admissions, retirements, address_updates, first_voters] = counters.membership_changes;
+    report.goals["writes refused for memory"] += counters.refused_for_memory;
+    report.goals["servers let in, or their former selves removed"] += admissions;
+    report.goals["members retired because no file lists them"] += retirements;
+    report.goals["logged addresses updated from the files"] += address_updates;
+    report.goals["first voters added in one change"] += first_voters;
+    report.goals["removed servers recalled and reset"] += counters.resets;
+    report.goals["rounds of a relocated server"] += counters.relocated_rounds;
+    report.goals["rounds with a member reached at its logged address"] += counters.logged_address_rounds;
+    report.goals["rounds of a sole voter that waits"] += counters.forming_rounds;
+    report.goals["rounds with the feature level held back"] += counters.held_level_rounds;
+    report.goals["rounds of evicting clients from a full disk"] += counters.eviction_rounds;
   }
   const auto answered = [this](tree::Status status) {
     const auto found = society_.members_answered.find(status);

@@ -315,7 +315,8 @@ void User::act() {
   // One at a time, and sometimes two who do not know of each other (F-506).
   const std::uint64_t rarity = society_.chronicle.members().is_changing() || society_.has_wishes() ? 10 : 100;
   const Knobs& knobs = society_.around.knobs;
-  if (knobs.spares > 0 && !knobs.is_managed_by_files && prng_.chance(1, rarity) && society_.may_change_members()) {
+  if (knobs.spares > 0 && knobs.scenario != Scenario::files && prng_.chance(1, rarity) &&
+      society_.may_change_members()) {
     change_members();
   } else if (prng_.chance(1, 200)) {
     ask(Opcode::close_session, "", "");

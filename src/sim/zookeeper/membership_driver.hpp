@@ -1,0 +1,62 @@
+#pragma once
+
+// Runs the production replica::MembershipManager in one simulated server process, as the real peer port does, and
+// checks what it decides. The driver decides nothing: it derives the state of the links from the simulated network,
+// and carries join requests and recalls between the machines.
+//
+// The addresses that the manager dials matter. Two servers have no link if both dial a wrong one.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "replica/membership_manager.hpp"
+#include "sim/cluster/surroundings.hpp"
+
+namespace quorate::sim {
+
+class ReplicaServer;
+
+class MembershipDriver final : public replica::PeerLinks {
+ public:
+  // `servers` are all machines, by id. Everything that is referred to outlives the process.
+  MembershipDriver(const replica::MembershipSettings& settings, const raft::Configuration& initial,
+                   replica::Replica& replica, const std::vector<ReplicaServer*>& servers, const Surroundings& around,
+                   Counters& counters);
+
+  // Call every MembershipManager::round_ms, with the server's own clock.
+  void run_round(MonoTime now);
+  void update_feature_level() { manager_.update_feature_level(); }
+  // What the policy has yet to achieve for this member of a healed cluster; empty if nothing (I-401).
+  [[nodiscard]] std::string unfinished_work() const;
+
+  [[nodiscard]] State state_of(NodeId peer) const override;
+  [[nodiscard]] paxos::Seats strangers() const override;
+
+ private:
+  void hear_joiners(MonoTime now);
+  void deliver_recall(const paxos::Seat& seat);
+  void check_change(const replica::MembershipManager::Change& change, const raft::Configuration& before) const;
+  void check_addresses() const;
+  void check_first_voters() const;
+  void check_feature_level() const;
+  [[nodiscard]] std::uint32_t level_due(std::uint32_t supported) const;
+  [[nodiscard]] ReplicaServer& server(NodeId id) const;
+  [[nodiscard]] bool is_reachable(const ReplicaServer& other) const;
+  [[nodiscard]] bool is_linked(const raft::Configuration& configuration, NodeId id) const;
+  [[nodiscard]] bool misdials(NodeId id) const;
+  [[nodiscard]] const raft::Configuration& current() const { return replica_.core().configuration(); }
+
+  const replica::MembershipSettings settings_;
+  const std::vector<NodeId> listed_ids_;
+  const std::string host_;  // Where this process listens.
+  const replica::Replica& replica_;
+  const std::vector<ReplicaServer*>& servers_;
+  Surroundings around_;
+  Counters& counters_;
+  replica::MembershipManager manager_;
+  replica::PeerList peers_;
+  MonoTime next_tick_{};
+};
+
+}  // namespace quorate::sim
