@@ -2,7 +2,7 @@
 
 // XXH3, 64 bits, seeded: the checksum of log records, snapshot blocks and frames, and the tree's keyed hash.
 // Measured equal to CRC32C at 128 B and nearly three times as fast at 1 KiB (docs/performance.md); the seed is what
-// lets a recycled segment's former life never verify (design chapter 8). This departs from R-114, which names CRC32C.
+// lets a recycled segment's former life never verify (design chapter 8).
 
 #include <cstddef>
 #include <cstdint>
