@@ -9,8 +9,7 @@
 
 namespace quorate::replica {
 
-// Decides which requests wait for a read barrier (Raft's ReadIndex), and when a client has waited too long for a
-// leader.
+// Decides which requests wait for a read barrier (Raft's ReadIndex), and how long a client waits for a leader.
 //
 // A sync or a linearizable read is answered only after a barrier has passed that was requested after the request began
 // to arrive. Without a leader, a client is disconnected after half of its session timeout or after

@@ -300,9 +300,11 @@ bool ReadExecutor::restore_slice(Connection& connection, WatchesBeingSet& progre
 
 // A one-shot watch fires at once if its znode has changed since `seen`. A persistent one is only registered.
 bool ReadExecutor::restore_watch(Connection& connection, std::string_view path, tree::WatchKind kind, Zxid seen) {
-  const bool is_one_shot = kind == tree::WatchKind::data || kind == tree::WatchKind::child;
-  const auto znode = is_one_shot ? view_.find(path) : std::nullopt;
-  if (is_one_shot && !znode) {
+  if (kind != tree::WatchKind::data && kind != tree::WatchKind::child) {
+    return watches_.add(connection.watcher(), path, kind);
+  }
+  const auto znode = view_.find(path);
+  if (!znode) {
     send_missed_event(connection, tree::EventType::deleted, path);
   } else if (kind == tree::WatchKind::data && znode->stat.mzxid > seen) {
     send_missed_event(connection, tree::EventType::data_changed, path);

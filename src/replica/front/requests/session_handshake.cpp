@@ -164,8 +164,7 @@ void SessionHandshake::on_connected(Connection& connection, const MailItem& item
   begin_serving(connection);
 }
 
-// A read-only session is stored nowhere. Its password follows from its id, so it can be resumed while this process
-// runs.
+// A read-only session is stored nowhere. Its password follows from its id, so it can be resumed until a restart.
 void SessionHandshake::begin_read_only(Connection& connection, const wire::ConnectRequest& wanted) {
   if (wanted.last_zxid_seen > tree_.last_zxid()) {
     closer_.close(connection, CloseReason::client_is_ahead);
