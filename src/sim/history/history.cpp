@@ -1,6 +1,7 @@
 #include "sim/history/history.hpp"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <utility>
 
@@ -12,6 +13,9 @@ namespace {
 
 using Kind = Operation::Kind;
 using Outcome = Operation::Outcome;
+
+// In the order of Operation::Kind.
+constexpr std::array<std::string_view, 3> kind_words{"read", "write", "cas"};
 
 // The words of one line, taken from the front.
 class Words {
@@ -90,16 +94,9 @@ bool read_outcome(Words& words, Operation& into) {
 }
 
 bool read_kind(std::string_view word, Operation& into) {
-  if (word == "read") {
-    into.kind = Kind::read;
-  } else if (word == "write") {
-    into.kind = Kind::write;
-  } else if (word == "cas") {
-    into.kind = Kind::compare_and_set;
-  } else {
-    return false;
-  }
-  return true;
+  const auto* const found = std::ranges::find(kind_words, word);
+  into.kind = static_cast<Kind>(found - kind_words.begin());
+  return found != kind_words.end();
 }
 
 std::optional<Operation> read_operation(Words words, History& history) {
@@ -151,18 +148,6 @@ std::string describe_outcome(const Operation& operation) {
       return "";
     case Kind::compare_and_set:
       return operation.result == 1 ? " = yes" : " = no";
-  }
-  std::unreachable();
-}
-
-std::string_view describe_kind(Kind kind) {
-  switch (kind) {
-    case Kind::read:
-      return "read";
-    case Kind::write:
-      return "write";
-    case Kind::compare_and_set:
-      return "cas";
   }
   std::unreachable();
 }
@@ -227,7 +212,7 @@ History::Position History::add(const Operation& operation) {
 
 std::string describe(const History& history, const Operation& operation) {
   std::string text = std::to_string(std::to_underlying(operation.client)) + " ";
-  text += describe_kind(operation.kind);
+  text += kind_words.at(std::to_underlying(operation.kind));
   text += " " + history.key_name(operation.key) + describe_arguments(operation) + describe_outcome(operation);
   text += " @ " + std::to_string(operation.invoked) + "..";
   if (operation.returned != never) {

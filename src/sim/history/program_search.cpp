@@ -9,15 +9,8 @@
 namespace quorate::sim {
 
 ProgramSearch::ProgramSearch(std::span<const Operation> history, std::span<const History::Position> positions)
-    : steps_(make_steps(history, positions)), demand_(steps_), state_(steps_.places) {
-  for (std::uint32_t place = 0; place < steps_.places; ++place) {
-    state_[place] = ValueId{place};
-  }
-  split(history);
-}
-
-// `steps_` is in the order of calls, so each program is too.
-void ProgramSearch::split(std::span<const Operation> history) {
+    : OrderSearch(history, positions) {
+  // `steps_` is in the order of calls, so each program is too.
   std::map<ClientId, std::uint32_t> known;
   for (std::uint32_t index = 0; index < steps_.list.size(); ++index) {
     const Operation& operation = history[steps_.list[index].position];
@@ -49,13 +42,8 @@ bool ProgramSearch::has_step(std::uint32_t who) const {
   return programs_[who].next < programs_[who].steps.size();
 }
 
-void ProgramSearch::place(std::uint32_t who) {
-  const Step& step = step_of(who);
-  placed_.push_back({.who = who, .before = state_[step.place]});
-  demand_.remove(step);
-  if (!step.sets_nothing()) {
-    state_[step.place] = step.sets;
-  }
+std::uint32_t ProgramSearch::take(std::uint32_t who) {
+  const std::uint32_t index = index_of(who);
   if (is_optional(who)) {
     optional_[who - programs_.size()].is_placed = true;
   } else {
@@ -63,48 +51,40 @@ void ProgramSearch::place(std::uint32_t who) {
     ensure(remaining_ > 0, "each step is placed once");
     --remaining_;
   }
+  return index;
 }
 
-void ProgramSearch::take_back(std::size_t placed) {
-  for (; placed_.size() > placed; placed_.pop_back()) {
-    const auto [who, before] = placed_.back();
-    if (is_optional(who)) {
-      optional_[who - programs_.size()].is_placed = false;
-    } else {
-      --programs_[who].next;
-      ++remaining_;
-    }
-    const Step& step = step_of(who);
-    demand_.add(step);
-    state_[step.place] = before;
+void ProgramSearch::put_back(std::uint32_t who) {
+  if (is_optional(who)) {
+    optional_[who - programs_.size()].is_placed = false;
+  } else {
+    --programs_[who].next;
+    ++remaining_;
   }
 }
 
-// Places whatever fits and changes nothing.
-void ProgramSearch::settle() {
+bool ProgramSearch::settle() {
   for (std::uint32_t who = 0; who < programs_.size(); ++who) {
     while (has_step(who) && step_of(who).sets_nothing() && step_of(who).fits(state_[step_of(who).place])) {
       place(who);
     }
   }
+  return remaining_ == 0;
 }
 
-// False: this configuration was visited before, and led nowhere. A register's value that nobody asks for is left out,
-// and so are optional steps that nobody would see.
-bool ProgramSearch::visit() {
-  words_.clear();
+// A register's value that nobody asks for is left out, and so are optional steps that nobody would see.
+void ProgramSearch::write_configuration(std::vector<std::uint32_t>& words) const {
   for (const Program& program : programs_) {
-    words_.push_back(static_cast<std::uint32_t>(program.next));
+    words.push_back(static_cast<std::uint32_t>(program.next));
   }
   for (std::uint32_t place = 0; place < state_.size(); ++place) {
-    words_.push_back(std::to_underlying(demand_.is_asked_for(place, state_[place]) ? state_[place] : no_value));
+    words.push_back(std::to_underlying(demand_.is_asked_for(place, state_[place]) ? state_[place] : no_value));
   }
   for (std::uint32_t optional = 0; optional < optional_.size(); ++optional) {
     if (!optional_[optional].is_placed && demand_.is_wanted(steps_.list[optional_[optional].step])) {
-      words_.push_back(optional);
+      words.push_back(optional);
     }
   }
-  return seen_.insert(words_);
 }
 
 // Collects the steps that may come next; false if one can never be placed any more.
@@ -138,7 +118,7 @@ std::int64_t ProgramSearch::due_time(std::uint32_t who) const {
   return due;
 }
 
-// In the order in which they are tried: what shows first comes first, for weak reads are late but writes seldom are.
+// What shows first comes first, for weak reads are late but writes seldom are.
 void ProgramSearch::list_candidates() {
   const std::size_t begin = candidates_.size();
   if (!offer_steps()) {
@@ -162,44 +142,9 @@ void ProgramSearch::list_candidates() {
   std::ranges::transform(timed, first, [](const auto& candidate) { return candidate.second; });
 }
 
-void ProgramSearch::open_frame() {
-  Frame frame{.placed = placed_.size(), .candidate = candidates_.size()};
-  list_candidates();
-  frame.candidates = candidates_.size();
-  frames_.push_back(frame);
-}
-
-Verdict ProgramSearch::run(const SearchLimits& limits) {
-  settle();
-  if (remaining_ == 0) {
-    return Verdict::holds;
-  }
-  open_frame();
-  while (!frames_.empty()) {
-    Frame& frame = frames_.back();
-    take_back(frame.placed);
-    candidates_.resize(frame.candidates);
-    if (frame.candidate == frame.candidates) {
-      frames_.pop_back();
-      continue;
-    }
-    if (++step_count_ > limits.steps || seen_.bytes() > limits.seen_bytes || !spend(limits.work, sorting_work)) {
-      return Verdict::gave_up;
-    }
-    const Frame before = frame;
-    place(candidates_[frame.candidate++]);
-    settle();
-    if (remaining_ == 0) {
-      return Verdict::holds;
-    }
-    if (visit()) {
-      open_frame();
-    }
-    const std::size_t looks = programs_.size() + optional_.size() + state_.size() + placed_.size() - before.placed;
-    (void)spend(limits.work,
-                (4 * looks) + ((sorting_work + awaited_.size()) * (candidates_.size() - before.candidates)));
-  }
-  return Verdict::broken;
+std::uint64_t ProgramSearch::work_of(std::size_t placed, std::size_t listed) const {
+  const std::size_t looks = programs_.size() + optional_.size() + state_.size() + placed;
+  return (4 * looks) + ((sorting_work + awaited_.size()) * listed);
 }
 
 }  // namespace quorate::sim

@@ -2,23 +2,14 @@
 
 // The search for an order of all registers' operations that keeps each client's program: see sequential.hpp.
 
-#include <cstddef>
-#include <cstdint>
-#include <span>
-#include <vector>
-
-#include "sim/history/history.hpp"
 #include "sim/history/register_steps.hpp"
 
 namespace quorate::sim {
 
-class ProgramSearch {
+// A choice is the number of a program, for its next step. The optional steps have their numbers behind the programs'.
+class ProgramSearch final : public OrderSearch {
  public:
   ProgramSearch(std::span<const Operation> history, std::span<const History::Position> positions);
-
-  Verdict run(const SearchLimits& limits);
-  [[nodiscard]] std::uint64_t steps() const { return step_count_; }
-  [[nodiscard]] std::size_t seen_bytes() const { return seen_.bytes(); }
 
  private:
   struct Program {
@@ -32,52 +23,31 @@ class ProgramSearch {
     std::size_t after = 0;
     bool is_placed = false;
   };
-  // What a step did, so that it can be taken back. An optional one has its number behind the programs'.
-  struct Placed {
-    std::uint32_t who = 0;
-    ValueId before{};
-  };
-  // A configuration on the way from the start to here, and who may come next in it.
-  struct Frame {
-    std::size_t placed = 0;
-    std::size_t candidate = 0;
-    std::size_t candidates = 0;
-  };
-
   // A value that a client waits for.
   struct Awaited {
     ValueId value{};
     std::int64_t since = 0;  // The time of that client's answer.
   };
 
-  void split(std::span<const Operation> history);
+  std::uint32_t take(std::uint32_t who) override;
+  void put_back(std::uint32_t who) override;
+  bool settle() override;
+  void list_candidates() override;
+  void write_configuration(std::vector<std::uint32_t>& words) const override;
+  [[nodiscard]] std::uint64_t work_of(std::size_t placed, std::size_t listed) const override;
+
   [[nodiscard]] bool is_optional(std::uint32_t who) const { return who >= programs_.size(); }
   [[nodiscard]] std::uint32_t index_of(std::uint32_t who) const;
   [[nodiscard]] const Step& step_of(std::uint32_t who) const { return steps_.list[index_of(who)]; }
   [[nodiscard]] bool has_step(std::uint32_t who) const;
-  void place(std::uint32_t who);
-  void take_back(std::size_t placed);
-  void settle();
-  bool visit();
-  void open_frame();
   bool offer_steps();
   [[nodiscard]] std::int64_t due_time(std::uint32_t who) const;
-  void list_candidates();
 
-  Steps steps_;
-  Demand demand_;
   std::vector<std::int64_t> answered_;  // Of a step: when, as a hint of the order to try.
   std::vector<Program> programs_;
   std::vector<Optional> optional_;
   std::size_t remaining_ = 0;  // Steps that must still be placed.
-  std::vector<ValueId> state_;
-  std::vector<Placed> placed_;
-  std::vector<std::uint32_t> candidates_;
   std::vector<Awaited> awaited_;
-  std::vector<Frame> frames_;
-  std::vector<std::uint32_t> words_;  // A configuration in the making.
-  SeenConfigurations seen_;
-  std::uint64_t step_count_ = 0;
 };
 
 }  // namespace quorate::sim

@@ -9,7 +9,7 @@
 namespace quorate::sim {
 
 RegisterSearch::RegisterSearch(std::span<const Operation> history, std::span<const History::Position> positions)
-    : steps_(make_steps(history, positions)), demand_(steps_), is_placed_(steps_.list.size()) {
+    : OrderSearch(history, positions), is_placed_(steps_.list.size()) {
   ensure(steps_.places <= 1, "one search, one register");
   link_events(history);
 }
@@ -55,9 +55,8 @@ void RegisterSearch::link_events(std::span<const Operation> history) {
   }
 }
 
-void RegisterSearch::place(std::uint32_t step) {
-  const Step& placed = steps_.list[step];
-  if (placed.is_optional) {
+std::uint32_t RegisterSearch::take(std::uint32_t step) {
+  if (steps_.list[step].is_optional) {
     is_placed_[step] = true;
   } else {
     // The answer first: a walk that stands on the call goes on from there.
@@ -66,95 +65,79 @@ void RegisterSearch::place(std::uint32_t step) {
       previous_[next_[node]] = previous_[node];
     }
   }
-  demand_.remove(placed);
-  if (!placed.sets_nothing()) {
-    state_ = placed.sets;
-  }
-  placed_.push_back(step);
+  return step;
 }
 
-void RegisterSearch::take_back(std::size_t placed) {
-  for (; placed_.size() > placed; placed_.pop_back()) {
-    const std::uint32_t step = placed_.back();
-    demand_.add(steps_.list[step]);
-    if (steps_.list[step].is_optional) {
-      is_placed_[step] = false;
-      continue;
-    }
-    for (const Node node : {call_[step], answer_[step]}) {
-      next_[previous_[node]] = node;
-      previous_[next_[node]] = node;
-    }
+void RegisterSearch::put_back(std::uint32_t step) {
+  if (steps_.list[step].is_optional) {
+    is_placed_[step] = false;
+    return;
+  }
+  for (const Node node : {call_[step], answer_[step]}) {
+    next_[previous_[node]] = node;
+    previous_[next_[node]] = node;
   }
 }
 
-// Places whatever fits and changes nothing, and finds what is open at the first answer that remains.
-void RegisterSearch::settle() {
+// Also finds what is open at the first answer that remains.
+bool RegisterSearch::settle() {
   open_.clear();
   for (Node node = next_[0]; node != 0; node = next_[node]) {
     const std::uint32_t step = owner_[node];
     if (node == answer_[step]) {
       first_answer_ = node;
-      return;
+      return false;
     }
-    if (steps_.list[step].sets_nothing() && steps_.list[step].fits(state_)) {
+    if (steps_.list[step].sets_nothing() && steps_.list[step].fits(state())) {
       place(step);
     } else {
       open_.push_back(step);
     }
   }
-  first_answer_ = 0;
+  return true;
 }
 
-bool RegisterSearch::is_called(std::uint32_t optional_step) const {
-  return call_[optional_step] < first_answer_;
-}
-
-// False: this configuration was visited before, and led nowhere. Optional steps that nobody will see are left out, for
-// whether they were placed makes no difference any more.
-bool RegisterSearch::visit() {
-  words_.assign({std::to_underlying(state_), first_answer_});
-  words_.insert(words_.end(), open_.begin(), open_.end());
+// Visits the optional steps that are called and not placed. Those that nobody will see are left out, for whether they
+// were placed makes no difference any more.
+template <class Visit>
+void RegisterSearch::for_each_open_optional(Visit visit) const {
   for (const std::uint32_t step : optional_) {
-    if (!is_called(step)) {
+    if (call_[step] >= first_answer_) {
       break;
     }
     if (!is_placed_[step] && demand_.is_wanted(steps_.list[step])) {
-      words_.push_back(step);
+      visit(step);
     }
   }
-  return seen_.insert(words_);
 }
 
-void RegisterSearch::offer(std::uint32_t step) {
-  const Step& offered = steps_.list[step];
-  if (offered.fits(state_) && !offered.sets_nothing() && !demand_.would_strand(offered, state_)) {
-    candidates_.push_back(step);
-  }
+void RegisterSearch::write_configuration(std::vector<std::uint32_t>& words) const {
+  words.insert(words.end(), {std::to_underlying(state()), first_answer_});
+  words.insert(words.end(), open_.begin(), open_.end());
+  for_each_open_optional([&words](std::uint32_t step) { words.push_back(step); });
 }
 
-// In the order in which they are tried: first what the next answer waits for, then by call, optional steps last.
+// First what the next answer waits for, then by call, optional steps last.
 void RegisterSearch::list_candidates() {
   const std::size_t begin = candidates_.size();
   const std::uint32_t due = owner_[first_answer_];
-  if (demand_.is_lost(steps_.list[due], state_)) {
+  if (demand_.is_lost(steps_.list[due], state())) {
     return;
   }
   for (const std::uint32_t step : open_) {
-    if (!steps_.list[step].sets_nothing() && demand_.is_free(steps_.list[step], state_)) {
+    if (!steps_.list[step].sets_nothing() && demand_.is_free(steps_.list[step], state())) {
       candidates_.push_back(step);
       return;
     }
   }
-  std::ranges::for_each(open_, [this](std::uint32_t step) { offer(step); });
-  for (const std::uint32_t step : optional_) {
-    if (!is_called(step)) {
-      break;
+  const auto offer = [this](std::uint32_t step) {
+    const Step& offered = steps_.list[step];
+    if (offered.fits(state()) && !offered.sets_nothing() && !demand_.would_strand(offered, state())) {
+      candidates_.push_back(step);
     }
-    if (!is_placed_[step] && demand_.is_wanted(steps_.list[step])) {
-      offer(step);
-    }
-  }
+  };
+  std::ranges::for_each(open_, offer);
+  for_each_open_optional(offer);
   const ValueId awaited = steps_.list[due].needs;
   const auto rank = [&](std::uint32_t step) {
     const bool is_awaited = step == due || (awaited != no_value && steps_.list[step].sets == awaited);
@@ -163,44 +146,8 @@ void RegisterSearch::list_candidates() {
   std::ranges::sort(candidates_.begin() + static_cast<std::ptrdiff_t>(begin), candidates_.end(), {}, rank);
 }
 
-void RegisterSearch::open_frame() {
-  Frame frame{.state = state_, .placed = placed_.size(), .candidate = candidates_.size()};
-  list_candidates();
-  frame.candidates = candidates_.size();
-  frames_.push_back(frame);
-}
-
-Verdict RegisterSearch::run(const SearchLimits& limits) {
-  settle();
-  if (first_answer_ == 0) {
-    return Verdict::holds;
-  }
-  open_frame();
-  while (!frames_.empty()) {
-    Frame& frame = frames_.back();
-    take_back(frame.placed);
-    state_ = frame.state;
-    candidates_.resize(frame.candidates);
-    if (frame.candidate == frame.candidates) {
-      frames_.pop_back();
-      continue;
-    }
-    if (++step_count_ > limits.steps || seen_.bytes() > limits.seen_bytes || !spend(limits.work, sorting_work)) {
-      return Verdict::gave_up;
-    }
-    const Frame before = frame;
-    place(candidates_[frame.candidate++]);
-    settle();
-    if (first_answer_ == 0) {
-      return Verdict::holds;
-    }
-    if (visit()) {
-      open_frame();
-    }
-    const std::size_t looks = open_.size() + optional_.size() + placed_.size() - before.placed;
-    (void)spend(limits.work, (2 * looks) + (sorting_work * (candidates_.size() - before.candidates)));
-  }
-  return Verdict::broken;
+std::uint64_t RegisterSearch::work_of(std::size_t placed, std::size_t listed) const {
+  return (2 * (open_.size() + optional_.size() + placed)) + (sorting_work * listed);
 }
 
 }  // namespace quorate::sim

@@ -194,4 +194,67 @@ void SeenConfigurations::grow() {
   slots_ = std::move(larger);
 }
 
+OrderSearch::OrderSearch(std::span<const Operation> history, std::span<const History::Position> positions)
+    : steps_(make_steps(history, positions)), demand_(steps_), state_(steps_.places) {
+  for (std::uint32_t place = 0; place < steps_.places; ++place) {
+    state_[place] = ValueId{place};
+  }
+}
+
+void OrderSearch::place(std::uint32_t choice) {
+  const std::uint32_t index = take(choice);
+  const Step& step = steps_.list[index];
+  placed_.push_back({.choice = choice, .step = index, .before = state_[step.place]});
+  demand_.remove(step);
+  if (!step.sets_nothing()) {
+    state_[step.place] = step.sets;
+  }
+}
+
+void OrderSearch::take_back(std::size_t placed) {
+  for (; placed_.size() > placed; placed_.pop_back()) {
+    const auto [choice, step, before] = placed_.back();
+    put_back(choice);
+    demand_.add(steps_.list[step]);
+    state_[steps_.list[step].place] = before;
+  }
+}
+
+void OrderSearch::open_frame() {
+  const std::size_t first = candidates_.size();
+  list_candidates();
+  frames_.push_back({.placed = placed_.size(), .candidate = first, .candidates = candidates_.size()});
+}
+
+Verdict OrderSearch::run(const SearchLimits& limits) {
+  if (settle()) {
+    return Verdict::holds;
+  }
+  open_frame();
+  std::vector<std::uint32_t> configuration;
+  while (!frames_.empty()) {
+    const Frame frame = frames_.back();
+    take_back(frame.placed);
+    candidates_.resize(frame.candidates);
+    if (frame.candidate == frame.candidates) {
+      frames_.pop_back();
+      continue;
+    }
+    if (++step_count_ > limits.steps || seen_.bytes() > limits.seen_bytes || !spend(limits.work, sorting_work)) {
+      return Verdict::gave_up;
+    }
+    place(candidates_[frames_.back().candidate++]);
+    if (settle()) {
+      return Verdict::holds;
+    }
+    configuration.clear();
+    write_configuration(configuration);
+    if (seen_.insert(configuration)) {  // One that was visited before has led nowhere.
+      open_frame();
+    }
+    (void)spend(limits.work, work_of(placed_.size() - frame.placed, candidates_.size() - frame.candidates));
+  }
+  return Verdict::broken;
+}
+
 }  // namespace quorate::sim

@@ -1,7 +1,8 @@
 #pragma once
 
 // What the searches for an order of a history share: operations as steps of registers, what the steps that are still to
-// be placed ask of each other, and the memory of configurations that led nowhere (Lowe's memoisation, I-503).
+// be placed ask of each other, the memory of configurations that led nowhere (Lowe's memoisation, I-503), and the
+// backtracking itself.
 
 #include <cstddef>
 #include <cstdint>
@@ -105,6 +106,60 @@ class SeenConfigurations {
   std::vector<std::uint32_t> words_;  // Each row behind its length.
   std::vector<std::uint32_t> slots_;  // Where a row starts, plus one; 0: free. A power of two, at most half full.
   std::size_t rows_ = 0;
+};
+
+// A depth-first search for an order in which every step fits. A subclass says which steps its consistency model lets
+// come next, and names each by a number of its own, a "choice".
+class OrderSearch {
+ public:
+  virtual ~OrderSearch() = default;
+
+  Verdict run(const SearchLimits& limits);
+  [[nodiscard]] std::uint64_t steps() const { return step_count_; }
+  [[nodiscard]] std::size_t seen_bytes() const { return seen_.bytes(); }
+
+ protected:
+  OrderSearch(std::span<const Operation> history, std::span<const History::Position> positions);
+  void place(std::uint32_t choice);
+
+  Steps steps_;
+  Demand demand_;
+  std::vector<ValueId> state_;             // By place.
+  std::vector<std::uint32_t> candidates_;  // The choices of all frames, the newest frame's last.
+
+ private:
+  // What a step did, so that it can be taken back.
+  struct Placed {
+    std::uint32_t choice = 0;
+    std::uint32_t step = 0;
+    ValueId before{};
+  };
+  // A configuration on the way from the start to here, and the choices that it has left.
+  struct Frame {
+    std::size_t placed = 0;      // The length of `placed_`.
+    std::size_t candidate = 0;   // The next one to try, in `candidates_`,
+    std::size_t candidates = 0;  // and the end of this frame's.
+  };
+
+  // Removes a choice from what remains, and returns the index of its step. put_back() undoes the newest one.
+  virtual std::uint32_t take(std::uint32_t choice) = 0;
+  virtual void put_back(std::uint32_t choice) = 0;
+  // Places whatever fits and changes nothing. Returns true if all that must be placed is.
+  virtual bool settle() = 0;
+  // Appends what may come next to `candidates_`, in the order in which it is tried.
+  virtual void list_candidates() = 0;
+  // Appends words that are equal for two configurations only if the same orders can follow them.
+  virtual void write_configuration(std::vector<std::uint32_t>& words) const = 0;
+  // The work of a round that has placed so many steps and listed so many candidates.
+  [[nodiscard]] virtual std::uint64_t work_of(std::size_t placed, std::size_t listed) const = 0;
+
+  void open_frame();
+  void take_back(std::size_t placed);
+
+  std::vector<Placed> placed_;
+  std::vector<Frame> frames_;
+  SeenConfigurations seen_;
+  std::uint64_t step_count_ = 0;
 };
 
 }  // namespace quorate::sim
