@@ -7,6 +7,7 @@
 #include "base/checksum.hpp"
 #include "base/limits.hpp"
 #include "storage/whole_file.hpp"
+#include "wire/founding_record.hpp"
 #include "wire/packing.hpp"
 
 namespace quorate::migrate {
@@ -37,38 +38,18 @@ std::vector<NodeId> unpack_ids(wire::Unpacker& unpacker) {
   return ids;
 }
 
-void pack_ballot(wire::Packer& packer, const paxos::Ballot& ballot) {
-  packer.write_varint(ballot.counter);
-  packer.write_varint(encoded(ballot.proposer));
-}
-
-paxos::Ballot unpack_ballot(wire::Unpacker& unpacker) {
-  return {.counter = unpacker.read_varint(), .proposer = NodeId{unpacker.read_varint()}};
-}
-
-// A value of the decree, or none.
-std::optional<Blob> unpack_value(wire::Unpacker& unpacker) {
-  const ByteView bytes = unpacker.read_sized();
-  if (!bytes.empty() && !decode_copy(bytes)) {
-    unpacker.fail();
-  }
-  return bytes.empty() ? std::nullopt : std::optional(Blob::copy(bytes));
-}
-
 std::optional<ImportRecord> unpack_record(wire::Unpacker& unpacker) {
   std::optional<Copy> copy = decode_copy(unpacker.read_sized());
   ImportRecord record{.copy = {},
                       .incarnation = {.high = unpacker.read_fixed64(), .low = unpacker.read_fixed64()},
                       .source = {.snapshots = unpacker.read_fixed64(), .logs = unpacker.read_fixed64()},
                       .decree = {}};
-  record.decree.counter = unpacker.read_varint();
-  record.decree.promised = unpack_ballot(unpacker);
-  const paxos::Ballot accepted = unpack_ballot(unpacker);
-  if (std::optional<Blob> value = unpack_value(unpacker)) {
-    record.decree.accepted = paxos::Proposal{.ballot = accepted, .value = std::move(*value)};
-  }
-  record.decree.chosen = unpack_value(unpacker);
-  if (!copy || !unpacker.finished() || accepted > record.decree.promised) {
+  paxos::Ballot accepted;
+  record.decree = wire::unpack_decree(unpacker, accepted);
+  const paxos::Durable& decree = record.decree;
+  const bool values_are_copies =
+      (!decree.accepted || decode_copy(decree.accepted->value.view())) && (!decree.chosen || record.origin());
+  if (!copy || !unpacker.finished() || !values_are_copies || accepted > decree.promised) {
     return std::nullopt;
   }
   record.copy = std::move(*copy);
@@ -184,12 +165,7 @@ Result<void> write_record(storage::Disk& disk, const std::string& data_directory
        {record.incarnation.high, record.incarnation.low, record.source.snapshots, record.source.logs}) {
     packer.write_fixed64(field);
   }
-  const paxos::Proposal accepted = record.decree.accepted.value_or(paxos::Proposal{});
-  packer.write_varint(record.decree.counter);
-  pack_ballot(packer, record.decree.promised);
-  pack_ballot(packer, accepted.ballot);
-  packer.write_sized(accepted.value.view());
-  packer.write_sized(record.decree.chosen.value_or(Blob{}).view());
+  wire::pack_decree(packer, record.decree);
   packer.write_fixed64(checksum(out));
   const auto written = storage::write_whole_file(disk, data_directory, record_name, out);
   return written ? Result<void>{} : std::unexpected(written.error());

@@ -7,7 +7,6 @@
 #include "base/checksum.hpp"
 #include "base/ensure.hpp"
 #include "wire/founding_payload.hpp"
-#include "wire/packing.hpp"
 
 namespace quorate::wire {
 namespace {
@@ -41,26 +40,6 @@ std::optional<Blob> unpack_value(Unpacker& unpacker) {
   return bytes.empty() ? std::nullopt : std::optional(Blob::copy(bytes));
 }
 
-void pack_decree(Packer& packer, const paxos::Durable& decree) {
-  packer.write_varint(decree.counter);
-  pack_ballot(packer, decree.promised);
-  pack_ballot(packer, decree.accepted ? decree.accepted->ballot : paxos::Ballot{});
-  pack_value(packer, decree.accepted ? std::optional(decree.accepted->value) : std::nullopt);
-  pack_value(packer, decree.chosen);
-}
-
-paxos::Durable unpack_decree(Unpacker& unpacker) {
-  paxos::Durable decree;
-  decree.counter = unpacker.read_varint();
-  decree.promised = unpack_ballot(unpacker);
-  const paxos::Ballot ballot = unpack_ballot(unpacker);
-  if (std::optional<Blob> value = unpack_value(unpacker)) {
-    decree.accepted = paxos::Proposal{.ballot = ballot, .value = std::move(*value)};
-  }
-  decree.chosen = unpack_value(unpacker);
-  return decree;
-}
-
 Result<paxos::FoundingState> decode_content(ByteView content, std::uint32_t version) {
   Unpacker unpacker(content);
   paxos::FoundingState state;
@@ -72,7 +51,8 @@ Result<paxos::FoundingState> decode_content(ByteView content, std::uint32_t vers
     seat.incarnation.low = unpacker.read_fixed64();
     state.enrolled.push_back(seat);
   }
-  state.decree = unpack_decree(unpacker);
+  paxos::Ballot accepted;
+  state.decree = unpack_decree(unpacker, accepted);
   const ByteView cluster = unpacker.read_sized();
   const std::optional<paxos::RestoreState> restore =
       version == restore_version ? decode_restore_state(unpacker.read_sized()) : paxos::RestoreState{};
@@ -91,6 +71,26 @@ Result<paxos::FoundingState> decode_content(ByteView content, std::uint32_t vers
 }
 
 }  // namespace
+
+void pack_decree(Packer& packer, const paxos::Durable& decree) {
+  packer.write_varint(decree.counter);
+  pack_ballot(packer, decree.promised);
+  pack_ballot(packer, decree.accepted ? decree.accepted->ballot : paxos::Ballot{});
+  pack_value(packer, decree.accepted ? std::optional(decree.accepted->value) : std::nullopt);
+  pack_value(packer, decree.chosen);
+}
+
+paxos::Durable unpack_decree(Unpacker& unpacker, paxos::Ballot& accepted) {
+  paxos::Durable decree;
+  decree.counter = unpacker.read_varint();
+  decree.promised = unpack_ballot(unpacker);
+  accepted = unpack_ballot(unpacker);
+  if (std::optional<Blob> value = unpack_value(unpacker)) {
+    decree.accepted = paxos::Proposal{.ballot = accepted, .value = std::move(*value)};
+  }
+  decree.chosen = unpack_value(unpacker);
+  return decree;
+}
 
 void encode_founding_record(std::string& out, const paxos::FoundingState& state) {
   std::string content;

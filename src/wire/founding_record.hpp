@@ -9,11 +9,17 @@
 #include "base/bytes.hpp"
 #include "base/result.hpp"
 #include "paxos/founding.hpp"
+#include "wire/packing.hpp"
 
 namespace quorate::wire {
 
 // Three clusters of as many founders as there can be, each with the longest address.
 inline constexpr std::size_t founding_record_bytes_max = 1U << 20;
+
+// The durable state of a decree, which the record of an import stores too. `accepted` gets the stored ballot of the
+// accepted value, even if there is no such value.
+void pack_decree(Packer& packer, const paxos::Durable& decree);
+[[nodiscard]] paxos::Durable unpack_decree(Unpacker& unpacker, paxos::Ballot& accepted);
 
 void encode_founding_record(std::string& out, const paxos::FoundingState& state);
 // Errors: corrupt; unsupported for what a newer version wrote.
