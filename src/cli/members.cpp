@@ -100,16 +100,9 @@ std::string explain(std::int32_t error) {
   return text;
 }
 
-Result<wire::ServerLine> parse_member(std::string_view line) {
-  const std::size_t equals = line.find('=');
-  return equals == std::string::npos
-             ? failure(ErrorCode::invalid, "expected server.N=host:port:port[:observer];clientPort")
-             : wire::parse_server_line(line.substr(0, equals), line.substr(equals + 1));
-}
-
 std::optional<wire::ServerLine> find_member(const std::string& members, std::uint64_t id) {
   for (const std::string_view line : split(members, '\n')) {
-    if (const auto member = parse_member(line); member && member->id == id) {
+    if (const auto member = wire::parse_server_line(line); member && member->id == id) {
       return *member;
     }
   }
@@ -209,13 +202,13 @@ int change(const Target& target, const zk::Reconfig& wanted) {
 // Clients that follow /zookeeper/config, as Curator's do, look for those alone whose lines have a port for them.
 bool leaves_others_unfound(const std::string& members, std::uint64_t joining) {
   return std::ranges::any_of(split(members, '\n'), [joining](std::string_view line) {
-    const auto member = parse_member(line);
+    const auto member = wire::parse_server_line(line);
     return member && member->id != joining && !member->has_client;
   });
 }
 
 int add(const Target& target, const std::string& text) {
-  const auto line = parse_member(text);
+  const auto line = wire::parse_server_line(text);
   if (!line || !line->has_client) {
     (void)complain(line ? "the server line has no client port; append it, for example ;2181" : line.error().message);
     return static_cast<int>(server::ExitCode::invalid_config);
@@ -267,10 +260,9 @@ std::vector<client::Destination> addresses_in(const Target& target, const std::s
                                               std::optional<std::uint64_t> id) {
   std::vector<client::Destination> found;
   for (const std::string_view line : split(members, '\n')) {
-    const auto member = parse_member(line);
+    const auto member = wire::parse_server_line(line);
     if (member && member->has_client && member->id == id.value_or(member->id)) {
-      const std::string& host =
-          wire::is_wildcard(member->client_host) ? member->addresses.front().host : member->client_host;
+      const std::string& host = wire::host_for_clients(*member);
       std::ranges::move(target.destinations(host_and_port(host, member->client_port)), std::back_inserter(found));
     }
   }
@@ -295,7 +287,7 @@ std::optional<Digests> ask_digests(const client::Destination& server) {
 int check(const Target& target, const std::string& members) {
   std::map<std::uint64_t, std::optional<Digests>> servers;
   for (const std::string_view line : split(members, '\n')) {
-    if (const auto member = parse_member(line)) {
+    if (const auto member = wire::parse_server_line(line)) {
       std::optional<Digests>& digests = servers[member->id];
       for (const client::Destination& address : addresses_in(target, members, member->id)) {
         digests = digests ? digests : ask_digests(address);

@@ -74,7 +74,7 @@ std::vector<Endpoint> endpoints_of_config(std::string_view text) {
     }
     const auto line = wire::parse_server_line(key, value);
     if (line && line->has_client && line->client_port != 0) {
-      const std::string& host = wire::is_wildcard(line->client_host) ? line->addresses.front().host : line->client_host;
+      const std::string& host = wire::host_for_clients(*line);
       if (!wire::is_wildcard(host)) {
         endpoints.push_back(Endpoint{.host = wire::without_brackets(host), .port = line->client_port});
       }

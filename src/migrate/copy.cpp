@@ -136,12 +136,10 @@ std::vector<NodeId> recorded_voters(const DataTree& data) {
   std::vector<NodeId> voters;
   const std::optional<std::uint32_t> position = data.position_of(tree::members_path);
   for (const std::string_view text : split(position ? data.znodes()[*position].data : empty_bytes, '\n')) {
-    const std::size_t equals = text.find('=');
-    if (text.starts_with("server.") && equals != std::string_view::npos) {
-      const Result<wire::ServerLine> line = wire::parse_server_line(text.substr(0, equals), text.substr(equals + 1));
-      if (line && !line->observer && voters.size() < limits::servers_max && !has_id(voters, node_id(line->id))) {
-        voters.push_back(node_id(line->id));
-      }
+    const Result<wire::ServerLine> line = wire::parse_server_line(text);
+    if (text.starts_with("server.") && line && !line->observer && voters.size() < limits::servers_max &&
+        !has_id(voters, node_id(line->id))) {
+      voters.push_back(node_id(line->id));
     }
   }
   std::ranges::sort(voters);

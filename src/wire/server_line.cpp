@@ -114,6 +114,17 @@ Result<ServerLine> parse_server_line(std::string_view key, std::string_view valu
   return line;
 }
 
+Result<ServerLine> parse_server_line(std::string_view line) {
+  const std::size_t equals = line.find('=');
+  return equals == std::string::npos
+             ? failure(ErrorCode::invalid, "expected server.N=host:port:port[:observer];clientPort")
+             : parse_server_line(line.substr(0, equals), line.substr(equals + 1));
+}
+
+const std::string& host_for_clients(const ServerLine& line) {
+  return is_wildcard(line.client_host) ? line.addresses.front().host : line.client_host;
+}
+
 std::string canonical_value(const ServerLine& line) {
   std::string text;
   for (const ServerAddress& address : line.addresses) {

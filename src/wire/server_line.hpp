@@ -38,6 +38,11 @@ struct ServerLine {
 
 // `key` is server.N. Errors say which part is wrong and what the form is.
 Result<ServerLine> parse_server_line(std::string_view key, std::string_view value);
+// The same for a whole line, "server.N=VALUE".
+Result<ServerLine> parse_server_line(std::string_view line);
+
+// Where clients find the server: its client host, or the host of its first address if that is a wildcard.
+[[nodiscard]] const std::string& host_for_clients(const ServerLine& line);
 
 // The value as ZooKeeper writes it in /zookeeper/config: the role spelled out, the client part if there is one.
 std::string canonical_value(const ServerLine& line);

@@ -254,9 +254,7 @@ std::string client_config_text(std::string_view config) {
     if (key == "version") {
       version = value;
     } else if (const auto member = wire::parse_server_line(key, value); member && member->has_client) {
-      const std::string& host =
-          wire::is_wildcard(member->client_host) ? member->addresses.front().host : member->client_host;
-      hosts.push_back(host_and_port(host, member->client_port));
+      hosts.push_back(host_and_port(wire::host_for_clients(*member), member->client_port));
     }
   }
   return fmt::format("{} {}", version, fmt::join(hosts, ","));

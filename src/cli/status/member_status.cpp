@@ -149,13 +149,12 @@ std::string describe_split(const std::vector<MemberStatus>& servers) {
 ClusterStatus parse_membership(std::string_view config) {
   ClusterStatus cluster{.version = std::string(value_after(config, "version="))};
   for (const std::string_view text : split_nonempty(config, '\n')) {
-    const std::string_view key = text.substr(0, text.find('='));
-    const auto line = wire::parse_server_line(key, text.substr(std::min(key.size() + 1, text.size())));
-    if (!key.starts_with("server.") || !line) {
+    const auto line = wire::parse_server_line(text);
+    if (!text.starts_with("server.") || !line) {
       continue;
     }
     MemberStatus member{.line = *line};
-    const std::string& host = wire::is_wildcard(line->client_host) ? line->addresses.front().host : line->client_host;
+    const std::string& host = wire::host_for_clients(*line);
     if (line->has_client && !wire::is_wildcard(host)) {
       member.address = host_and_port(host, line->client_port);
     }

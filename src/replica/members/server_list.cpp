@@ -39,12 +39,9 @@ bool for_each_part(std::string_view text, std::string_view separators, Visit vis
 }
 
 std::optional<wire::ServerLine> parse_line(std::string_view line) {
-  const std::size_t equals = line.find('=');
-  if (equals == std::string_view::npos || !line.starts_with(line_key)) {
-    return std::nullopt;
-  }
-  Result<wire::ServerLine> parsed = wire::parse_server_line(line.substr(0, equals), line.substr(equals + 1));
-  const bool is_sound = parsed && wire::canonical_value(*parsed).size() <= wire::member_address_bytes_max;
+  Result<wire::ServerLine> parsed = wire::parse_server_line(line);
+  const bool is_sound =
+      line.starts_with(line_key) && parsed && wire::canonical_value(*parsed).size() <= wire::member_address_bytes_max;
   return is_sound ? std::optional(std::move(*parsed)) : std::nullopt;
 }
 

@@ -15,7 +15,7 @@ const raft::Member* own_member(const raft::Core& core) {
 }
 
 bool is_observer(const raft::Member& member) {
-  const auto line = wire::parse_server_line("server." + std::to_string(raw(member.id)), member.address);
+  const auto line = replica::parse_line(member.id, member.address);
   return line && line->observer;
 }
 
