@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <initializer_list>
 #include <optional>
 #include <utility>
 
 #include "base/ensure.hpp"
 #include "base/limits.hpp"
+#include "base/text.hpp"
 #include "raft/quorum.hpp"
 #include "tree/address.hpp"
 #include "wire/configuration.hpp"
@@ -24,14 +24,9 @@ template <class Visit>
 bool for_each_part(std::string_view text, std::string_view separators, Visit visit) {
   while (!text.empty()) {
     const std::size_t end = std::min(text.find_first_of(separators), text.size());
-    std::string_view part = text.substr(0, end);
+    const std::string_view part = trimmed(text.substr(0, end), " \t\r");
     text.remove_prefix(std::min(end + 1, text.size()));
-    const std::size_t first = part.find_first_not_of(" \t\r");
-    if (first == std::string_view::npos) {
-      continue;
-    }
-    part = part.substr(first, part.find_last_not_of(" \t\r") + 1 - first);
-    if (!visit(part)) {
+    if (!part.empty() && !visit(part)) {
       return false;
     }
   }
@@ -69,10 +64,7 @@ bool is_any_address(std::string_view host) {
 }
 
 bool is_loopback_host(std::string_view host) {
-  std::string name(host.substr(0, host.size() - (host.ends_with('.') ? 1U : 0U)));
-  for (char& c : name) {
-    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
-  }
+  const std::string name = lower(host.substr(0, host.size() - (host.ends_with('.') ? 1U : 0U)));
   constexpr auto names = std::to_array<std::string_view>(
       {"localhost", "localhost.localdomain", "localhost4", "localhost6", "ip6-localhost", "ip6-loopback"});
   return std::ranges::find(names, name) != names.end() || name.ends_with(".localhost") ||
@@ -130,14 +122,12 @@ bool can_be_described(const ServerList& servers) {
 // Ids that are no members change nothing.
 bool remove_leaving(std::string_view text, Reconfiguration& result) {
   return for_each_part(text, ",", [&result](std::string_view part) {
-    std::uint64_t id = 0;
-    const auto [end, error] = std::from_chars(part.data(), part.data() + part.size(), id);
-    const bool is_number = error == std::errc{} && end == part.data() + part.size();
-    if (is_number) {
-      remove_server(result.servers, id);
-      result.leaving.push_back(id);
+    const auto id = parse_number<std::uint64_t>(part);
+    if (id) {
+      remove_server(result.servers, *id);
+      result.leaving.push_back(*id);
     }
-    return is_number;
+    return id.has_value();
   });
 }
 
@@ -180,9 +170,7 @@ ServerList servers_of(const raft::Configuration& configuration) {
 std::string describe(const ServerList& servers) {
   std::string text;
   for (const wire::ServerLine& line : servers) {
-    text += text.empty() ? "" : "\n";
-    text += line_key;
-    text += std::to_string(line.id) + "=" + wire::canonical_value(line);
+    append_item(text, std::string(line_key) + std::to_string(line.id) + "=" + wire::canonical_value(line), "\n");
   }
   return text;
 }
@@ -194,28 +182,19 @@ ServerList parse_servers(std::string_view text) {
 }
 
 std::string with_version(std::string_view servers, Zxid version) {
-  std::array<char, 16> digits{};
-  const char* end =
-      std::to_chars(digits.data(), digits.data() + digits.size(), static_cast<std::uint64_t>(raw(version)), 16).ptr;
-  std::string text(servers);
-  text += "\n";
-  text += version_key;
-  return text.append(static_cast<const char*>(digits.data()), end);
+  const std::string digits = hex_id(raw(version)).substr(2);  // Without "0x".
+  return std::string(servers).append("\n").append(version_key).append(digits);
 }
 
 VersionedServers split_version(ByteView data) {
   const std::size_t newline = data.rfind('\n');
   const std::string_view last = newline == ByteView::npos ? std::string_view() : data.substr(newline + 1);
-  if (!last.starts_with(version_key)) {
+  const auto version =
+      last.starts_with(version_key) ? parse_number<std::uint64_t>(last.substr(version_key.size()), 16) : std::nullopt;
+  if (!version) {
     return {.servers = data, .version = {}};
   }
-  const std::string_view digits = last.substr(version_key.size());
-  std::uint64_t version = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), version, 16);
-  if (error != std::errc{} || end != digits.data() + digits.size()) {
-    return {.servers = data, .version = {}};
-  }
-  return {.servers = data.substr(0, newline), .version = Zxid{static_cast<std::int64_t>(version)}};
+  return {.servers = data.substr(0, newline), .version = Zxid{static_cast<std::int64_t>(*version)}};
 }
 
 bool has_possible_ids(const ServerList& servers, bool allows_extended) {

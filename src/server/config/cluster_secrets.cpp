@@ -33,8 +33,7 @@ Result<std::vector<std::string>> secrets_of_lines(std::string_view text) {
   std::vector<std::string> secrets;
   std::vector<std::string> with_mark;  // As earlier releases read a line of an appended file.
   for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::string_view line = trimmed(text.substr(0, text.find('\n')));
-    text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
+    const std::string_view line = trimmed(take_field(text, '\n'));
     const std::string_view secret =
         line.starts_with(byte_order_mark) ? trimmed(line.substr(byte_order_mark.size())) : line;
     if (secret.empty() || secret.starts_with('#')) {  // As a secret, a comment would be easy to guess.

@@ -1,10 +1,10 @@
 #include "replica/front/auth/authenticator.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
 #include <variant>
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "replica/front/amplification.hpp"
 #include "replica/front/digest.hpp"
@@ -69,14 +69,13 @@ void Authenticator::fail(Connection& connection, CloseReason reason) {
 // This is an auth packet because every client library can send one with bytes of its choice.
 void Authenticator::request_leader(Connection& connection, std::int32_t xid, ByteView server) {
   const auto members = tree_.find(tree::members_path);
-  std::uint64_t id = 0;
-  const auto [end, error] = std::from_chars(server.data(), server.data() + server.size(), id);
-  const bool is_number = error == std::errc{} && end == server.data() + server.size() && id <= server_id_max;
+  const auto id = parse_number<std::uint64_t>(server);
+  const bool is_number = id && *id <= server_id_max;
   tree::Status status = is_number ? tree::Status::ok : tree::Status::bad_arguments;
   if (!members || !tree_.allows(members->acl, tree::permission::write, connection.credentials())) {
     status = tree::Status::no_auth;
   } else if (is_number) {
-    wanted_leader_ = node_id(id);
+    wanted_leader_ = node_id(*id);
   }
   replies_.send_header(connection, {.xid = xid, .status = status});
 }
