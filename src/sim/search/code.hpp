@@ -2,31 +2,58 @@
 
 // Canonical bytes of what a state of the exhaustive search consists of: equal bytes mean equal behaviour from here on.
 
+#include <concepts>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <type_traits>
+#include <utility>
 
 #include "base/ids.hpp"
 #include "raft/configuration.hpp"
 #include "raft/entry.hpp"
 #include "raft/messages.hpp"
+#include "raft/types.hpp"
 
 namespace quorate::sim::search {
 
 class Code {
  public:
-  void put(std::uint64_t number);
-  void put(bool flag) { put(static_cast<std::uint64_t>(flag)); }
-  void put(NodeId id) { put(std::uint64_t{raw(id)}); }
-  void put(Term term) { put(raw(term)); }
-  void put(Index index) { put(raw(index)); }
-  void put(raft::LogId id);
-  void put(const raft::Entry& entry);
-  void put(const raft::Member& member);
-  void put(const raft::Message& message);
-  void put(ByteView bytes);
+  // Appends the values in order. A list is written after its length, and an optional value after a flag.
+  template <class... Values>
+  void put(const Values&... values) {
+    (put_one(values), ...);
+  }
   [[nodiscard]] const std::string& text() const { return text_; }
 
  private:
+  template <class Value>
+  void put_one(const Value& value) {
+    if constexpr (std::integral<Value> || std::is_enum_v<Value>) {
+      put_number(static_cast<std::uint64_t>(value));
+    } else {
+      put_number(value.size());
+      for (const auto& element : value) {
+        put_one(element);
+      }
+    }
+  }
+  template <class Value>
+  void put_one(const std::optional<Value>& value) {
+    value ? put(true, *value) : put(false);
+  }
+  template <class First, class Second>
+  void put_one(const std::pair<First, Second>& pair) {
+    put(pair.first, pair.second);
+  }
+  void put_one(raft::LogId id) { put(id.term, id.index); }
+  void put_one(const raft::HardState& state) { put(state.term, state.vote); }
+  void put_one(const raft::Entry& entry) { put(entry.term, entry.index, entry.kind, entry.command.view()); }
+  void put_one(const raft::Member& member) { put(member.id, member.role); }
+  void put_one(const raft::Message& message);
+  void put_one(ByteView bytes);
+  void put_number(std::uint64_t number);
+
   std::string text_;
 };
 

@@ -75,18 +75,9 @@ std::size_t Search::pop(std::size_t at, std::uint32_t& number, State& state) con
 }
 
 search::Key Search::key_of(const State& state) {
-  std::string bytes;
-  const auto put = [&bytes](std::uint32_t word) {
-    for (unsigned shift = 0; shift < 32; shift += 8) {
-      bytes += static_cast<char>(word >> shift);
-    }
-  };
-  bytes.reserve(4 * (state.servers.size() + 2 + state.messages.size()));
-  std::ranges::for_each(state.servers, put);
-  put(state.memory);
-  put(state.budget.packed());
-  std::ranges::for_each(state.messages, put);
-  return search::key_of(bytes);
+  search::Code code;
+  code.put(state.servers, state.memory, state.budget.packed(), state.messages);
+  return search::key_of(code.text());
 }
 
 SearchReport Search::run() {

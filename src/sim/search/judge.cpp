@@ -8,10 +8,6 @@ namespace {
 
 constexpr std::uint32_t servers_max = 5;
 
-std::uint32_t bit_of(NodeId id) {
-  return std::uint32_t{1} << raw(id);
-}
-
 std::uint32_t disks_with(std::span<const View* const> views, std::size_t place, std::uint64_t chain) {
   std::uint32_t servers = 0;
   for (const View* view : views) {
@@ -155,22 +151,12 @@ const char* judge_progress(const View& leader, std::span<const View* const> view
 
 std::string Memory::code() const {
   Code code;
-  code.put(std::uint64_t{leaders.size()});
-  for (const auto& [term, leader] : leaders) {
-    code.put(term);
-    code.put(leader);
-  }
-  code.put(std::uint64_t{votes.size()});
+  code.put(leaders, votes.size());
   for (const Vote& vote : votes) {
-    code.put(vote.voter);
-    code.put(vote.term);
-    code.put(vote.candidate);
+    code.put(vote.voter, vote.term, vote.candidate);
   }
   for (const Committed& entry : committed) {
-    code.put(entry.mark.chain);
-    code.put(entry.in);
-    code.put(std::uint64_t{entry.voters.incoming});
-    code.put(std::uint64_t{entry.voters.outgoing});
+    code.put(entry.mark.chain, entry.in, entry.voters.incoming, entry.voters.outgoing);
   }
   return code.text();
 }

@@ -41,10 +41,6 @@ std::vector<raft::Member> members_of(const std::vector<NodeId>& voters) {
   return members;
 }
 
-std::uint32_t bit_of(NodeId id) {
-  return std::uint32_t{1} << raw(id);
-}
-
 Voters voters_of(const raft::Configuration& configuration) {
   Voters voters;
   for (const raft::Member& member : configuration.members) {
@@ -56,18 +52,14 @@ Voters voters_of(const raft::Configuration& configuration) {
   return voters;
 }
 
-std::uint64_t chained(std::uint64_t chain, const raft::Entry& entry) {
-  Code code;
-  code.put(entry);
-  return checksum(code.text(), chain);
-}
-
 std::vector<Mark> marks_of(std::span<const raft::Entry> entries) {
   std::vector<Mark> marks;
   marks.reserve(entries.size());
   std::uint64_t chain = 0;
   for (const raft::Entry& entry : entries) {
-    chain = chained(chain, entry);
+    Code code;
+    code.put(entry);
+    chain = checksum(code.text(), chain);
     marks.push_back(Mark{.term = entry.term, .chain = chain});
   }
   return marks;
@@ -155,13 +147,7 @@ bool Server::change(const std::vector<NodeId>& voters) {
 }
 
 void Server::finish_write() {
-  const Term term = core_.term();
-  const raft::Role role = core_.role();
-  const Index commit = core_.commit_index();
-  const std::vector<Mark> log = marks();
-  finish_first();
-  collect();
-  judge_step(term, role, commit, log);
+  take_judged_step([this] { finish_first(); });
 }
 
 void Server::crash() {
@@ -187,14 +173,9 @@ void Server::deliver(const Packet& packet) {
       pass(std::min(time_out_us / 2, time_out_us - silence));
     }
   }
-  const Term term = core_.term();
-  const raft::Role role = core_.role();
-  const Index commit = core_.commit_index();
-  const std::vector<Mark> log = marks();
-  const Result<void> taken = core_.step(packet.from, concrete(packet));
-  find(taken.has_value(), "R-801: an honest peer's message is called malformed");
-  collect();
-  judge_step(term, role, commit, log);
+  take_judged_step([&] {
+    find(core_.step(packet.from, concrete(packet)).has_value(), "R-801: an honest peer's message is called malformed");
+  });
 }
 
 std::vector<Packet> Server::take_sent() {
@@ -391,7 +372,15 @@ void Server::judge_message(const Packet& packet) {
   }
 }
 
-void Server::judge_step(Term term, raft::Role role, Index commit, const std::vector<Mark>& log) {
+// Gives the core an input, and compares its state with the one before.
+template <class Input>
+void Server::take_judged_step(Input input) {
+  const Term term = core_.term();
+  const raft::Role role = core_.role();
+  const Index commit = core_.commit_index();
+  const std::vector<Mark> log = marks();
+  input();
+  collect();
   find(core_.term() >= term, "R-201: a term falls");
   find(core_.commit_index() >= commit, "I-105: a commit index falls");
   const std::vector<Mark> after = marks();

@@ -39,6 +39,10 @@ struct Mark {
   friend bool operator==(const Mark&, const Mark&) = default;
 };
 
+[[nodiscard]] inline std::uint32_t bit_of(NodeId id) {
+  return std::uint32_t{1} << raw(id);
+}
+
 struct Voters {
   std::uint32_t incoming = 0;  // Bit n: server n votes.
   std::uint32_t outgoing = 0;  // While joint.
@@ -124,7 +128,8 @@ class Server {
   void depart(raft::Envelope&& envelope, std::vector<Packet>& into);
   void release(std::vector<Packet>& packets);
   void judge_message(const Packet& packet);
-  void judge_step(Term term, raft::Role role, Index commit, const std::vector<Mark>& log);
+  template <class Input>
+  void take_judged_step(Input input);
   void find(bool holds, const char* invariant);
   [[nodiscard]] raft::Message concrete(const Packet& packet) const;
   [[nodiscard]] const Course* find_course(NodeId peer) const;

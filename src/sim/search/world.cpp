@@ -18,10 +18,6 @@ std::uint32_t place_of(NodeId id) {
   return static_cast<std::uint32_t>(raw(id) - 1);
 }
 
-std::string name_of(std::uint32_t server) {
-  return std::to_string(server + 1);
-}
-
 }  // namespace
 
 std::uint32_t Action::packed() const {
@@ -204,12 +200,8 @@ void World::note(const State& before, const Action& action, State& after, std::s
   if (!is_noteworthy(memory, view) && std::ranges::all_of(votes, is_known)) {
     return;
   }
-  std::array<const View*, servers_count> all{};
-  for (std::size_t i = 0; i < servers_count; ++i) {
-    all[i] = &views_[after.servers[i]];
-  }
   Memory richer = memory;
-  broken_ = judge_step(richer, views_[before.servers[action.server]], view, all, votes);
+  broken_ = judge_step(richer, views_[before.servers[action.server]], view, views_of(after), votes);
   after.memory = number_memory(richer);
 }
 
@@ -239,12 +231,14 @@ bool World::is_dead(const Facts& message, const State& state) const {
   }
 }
 
-std::optional<std::string> World::judge(const State& state) const {
+std::array<const View*, servers_count> World::views_of(const State& state) const {
   std::array<const View*, servers_count> all{};
-  for (std::size_t i = 0; i < servers_count; ++i) {
-    all[i] = &views_[state.servers[i]];
-  }
-  return judge_state(memories_[state.memory], all);
+  std::ranges::transform(state.servers, all.begin(), [this](std::uint32_t server) { return &views_[server]; });
+  return all;
+}
+
+std::optional<std::string> World::judge(const State& state) const {
+  return judge_state(memories_[state.memory], views_of(state));
 }
 
 // Server 1 times out, everything is delivered once, in order, and written at once; then nothing is under way.
@@ -304,7 +298,7 @@ bool World::replays_to(std::span<const Action> actions, const State& state) cons
 
 // What is about to happen.
 std::string World::announce(const Action& action) const {
-  const std::string name = "server " + name_of(action.server);
+  const std::string name = "server " + std::to_string(action.server + 1);
   switch (action.act) {
     case Act::time_out:
       return name + " hears nobody and times out";

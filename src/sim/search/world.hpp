@@ -103,6 +103,7 @@ class World {
   const Effect& effect(std::uint32_t server, const Action& action);
   void perform(Server& server, const Action& action) const;
   [[nodiscard]] bool is_dead(const Facts& message, const State& state) const;
+  [[nodiscard]] std::array<const View*, servers_count> views_of(const State& state) const;
   void settle_first_leader();
   void note(const State& before, const Action& action, State& after, std::span<const Vote> votes);
 
