@@ -20,8 +20,8 @@ std::unexpected<Error> final_error(Error error) {
   return failure(ErrorCode::io, std::move(error.message));
 }
 
-Error void_error() {
-  return Error{ErrorCode::io, "the simulated machine has stopped"};
+std::unexpected<Error> void_error() {
+  return failure(ErrorCode::io, "the simulated machine has stopped");
 }
 
 }  // namespace
@@ -41,7 +41,7 @@ class Disk::OpenFile final : public storage::File {
   Result<std::size_t> read(std::uint64_t offset, std::span<char> into) override {
     const Bytes* bytes = disk_.find(epoch_, content_);
     if (bytes == nullptr) {
-      return std::unexpected(void_error());
+      return void_error();
     }
     if (offset >= bytes->cache.size()) {
       return std::size_t{0};
@@ -66,7 +66,7 @@ class Disk::OpenFile final : public storage::File {
   Result<std::uint64_t> size() override {
     const Bytes* bytes = disk_.find(epoch_, content_);
     if (bytes == nullptr) {
-      return std::unexpected(void_error());
+      return void_error();
     }
     if (bytes->failing == Access::size) {
       return failure(ErrorCode::io, "an inode cannot be read");
@@ -75,7 +75,7 @@ class Disk::OpenFile final : public storage::File {
   }
   Result<bool> is_at(const std::string& path) override {
     if (disk_.find(epoch_, content_) == nullptr) {
-      return std::unexpected(void_error());
+      return void_error();
     }
     if (known_changes_ != disk_.changes_of_names_ || known_path_ != path) {  // Each flush asks.
       const auto found = disk_.names_.find(path);
@@ -91,7 +91,7 @@ class Disk::OpenFile final : public storage::File {
   Result<void> with(Act act) {
     Bytes* bytes = disk_.find(epoch_, content_);
     if (bytes == nullptr) {
-      return std::unexpected(void_error());
+      return void_error();
     }
     return act(*bytes);
   }
@@ -275,32 +275,28 @@ std::string_view name_of(Disk::Operation operation) {
   return names[std::to_underlying(operation)];
 }
 
-Disk::Turn Disk::begin_operation(Operation operation, Error& error) {
+Result<void> Disk::begin_operation(Operation operation) {
   if (crashed_) {
-    error = void_error();
-    return Turn::refuse;
+    return void_error();
   }
   ++operations_;
   if (operations_ == crash_at_) {
     ++strikes_[std::to_underlying(operation)].last;
     crashed_ = true;
-    error = void_error();
-    return crash_takes_effect_ ? Turn::void_after : Turn::refuse;
+    return crash_takes_effect_ ? Result<void>{} : void_error();
   }
   if (is_read_only_) {
-    error = Error{ErrorCode::io, "the simulated file system is read-only"};
-    return Turn::refuse;
+    return failure(ErrorCode::io, "the simulated file system is read-only");
   }
   if (operations_ == fail_at_ || (is_failing_ && operation == Operation::sync)) {
     ++strikes_[std::to_underlying(operation)].failed;
-    error = Error{fail_with_, "the simulated disk was told to fail here"};
-    return Turn::refuse;
+    return failure(fail_with_, "the simulated disk was told to fail here");
   }
-  return Turn::go;
+  return {};
 }
 
-Result<void> Disk::end_operation(Turn turn) {
-  return turn == Turn::go ? Result<void>{} : Result<void>{std::unexpected(void_error())};
+Result<void> Disk::end_operation() const {
+  return crashed_ ? void_error() : Result<void>{};
 }
 
 Disk::Content Disk::make(Bytes bytes) {
@@ -318,10 +314,8 @@ Disk::Bytes* Disk::find(std::uint64_t epoch, Content content) {
 }
 
 Result<void> Disk::write(Bytes& bytes, std::uint64_t offset, ByteView from) {
-  Error error;
-  const Turn turn = begin_operation(Operation::write, error);
-  if (turn == Turn::refuse) {
-    return std::unexpected(error);
+  if (auto begun = begin_operation(Operation::write); !begun) {
+    return begun;
   }
   const std::size_t end = offset + from.size();
   if (end > bytes.cache.size()) {
@@ -336,17 +330,15 @@ Result<void> Disk::write(Bytes& bytes, std::uint64_t offset, ByteView from) {
   if (offset <= bytes.unreadable_from && bytes.unreadable_from < end) {
     bytes.unreadable_from = UINT64_MAX;  // A bad sector that is written gets another place.
   }
-  return end_operation(turn);
+  return end_operation();
 }
 
 Result<void> Disk::sync(Bytes& bytes, bool with_size) {
-  Error error;
-  const Turn turn = begin_operation(Operation::sync, error);
-  if (turn == Turn::refuse) {
+  if (auto begun = begin_operation(Operation::sync); !begun) {
     if (!crashed_) {
       bytes.dirty.clear();  // Clean, and not on disk: what a failed fsync leaves behind (F-306).
     }
-    return final_error(std::move(error));
+    return final_error(begun.error());
   }
   if (with_size) {
     bytes.durable.resize(bytes.cache.size());
@@ -362,20 +354,18 @@ Result<void> Disk::sync(Bytes& bytes, bool with_size) {
     sectors.first = std::max<std::uint64_t>(sectors.first, end / sector_bytes);
     return sectors.end * sector_bytes == end || end == bytes.cache.size();
   });
-  return end_operation(turn);
+  return end_operation();
 }
 
 Result<void> Disk::truncate(Bytes& bytes, std::uint64_t size) {
-  Error error;
-  const Turn turn = begin_operation(Operation::truncate, error);
-  if (turn == Turn::refuse) {
-    return std::unexpected(error);
+  if (auto begun = begin_operation(Operation::truncate); !begun) {
+    return begun;
   }
   if (size > bytes.cache.size()) {
     bytes.soil(bytes.cache.size(), size);
   }
   bytes.cache.resize(size);
-  return end_operation(turn);
+  return end_operation();
 }
 
 void Disk::apply(const NameChange& change, Names& names) {
@@ -396,9 +386,20 @@ void Disk::change_names(NameChange change) {
   changes_.push_back(std::move(change));
 }
 
+// Makes an empty file or directory.
+Result<void> Disk::create(Operation operation, const std::string& path) {
+  if (auto begun = begin_operation(operation); !begun) {
+    return begun;
+  }
+  const Content content =
+      make(Bytes{.is_directory = operation == Operation::make_directory, .cache = {}, .durable = {}, .dirty = {}});
+  change_names(NameChange{.from = {}, .to = path, .content = content});
+  return end_operation();
+}
+
 Result<std::unique_ptr<storage::File>> Disk::open(const std::string& path, Open how) {
   if (crashed_) {
-    return std::unexpected(void_error());
+    return void_error();
   }
   const auto found = names_.find(path);
   if (found != names_.end()) {
@@ -417,17 +418,10 @@ Result<std::unique_ptr<storage::File>> Disk::open(const std::string& path, Open 
   if (!parent.empty() && !names_.contains(parent)) {
     return failure(ErrorCode::not_found, parent + " does not exist");
   }
-  Error error;
-  const Turn turn = begin_operation(Operation::create, error);
-  if (turn == Turn::refuse) {
-    return std::unexpected(error);
+  if (auto made = create(Operation::create, path); !made) {
+    return std::unexpected(made.error());
   }
-  const Content content = make(Bytes{});
-  change_names(NameChange{.from = {}, .to = path, .content = content});
-  if (auto ended = end_operation(turn); !ended) {
-    return std::unexpected(ended.error());
-  }
-  return std::make_unique<OpenFile>(*this, content, std::string{});
+  return std::make_unique<OpenFile>(*this, names_.at(path), std::string{});
 }
 
 Result<void> Disk::make_directory(const std::string& path) {
@@ -440,22 +434,13 @@ Result<void> Disk::make_directory(const std::string& path) {
       return made;
     }
   }
-  Error error;
-  const Turn turn = begin_operation(Operation::make_directory, error);
-  if (turn == Turn::refuse) {
-    return std::unexpected(error);
-  }
-  const Content content = make(Bytes{.is_directory = true, .cache = {}, .durable = {}, .dirty = {}});
-  change_names(NameChange{.from = {}, .to = path, .content = content});
-  if (auto ended = end_operation(turn); !ended) {
-    return ended;
-  }
-  return sync_directory(parent);
+  const Result<void> created = create(Operation::make_directory, path);
+  return created ? sync_directory(parent) : created;
 }
 
 Result<std::vector<std::string>> Disk::list(const std::string& directory) {
   if (crashed_) {
-    return std::unexpected(void_error());
+    return void_error();
   }
   if (!names_.contains(directory)) {
     return failure(ErrorCode::not_found, directory + " does not exist");
@@ -471,7 +456,7 @@ Result<std::vector<std::string>> Disk::list(const std::string& directory) {
 
 Result<bool> Disk::exists(const std::string& path) {
   if (crashed_) {
-    return std::unexpected(void_error());
+    return void_error();
   }
   return names_.contains(path);
 }
@@ -494,13 +479,11 @@ Result<void> Disk::rename(const std::string& from, const std::string& to) {
   if (is_parted_ && from.substr(0, from.rfind('/')) != to.substr(0, to.rfind('/'))) {
     return failure(ErrorCode::io, from + " is on another file system");
   }
-  Error error;
-  const Turn turn = begin_operation(Operation::rename, error);
-  if (turn == Turn::refuse) {
-    return std::unexpected(error);
+  if (auto begun = begin_operation(Operation::rename); !begun) {
+    return begun;
   }
   change_names(NameChange{.from = from, .to = to, .content = found->second});
-  return end_operation(turn);
+  return end_operation();
 }
 
 Result<void> Disk::remove(const std::string& path) {
@@ -508,20 +491,16 @@ Result<void> Disk::remove(const std::string& path) {
   if (!crashed_ && found == names_.end()) {
     return failure(ErrorCode::not_found, path + " does not exist");
   }
-  Error error;
-  const Turn turn = begin_operation(Operation::remove, error);
-  if (turn == Turn::refuse) {
-    return std::unexpected(error);
+  if (auto begun = begin_operation(Operation::remove); !begun) {
+    return begun;
   }
   change_names(NameChange{.from = path, .to = {}, .content = found->second});
-  return end_operation(turn);
+  return end_operation();
 }
 
 Result<void> Disk::sync_directory(const std::string& path) {
-  Error error;
-  const Turn turn = begin_operation(Operation::sync_directory, error);
-  if (turn == Turn::refuse) {
-    return final_error(std::move(error));
+  if (auto begun = begin_operation(Operation::sync_directory); !begun) {
+    return final_error(begun.error());
   }
   std::erase_if(changes_, [&](const NameChange& change) {
     const bool mine = (!change.from.empty() && parent_of(change.from) == path) ||
@@ -531,12 +510,12 @@ Result<void> Disk::sync_directory(const std::string& path) {
     }
     return mine;
   });
-  return end_operation(turn);
+  return end_operation();
 }
 
 Result<std::uint64_t> Disk::free_bytes(const std::string& /*path*/) {
   if (crashed_) {
-    return std::unexpected(void_error());
+    return void_error();
   }
   return capacity_ - std::min(capacity_, used_bytes());
 }

@@ -122,10 +122,12 @@ class Disk final : public storage::Disk {
     Content content{};
   };
   using Names = std::map<std::string, Content, std::less<>>;
-  enum class Turn : std::uint8_t { go, void_after, refuse };
 
-  Turn begin_operation(Operation operation, Error& error);
-  Result<void> end_operation(Turn turn);
+  // An operation makes its change only if begin_operation() succeeds. It may still be the last one of its process: then
+  // end_operation() fails.
+  Result<void> begin_operation(Operation operation);
+  Result<void> end_operation() const;
+  Result<void> create(Operation operation, const std::string& path);
   void change_names(NameChange change);
   static void apply(const NameChange& change, Names& names);
   static void lose_sector(Bytes& bytes, std::uint64_t sector, Fate fate);
