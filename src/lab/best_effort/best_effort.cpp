@@ -41,7 +41,7 @@ void Sender::attempt(std::uint64_t event) {
   }
   ++entry.attempts;
   say_detail("The sender notifies event {}: attempt {} of {}.", event, entry.attempts, options_.attempts);
-  send(receiver_id, Notify{event});
+  send(receiver_id, Notify{{event}});
   set_timer("retry", options_.retry * entry.attempts, event);
 }
 
@@ -86,7 +86,7 @@ void Receiver::on_message(Id /*from*/, const Message& message) {
 
 void Receiver::process(std::uint64_t event) {
   if (options_.variant == "ack-before-store") {
-    send(sender_id, Ack{event});
+    send(sender_id, Ack{{event}});
   }
   persist([this, event] {
     if (inbox_.events.insert(event).second || options_.variant == "not-idempotent") {
@@ -95,7 +95,7 @@ void Receiver::process(std::uint64_t event) {
     } else {
       say("The receiver has seen event {} before, and only answers.", event);
     }
-    send(sender_id, Ack{event});
+    send(sender_id, Ack{{event}});
   });
 }
 

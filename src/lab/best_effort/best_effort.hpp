@@ -15,16 +15,12 @@ namespace quorate::lab::best_effort {
 inline constexpr Id sender_id = 1;
 inline constexpr Id receiver_id = 2;
 
-struct Notify {
-  static constexpr std::string_view type = "notify";
+struct About {
   std::uint64_t event = 0;
   void describe(Fields& fields) const { fields.add("event", event); }
 };
-struct Ack {
-  static constexpr std::string_view type = "ack";
-  std::uint64_t event = 0;
-  void describe(Fields& fields) const { fields.add("event", event); }
-};
+using Notify = Tagged<"notify", About>;
+using Ack = Tagged<"ack", About>;
 struct Query {
   static constexpr std::string_view type = "query";
   void describe(Fields& /*fields*/) const {}

@@ -4,6 +4,7 @@
 // disk writes and client requests, one at a time. It has no clock, randomness or I/O but those offered here, so a seed
 // determines the whole run.
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <fmt/format.h>
@@ -163,6 +164,19 @@ class Node {
  private:
   World& world_;
   Id id_;
+};
+
+// A string literal as a template argument.
+template <std::size_t size>
+struct TypeName {
+  consteval TypeName(const char (&literal)[size]) { std::string_view(literal).copy(text.data(), size); }
+  std::array<char, size> text{};
+};
+
+// A message that differs from others only by its type: `using Commit = Tagged<"commit", About>;`.
+template <TypeName name, class Body>
+struct Tagged : Body {
+  static constexpr std::string_view type = name.text.data();
 };
 
 // The types of a TypedNode's messages, for Protocol::message_types.

@@ -31,15 +31,9 @@ struct Probe {
   void describe(Fields& fields) const;
   [[nodiscard]] std::size_t bytes() const;
 };
-struct Ping : Probe {
-  static constexpr std::string_view type = "ping";
-};
-struct PingReq : Probe {
-  static constexpr std::string_view type = "ping-req";
-};
-struct Ack : Probe {
-  static constexpr std::string_view type = "ack";
-};
+using Ping = Tagged<"ping", Probe>;
+using PingReq = Tagged<"ping-req", Probe>;
+using Ack = Tagged<"ack", Probe>;
 struct PushPull {
   static constexpr std::string_view type = "push-pull";
   bool is_reply = false;

@@ -18,21 +18,11 @@ struct About {
   std::uint64_t token = 0;  // The fencing token; RedLock has none.
   void describe(Fields& fields) const { fields.add("owner", fmt::format("{:x}", owner)).add("token", token); }
 };
-struct Lock : About {
-  static constexpr std::string_view type = "lock";
-};
-struct Granted : About {
-  static constexpr std::string_view type = "granted";
-};
-struct Taken : About {
-  static constexpr std::string_view type = "taken";
-};
-struct Unlock : About {
-  static constexpr std::string_view type = "unlock";
-};
-struct Read : About {
-  static constexpr std::string_view type = "read";
-};
+using Lock = Tagged<"lock", About>;
+using Granted = Tagged<"granted", About>;
+using Taken = Tagged<"taken", About>;
+using Unlock = Tagged<"unlock", About>;
+using Read = Tagged<"read", About>;
 struct Value : About {
   static constexpr std::string_view type = "value";
   std::uint64_t counter = 0;
@@ -41,12 +31,8 @@ struct Write : About {
   static constexpr std::string_view type = "write";
   std::uint64_t counter = 0;
 };
-struct Written : About {
-  static constexpr std::string_view type = "written";
-};
-struct Refused : About {
-  static constexpr std::string_view type = "refused";
-};
+using Written = Tagged<"written", About>;
+using Refused = Tagged<"refused", About>;
 using Message = std::variant<Lock, Granted, Taken, Unlock, Read, Value, Write, Written, Refused>;
 
 struct Options {

@@ -23,33 +23,15 @@ struct About {
   std::uint64_t number = 0;
   void describe(Fields& fields) const { fields.add("number", number); }
 };
-struct Prepare : About {
-  static constexpr std::string_view type = "prepare";
-};
-struct Stored : About {
-  static constexpr std::string_view type = "stored";
-};
-struct Confirm : About {
-  static constexpr std::string_view type = "confirm";
-};
-struct RollBack : About {
-  static constexpr std::string_view type = "roll-back";
-};
-struct CheckBack : About {
-  static constexpr std::string_view type = "check-back";
-};
-struct Deliver : About {
-  static constexpr std::string_view type = "deliver";
-};
-struct Reject : About {
-  static constexpr std::string_view type = "reject";
-};
-struct Compensate : About {
-  static constexpr std::string_view type = "compensate";
-};
-struct Done : About {
-  static constexpr std::string_view type = "done";
-};
+using Prepare = Tagged<"prepare", About>;
+using Stored = Tagged<"stored", About>;
+using Confirm = Tagged<"confirm", About>;
+using RollBack = Tagged<"roll-back", About>;
+using CheckBack = Tagged<"check-back", About>;
+using Deliver = Tagged<"deliver", About>;
+using Reject = Tagged<"reject", About>;
+using Compensate = Tagged<"compensate", About>;
+using Done = Tagged<"done", About>;
 using Message = std::variant<Prepare, Stored, Confirm, RollBack, CheckBack, Deliver, Reject, Compensate, Done>;
 
 struct Options {

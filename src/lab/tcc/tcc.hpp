@@ -18,27 +18,13 @@ struct About {
   std::uint64_t order = 0;
   void describe(Fields& fields) const { fields.add("order", order); }
 };
-struct Try : About {
-  static constexpr std::string_view type = "try";
-};
-struct Reserved : About {
-  static constexpr std::string_view type = "reserved";
-};
-struct Confirm : About {
-  static constexpr std::string_view type = "confirm";
-};
-struct Confirmed : About {
-  static constexpr std::string_view type = "confirmed";
-};
-struct Cancel : About {
-  static constexpr std::string_view type = "cancel";
-};
-struct Cancelled : About {
-  static constexpr std::string_view type = "cancelled";
-};
-struct Failed : About {
-  static constexpr std::string_view type = "failed";
-};
+using Try = Tagged<"try", About>;
+using Reserved = Tagged<"reserved", About>;
+using Confirm = Tagged<"confirm", About>;
+using Confirmed = Tagged<"confirmed", About>;
+using Cancel = Tagged<"cancel", About>;
+using Cancelled = Tagged<"cancelled", About>;
+using Failed = Tagged<"failed", About>;
 using Message = std::variant<Try, Reserved, Confirm, Confirmed, Cancel, Cancelled, Failed>;
 
 struct Options {

@@ -24,24 +24,12 @@ struct Prepare : About {
   static constexpr std::string_view type = "prepare";
   std::string value;
 };
-struct Yes : About {
-  static constexpr std::string_view type = "yes";
-};
-struct No : About {
-  static constexpr std::string_view type = "no";
-};
-struct Commit : About {
-  static constexpr std::string_view type = "commit";
-};
-struct Abort : About {
-  static constexpr std::string_view type = "abort";
-};
-struct Ack : About {
-  static constexpr std::string_view type = "ack";
-};
-struct Inquiry : About {
-  static constexpr std::string_view type = "inquiry";
-};
+using Yes = Tagged<"yes", About>;
+using No = Tagged<"no", About>;
+using Commit = Tagged<"commit", About>;
+using Abort = Tagged<"abort", About>;
+using Ack = Tagged<"ack", About>;
+using Inquiry = Tagged<"inquiry", About>;
 using Message = std::variant<Prepare, Yes, No, Commit, Abort, Ack, Inquiry>;
 
 // A node's durable log.
