@@ -24,13 +24,12 @@ std::unexpected<Error> error_in(const Scenario::Line& line, const Error& error) 
 
 }  // namespace
 
-Session::Run::Run(const Protocol& protocol, const Setup& setup, const Listeners& listeners)
-    : simulation(protocol, setup, listeners,
-                 [this](std::string_view command) { return commands.execute(split_words(command)); }),
-      commands(simulation) {}
-
-Session::Session(Scenario scenario, Listeners listeners)
-    : scenario_(std::move(scenario)), listeners_(std::move(listeners)) {}
+Session::Session(const Protocol& protocol, Scenario scenario, Listeners listeners, bool is_violation_expected)
+    : scenario_(std::move(scenario)),
+      expects_violation_(is_violation_expected),
+      simulation_(protocol, scenario_.setup, std::move(listeners),
+                  [this](std::string_view command) { return commands_.execute(split_words(command)); }),
+      commands_(simulation_) {}
 
 Result<std::unique_ptr<Session>> Session::open(const Protocol& protocol, Scenario scenario, Listeners listeners) {
   if (!scenario.protocol.empty() && scenario.protocol != protocol.name) {
@@ -42,19 +41,20 @@ Result<std::unique_ptr<Session>> Session::open(const Protocol& protocol, Scenari
   }
   scenario.protocol = protocol.name;
   scenario.setup = std::move(*setup);
-  std::unique_ptr<Session> session(new Session(std::move(scenario), std::move(listeners)));
-  for (const Scenario::Line& line : session->scenario_.lines) {
+  bool is_violation_expected = false;
+  for (const Scenario::Line& line : scenario.lines) {
     const Words& words = line.words;
     if (words[0] == "expect" || is_wait(words)) {
       const auto has = [&words](std::string_view word) { return std::ranges::find(words, word) != words.end(); };
-      session->listeners_.wants_story = session->listeners_.wants_story || has("story");
-      session->expects_violation_ = session->expects_violation_ || (has("violation") && !has("story"));
+      listeners.wants_story = listeners.wants_story || has("story");
+      is_violation_expected = is_violation_expected || (has("violation") && !has("story"));
     } else if (const auto checked = Commands::check(protocol, words); !checked) {
       return error_in(line, checked.error());
     }
   }
-  session->run_ = std::make_unique<Run>(protocol, session->scenario_.setup, session->listeners_);
-  const Result<void> started = session->run_->simulation.start();
+  std::unique_ptr<Session> session(
+      new Session(protocol, std::move(scenario), std::move(listeners), is_violation_expected));
+  const Result<void> started = session->simulation_.start();
   if (const auto begun = started ? session->update_wait() : started; !begun) {
     return std::unexpected(begun.error());
   }
@@ -97,8 +97,8 @@ Result<void> Session::act(std::string_view command) {
   if (auto done = run_command(parsed->lines[0].words); !done) {
     return done;
   }
-  run_->has_acted = true;
-  ++run_->position;
+  has_acted_ = true;
+  ++position_;
   return update_wait();
 }
 
@@ -108,8 +108,8 @@ Result<bool> Session::take_step(Time limit, bool stops_at_end) {
     return invalid(fmt::format("the run is too large: the limits are {} steps, {} requests and {} messages in flight",
                                steps_max, requests_max, in_flight_max));
   }
-  while (run_->wait) {
-    const Time end = run_->wait->end;
+  while (wait_) {
+    const Time end = wait_->end;
     auto stepped = run_event(std::min(end, limit));
     if (!stepped || *stepped || (limit < end && now() == limit)) {
       return stepped;
@@ -121,60 +121,58 @@ Result<bool> Session::take_step(Time limit, bool stops_at_end) {
   if (is_finished()) {
     return stops_at_end ? Result<bool>(false) : run_event(limit);
   }
-  auto done = run_line(scenario_.lines[run_->next_line++]);
-  ++run_->position;
+  auto done = run_line(scenario_.lines[next_line_++]);
+  ++position_;
   done = done ? update_wait() : done;
   return done ? Result<bool>(true) : std::unexpected(done.error());
 }
 
 Result<bool> Session::run_event(Time limit) {
-  Run& run = *run_;
-  run.simulation.recorder().set_step(run.position + 1);
-  run.is_drained = !run.simulation.step(limit);
-  if (run.is_drained) {
+  simulation_.recorder().set_step(position_ + 1);
+  is_drained_ = !simulation_.step(limit);
+  if (is_drained_) {
     return false;
   }
-  ++run.position;
-  ++run.journal_events;
-  if (run.wait && run.wait->events) {
-    --*run.wait->events;
+  ++position_;
+  ++journal_events_;
+  if (wait_ && wait_->events) {
+    --*wait_->events;
   }
-  const auto done = run.commands.late_error() || run.has_acted ? update_wait() : run.commands.late_error();
+  const auto done = commands_.late_error() || has_acted_ ? update_wait() : commands_.late_error();
   return done ? Result<bool>(true) : std::unexpected(done.error());
 }
 
 // Ends the wait if its condition holds, and begins the waits that follow it.
 Result<void> Session::update_wait() {
-  std::optional<Wait>& wait = run_->wait;
   while (true) {
-    if (wait) {
-      bool is_over = wait->events == 0 || (wait->is_settle && simulation().is_settled());
-      if (!wait->condition.empty()) {
-        const auto found = evaluate(simulation(), wait->condition);
+    if (wait_) {
+      bool is_over = wait_->events == 0 || (wait_->is_settle && simulation().is_settled());
+      if (!wait_->condition.empty()) {
+        const auto found = evaluate(simulation(), wait_->condition);
         if (!found) {
-          return error_in(*wait->line, found.error());
+          return error_in(*wait_->line, found.error());
         }
         is_over = found->empty();
       }
       if (!is_over) {
         return {};
       }
-      wait.reset();
+      wait_.reset();
     }
-    if (is_finished() || !is_wait(scenario_.lines[run_->next_line].words)) {
+    if (is_finished() || !is_wait(scenario_.lines[next_line_].words)) {
       return {};
     }
-    const Scenario::Line& line = scenario_.lines[run_->next_line++];
+    const Scenario::Line& line = scenario_.lines[next_line_++];
     auto parsed = parse_wait(line);
     if (!parsed) {
       return error_in(line, parsed.error());
     }
-    wait = std::move(*parsed);
+    wait_ = std::move(*parsed);
   }
 }
 
 Result<void> Session::end_wait_at_deadline() {
-  const Wait wait = std::exchange(run_->wait, std::nullopt).value_or(Wait{});
+  const Wait wait = std::exchange(wait_, std::nullopt).value_or(Wait{});
   if (!wait.condition.empty()) {
     const std::string found = evaluate(simulation(), wait.condition).value_or("");
     if (!found.empty()) {
@@ -223,11 +221,10 @@ Result<Session::Wait> Session::parse_wait(const Scenario::Line& line) const {
 }
 
 Result<void> Session::run_line(const Scenario::Line& line) {
-  const bool is_changed = run_->has_acted;
   if (line.words[0] != "expect") {
     const auto done = run_command(line.words);
-    if (!done && is_changed) {
-      run_->simulation.say("`{}` is skipped: {}.", join(line.words), done.error().message);
+    if (!done && has_acted_) {
+      simulation_.say("`{}` is skipped: {}.", join(line.words), done.error().message);
     } else if (!done) {
       return error_in(line, done.error());
     }
@@ -239,51 +236,51 @@ Result<void> Session::run_line(const Scenario::Line& line) {
   }
   if (!found->empty()) {
     note_failure(line, *found);
-  } else if (!is_changed) {
-    ++run_->expectations_met;
+  } else if (!has_acted_) {
+    ++expectations_met_;
     add_to_journal(line.words);
   }
   return {};
 }
 
 Result<void> Session::run_command(const Words& words) {
-  Recorder& recorder = run_->simulation.recorder();
+  Recorder& recorder = simulation_.recorder();
   recorder.set_step(position() + 1);
-  auto done = run_->commands.execute(words);
+  auto done = commands_.execute(words);
   if (done) {
     if (recorder.is_tracing()) {
       recorder.trace(0, "command", Fields().add("words", join(words)));
     }
     add_to_journal(words);
-    run_->is_drained = false;
+    is_drained_ = false;
   }
   return done;
 }
 
 void Session::note_failure(const Scenario::Line& line, const std::string& found) {
-  if (!run_->has_acted) {
-    run_->failures.push_back(fmt::format("{}: {}", place_of(line), found));
+  if (!has_acted_) {
+    failures_.push_back(fmt::format("{}: {}", place_of(line), found));
   }
 }
 
 // A duration reads better, but only a count of events can name a place between two events of the same microsecond.
 void Session::add_elapsed(Scenario& journal) const {
-  if (run_->is_drained && (now() > run_->journal_time || run_->journal_events > 0)) {
-    journal.add("run " + format_duration(now() - run_->journal_time));
-  } else if (run_->journal_events > 0) {
-    journal.add(fmt::format("step {}", run_->journal_events));
+  if (is_drained_ && (now() > journal_time_ || journal_events_ > 0)) {
+    journal.add("run " + format_duration(now() - journal_time_));
+  } else if (journal_events_ > 0) {
+    journal.add(fmt::format("step {}", journal_events_));
   }
 }
 
 void Session::add_to_journal(const Words& words) {
-  add_elapsed(run_->journal);
-  run_->journal.lines.push_back(Scenario::Line{.number = 0, .words = words});
-  run_->journal_time = now();
-  run_->journal_events = 0;
+  add_elapsed(journal_);
+  journal_.lines.push_back(Scenario::Line{.number = 0, .words = words});
+  journal_time_ = now();
+  journal_events_ = 0;
 }
 
 std::string Session::save() const {
-  Scenario saved = run_->journal;
+  Scenario saved = journal_;
   saved.title = scenario_.title;
   saved.protocol = scenario_.protocol;
   saved.setup = scenario_.setup;

@@ -48,14 +48,14 @@ class Session {
   // A scenario file that repeats everything up to now exactly.
   [[nodiscard]] std::string save() const;
 
-  [[nodiscard]] std::uint64_t position() const { return run_->position; }
+  [[nodiscard]] std::uint64_t position() const { return position_; }
   [[nodiscard]] Time now() const { return simulation().now(); }
   // The scenario has no more lines.
-  [[nodiscard]] bool is_finished() const { return !run_->wait && run_->next_line == scenario_.lines.size(); }
+  [[nodiscard]] bool is_finished() const { return !wait_ && next_line_ == scenario_.lines.size(); }
   // The scenario is meant to go on after a violation.
   [[nodiscard]] bool expects_violation() const { return expects_violation_; }
   [[nodiscard]] const Scenario& scenario() const { return scenario_; }
-  [[nodiscard]] const Simulation& simulation() const { return run_->simulation; }
+  [[nodiscard]] const Simulation& simulation() const { return simulation_; }
   [[nodiscard]] Fields state(Id id) const { return simulation().state(id); }
   [[nodiscard]] Fields facts() const { return simulation().facts(); }
   // Everything that a player draws, as one object (docs/internals/formats/trace.md).
@@ -63,9 +63,9 @@ class Session {
   [[nodiscard]] const Counters& counters() const { return simulation().recorder().counters(); }
   [[nodiscard]] const std::vector<StoryLine>& story() const { return simulation().recorder().story(); }
   [[nodiscard]] const std::vector<Violation>& violations() const { return simulation().recorder().violations(); }
-  [[nodiscard]] std::size_t expectations_met() const { return run_->expectations_met; }
+  [[nodiscard]] std::size_t expectations_met() const { return expectations_met_; }
   // One sentence for each expectation that was not met.
-  [[nodiscard]] const std::vector<std::string>& failures() const { return run_->failures; }
+  [[nodiscard]] const std::vector<std::string>& failures() const { return failures_; }
 
  private:
   // A `run`, `step` or `settle` that is under way.
@@ -76,26 +76,8 @@ class Session {
     Words condition;                      // run until.
     bool is_settle = false;
   };
-  // What is built once the scenario has been checked.
-  struct Run {
-    Run(const Protocol& protocol, const Setup& setup, const Listeners& listeners);
 
-    Simulation simulation;
-    Commands commands;
-    std::uint64_t position = 0;
-    std::size_t next_line = 0;
-    bool has_acted = false;  // An action of the user has changed the run.
-    std::optional<Wait> wait;
-    bool is_drained = false;  // Every event up to the present time has run.
-    std::size_t expectations_met = 0;
-    std::vector<std::string> failures;
-    // The commands so far with the waits between them, and what has passed since the last one.
-    Scenario journal;
-    Time journal_time = 0;
-    std::uint64_t journal_events = 0;
-  };
-
-  Session(Scenario scenario, Listeners listeners);
+  Session(const Protocol& protocol, Scenario scenario, Listeners listeners, bool is_violation_expected);
   Result<bool> take_step(Time limit, bool stops_at_end);
   Result<bool> run_event(Time limit);
   Result<void> update_wait();
@@ -108,9 +90,20 @@ class Session {
   void add_to_journal(const Words& words);
 
   Scenario scenario_;
-  Listeners listeners_;
-  bool expects_violation_ = false;
-  std::unique_ptr<Run> run_;
+  bool expects_violation_;
+  Simulation simulation_;
+  Commands commands_;
+  std::uint64_t position_ = 0;
+  std::size_t next_line_ = 0;
+  bool has_acted_ = false;  // An action of the user has changed the run.
+  std::optional<Wait> wait_;
+  bool is_drained_ = false;  // Every event up to the present time has run.
+  std::size_t expectations_met_ = 0;
+  std::vector<std::string> failures_;
+  // The commands so far with the waits between them, and what has passed since the last one.
+  Scenario journal_;
+  Time journal_time_ = 0;
+  std::uint64_t journal_events_ = 0;
 };
 
 }  // namespace quorate::lab
