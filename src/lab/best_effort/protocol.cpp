@@ -25,7 +25,7 @@ class Parties final : public Cluster {
   std::string workload(std::uint64_t /*number*/) override { return "write sender event"; }
 
   Result<void> command(const Words& /*words*/) override {
-    if (!world_.is_up(receiver_id) || world_.is_paused(receiver_id)) {
+    if (!world_.is_running(receiver_id)) {
       return invalid("the receiver is not running");
     }
     static_cast<Receiver&>(world_.node(receiver_id)).reconcile();

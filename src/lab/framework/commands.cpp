@@ -310,7 +310,7 @@ Result<void> Commands::change_status(const Words& words) {
   if (verb == "start" || verb == "restart") {
     apply("restart", &Simulation::restart, [this](Id id) { return !simulation_.is_up(id); });
   } else if (verb == "pause") {
-    apply("pause", &Simulation::pause, [this](Id id) { return simulation_.is_up(id) && !simulation_.is_paused(id); });
+    apply("pause", &Simulation::pause, [this](Id id) { return simulation_.is_running(id); });
   } else if (verb == "resume") {
     apply("resume", &Simulation::resume, [this](Id id) { return simulation_.is_paused(id); });
   }

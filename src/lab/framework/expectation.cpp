@@ -16,11 +16,6 @@ struct Comparison {
   std::string value;
 };
 
-std::optional<std::int64_t> as_quantity(const std::string& text) {
-  const auto number = text.ends_with('s') ? parse_duration(text) : parse_in_range(text, INT64_MIN, INT64_MAX);
-  return number ? std::optional(*number) : std::nullopt;
-}
-
 Result<Comparison> parse_comparison(const std::string& word) {
   const std::size_t at = word.find_first_of(relation_characters);
   if (at != 0 && at != std::string::npos) {
@@ -30,7 +25,7 @@ Result<Comparison> parse_comparison(const std::string& word) {
     if (comparison.relation.ends_with('=') && (word[at] == '=' || word[at] == '!')) {
       return comparison;
     }
-    if (word[at] != '!' && as_quantity(comparison.value)) {
+    if (word[at] != '!' && parse_quantity(comparison.value)) {
       return comparison;
     }
   }
@@ -39,8 +34,8 @@ Result<Comparison> parse_comparison(const std::string& word) {
 
 bool holds(const Comparison& comparison, const std::string& found) {
   const std::string& relation = comparison.relation;
-  const auto left = as_quantity(found);
-  const auto right = as_quantity(comparison.value);
+  const auto left = parse_quantity(found);
+  const auto right = parse_quantity(comparison.value);
   const bool is_equal = left && right ? *left == *right : found == comparison.value;
   if (relation == "=" || relation == "!=") {
     return is_equal == (relation == "=");

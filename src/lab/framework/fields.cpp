@@ -1,9 +1,11 @@
 #include "lab/framework/fields.hpp"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <utility>
 
 #include "base/json_writer.hpp"
+#include "base/text.hpp"
 #include "lab/framework/words.hpp"
 
 namespace quorate::lab {
@@ -50,12 +52,8 @@ Fields& Fields::append(const Fields& other) {
 }
 
 std::optional<std::string> Fields::find(std::string_view key) const {
-  for (const Field& field : fields_) {
-    if (field.key == key) {
-      return field.text;
-    }
-  }
-  return std::nullopt;
+  const auto found = std::ranges::find(fields_, key, &Field::key);
+  return found == fields_.end() ? std::nullopt : std::optional(found->text);
 }
 
 std::string Fields::json() const {
@@ -69,10 +67,7 @@ std::string Fields::json() const {
 std::string Fields::text() const {
   std::string line;
   for (const Field& field : fields_) {
-    line += line.empty() ? "" : " ";
-    line += field.key;
-    line += '=';
-    line += field.text;
+    append_item(line, fmt::format("{}={}", field.key, field.text), " ");
   }
   return line;
 }

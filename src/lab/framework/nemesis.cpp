@@ -107,7 +107,7 @@ void Nemesis::inject(Kind kind) {
       break;
     }
     case Kind::pause:
-      if (simulation_.is_up(victim) && !simulation_.is_paused(victim)) {
+      if (simulation_.is_running(victim)) {
         run(fmt::format("pause {}", victim));
         run_later(length, fmt::format("resume {}", victim));
       }

@@ -74,6 +74,7 @@ class World {
   [[nodiscard]] virtual Id size() const = 0;
   [[nodiscard]] virtual bool is_up(Id id) const = 0;  // A paused node is up.
   [[nodiscard]] virtual bool is_paused(Id id) const = 0;
+  [[nodiscard]] bool is_running(Id id) const { return is_up(id) && !is_paused(id); }
   [[nodiscard]] virtual const std::string& name(Id id) const = 0;
   // Of a node that is down: a new object, built from its disk and not started.
   [[nodiscard]] virtual Node& node(Id id) const = 0;
@@ -90,8 +91,6 @@ class World {
   virtual void reload(Id id) = 0;
   // Calls `action` after `delay`, whatever happens to the nodes.
   virtual void after(Time delay, std::function<void()> action) = 0;
-  // Counts the start of a write that a client node makes on its own; the result is for reply().
-  virtual std::uint64_t begin_operation() = 0;
   // Ends a client's operation. A successful write counts as a commit. Only the first reply counts.
   virtual void reply(Id id, std::uint64_t request, bool is_ok, std::string_view result) = 0;
 
@@ -134,6 +133,7 @@ class Node {
 
  protected:
   [[nodiscard]] World& world() const { return world_; }
+  [[nodiscard]] const std::string& name() const { return world_.name(id_); }
   // This node's clock: true time plus the jumps of the `clock` command. Timers do not jump with it.
   [[nodiscard]] Time now() const { return world_.clock(id_); }
   [[nodiscard]] Prng& random() const { return world_.random(); }

@@ -3,13 +3,10 @@
 #include <algorithm>
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 
 namespace quorate::lab {
 namespace {
-
-Result<std::int64_t> number_or_duration(std::string_view word) {
-  return word.ends_with('s') ? parse_duration(word) : parse_in_range(word, INT64_MIN, INT64_MAX);
-}
 
 bool is_allowed(const Parameter& parameter, const std::string& value) {
   const std::size_t dots = parameter.values.find("..");
@@ -17,8 +14,8 @@ bool is_allowed(const Parameter& parameter, const std::string& value) {
     const Words choices = split_at(parameter.values, '|');
     return std::ranges::find(choices, value) != choices.end();
   }
-  const auto low = number_or_duration(parameter.values.substr(0, dots));
-  const auto high = number_or_duration(parameter.values.substr(dots + 2));
+  const auto low = parse_quantity(parameter.values.substr(0, dots));
+  const auto high = parse_quantity(parameter.values.substr(dots + 2));
   ensure(low && high, "a parameter's range is two numbers or two durations");
   const auto number = parameter.values.ends_with('s') ? parse_duration(value) : parse_in_range(value, *low, *high);
   return number && *number >= *low && *number <= *high;
@@ -26,12 +23,11 @@ bool is_allowed(const Parameter& parameter, const std::string& value) {
 
 template <class Item>
 std::string names_in(const std::vector<Item>& items) {
-  Words names;
-  names.reserve(items.size());
+  std::string names;
   for (const Item& item : items) {
-    names.push_back(item.name);
+    append_item(names, item.name);
   }
-  return names.empty() ? "none" : join(names, 0, ", ");
+  return names.empty() ? "none" : names;
 }
 
 }  // namespace
@@ -43,7 +39,7 @@ const std::string& Setup::text(std::string_view parameter) const {
 }
 
 std::int64_t Setup::number(std::string_view parameter) const {
-  const auto value = number_or_duration(text(parameter));
+  const auto value = parse_quantity(text(parameter));
   ensure(value.has_value(), "the parameter is a number or a duration");
   return *value;
 }

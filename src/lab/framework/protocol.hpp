@@ -79,6 +79,18 @@ class Cluster {
   virtual void describe(Fields& /*fields*/) const {}
 };
 
+// For Cluster::leader(): of the nodes 1 to `last` that believe they lead, the one with the highest term; 0 if none.
+template <class Leads, class TermOf>
+[[nodiscard]] Id newest_leader(Id last, Leads leads, TermOf term_of) {
+  Id newest = 0;
+  for (Id id = 1; id <= last; ++id) {
+    if (leads(id) && (newest == 0 || term_of(newest) < term_of(id))) {
+      newest = id;
+    }
+  }
+  return newest;
+}
+
 // A wrong variant or an invariant.
 struct Named {
   std::string name;  // Lower case, with hyphens.

@@ -370,9 +370,7 @@ void Simulation::violate(std::string_view invariant, std::string details) {
 }
 
 void Simulation::count(std::string_view counter, std::int64_t amount) {
-  auto& own = recorder_.counters().own;
-  const auto found = own.find(counter);
-  (found == own.end() ? own[std::string(counter)] : found->second) += amount;
+  recorder_.counters().own[std::string(counter)] += amount;
 }
 
 void Simulation::narrate(Id id, std::string sentence) {

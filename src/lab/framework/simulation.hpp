@@ -81,7 +81,6 @@ class Simulation final : public World {
   Result<void> execute(std::string_view command) override { return executor_(command); }
   void reload(Id id) override;
   void after(Time delay, std::function<void()> action) override;
-  std::uint64_t begin_operation() override { return recorder_.begin_request(false); }
   void reply(Id id, std::uint64_t request, bool is_ok, std::string_view result) override;
   [[nodiscard]] bool is_narrating() const override { return recorder_.is_narrating(); }
   void narrate(Id id, std::string sentence) override;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <optional>
+#include <span>
 
 #include "base/text.hpp"
 
@@ -46,12 +47,7 @@ Words split_at(std::string_view text, char separator) {
 }
 
 std::string join(const Words& words, std::size_t from, std::string_view separator) {
-  std::string text;
-  for (std::size_t i = from; i < words.size(); ++i) {
-    text += i == from ? "" : separator;
-    text += words[i];
-  }
-  return text;
+  return fmt::format("{}", fmt::join(std::span(words).subspan(std::min(from, words.size())), separator));
 }
 
 std::string wrap_words(const std::string& head, const std::string& text) {
@@ -102,6 +98,10 @@ Result<Time> parse_duration(std::string_view word) {
                                format_duration(time_max)));
   }
   return *duration;
+}
+
+Result<std::int64_t> parse_quantity(std::string_view word) {
+  return word.ends_with('s') ? parse_duration(word) : parse_in_range(word, INT64_MIN, INT64_MAX);
 }
 
 Result<std::int64_t> parse_probability(std::string_view word) {

@@ -39,6 +39,8 @@ using Words = std::vector<std::string>;
 [[nodiscard]] Result<std::uint64_t> parse_seed(std::string_view word);
 // "250us", "20ms", "1.5s" or "0"; at most time_max.
 [[nodiscard]] Result<Time> parse_duration(std::string_view word);
+// A duration if the word ends in "s", and otherwise any integer.
+[[nodiscard]] Result<std::int64_t> parse_quantity(std::string_view word);
 // "0.2", from 0 to 1, in parts per million.
 [[nodiscard]] Result<std::int64_t> parse_probability(std::string_view word);
 // Exact, and in the form that parse_duration() reads.

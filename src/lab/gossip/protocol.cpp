@@ -44,7 +44,7 @@ class Group final : public Cluster {
     if (!id) {
       return std::unexpected(id.error());
     }
-    if (!world_.is_up(*id) || world_.is_paused(*id)) {
+    if (!world_.is_running(*id)) {
       return invalid(fmt::format("member {} is not running", *id));
     }
     auto& member = static_cast<Member&>(world_.node(*id));

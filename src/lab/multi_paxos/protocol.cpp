@@ -62,13 +62,9 @@ class Parliament final : public Cluster {
   }
 
   [[nodiscard]] Id leader() const override {
-    Id best = 0;
-    for (Id id = 1; id <= options_.servers; ++id) {
-      if (server(id).is_leader() && (best == 0 || server(best).ballot() < server(id).ballot())) {
-        best = id;
-      }
-    }
-    return best;
+    return newest_leader(
+        options_.servers, [this](Id id) { return server(id).is_leader(); },
+        [this](Id id) { return server(id).ballot(); });
   }
 
   void describe(Fields& fields) const override { fields.add("values-chosen", ledger_.chosen_count()); }

@@ -70,7 +70,7 @@ class Synod final : public Cluster {
     if (!id || !instance) {
       return std::unexpected(id ? instance.error() : id.error());
     }
-    if (!world_.is_up(*id) || world_.is_paused(*id)) {
+    if (!world_.is_running(*id)) {
       return invalid(fmt::format("{} is not running", world_.name(*id)));
     }
     server(*id).ask(static_cast<std::uint64_t>(*instance));

@@ -78,7 +78,6 @@ class Server : public Node {
   void advance_clock(Instance& instance, Time elapsed);
   void learn(Instance& instance);
   void narrate(Instance& instance, Id to, const paxos::Message& message);
-  [[nodiscard]] const std::string& name() const { return world().name(id()); }
 
   const Options& options_;
   Disk& disk_;

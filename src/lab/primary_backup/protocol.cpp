@@ -21,13 +21,9 @@ class Replicas final : public Cluster, public Monitor {
   }
   // The primary of the newest epoch.
   [[nodiscard]] Id leader() const override {
-    Id newest = 0;
-    for (Id id = 1; id < disks_.size(); ++id) {
-      if (disks_[id].is_primary && (newest == 0 || disks_[id].epoch > disks_[newest].epoch)) {
-        newest = id;
-      }
-    }
-    return newest;
+    return newest_leader(
+        static_cast<Id>(disks_.size() - 1), [this](Id id) { return disks_[id].is_primary; },
+        [this](Id id) { return disks_[id].epoch; });
   }
   // Asynchronous replication does not claim to survive a failover.
   std::string random_fault(Prng& random) override {

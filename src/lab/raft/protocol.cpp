@@ -90,15 +90,9 @@ class RaftCluster final : public Cluster {
   }
 
   [[nodiscard]] Id leader() const override {
-    Id newest = 0;
-    for (Id id = 1; id <= disks_.size(); ++id) {
-      const raft::Core& core = server(id).core();
-      if (world_.is_up(id) && core.role() == raft::Role::leader &&
-          (newest == 0 || core.term() > server(newest).core().term())) {
-        newest = id;
-      }
-    }
-    return newest;
+    return newest_leader(
+        world_.size(), [this](Id id) { return world_.is_up(id) && server(id).core().role() == raft::Role::leader; },
+        [this](Id id) { return server(id).core().term(); });
   }
 
   // Reads come from random_fault(), so that a run without faults has writes only.
@@ -135,7 +129,7 @@ class RaftCluster final : public Cluster {
     if (!targets || (words[0] == "transfer" && targets->size() != 1)) {
       return targets ? invalid("leadership goes to one server") : std::unexpected(targets.error());
     }
-    if (!world_.is_up(*id) || world_.is_paused(*id) || checker_.is_broken()) {
+    if (!world_.is_running(*id) || checker_.is_broken()) {
       return invalid(fmt::format("server {} is not running", *id));
     }
     words[0] == "transfer" ? server(*id).transfer_leadership(targets->front()) : server(*id).change_members(*targets);

@@ -4,8 +4,10 @@
 #include <variant>
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 #include "lab/raft/messages.hpp"
 #include "raft/describe.hpp"
+#include "raft/testing/cluster.hpp"
 
 namespace quorate::lab::raft_lab {
 namespace {
@@ -21,29 +23,24 @@ raft::Recovered recover(const Disk& disk, Variant variant) {
   return recovered;
 }
 
-// "1,2,3", or "1,2,3+3,4,5" in joint consensus: the old voters and the new ones.
-std::string voters_of(const raft::Configuration& configuration) {
-  Words old_voters;
-  Words new_voters;
-  for (const NodeId id : configuration.outgoing) {
-    old_voters.push_back(std::to_string(raw(id)));
-  }
+std::vector<Id> members_in(raft::MemberRole role, const raft::Configuration& configuration) {
+  std::vector<Id> ids;
   for (const raft::Member& member : configuration.members) {
-    if (member.role == raft::MemberRole::voter) {
-      new_voters.push_back(std::to_string(raw(member.id)));
+    if (member.role == role) {
+      ids.push_back(static_cast<Id>(raw(member.id)));
     }
   }
-  return join(old_voters, 0, ",") + (old_voters.empty() ? "" : "+") + join(new_voters, 0, ",");
+  return ids;
 }
 
-std::vector<Id> learners_of(const raft::Configuration& configuration) {
-  std::vector<Id> learners;
-  for (const raft::Member& member : configuration.members) {
-    if (member.role == raft::MemberRole::learner) {
-      learners.push_back(static_cast<Id>(raw(member.id)));
-    }
+// "1,2,3", or "1,2,3+3,4,5" in joint consensus: the old voters and the new ones.
+std::string voters_of(const raft::Configuration& configuration) {
+  std::string old_voters;
+  for (const NodeId id : configuration.outgoing) {
+    append_item(old_voters, std::to_string(raw(id)), ",");
   }
-  return learners;
+  return fmt::format("{}{}{}", old_voters, old_voters.empty() ? "" : "+",
+                     fmt::join(members_in(raft::MemberRole::voter, configuration), ","));
 }
 
 }  // namespace
@@ -135,14 +132,9 @@ void Server::on_request(const Request& request) {
 }
 
 void Server::change_members(const std::vector<Id>& voters) {
-  std::vector<raft::Member> members;
-  members.reserve(voters.size());
-  for (const Id voter : voters) {
-    members.push_back(raft::Member{.id = node_id(voter), .incarnation_low = 1});
-  }
   advance_clock(false);
   say("An operator asks {} to change the voters to {}.", id(), fmt::format("{}", fmt::join(voters, ",")));
-  if (const Result<void> begun = core_.change_members(std::move(members)); !begun) {
+  if (const Result<void> begun = core_.change_members(raft::testing::voters(voters)); !begun) {
     say("{} refuses the change: {}.", id(), begun.error().message);
   }
   run_core();
@@ -280,7 +272,7 @@ void Server::tell_changes() {
   }
   if (const raft::Configuration& now = core_.configuration();
       role == raft::Role::leader && core_.configuration_id() != told_.configuration) {
-    const std::vector<Id> learners = learners_of(now);
+    const std::vector<Id> learners = members_in(raft::MemberRole::learner, now);
     say("{} appends {} configuration: voters {}{}{}.", id(), raft::is_joint(now) ? "the joint" : "the", voters_of(now),
         learners.empty() ? "" : ", learners ", fmt::format("{}", fmt::join(learners, ",")));
   }

@@ -41,7 +41,7 @@ class Deployment final : public Cluster {
       return fmt::format("restart 1-{}", random.between(1, options_.stores));
     }
     const Id victim = options_.stores + 1 + static_cast<Id>(random.below(2));
-    if (random.chance(1, 2) && world_.is_up(victim) && !world_.is_paused(victim)) {
+    if (random.chance(1, 2) && world_.is_running(victim)) {
       return fmt::format("pause {} {}", victim, format_duration(options_.ttl * 3 / 2));
     }
     return "clock service +" + format_duration(options_.ttl);

@@ -96,7 +96,6 @@ class Client final : public TypedNode<Message> {
   void call_resource();
   void unlock();
   void finish(bool is_ok, std::string_view result);
-  [[nodiscard]] const std::string& name() const { return world().name(id()); }
 
   const Options& options_;
   Stage stage_ = Stage::idle;

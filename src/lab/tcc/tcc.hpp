@@ -86,7 +86,6 @@ class Service final : public TypedNode<Message> {
   Message reserve(std::uint64_t order);
   Message confirm(std::uint64_t order);
   Message cancel(std::uint64_t order);
-  [[nodiscard]] const std::string& name() const { return world().name(id()); }
 
   const Options& options_;
   Ledger& ledger_;

@@ -122,7 +122,7 @@ Participant::Participant(World& world, Id id, const Options& options, Log& log)
 
 void Participant::start() {
   if (locked_by_ != 0) {
-    say("{} finds T{} prepared in its log and takes the lock again.", world().name(id()), locked_by_);
+    say("{} finds T{} prepared in its log and takes the lock again.", name(), locked_by_);
     set_timer("decision", options_.timeout, locked_by_);
   }
 }
@@ -148,7 +148,7 @@ void Participant::prepare(const Prepare& request) {
     return;  // A duplicate, or the abort has overtaken it.
   }
   if (locked_by_ != 0 || std::exchange(refuses_next_, false)) {
-    say_detail("{} votes no on T{}{}.", world().name(id()), transaction,
+    say_detail("{} votes no on T{}{}.", name(), transaction,
                locked_by_ != 0 ? fmt::format(": its row is locked by T{}", locked_by_) : "");
     finish(transaction, State::aborted);
     send(coordinator_id, No{{transaction}});
@@ -163,7 +163,7 @@ void Participant::prepare(const Prepare& request) {
   persist([this, request] {
     log_.write(request.transaction, State::prepared);
     log_.prepared_value = request.value;
-    say_detail("{} locks its row and votes yes on T{}.", world().name(id()), request.transaction);
+    say_detail("{} locks its row and votes yes on T{}.", name(), request.transaction);
     send(coordinator_id, Yes{{request.transaction}});
   });
 }
@@ -174,8 +174,8 @@ void Participant::finish(std::uint64_t transaction, State outcome) {
   }
   states_[transaction] = outcome;
   if (locked_by_ == transaction) {
-    say_detail("{} {} T{} and releases the lock.", world().name(id()),
-               outcome == State::committed ? "commits" : "rolls back", transaction);
+    say_detail("{} {} T{} and releases the lock.", name(), outcome == State::committed ? "commits" : "rolls back",
+               transaction);
     locked_by_ = 0;
     is_blocked_ = false;
     cancel_timer("decision", transaction);
@@ -196,7 +196,7 @@ void Participant::on_timer(std::string_view /*name*/, std::uint64_t transaction)
     return;
   }
   if (!std::exchange(is_blocked_, true)) {
-    say("{} has no decision on T{}. It keeps the lock and asks the others.", world().name(id()), transaction);
+    say("{} has no decision on T{}. It keeps the lock and asks the others.", name(), transaction);
   }
   for (Id to = 1; to <= world().size(); ++to) {
     if (to != id()) {
@@ -208,7 +208,7 @@ void Participant::on_timer(std::string_view /*name*/, std::uint64_t transaction)
 
 void Participant::answer_inquiry(Id from, std::uint64_t transaction) {
   if (state_of(transaction) == State::unknown) {
-    say("{} has not voted on T{}, so it can abort it.", world().name(id()), transaction);
+    say("{} has not voted on T{}, so it can abort it.", name(), transaction);
     finish(transaction, State::aborted);
   }
   if (state_of(transaction) == State::committed) {

@@ -69,14 +69,9 @@ class Ensemble final : public Cluster {
   }
 
   [[nodiscard]] Id leader() const override {
-    Id best = 0;
-    for (Id id = 1; id <= options_.voters; ++id) {
-      if (server(id).state() == State::leading &&
-          (best == 0 || server(best).current_epoch < server(id).current_epoch)) {
-        best = id;
-      }
-    }
-    return best;
+    return newest_leader(
+        options_.voters, [this](Id id) { return server(id).state() == State::leading; },
+        [this](Id id) { return server(id).current_epoch; });
   }
 
   void describe(Fields& fields) const override {
