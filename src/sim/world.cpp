@@ -149,6 +149,14 @@ void World::run_until(MonoTime end) {
   }
 }
 
+template <class Condition>
+void World::run_while(std::int64_t limit_us, Condition condition) {
+  const MonoTime end = after_us(scheduler_.now(), limit_us);
+  while (!judges_.violation() && condition() && scheduler_.now() < end) {
+    run_for(converge_step_us);
+  }
+}
+
 Report World::run() {
   trace_.plan(plan_.seed, plan_.profile, name_of(plan_.program), plan_.knobs.servers, plan_.knobs.learners,
               plan_.knobs.spares);
@@ -163,7 +171,7 @@ Report World::run() {
   run_until(MonoTime{plan_.safety_us});
   steps_max_ = UINT64_MAX;
   if (nemesis_->has_relapsed()) {
-    run_until(after_us(scheduler_.now(), elections_max * plan_.knobs.timing.election_us));
+    run_for(elections_max * plan_.knobs.timing.election_us);
     judge_loss(nemesis_->leader(), servers_, judges_);
     return report();
   }
@@ -231,7 +239,7 @@ void World::heal() {
       judges_.violate("I-401", "after everything was healed: " + (why.empty() ? "a change of members goes on" : why));
       return;
     }
-    run_until(after_us(scheduler_.now(), converge_step_us));
+    run_for(converge_step_us);
     watch_leadership();
     watch_catch_up();
     const Server* leading = nemesis_->leader();
@@ -330,7 +338,7 @@ void World::watch_catch_up() {
 // F-004: those who are left are no majority. Whatever they still try, nobody leads and nothing is committed.
 void World::judge_end() {
   const Index committed = judges_.committed();
-  run_until(after_us(scheduler_.now(), elections_max * plan_.knobs.timing.election_us));
+  run_for(elections_max * plan_.knobs.timing.election_us);
   if (!judges_.violation() && (nemesis_->leader() != nullptr || judges_.committed() != committed)) {
     judges_.violate("F-004", "a cluster goes on without a majority of its disks");
   }
@@ -421,7 +429,7 @@ std::vector<NodeId> World::company() const {
 // I-402: who asks now is answered, and soon: a write where somebody leads, a read everywhere.
 void World::judge_answers() {
   workload_->ask_all(nemesis_->leader()->id(), company());
-  run_until(after_us(scheduler_.now(), plan_.knobs.answer_max_us() + workload_->answer_lag_us()));
+  run_for(plan_.knobs.answer_max_us() + workload_->answer_lag_us());
   const std::vector<std::string> open = workload_->unanswered();
   if (!judges_.violation() && !open.empty()) {
     judges_.violate("I-402", fmt::format("with everything well nobody answers {}", fmt::join(open, ", ")));
@@ -432,18 +440,12 @@ void World::judge_answers() {
 // session after all, and left long ago.
 void World::judge_quiet() {
   constexpr std::int64_t latecomers_us = 15'000'000;
-  const MonoTime latest = after_us(scheduler_.now(), latecomers_us);
-  while (!judges_.violation() && !workload_->what_waits().empty() && scheduler_.now() < latest) {
-    run_until(after_us(scheduler_.now(), converge_step_us));
-  }
+  run_while(latecomers_us, [this] { return !workload_->what_waits().empty(); });
   // A snapshot that was begun before may walk the tree a single znode at a time.
   constexpr std::int64_t walk_us = 60'000'000;
-  const MonoTime walked = after_us(scheduler_.now(), walk_us);
-  while (!judges_.violation() && nemesis_->leader() != nullptr && !disk_work().empty() && scheduler_.now() < walked) {
-    run_until(after_us(scheduler_.now(), converge_step_us));
-  }
+  run_while(walk_us, [this] { return nemesis_->leader() != nullptr && !disk_work().empty(); });
   // Who was asked last tells the others, and a heartbeat finds out what was lost.
-  run_until(after_us(scheduler_.now(), 3 * plan_.knobs.timing.heartbeat_us + plan_.knobs.answer_max_us()));
+  run_for(3 * plan_.knobs.timing.heartbeat_us + plan_.knobs.answer_max_us());
   if (nemesis_->leader() == nullptr) {
     judges_.violate("I-403", "with everything well the leader is gone");
     return;
@@ -452,14 +454,10 @@ void World::judge_quiet() {
   const Term term = leader.core().term();
   const Index last = leader.core().log().last().index;
   judges_.expect_quiet(company());
-  run_until(after_us(scheduler_.now(), quiet_us));
+  run_for(quiet_us);
   judges_.expect_quiet({});
   // A snapshot that was due and put off for some seconds may have begun meanwhile.
-  const MonoTime rested = after_us(scheduler_.now(), walk_us);
-  while (!judges_.violation() && nemesis_->leader() != nullptr && disk_work().ends_with("writes a snapshot") &&
-         scheduler_.now() < rested) {
-    run_until(after_us(scheduler_.now(), converge_step_us));
-  }
+  run_while(walk_us, [this] { return nemesis_->leader() != nullptr && disk_work().ends_with("writes a snapshot"); });
   if (judges_.violation()) {
     return;
   }
@@ -538,18 +536,15 @@ Report World::report() {
     count("membership changes given up", counters.changes_failed);
     count("reads refused", counters.refused_reads);
     count("reads by lease", counters.reads_by_lease);
-    if (plan_.program == ProgramKind::registers) {  // A replica's writes wait for a leader that takes them.
-      count("proposals refused by a leader", counters.refused_proposals);
-    }
     count("messages of foreign incarnations", counters.foreign_messages);
     count("messages of another cluster", counters.refused_strangers);
-    if (plan_.program == ProgramKind::registers) {
-      count("servers that did not follow who had lost what they have", counters.last_witnesses);
-    }
     count("logs cut back across segments", counters.deep_truncations);
     count("leaders deposed with a full window", counters.deposed_full);
     count("snapshots superseded on their way", counters.superseded_snapshots);
     if (plan_.program == ProgramKind::registers) {
+      // A replica's writes wait for a leader that takes them.
+      count("proposals refused by a leader", counters.refused_proposals);
+      count("servers that did not follow who had lost what they have", counters.last_witnesses);
       count("reads of a leader without an entry of its own", counters.early_reads);
     }
     count_messages(counters, report.goals);

@@ -35,6 +35,9 @@ class World {
  private:
   void deliver(Speaker from, Server& to, wire::PeerMessage&& message);
   void run_until(MonoTime end);
+  void run_for(std::int64_t microseconds) { run_until(after_us(scheduler_.now(), microseconds)); }
+  template <class Condition>
+  void run_while(std::int64_t limit_us, Condition condition);
   void heal();
   void watch_leadership();
   [[nodiscard]] bool is_sound(const Server& server) const;

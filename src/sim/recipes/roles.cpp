@@ -106,6 +106,11 @@ class Actor : public Role {
     ++stage_.unanswered;
     think();
   }
+  // A completion that calls `next` if the operation has succeeded.
+  template <class Next>
+  auto on_success(Next next) {
+    return [this, next](const zk::Result<void>& result) { result ? next() : failed(result.error()); };
+  }
   [[nodiscard]] client::Session& session() const { return timers_.session(); }
 
   RecipeStage& stage_;
@@ -364,9 +369,8 @@ class Gatekeeper final : public Actor {
   void act() override {
     const bool closes = !stage_.is_over && prng_.chance(1, 2);
     does(closes ? "closes the barrier" : "opens the barrier");
-    (closes ? recipes::close_barrier : recipes::open_barrier)(
-        timers_, recipe_paths::barrier,
-        [this](const zk::Result<void>& done) { done ? think() : failed(done.error()); });
+    (closes ? recipes::close_barrier : recipes::open_barrier)(timers_, recipe_paths::barrier,
+                                                              on_success([this] { think(); }));
   }
 };
 
@@ -377,17 +381,12 @@ class GateWaiter final : public Actor {
  private:
   void act() override {
     does("waits at the barrier");
-    recipes::wait_for_barrier(timers_, recipe_paths::barrier,
-                              [this, mark = stage_.checker.barrier_mark()](const zk::Result<void>& passed) {
-                                if (!passed) {
-                                  failed(passed.error());
-                                  return;
-                                }
+    recipes::wait_for_barrier(timers_, recipe_paths::barrier, on_success([this, mark = stage_.checker.barrier_mark()] {
                                 stage_.checker.passed_barrier(mark);
                                 count(RoleGoal::barrier_passed);
                                 ++stage_.answered;
                                 think();
-                              });
+                              }));
   }
 };
 
@@ -430,16 +429,12 @@ class BarrierMember final : public Actor {
     round_ = stage_.checker.entered_round(session().id());
     after_ms(0, 1000, [this] {
       does("waits to leave the double barrier");
-      barrier_.leave([this](const zk::Result<void>& left) {
-        if (!left) {
-          failed(left.error());
-          return;
-        }
+      barrier_.leave(on_success([this] {
         stage_.checker.left_round(round_);
         count(RoleGoal::round_left);
         ++stage_.answered;
         !stage_.is_over&& prng_.chance(1, 2) ? act() : think();  // At once, while others are still leaving (T-18).
-      });
+      }));
     });
   }
 

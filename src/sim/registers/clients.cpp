@@ -148,15 +148,11 @@ void Clients::answered(std::size_t number, const Answer& answer) {
   client.known = std::max(client.known, answer.index);
   seen_.push_back({.index = answer.index, .position = client.position});
   std::int64_t& seen = client.seen[client.write.key - group_.first_key];
+  history_.done(client.position, now(), client.kind == Operation::Kind::write ? 0 : answer.value);
   if (client.kind == Operation::Kind::read) {
-    history_.done(client.position, now(), answer.value);
     seen = answer.value;
-  } else if (client.kind == Operation::Kind::write) {
-    history_.done(client.position, now());
+  } else if (client.kind == Operation::Kind::write || answer.value == 1) {
     seen = client.write.value;
-  } else {
-    history_.done(client.position, now(), answer.value);
-    seen = answer.value == 1 ? client.write.value : seen;
   }
   think(number);
 }
