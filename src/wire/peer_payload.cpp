@@ -178,6 +178,20 @@ Result<PeerMessage> decode(const Blob& payload) {
   }
 }
 
+// Searches raft_types and then own_types for the frame's type, from `Position` on, and decodes that alternative.
+template <std::size_t Position = 0>
+Result<PeerMessage> decode_by_type(const Frame& frame) {
+  if constexpr (Position < raft_types.size()) {
+    using Message = std::variant_alternative_t<Position, raft::Message>;
+    return frame.type == raft_types[Position] ? decode<Message>(frame.payload) : decode_by_type<Position + 1>(frame);
+  } else if constexpr (constexpr std::size_t own = Position - raft_types.size(); own < own_types.size()) {
+    using Message = std::variant_alternative_t<own + 1, PeerMessage>;
+    return frame.type == own_types[own] ? decode<Message>(frame.payload) : decode_by_type<Position + 1>(frame);
+  } else {
+    return impossible();
+  }
+}
+
 }  // namespace
 
 ByteView EncodedEntries::encode(const raft::Entries& entries) {
@@ -228,45 +242,7 @@ void encode_peer_message(std::string& out, const PeerMessage& message, FrameCoun
 }
 
 Result<PeerMessage> decode_peer_message(const Frame& frame) {
-  switch (frame.type) {
-    case FrameType::vote_request:
-      return decode<raft::VoteRequest>(frame.payload);
-    case FrameType::vote_reply:
-      return decode<raft::VoteReply>(frame.payload);
-    case FrameType::append_request:
-      return decode<raft::AppendRequest>(frame.payload);
-    case FrameType::append_reply:
-      return decode<raft::AppendReply>(frame.payload);
-    case FrameType::heartbeat:
-      return decode<raft::Heartbeat>(frame.payload);
-    case FrameType::heartbeat_reply:
-      return decode<raft::HeartbeatReply>(frame.payload);
-    case FrameType::snapshot_chunk:
-      return decode<raft::SnapshotChunk>(frame.payload);
-    case FrameType::snapshot_reply:
-      return decode<raft::SnapshotReply>(frame.payload);
-    case FrameType::timeout_now:
-      return decode<raft::TimeoutNow>(frame.payload);
-    case FrameType::read_request:
-      return decode<raft::ReadRequest>(frame.payload);
-    case FrameType::read_reply:
-      return decode<raft::ReadReply>(frame.payload);
-    case FrameType::stream_writes:
-      return decode<StreamWrites>(frame.payload);
-    case FrameType::stream_expected:
-      return decode<StreamExpected>(frame.payload);
-    case FrameType::session_touches:
-      return decode<SessionTouches>(frame.payload);
-    case FrameType::state_digest:
-      return decode<StateDigest>(frame.payload);
-    case FrameType::ping:
-    case FrameType::pong:
-    case FrameType::listed_servers:
-    case FrameType::status:
-    case FrameType::founding:
-      break;
-  }
-  return impossible();
+  return decode_by_type(frame);
 }
 
 }  // namespace quorate::wire
