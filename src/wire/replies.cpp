@@ -54,6 +54,17 @@ bool is_error(const ReplyHeader& header) {
   return header.status != Status::ok;
 }
 
+// A reply whose body `write_body(Writer&)` writes. After an error there is only the header.
+template <class WriteBody>
+void encode_reply(std::string& out, const ReplyHeader& header, WriteBody write_body) {
+  Writer writer(out);
+  const std::size_t frame = begin_reply(writer, header);
+  if (!is_error(header)) {
+    write_body(writer);
+  }
+  writer.end_frame(frame);
+}
+
 // In place of what was written since `frame`, whose memory is given back, if it is more than what has to move for that.
 void replace_by_error(std::string& out, std::size_t frame, ReplyHeader header) {
   const bool frees_more_than_it_moves = out.capacity() - frame > frame;
@@ -234,63 +245,43 @@ void encode_data_reply(std::string& out, const ReplyHeader& header, ByteView dat
 
 void encode_acl_reply(std::string& out, const ReplyHeader& header, tree::AclView acl, const tree::Stat& stat,
                       bool mask_digests) {
-  if (is_error(header)) {
-    encode_header_only(out, header);
-    return;
-  }
-  Writer writer(out);
-  const std::size_t frame = begin_reply(writer, header);
-  writer.write_int(static_cast<std::int32_t>(acl.size()));
-  for (const tree::AclEntry& entry : acl) {
-    writer.write_int(entry.permissions);
-    writer.write_string(entry.identity.scheme);
-    if (mask_digests && entry.identity.scheme == "digest") {
-      write_masked(writer, entry.identity.id);
-    } else {
-      writer.write_string(entry.identity.id);
+  encode_reply(out, header, [&](Writer& writer) {
+    writer.write_int(static_cast<std::int32_t>(acl.size()));
+    for (const tree::AclEntry& entry : acl) {
+      writer.write_int(entry.permissions);
+      writer.write_string(entry.identity.scheme);
+      if (mask_digests && entry.identity.scheme == "digest") {
+        write_masked(writer, entry.identity.id);
+      } else {
+        writer.write_string(entry.identity.id);
+      }
     }
-  }
-  write_stat(writer, stat);
-  writer.end_frame(frame);
+    write_stat(writer, stat);
+  });
 }
 
 void encode_string_reply(std::string& out, const ReplyHeader& header, std::string_view text, bool null_allowed) {
-  if (is_error(header)) {
-    encode_header_only(out, header);
-    return;
-  }
-  Writer writer(out);
-  const std::size_t frame = begin_reply(writer, header);
-  if (null_allowed) {
-    writer.write_buffer(text);
-  } else {
-    writer.write_string(text);
-  }
-  writer.end_frame(frame);
+  encode_reply(out, header, [&](Writer& writer) {
+    if (null_allowed) {
+      writer.write_buffer(text);
+    } else {
+      writer.write_string(text);
+    }
+  });
 }
 
 void encode_int_reply(std::string& out, const ReplyHeader& header, std::int32_t value) {
-  if (is_error(header)) {
-    encode_header_only(out, header);
-    return;
-  }
-  append_filled(out, length_bytes + header_bytes + sizeof value,
-                [&](char* at) { put_big(put_frame_start(at, header, sizeof value), value); });
+  encode_reply(out, header, [value](Writer& writer) { writer.write_int(value); });
 }
 
 void encode_who_am_i_reply(std::string& out, const ReplyHeader& header, tree::CredentialsView credentials) {
-  if (is_error(header)) {
-    encode_header_only(out, header);
-    return;
-  }
-  Writer writer(out);
-  const std::size_t frame = begin_reply(writer, header);
-  writer.write_int(static_cast<std::int32_t>(credentials.size()));
-  for (const tree::Identity& credential : credentials) {
-    writer.write_string(credential.scheme);
-    writer.write_string(credential.scheme == "digest" ? user_of(credential.id) : credential.id);
-  }
-  writer.end_frame(frame);
+  encode_reply(out, header, [&](Writer& writer) {
+    writer.write_int(static_cast<std::int32_t>(credentials.size()));
+    for (const tree::Identity& credential : credentials) {
+      writer.write_string(credential.scheme);
+      writer.write_string(credential.scheme == "digest" ? user_of(credential.id) : credential.id);
+    }
+  });
 }
 
 // Unlike other replies it has a body after an error too: without one the Java client reconnects for ever
