@@ -5,7 +5,7 @@
 #include <map>
 
 #include "base/histogram.hpp"
-#include "client/errors.hpp"
+#include "wire/errors.hpp"
 
 namespace quorate::cli {
 
@@ -62,7 +62,7 @@ Histogram all_kinds(const client::load::LoadResult& load) {
 std::string describe_failures(const Measured& measured) {
   std::string text = fmt::format("failed: {}", measured.load.failures());
   for (const auto& [error, times] : measured.load.errors) {
-    text += fmt::format("; {} times {}", times, client::describe_error(error));
+    text += fmt::format("; {} times {}", times, wire::describe_error(error));
   }
   if (measured.load.wrong > 0) {
     text += fmt::format("; {} wrong answers, the first: {}", measured.load.wrong, measured.load.first_wrong);
@@ -148,7 +148,7 @@ JsonWriter to_json(const Measured& measured) {
   }
   std::map<std::string, std::uint64_t> errors;
   for (const auto& [error, times] : measured.load.errors) {
-    errors[client::describe_error(error)] = times;
+    errors[wire::describe_error(error)] = times;
   }
   JsonWriter json(JsonStyle::indented);
   json.field("all", latency_json(all)).field("behind", measured.behind);

@@ -24,7 +24,6 @@
 #include "cli/status/survey.hpp"
 #include "cli/up/control.hpp"
 #include "cli/up/order.hpp"
-#include "client/errors.hpp"
 #include "client/io/channel.hpp"
 #include "net/address.hpp"
 #include "net/clock.hpp"
@@ -33,6 +32,7 @@
 #include "replica/front/front.hpp"
 #include "replica/members/server_list.hpp"
 #include "server/process/exit_codes.hpp"
+#include "wire/errors.hpp"
 #include "wire/server_line.hpp"
 
 namespace quorate::cli {
@@ -75,7 +75,7 @@ int complain(const std::string& message) {
 }
 
 std::string explain(std::int32_t error) {
-  std::string text = client::describe_error(error);
+  std::string text = wire::describe_error(error);
   if (error == no_auth) {
     text +=
         ": changing members needs write access to /zookeeper/config; log in as the super user, with --auth, "

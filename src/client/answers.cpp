@@ -11,10 +11,9 @@ namespace {
 using Fields = wire::ReplyFields;
 
 std::string meaning_of(zk::Code code) {
-  for (const wire::ErrorInfo& info : wire::error_table()) {
-    if (std::to_underlying(info.status) == std::to_underlying(code) && info.sent_to_clients) {
-      return std::string(info.meaning);
-    }
+  const wire::ErrorInfo* const info = wire::find_error(static_cast<tree::Status>(code));
+  if (info != nullptr && info->sent_to_clients) {
+    return std::string(info->meaning);
   }
   return "the server answered with error " + std::to_string(std::to_underlying(code));
 }

@@ -1,5 +1,6 @@
 #include "wire/errors.hpp"
 
+#include <algorithm>
 #include <array>
 
 namespace quorate::wire {
@@ -60,13 +61,18 @@ std::span<const ErrorInfo> error_table() {
   return errors;
 }
 
+const ErrorInfo* find_error(tree::Status status) {
+  const auto* const found = std::ranges::find(errors, status, &ErrorInfo::status);
+  return found == errors.end() ? nullptr : found;
+}
+
 std::string_view error_name(tree::Status status) {
-  for (const ErrorInfo& info : errors) {
-    if (info.status == status) {
-      return info.name;
-    }
-  }
-  return "unknown";
+  const ErrorInfo* const info = find_error(status);
+  return info == nullptr ? "unknown" : info->name;
+}
+
+std::string describe_error(std::int32_t error) {
+  return std::to_string(error) + " " + std::string(error_name(Status{error}));
 }
 
 }  // namespace quorate::wire

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "tree/status.hpp"
@@ -18,6 +19,8 @@ struct ErrorInfo {
 };
 
 [[nodiscard]] std::span<const ErrorInfo> error_table();
+[[nodiscard]] const ErrorInfo* find_error(tree::Status status);  // Null for an unknown number.
 [[nodiscard]] std::string_view error_name(tree::Status status);
+[[nodiscard]] std::string describe_error(std::int32_t error);  // "-101 NoNode"
 
 }  // namespace quorate::wire

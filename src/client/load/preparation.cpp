@@ -4,10 +4,10 @@
 #include <variant>
 
 #include "base/ensure.hpp"
-#include "client/errors.hpp"
 #include "net/clock.hpp"
 #include "wire/client/replies.hpp"
 #include "wire/client/requests.hpp"
+#include "wire/errors.hpp"
 
 namespace quorate::client::load {
 
@@ -59,7 +59,7 @@ Result<void> create_paths(Fleet& fleet, const std::vector<std::string>& paths, M
   const auto on_reply = [&](const Reply& reply) -> Result<void> {
     --left;
     if (reply.error != 0 && reply.error != node_exists) {
-      return failure(ErrorCode::refused, "create " + paths[reply.tag] + ": " + describe_error(reply.error));
+      return failure(ErrorCode::refused, "create " + paths[reply.tag] + ": " + wire::describe_error(reply.error));
     }
     return {};
   };
@@ -116,7 +116,8 @@ Result<void> Preparation::take_reply(std::size_t position, const Reply& reply) {
     return {};
   }
   if (reply.error != 0 && reply.error != node_exists) {
-    return failure(ErrorCode::refused, "cannot create the keys: the server returned " + describe_error(reply.error));
+    return failure(ErrorCode::refused,
+                   "cannot create the keys: the server returned " + wire::describe_error(reply.error));
   }
   keys_done_ += is_directory ? 0U : 1U;
   return {};
@@ -193,7 +194,7 @@ Result<void> Removal::take_reply(const Reply& reply) {
     branches_.push_back(Branch{.path = step.path, .parent = step.parent, .children_left = 1});
     waiting_.push_front(Step{.is_listing = true, .parent = branches_.size() - 1, .path = step.path});
   } else {
-    return failure(ErrorCode::refused, step.path + " cannot be removed: " + describe_error(reply.error));
+    return failure(ErrorCode::refused, step.path + " cannot be removed: " + wire::describe_error(reply.error));
   }
   return {};
 }

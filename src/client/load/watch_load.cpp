@@ -4,9 +4,9 @@
 #include <variant>
 
 #include "client/connection.hpp"
-#include "client/errors.hpp"
 #include "net/clock.hpp"
 #include "wire/client/requests.hpp"
+#include "wire/errors.hpp"
 
 namespace quorate::client::load {
 
@@ -43,7 +43,7 @@ Result<void> WatchLoad::take(const Incoming& incoming, bool are_events, std::int
     note_event(static_cast<std::uint64_t>(latency_us));
   } else if (const auto* reply = std::get_if<Reply>(&incoming)) {
     if (reply->error != 0) {
-      return failure(ErrorCode::refused, "a watcher received the error " + describe_error(reply->error));
+      return failure(ErrorCode::refused, "a watcher received the error " + wire::describe_error(reply->error));
     }
     left_ -= !are_events && reply->tag == watch_tag ? 1U : 0U;
   }

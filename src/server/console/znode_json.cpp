@@ -1,6 +1,5 @@
 #include "server/console/znode_json.hpp"
 
-#include <algorithm>
 #include <fmt/format.h>
 
 #include "base/text.hpp"
@@ -34,10 +33,9 @@ int http_status_of(tree::Status status) {
 }  // namespace
 
 void fail_with(const ApiCall& call, tree::Status status, std::string_view path, std::string_view addition) {
-  const std::span<const wire::ErrorInfo> table = wire::error_table();
-  const auto info = std::ranges::find(table, status, &wire::ErrorInfo::status);
+  const wire::ErrorInfo* const info = wire::find_error(status);
   call.fail(http_status_of(status), wire::error_name(status),
-            fmt::format("{}: {}.{}", path, info == table.end() ? "unknown error" : info->meaning, addition));
+            fmt::format("{}: {}.{}", path, info == nullptr ? "unknown error" : info->meaning, addition));
 }
 
 void write_stat(JsonWriter& json, const tree::Stat& stat) {
