@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/ensure.hpp"
+#include "net/descriptor.hpp"
 
 namespace quorate::cli {
 
@@ -90,20 +91,13 @@ void limit_processor(std::int64_t seconds) {
 // A child that sends lines.
 struct Worker {
   pid_t pid = -1;
-  int pipe = -1;
-  int errors = -1;  // Its stderr.
+  net::Descriptor pipe;
+  net::Descriptor errors;  // Its stderr.
   std::string unread;
   std::string said;
   std::optional<std::uint64_t> running;  // The seed that it has begun.
   std::optional<std::uint64_t> next;     // The one after, if it has to be started anew.
 };
-
-void close_fd(int& descriptor) {
-  if (descriptor >= 0) {
-    ::close(descriptor);
-    descriptor = -1;
-  }
-}
 
 std::int64_t limit_of(const sim::Plan& plan, std::int64_t limit_s) {
   return limit_s + plan.safety_us / 1'000'000;
@@ -148,8 +142,6 @@ class Pool {
         ::kill(worker.pid, SIGKILL);
         (void)reap(worker);
       }
-      close_fd(worker.pipe);
-      close_fd(worker.errors);
     }
   }
   Pool(const Pool&) = delete;
@@ -163,7 +155,7 @@ class Pool {
       std::vector<pollfd> waiting;
       std::vector<Worker*> of;
       for (Worker& worker : workers_) {
-        for (const int descriptor : {worker.errors, worker.pipe}) {
+        for (const int descriptor : {worker.errors.number(), worker.pipe.number()}) {
           if (descriptor >= 0) {
             waiting.push_back(pollfd{.fd = descriptor, .events = POLLIN, .revents = 0});
             of.push_back(&worker);
@@ -181,9 +173,9 @@ class Pool {
         if (waiting[i].revents == 0) {
           continue;
         }
-        if (waiting[i].fd == of[i]->errors) {
+        if (waiting[i].fd == of[i]->errors.number()) {
           (void)hear(*of[i]);
-        } else if (waiting[i].fd == of[i]->pipe) {
+        } else if (waiting[i].fd == of[i]->pipe.number()) {
           goes_on = read(*of[i]);
         }
       }
@@ -209,8 +201,8 @@ class Pool {
     }
     ::close(lines[1]);
     ::close(errors[1]);
-    worker.pipe = lines[0];
-    worker.errors = errors[0];
+    worker.pipe = net::Descriptor(lines[0]);
+    worker.errors = net::Descriptor(errors[0]);
     worker.unread.clear();
     worker.said.clear();
   }
@@ -247,12 +239,12 @@ class Pool {
   // What it says on stderr; whether there may be more.
   static bool hear(Worker& worker) {
     char bytes[4096];
-    const ssize_t count = ::read(worker.errors, bytes, sizeof bytes);
+    const ssize_t count = ::read(worker.errors.number(), bytes, sizeof bytes);
     if (count < 0 && errno == EINTR) {
       return true;
     }
     if (count <= 0) {
-      close_fd(worker.errors);
+      worker.errors.reset();
       return false;
     }
     worker.said.append(bytes, static_cast<std::size_t>(count));
@@ -264,7 +256,7 @@ class Pool {
 
   bool read(Worker& worker) {
     char bytes[65536];
-    const ssize_t count = ::read(worker.pipe, bytes, sizeof bytes);
+    const ssize_t count = ::read(worker.pipe.number(), bytes, sizeof bytes);
     if (count < 0) {
       return true;
     }
@@ -306,10 +298,10 @@ class Pool {
   }
 
   bool ended(Worker& worker) {
-    while (worker.errors >= 0 && hear(worker)) {
+    while (worker.errors.is_open() && hear(worker)) {
     }
-    close_fd(worker.errors);
-    close_fd(worker.pipe);
+    worker.errors.reset();
+    worker.pipe.reset();
     const int status = reap(worker);
     if (!worker.running) {
       std::fputs(worker.said.c_str(), stderr);  // What did not stop it: a sanitizer's words.
