@@ -169,7 +169,7 @@ void IoLoop::try_next_address(std::string last_failure) {
     Result<std::unique_ptr<Transport>> opened = connect_tcp(untried_.front(), tls_.get(), host_);
     untried_.erase(untried_.begin());
     const Result<void> polled =
-        opened ? poller_.add((*opened)->descriptor(), net::Interest::input_or_output, transport_tag)
+        opened ? poller_.add((*opened)->stream().number(), net::Interest::input_or_output, transport_tag)
                : Result<void>(std::unexpected(opened.error()));
     if (polled) {
       transport_ = std::move(*opened);
@@ -181,7 +181,7 @@ void IoLoop::try_next_address(std::string last_failure) {
 }
 
 void IoLoop::establish() {
-  const Result<bool> outcome = transport_->establish();
+  const Result<bool> outcome = establish_stream(transport_->stream());
   if (!outcome) {
     if (outcome.error().code == ErrorCode::unsupported) {
       untried_.clear();  // Or the failure of an address where nothing listens would hide that of the handshake.
@@ -206,7 +206,7 @@ void IoLoop::receive() {
   if (!is_established_ || !is_readable_) {
     return;
   }
-  const net::Transfer got = transport_->read(buffer_);
+  const net::Transfer got = transport_->stream().read(buffer_);
   is_readable_ = !got.blocked || (has_hung_up_ && got.bytes > 0);
   if (login_) {
     login_->receive(ByteView(buffer_.data(), got.bytes));
@@ -215,7 +215,7 @@ void IoLoop::receive() {
     session_->on_bytes(connection_, ByteView(buffer_.data(), got.bytes), net::monotonic_now());
   }
   if (got.ended && transport_) {
-    report_closed(transport_->describe_end(got));
+    report_closed(describe_end(transport_->stream(), got));
   }
 }
 
@@ -250,7 +250,7 @@ void IoLoop::transmit() {
   if (!is_established_ || !is_writable_ || output().empty()) {
     return;
   }
-  const net::Transfer put = transport_->send(output());
+  const net::Transfer put = transport_->stream().send(output());
   if (login_ && session_->output().empty()) {
     login_->output().erase(0, put.bytes);
   } else {
@@ -266,7 +266,7 @@ void IoLoop::transmit() {
 
 void IoLoop::close_transport() {
   if (transport_) {
-    poller_.remove(transport_->descriptor());  // A child that is about to exec may hold the socket for a moment.
+    poller_.remove(transport_->stream().number());  // A child that is about to exec may hold the socket for a moment.
     transport_.reset();
   }
   login_.reset();

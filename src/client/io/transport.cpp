@@ -35,28 +35,13 @@ OpenSockets& open_sockets() {
   return *sockets;
 }
 
-class TcpTransport final : public Transport {
- public:
-  explicit TcpTransport(net::Stream stream) : stream_(std::move(stream)) {}
-  ~TcpTransport() override {
-    const std::lock_guard lock(open_sockets().mutex);
-    std::erase(open_sockets().descriptors, stream_.number());
-    stream_.close();
-  }
-
-  [[nodiscard]] int descriptor() const override { return stream_.number(); }
-  Result<bool> establish() override { return establish_stream(stream_); }
-  net::Transfer read(std::span<char> into) override { return stream_.read(into); }
-  net::Transfer send(ByteView bytes) override { return stream_.send(bytes); }
-  [[nodiscard]] std::string describe_end(const net::Transfer& end) const override {
-    return client::describe_end(stream_, end);
-  }
-
- private:
-  net::Stream stream_;
-};
-
 }  // namespace
+
+Transport::~Transport() {
+  const std::lock_guard lock(open_sockets().mutex);
+  std::erase(open_sockets().descriptors, stream_.number());
+  stream_.close();
+}
 
 Result<std::unique_ptr<Transport>> connect_tcp(const net::Address& address, const TlsConnector* tls,
                                                const std::string& host) {
@@ -69,7 +54,7 @@ Result<std::unique_ptr<Transport>> connect_tcp(const net::Address& address, cons
     tls->attach(*stream, host);
   }
   open_sockets().descriptors.push_back(stream->number());
-  return std::unique_ptr<Transport>(std::make_unique<TcpTransport>(std::move(*stream)));
+  return std::make_unique<Transport>(std::move(*stream));
 }
 
 unsigned fork_depth() {

@@ -3,10 +3,9 @@
 // The byte stream to one server, in plaintext or under TLS. Nothing here blocks.
 
 #include <memory>
-#include <span>
 #include <string>
+#include <utility>
 
-#include "base/bytes.hpp"
 #include "base/result.hpp"
 #include "client/io/tls_connector.hpp"
 #include "net/address.hpp"
@@ -14,21 +13,19 @@
 
 namespace quorate::client {
 
+// Made by connect_tcp(). It keeps the socket in the list of those that a forked child closes.
 class Transport {
  public:
-  Transport() = default;
+  explicit Transport(net::Stream stream) : stream_(std::move(stream)) {}
   Transport(const Transport&) = delete;
   Transport& operator=(const Transport&) = delete;
-  virtual ~Transport() = default;
+  ~Transport();
 
-  // What to poll, edge-triggered, for input and output.
-  [[nodiscard]] virtual int descriptor() const = 0;
-  // Called whenever the descriptor is ready, until it returns true: the stream can then be read and written.
-  virtual Result<bool> establish() = 0;
-  // `blocked` means that nothing more can be done before the descriptor is ready again.
-  virtual net::Transfer read(std::span<char> into) = 0;
-  virtual net::Transfer send(ByteView bytes) = 0;
-  [[nodiscard]] virtual std::string describe_end(const net::Transfer& end) const = 0;
+  // It can be read and written once establish_stream() has returned true.
+  [[nodiscard]] net::Stream& stream() { return stream_; }
+
+ private:
+  net::Stream stream_;
 };
 
 // Starts a TCP connection, with TLS to `host` unless `tls` is null. A forked child closes its copy of the socket at
