@@ -109,7 +109,6 @@ void LogWriter::flush_inline() {
   stats_.batch_entries.record(std::exchange(staged_entries_, 0));
   storage::Wal::Flush flush = wal_.take_flush();
   const Outcome outcome = run(flush);
-  ++stats_.inline_flushes;
   take_back(std::move(flush), outcome);
 }
 
