@@ -229,18 +229,6 @@ std::string describe(const History& history) {
   return text;
 }
 
-std::string_view describe(Verdict verdict) {
-  switch (verdict) {
-    case Verdict::holds:
-      return "holds";
-    case Verdict::broken:
-      return "broken";
-    case Verdict::gave_up:
-      return "gave up";
-  }
-  std::unreachable();
-}
-
 Result<History> parse_history(std::string_view text) {
   History history;
   for (std::size_t number = 1; !text.empty(); ++number) {

@@ -95,6 +95,5 @@ enum class Verdict : std::uint8_t {
   broken,   // None exists.
   gave_up,  // Not decided within the bounds on steps and memory; a test takes it for its own mistake (I-503).
 };
-std::string_view describe(Verdict verdict);
 
 }  // namespace quorate::sim
