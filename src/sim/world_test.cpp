@@ -69,10 +69,10 @@ TEST(World, the_whole_replica_keeps_its_rules_and_its_trace) {  // I-2xx, I-3xx,
   }
 }
 
-TEST(World, membership_scenarios_reach_their_goals) {  // F-706
-  const auto expect_goal = [](auto is_drawn, const std::string& goal) {
+TEST(World, membership_scenarios_reach_their_goals) {  // F-706
+  const auto expect_goal = [](auto is_drawn, const std::string& goal, const std::string& profile = "crashes") {
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-      const Plan plan = short_plan(seed, "crashes", ProgramKind::replica);
+      const Plan plan = short_plan(seed, profile, ProgramKind::replica);
       if (!is_drawn(plan)) {
         continue;
       }
@@ -93,6 +93,8 @@ TEST(World, membership_scenarios_reach_their_goals) {  // R-121, R-420, R-422, F
   expect_goal([](const Plan& plan) { return plan.knobs.scenario == Scenario::imported; },
               "first voters added in one change");
   expect_goal([](const Plan& plan) { return plan.knobs.scenario == Scenario::upgrade; }, "rises of the feature level");
+  expect_goal([](const Plan& plan) { return plan.knobs.segment_bytes > Knobs{}.segment_bytes; },
+              "rounds of evicting clients from a full disk", "network");
 }
 
 TEST(World, watching_a_run_does_not_change_it) {

@@ -304,8 +304,8 @@ void Server::set_version(std::uint32_t feature_level) {
   version_ = std::min(feature_level, wire::known_feature_level());
 }
 
-// False: the cluster writes what this version cannot read, so it ends,
-// and somebody puts the newer one in its place.
+// False: the cluster writes what this version cannot read, so it ends, and somebody puts the newer one in its
+// place.
 bool Server::agree_on_version() {
   Process& process = *process_;
   if (process.program->feature_level() > process.version) {

@@ -36,6 +36,17 @@ void draw_for_each_server(Prng& prng, Plan& plan, const Fault& fault) {
   }
 }
 
+// A server evicts its clients only after it has applied several seconds of writes without space for a new segment. So
+// its disk is full before it has made a second segment, and the first one is large and fills slowly.
+void draw_full_disk(Prng& prng, Plan& plan) {
+  plan.knobs.segment_bytes = 1U << 20;
+  plan.knobs.requests_per_second = 15;
+  plan.faults.push_back(Fault{.kind = Fault::Kind::full_disk,
+                              .for_us = prng.between(10'000'000, 20'000'000),
+                              .server = NodeId{1 + static_cast<std::uint32_t>(prng.below(plan.knobs.servers))},
+                              .amount = 20'000});
+}
+
 void draw_added_scenario(Plan& plan) {
   Prng prng(plan.seed * 2 + 23'000'000'001);
   switch (prng.below(8)) {
@@ -55,7 +66,9 @@ void draw_added_scenario(Plan& plan) {
                                    .for_us = 3'000'000,
                                    .amount = wire::keeper_level});
     default:
-      return;
+      if (plan.profile == "network" && prng.chance(1, 2)) {
+        draw_full_disk(prng, plan);
+      }
   }
 }
 
