@@ -6,14 +6,14 @@ set(QUORATE_TOGETHER 1 CACHE STRING "Compile so many files of a room at a time")
 
 set(QUORATE_ALONE
   sim/search/explore raft/reference_test raft/roles_test raft/testing/cluster paxos/describe paxos/founding_test paxos/decree_search_test
-  tree/quota_test tree/tree_test tree/watch_table_test tree/watch_model_test
-  wire/snapshot_format wire/command wire/founding_record wire/peer_frame wire/peer_hello wire/snapshot_items
-  wire/configuration_test wire/entry_check_test wire/peer_hello_test wire/command_test
-  replica/tests/cluster_sessions_test replica/tests/cluster_test replica/expiry_test replica/stream/stream_intake_test
+  tree/quota_test tree/tree_test tree/watches/watch_table_test tree/watches/watch_model_test
+  wire/disk/snapshot_format wire/entry/command wire/disk/founding_record wire/peer/peer_frame wire/peer/peer_hello wire/disk/snapshot_items
+  wire/entry/configuration_test wire/entry/entry_check_test wire/peer/peer_hello_test wire/entry/command_test
+  replica/tests/cluster_sessions_test replica/tests/cluster_test replica/sessions/expiry_test replica/writes/stream_intake_test
   storage/snapshot_files storage/snapshot_writer storage/data_directory
   client/load/preparation admin/metrics
-  client/recipes/ticket client/recipes/holder_deadline  # Mutants replace them.
-  sim/founding/decree_judge_test sim/zookeeper/witness sim/search/server sim/plan/faults sim/founding/founding_storm sim/history/history_core sim/cluster/nemesis sim/cluster/nemesis_relapse sim/plan/scenes
+  client/recipes/locks/ticket client/recipes/locks/holder_deadline  # Mutants replace them.
+  sim/bootstrap/decree_judge_test sim/zookeeper/witness sim/search/server sim/plan/faults sim/bootstrap/founding_storm sim/history/history_core sim/cluster/nemesis sim/cluster/nemesis_relapse sim/plan/scenes
   sim/history/linearizability sim/history/sequential sim/history/named_histories_test sim/history/causal_events sim/history/register_steps sim/history/sequential_test sim/storage_tests/storage_recovery_test
   sim/storage_tests/storage_repair_test sim/storage_tests/storage_snapshots_test sim/storage_tests/storage_space_test sim/storage_tests/storage_transfer_test
   sim/history/linearizability_test sim/storage_tests/storage_crash_test sim/storage_tests/storage_damage_test sim/storage_tests/storage_member_test

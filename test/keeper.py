@@ -351,7 +351,7 @@ def stored_keeper_znode(options):
         server.settings.update(keeper.ON)
         client = Client(server.start().port)
         same(client.call(get("/keeper"))[1], b"mine", "the stored znode")
-        waiting.until(lambda: "its own znode /keeper" in server.log_tail(), 60, "the warning is logged (K-205)")
+        waiting.until(lambda: "its own znode /keeper" in server.log_tail(), 60, "the warning is logged (KE-205)")
         check('"/keeper"' in dump(options, server), "a dump lacks the stored /keeper")
         expect(client, (get(keeper.FLAGS), NO_NODE), (create("/keeper/x"), OK))
         waiting.until(lambda: client.call(remove_recursive("/keeper"))[0] == OK, 60, "RemoveRecursive is accepted")

@@ -112,7 +112,7 @@ def keeper_scripts() -> Iterator[bytes]:
 
 def made_scripts():
     """Every operation over a znode that is there, watched by another client, and a disk that is slow or full."""
-    table = re.findall(r"\{Opcode::(\w+),", (ROOT / "src/wire/opcodes.cpp").read_text())
+    table = re.findall(r"\{Opcode::(\w+),", (ROOT / "src/wire/zookeeper/opcodes.cpp").read_text())
     create, exists, well_formed = table.index("create"), table.index("exists"), 4
 
     def sends(actor, operation, *rest):
@@ -180,7 +180,7 @@ def commands():
 
 
 def peers():
-    """The first byte says what src/wire/peer_fuzz.cpp makes of the rest: a greeting, frames, or the payload of a type."""
+    """The first byte says what src/wire/peer/peer_fuzz.cpp makes of the rest: a greeting, frames, or the payload of a type."""
     identity = struct.pack("<HHIQQIQQQ", 1, 1, 1, 5, 6, 1, 7, 8, 9)
     for mark, rest in ((b"QUORPEER", struct.pack("<IBQ", 2, 3, 4)), (b"QUORHERE", b"\0")):
         yield b"\0" + mark + bytes(12) + identity + rest

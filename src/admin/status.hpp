@@ -13,7 +13,7 @@
 
 #include "base/histogram.hpp"
 #include "base/ids.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::admin {
 

@@ -20,7 +20,7 @@
 #include "cli/commands.hpp"
 #include "cli/connect/flags.hpp"
 #include "cli/connect/terminal.hpp"
-#include "client/io/channel.hpp"
+#include "client/load/channel.hpp"
 #include "client/load/fleet.hpp"
 #include "client/load/mix.hpp"
 #include "client/load/mix_load.hpp"

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "base/histogram.hpp"
-#include "wire/errors.hpp"
+#include "wire/zookeeper/errors.hpp"
 
 namespace quorate::cli {
 

@@ -24,16 +24,16 @@
 #include "cli/status/survey.hpp"
 #include "cli/up/control.hpp"
 #include "cli/up/order.hpp"
-#include "client/io/channel.hpp"
+#include "client/load/channel.hpp"
 #include "net/address.hpp"
 #include "net/clock.hpp"
 #include "net/poller.hpp"
 #include "raft/quorum.hpp"
 #include "replica/front/front.hpp"
-#include "replica/members/server_list.hpp"
+#include "replica/state/server_list.hpp"
 #include "server/process/exit_codes.hpp"
-#include "wire/errors.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/errors.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::cli {
 

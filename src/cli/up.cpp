@@ -19,7 +19,7 @@
 #include "cli/up/order.hpp"
 #include "cli/up/supervisor.hpp"
 #include "net/listener.hpp"
-#include "replica/front/digest.hpp"
+#include "replica/front/auth/digest.hpp"
 #include "server/config/config.hpp"
 #include "server/process/exit_codes.hpp"
 #include "server/process/signals.hpp"

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "wire/client/replies.hpp"
-#include "wire/errors.hpp"
+#include "wire/zookeeper/client/replies.hpp"
+#include "wire/zookeeper/errors.hpp"
 
 namespace quorate::client::answers {
 namespace {

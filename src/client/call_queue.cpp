@@ -4,8 +4,8 @@
 #include <limits>
 #include <utility>
 
-#include "wire/client/replies.hpp"
-#include "wire/client/requests.hpp"
+#include "wire/zookeeper/client/replies.hpp"
+#include "wire/zookeeper/client/requests.hpp"
 
 namespace quorate::client {
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "wire/client/replies.hpp"
 #include "wire/packing.hpp"
+#include "wire/zookeeper/client/replies.hpp"
 
 namespace quorate::client {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "base/text.hpp"
 #include "net/address.hpp"
-#include "tree/path.hpp"
-#include "wire/server_line.hpp"
+#include "tree/common/path.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::client {
 namespace {

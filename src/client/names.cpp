@@ -3,7 +3,7 @@
 #include <quorate/error.hpp>
 #include <quorate/types.hpp>
 
-#include "wire/errors.hpp"
+#include "wire/zookeeper/errors.hpp"
 
 namespace quorate::zk {
 

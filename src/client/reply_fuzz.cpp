@@ -8,8 +8,8 @@
 #include "base/ensure.hpp"
 #include "client/scope.hpp"
 #include "client/session.hpp"
-#include "wire/client/replies.hpp"
-#include "wire/replies.hpp"
+#include "wire/zookeeper/client/replies.hpp"
+#include "wire/zookeeper/replies.hpp"
 
 namespace quorate::client {
 namespace {

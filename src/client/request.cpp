@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "wire/jute.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::client {
 

@@ -15,7 +15,7 @@
 #include "base/ids.hpp"
 #include "client/registration.hpp"
 #include "client/scope.hpp"
-#include "wire/opcodes.hpp"
+#include "wire/zookeeper/opcodes.hpp"
 
 namespace quorate::client {
 

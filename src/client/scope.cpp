@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "client/session_core.hpp"
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 
 namespace quorate::client {
 namespace {

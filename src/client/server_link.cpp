@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "wire/client/replies.hpp"
-#include "wire/client/requests.hpp"
+#include "wire/zookeeper/client/replies.hpp"
+#include "wire/zookeeper/client/requests.hpp"
 
 namespace quorate::client {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "wire/client/requests.hpp"
+#include "wire/zookeeper/client/requests.hpp"
 
 namespace quorate::client {
 namespace {

@@ -21,7 +21,7 @@
 #include "client/state_listeners.hpp"
 #include "client/timer_queue.hpp"
 #include "client/watch_set.hpp"
-#include "wire/client/replies.hpp"
+#include "wire/zookeeper/client/replies.hpp"
 
 namespace quorate::client {
 

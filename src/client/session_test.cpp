@@ -4,8 +4,8 @@
 #include <set>
 
 #include "client/testing/testbed.hpp"
-#include "wire/client/replies.hpp"
-#include "wire/replies.hpp"
+#include "wire/zookeeper/client/replies.hpp"
+#include "wire/zookeeper/replies.hpp"
 
 namespace quorate::client {
 namespace {

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "tree/path.hpp"
-#include "wire/client/requests.hpp"
+#include "tree/common/path.hpp"
+#include "wire/zookeeper/client/requests.hpp"
 
 namespace quorate::client {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <zlib.h>
 
-#include "wire/jute.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::migrate {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/limits.hpp"
+#include "tree/common/path.hpp"
 #include "tree/digest.hpp"
-#include "tree/path.hpp"
 #include "tree/quota.hpp"
 #include "tree/state.hpp"
 #include "wire/packing.hpp"

@@ -12,7 +12,7 @@
 #include "base/limits.hpp"
 #include "base/text.hpp"
 #include "tree/tree.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::migrate {
 

@@ -8,7 +8,7 @@
 #include "base/checksum.hpp"
 #include "base/limits.hpp"
 #include "base/text.hpp"
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 #include "tree/tree.hpp"
 #include "wire/packing.hpp"
 

@@ -16,8 +16,8 @@
 
 #include "base/bytes.hpp"
 #include "base/result.hpp"
-#include "tree/acl.hpp"
-#include "wire/jute.hpp"
+#include "tree/acl/acl.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::migrate {
 

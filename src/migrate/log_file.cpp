@@ -9,7 +9,7 @@
 #include "migrate/compression.hpp"
 #include "migrate/snapshot_file.hpp"
 #include "tree/state.hpp"
-#include "wire/jute.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::migrate {
 

@@ -14,7 +14,7 @@
 #include "migrate/loader.hpp"
 #include "migrate/record.hpp"
 #include "tree/tree.hpp"
-#include "wire/jute.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace {
 

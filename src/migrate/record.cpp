@@ -7,7 +7,7 @@
 #include "base/checksum.hpp"
 #include "base/limits.hpp"
 #include "storage/whole_file.hpp"
-#include "wire/founding_record.hpp"
+#include "wire/disk/founding_record.hpp"
 #include "wire/packing.hpp"
 
 namespace quorate::migrate {

@@ -10,7 +10,7 @@
 
 #include "base/ensure.hpp"
 #include "migrate/compression.hpp"
-#include "wire/jute.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::migrate {
 

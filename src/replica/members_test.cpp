@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "replica/members/server_list.hpp"
+#include "replica/state/server_list.hpp"
 #include "replica/testing/cluster.hpp"
 #include "wire/feature_level.hpp"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "replica/members/relocation.hpp"
-#include "replica/members/server_list.hpp"
-#include "wire/configuration.hpp"
+#include "replica/state/server_list.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::replica {
 

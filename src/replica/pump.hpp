@@ -14,7 +14,7 @@
 #include "base/ids.hpp"
 #include "raft/core.hpp"
 #include "raft/types.hpp"
-#include "wire/peer_message.hpp"
+#include "wire/peer/peer_message.hpp"
 
 namespace quorate::replica {
 

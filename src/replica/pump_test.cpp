@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/prng.hpp"
-#include "wire/configuration.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::replica {
 namespace {

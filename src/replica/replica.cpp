@@ -13,9 +13,9 @@
 #include "replica/members/reconfig_driver.hpp"
 #include "replica/sessions/leader_contact.hpp"
 #include "replica/sessions/session_expirer.hpp"
-#include "replica/state_digests.hpp"
+#include "replica/state/state_digests.hpp"
 #include "replica/writes/write_admission.hpp"
-#include "wire/configuration.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::replica {
 namespace {

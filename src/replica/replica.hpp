@@ -27,10 +27,10 @@
 #include "replica/common/mailbox.hpp"
 #include "replica/common/replica_types.hpp"
 #include "replica/common/submission.hpp"
-#include "replica/expiry.hpp"
 #include "replica/pump.hpp"
-#include "wire/peer_message.hpp"
-#include "wire/server_line.hpp"
+#include "replica/sessions/expiry.hpp"
+#include "wire/peer/peer_message.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::replica {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "replica/testing/harness.hpp"
-#include "wire/configuration.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::replica::testing {
 namespace {

@@ -75,8 +75,8 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
            "signals are watched before clients come");
   }
   if (!config_.cluster.is_alone()) {
-    peers_ = std::make_unique<PeerDesk>(config_, storage_.directory(), data.cluster, poller_, std::move(peers),
-                                        replica_, last_words_);
+    peers_ = std::make_unique<PeerService>(config_, storage_.directory(), data.cluster, poller_, std::move(peers),
+                                           replica_, last_words_);
   } else {
     replica_.set_common_level(wire::level_to_use(
         wire::known_feature_level(), false, config_.sasl_scheme || config_.x509_scheme, config_.keeper_extensions));

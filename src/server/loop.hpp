@@ -19,17 +19,17 @@
 #include "net/poller.hpp"
 #include "replica/members/full_disk_eviction.hpp"
 #include "replica/replica.hpp"
+#include "server/admin/cluster/cluster_desk.hpp"
+#include "server/admin/http/loop_link.hpp"
+#include "server/admin/status/admin_desk.hpp"
 #include "server/clients/client_service.hpp"
-#include "server/cluster/cluster_desk.hpp"
 #include "server/config/config.hpp"
 #include "server/disk/storage_service.hpp"
-#include "server/http/loop_link.hpp"
-#include "server/peers/peer_desk.hpp"
+#include "server/peers/peer_service.hpp"
 #include "server/process/exit_codes.hpp"
 #include "server/process/signals.hpp"
 #include "server/service_log.hpp"
 #include "server/startup/start.hpp"
-#include "server/status/admin_desk.hpp"
 
 namespace quorate::server {
 
@@ -92,7 +92,7 @@ class Loop {
   LastWords last_words_{replica_.core()};
   ClientService clients_;
   StorageService storage_;
-  std::unique_ptr<PeerDesk> peers_;  // Null on a standalone server.
+  std::unique_ptr<PeerService> peers_;  // Null on a standalone server.
   replica::FullDiskEviction eviction_;
   DegradationControl degradation_;
   ServiceLog service_log_;

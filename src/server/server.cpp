@@ -21,7 +21,7 @@
 #include "server/peers/peer_security.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
-#include "tree/address.hpp"
+#include "tree/acl/address.hpp"
 
 namespace quorate::server {
 

@@ -24,8 +24,8 @@
 #include "storage/data_directory.hpp"
 #include "storage/recovery.hpp"
 #include "storage/wal.hpp"
-#include "wire/command.hpp"
-#include "wire/configuration.hpp"
+#include "wire/entry/command.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::server {
 namespace {

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "net/clock.hpp"
-#include "replica/front/keeper_tree.hpp"
+#include "replica/front/keeper/keeper_tree.hpp"
 
 namespace quorate::server {
 

@@ -11,10 +11,10 @@
 #include <utility>
 
 #include "raft/describe.hpp"
+#include "sim/bootstrap/founding_program.hpp"
+#include "sim/checkers/majority.hpp"
 #include "sim/cluster/nemesis.hpp"
 #include "sim/cluster/place.hpp"
-#include "sim/founding/founding_program.hpp"
-#include "sim/judges/majority.hpp"
 #include "sim/recipes/recipe_workload.hpp"
 #include "sim/registers/register_workload.hpp"
 #include "sim/zookeeper/replica_workload.hpp"

@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "raft/configuration.hpp"
+#include "sim/checkers/judges.hpp"
+#include "sim/checkers/report.hpp"
 #include "sim/cluster/network.hpp"
 #include "sim/cluster/server.hpp"
 #include "sim/cluster/state_trace.hpp"
 #include "sim/cluster/trace.hpp"
 #include "sim/cluster/workload.hpp"
-#include "sim/judges/judges.hpp"
-#include "sim/judges/report.hpp"
 #include "sim/kernel/scheduler.hpp"
 #include "sim/plan/faults.hpp"
 

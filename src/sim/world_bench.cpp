@@ -12,7 +12,7 @@ void simulated_seconds(benchmark::State& state) {
       1, PlanOptions{.profile = "calm", .servers = static_cast<unsigned>(state.range(1)), .seconds = state.range(0)});
   plan.knobs.reads_percent = 0;
   plan.knobs.requests_per_second = 100;
-  plan.knobs.tick_us = plan.knobs.timing.heartbeat_us / 2;  // As the server's loop (PeerDesk::deadline).
+  plan.knobs.tick_us = plan.knobs.timing.heartbeat_us / 2;  // As the server's loop (PeerService::deadline).
   plan.knobs.segment_bytes = 1U << 20;                      // The server's are larger still.
   std::int64_t simulated_us = 0;
   std::uint64_t events = 0;

@@ -7,7 +7,7 @@
 #include "base/executor.hpp"
 #include "base/result.hpp"
 #include "storage/snapshots.hpp"
-#include "wire/snapshot_format.hpp"
+#include "wire/disk/snapshot_format.hpp"
 
 namespace quorate::storage {
 

@@ -15,7 +15,7 @@
 #include "storage/flush_job.hpp"
 #include "storage/segment.hpp"
 #include "storage/whole_file.hpp"
-#include "wire/log_format.hpp"
+#include "wire/disk/log_format.hpp"
 
 namespace quorate::storage {
 

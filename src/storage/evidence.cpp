@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "raft/types.hpp"
-#include "wire/batch.hpp"
-#include "wire/configuration.hpp"
-#include "wire/log_format.hpp"
+#include "wire/disk/log_format.hpp"
+#include "wire/entry/batch.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::storage {
 

@@ -17,7 +17,7 @@
 #include "raft/types.hpp"
 #include "storage/segment.hpp"
 #include "storage/wal.hpp"
-#include "wire/log_format.hpp"
+#include "wire/disk/log_format.hpp"
 
 namespace quorate::storage {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "storage/whole_file.hpp"
-#include "wire/founding_record.hpp"
+#include "wire/disk/founding_record.hpp"
 
 namespace quorate::storage {
 

@@ -7,8 +7,8 @@
 #include "base/ensure.hpp"
 #include "storage/segment_reader.hpp"
 #include "storage/wal_state.hpp"
-#include "wire/batch.hpp"
-#include "wire/log_format.hpp"
+#include "wire/disk/log_format.hpp"
+#include "wire/entry/batch.hpp"
 
 namespace quorate::storage {
 namespace {

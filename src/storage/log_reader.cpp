@@ -4,9 +4,9 @@
 
 #include "storage/evidence.hpp"
 #include "storage/log_reading.hpp"
-#include "wire/batch.hpp"
-#include "wire/entry_check.hpp"
-#include "wire/log_format.hpp"
+#include "wire/disk/log_format.hpp"
+#include "wire/entry/batch.hpp"
+#include "wire/entry/entry_check.hpp"
 #include "wire/packing.hpp"
 
 namespace quorate::storage {

@@ -16,8 +16,8 @@
 #include "storage/log_map.hpp"
 #include "storage/log_reader.hpp"
 #include "storage/segment_reader.hpp"
-#include "tree/types.hpp"
-#include "wire/log_format.hpp"
+#include "tree/common/types.hpp"
+#include "wire/disk/log_format.hpp"
 
 namespace quorate::storage {
 

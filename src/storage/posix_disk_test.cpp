@@ -14,8 +14,8 @@
 
 #include "storage/recovery.hpp"
 #include "storage/wal.hpp"
-#include "wire/command.hpp"
-#include "wire/opcodes.hpp"
+#include "wire/entry/command.hpp"
+#include "wire/zookeeper/opcodes.hpp"
 
 namespace {
 

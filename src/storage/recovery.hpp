@@ -14,7 +14,7 @@
 #include "storage/data_directory.hpp"
 #include "storage/snapshots.hpp"
 #include "storage/wal.hpp"
-#include "wire/snapshot_format.hpp"
+#include "wire/disk/snapshot_format.hpp"
 
 namespace quorate::storage {
 

@@ -9,7 +9,7 @@
 #include "storage/verify.hpp"
 #include "storage/wal.hpp"
 #include "storage/whole_file.hpp"
-#include "wire/configuration.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::storage {
 namespace {

@@ -15,7 +15,7 @@
 #include "base/result.hpp"
 #include "raft/types.hpp"
 #include "storage/data_directory.hpp"
-#include "wire/log_format.hpp"
+#include "wire/disk/log_format.hpp"
 
 namespace quorate::storage {
 

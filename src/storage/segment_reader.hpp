@@ -13,7 +13,7 @@
 #include "base/bytes.hpp"
 #include "base/result.hpp"
 #include "storage/disk.hpp"
-#include "wire/log_format.hpp"
+#include "wire/disk/log_format.hpp"
 
 namespace quorate::storage {
 

@@ -18,7 +18,7 @@
 #include "raft/types.hpp"
 #include "storage/data_directory.hpp"
 #include "tree/snapshot.hpp"
-#include "wire/snapshot_format.hpp"
+#include "wire/disk/snapshot_format.hpp"
 
 namespace quorate::storage {
 

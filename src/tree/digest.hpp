@@ -7,8 +7,8 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
-#include "tree/session_table.hpp"
-#include "tree/types.hpp"
+#include "tree/common/types.hpp"
+#include "tree/store/session_table.hpp"
 
 namespace quorate::tree {
 

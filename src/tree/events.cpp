@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 #include "tree/state.hpp"
 
 namespace quorate::tree {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/ensure.hpp"
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 #include "tree/state.hpp"
 #include "tree/tree.hpp"
 

@@ -1,4 +1,4 @@
-// ClickHouse Keeper's writes and checks in the tree (K-302 to K-306).
+// ClickHouse Keeper's writes and checks in the tree (KE-302 to KE-306).
 
 #include <cstdint>
 #include <gtest/gtest.h>
@@ -54,7 +54,7 @@ class KeeperWrites : public ::testing::Test {
   std::int64_t zxid = 0;
 };
 
-TEST_F(KeeperWrites, check_not_exists_fails_only_for_a_znode_of_that_version) {  // K-302
+TEST_F(KeeperWrites, check_not_exists_fails_only_for_a_znode_of_that_version) {  // KE-302
   create("/a");
   create("/hidden", permission::write);
   const auto check = [this](std::string_view path, std::int32_t version) {
@@ -68,7 +68,7 @@ TEST_F(KeeperWrites, check_not_exists_fails_only_for_a_znode_of_that_version) { 
   EXPECT_EQ(check("a", -1), Status::bad_arguments);
 }
 
-TEST_F(KeeperWrites, create_if_not_exists_leaves_an_existing_znode_alone) {  // K-303
+TEST_F(KeeperWrites, create_if_not_exists_leaves_an_existing_znode_alone) {  // KE-303
   const AclEntry open{.permissions = permission::all, .identity = {.scheme = "world", .id = "anyone"}};
   Create wanted{.path = "/a", .data = "first", .acl = {&open, 1}, .if_absent = true};
   EXPECT_FALSE(tree.create(next(), wanted).is_no_op);
@@ -86,7 +86,7 @@ TEST_F(KeeperWrites, create_if_not_exists_leaves_an_existing_znode_alone) {  // 
   EXPECT_EQ(tree.create(next(), wanted).status, Status::bad_arguments);
 }
 
-TEST_F(KeeperWrites, remove_recursive_deletes_children_first_with_an_event_each) {  // K-304
+TEST_F(KeeperWrites, remove_recursive_deletes_children_first_with_an_event_each) {  // KE-304
   for (const char* path : {"/a", "/a/y", "/a/x", "/a/x/1"}) {
     create(path);
   }
@@ -112,7 +112,7 @@ TEST_F(KeeperWrites, remove_recursive_deletes_children_first_with_an_event_each)
   tree.detach(watches);
 }
 
-TEST_F(KeeperWrites, remove_recursive_deletes_nothing_unless_it_may_delete_everything) {  // K-304
+TEST_F(KeeperWrites, remove_recursive_deletes_nothing_unless_it_may_delete_everything) {  // KE-304
   create("/a");
   create("/a/open");
   create("/a/kept", permission::read | permission::create);
@@ -125,7 +125,7 @@ TEST_F(KeeperWrites, remove_recursive_deletes_nothing_unless_it_may_delete_every
   }
 }
 
-TEST_F(KeeperWrites, remove_recursive_updates_quotas_and_is_rolled_back_with_its_multi) {  // K-304, I-305
+TEST_F(KeeperWrites, remove_recursive_updates_quotas_and_is_rolled_back_with_its_multi) {  // KE-304, I-305
   create_family("/a", 3);
   create("/zookeeper/quota/a");
   create("/zookeeper/quota/a/zookeeper_limits", permission::all, "count=10,bytes=-1");
@@ -140,7 +140,7 @@ TEST_F(KeeperWrites, remove_recursive_updates_quotas_and_is_rolled_back_with_its
   EXPECT_EQ(tree.find("/zookeeper/quota/a/zookeeper_stats")->data, "count=0,bytes=0");
 }
 
-TEST_F(KeeperWrites, one_entry_removes_a_limited_number_of_znodes) {  // K-304
+TEST_F(KeeperWrites, one_entry_removes_a_limited_number_of_znodes) {  // KE-304
   create_family("/a", RemovalBudget().znodes - 1);
   create("/b");
   EXPECT_EQ(multi({recursive("/b"), recursive("/a")}), (std::vector{Status::ok, Status::not_empty}));
@@ -150,14 +150,14 @@ TEST_F(KeeperWrites, one_entry_removes_a_limited_number_of_znodes) {  // K-304
   EXPECT_EQ(multi({recursive("/a")}), std::vector{Status::ok}) << "each entry has its own budget";
 }
 
-TEST_F(KeeperWrites, one_entry_removes_a_limited_number_of_path_bytes) {  // K-304
+TEST_F(KeeperWrites, one_entry_removes_a_limited_number_of_path_bytes) {  // KE-304
   const std::string parent = "/" + std::string(RemovalBudget().path_bytes / 1024, 'p');
   create_family(parent, 1024);
   EXPECT_EQ(remove(recursive(parent)), Status::not_empty);
   EXPECT_EQ(tree.count_descendants(parent), 1024);
 }
 
-TEST_F(KeeperWrites, check_stat_compares_each_field_that_is_not_minus_one) {  // K-305
+TEST_F(KeeperWrites, check_stat_compares_each_field_that_is_not_minus_one) {  // KE-305
   create_family("/a", 1);
   const Stat actual = tree.find("/a")->stat;
   const Stat any{Zxid{-1}, Zxid{-1}, WallTime{-1}, WallTime{-1}, -1, -1, -1, -1, -1, -1, Zxid{-1}};
@@ -177,7 +177,7 @@ TEST_F(KeeperWrites, check_stat_compares_each_field_that_is_not_minus_one) {  //
   EXPECT_EQ(tree.check({}, {.path = "/none", .stat = &any}), Status::no_node);
 }
 
-TEST_F(KeeperWrites, try_remove_succeeds_where_a_delete_finds_nothing_to_delete) {  // K-306
+TEST_F(KeeperWrites, try_remove_succeeds_where_a_delete_finds_nothing_to_delete) {  // KE-306
   create("/a", permission::create);
   create("/a/b");
   create("/c");

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "base/ensure.hpp"
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 #include "tree/quota.hpp"
 #include "tree/state.hpp"
 

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <utility>
 
-#include "tree/child_order.hpp"
 #include "tree/state.hpp"
+#include "tree/store/child_order.hpp"
 #include "tree/tree.hpp"
 
 namespace quorate::tree {

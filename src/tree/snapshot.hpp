@@ -9,7 +9,7 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
-#include "tree/types.hpp"
+#include "tree/common/types.hpp"
 
 namespace quorate::tree {
 

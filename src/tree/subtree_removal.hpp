@@ -6,15 +6,15 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "tree/status.hpp"
-#include "tree/types.hpp"
-#include "tree/znode_store.hpp"
+#include "tree/common/status.hpp"
+#include "tree/common/types.hpp"
+#include "tree/store/znode_store.hpp"
 
 namespace quorate::tree {
 
 struct TreeState;
 
-// What the recursive deletes of one log entry may remove in total (K-304). An entry cannot be applied in slices, and
+// What the recursive deletes of one log entry may remove in total (KE-304). An entry cannot be applied in slices, and
 // its events hold every path in memory. The values decide results, so changing them needs a new feature level.
 struct RemovalBudget {
   std::size_t znodes = 100'000;

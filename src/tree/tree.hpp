@@ -18,13 +18,13 @@
 #include "base/executor.hpp"
 #include "base/ids.hpp"
 #include "base/result.hpp"
-#include "tree/acl.hpp"
+#include "tree/acl/acl.hpp"
+#include "tree/common/status.hpp"
+#include "tree/common/types.hpp"
 #include "tree/quota_excess.hpp"
-#include "tree/session_table.hpp"
 #include "tree/snapshot.hpp"
-#include "tree/status.hpp"
-#include "tree/types.hpp"
-#include "tree/watch_table.hpp"
+#include "tree/store/session_table.hpp"
+#include "tree/watches/watch_table.hpp"
 
 namespace quorate::tree {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/prng.hpp"
-#include "tree/memory_advice.hpp"
+#include "tree/store/memory_advice.hpp"
 #include "tree/tree.hpp"
 
 namespace quorate::tree {

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 #include "tree/quota.hpp"
 #include "tree/state.hpp"
 
@@ -25,7 +25,7 @@ OperationResult no_op(std::string_view path = {}) {
   return {.status = Status::ok, .is_no_op = true, .path = path, .stat = {}};
 }
 
-// Only a plain delete fails when there is nothing that it can delete (K-304, K-306).
+// Only a plain delete fails when there is nothing that it can delete (KE-304, KE-306).
 OperationResult not_deleted(const Delete& operation, Status status) {
   return operation.mode == DeleteMode::plain ? refused(status) : no_op();
 }
@@ -59,7 +59,7 @@ Status judge_mode(const Create& operation, const Switches& switches) {
     return Status::bad_arguments;
   }
   if (operation.if_absent && is_sequential(operation.mode)) {
-    return Status::bad_arguments;  // K-303.
+    return Status::bad_arguments;  // KE-303.
   }
   if (has_ttl(operation.mode)) {
     if (!switches.extended_types) {
@@ -86,7 +86,7 @@ bool version_matches(std::int32_t expected, std::int32_t actual) {
   return expected == -1 || expected == actual;
 }
 
-// K-305.
+// KE-305.
 bool stat_matches(const Stat& expected, const Stat& actual) {
   const auto matches = [&]<class Field>(Field Stat::* field) {
     return expected.*field == Field{-1} || expected.*field == actual.*field;

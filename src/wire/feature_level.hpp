@@ -15,10 +15,10 @@ inline constexpr std::uint32_t first_feature_level = 1;
 // Servers with id 0 or above 254 may be added to the cluster.
 inline constexpr std::uint32_t extended_ids_level = 2;
 
-// ACL entries may name the schemes sasl and x509 (tree/scheme_ids.hpp).
+// ACL entries may name the schemes sasl and x509 (tree/acl/scheme_ids.hpp).
 inline constexpr std::uint32_t acl_schemes_level = 3;
 
-// Log entries may hold ClickHouse Keeper's writes, alone or in a multi (K-601).
+// Log entries may hold ClickHouse Keeper's writes, alone or in a multi (KE-601).
 inline constexpr std::uint32_t keeper_level = 4;
 
 // A reconfig may give several servers the same address if it does not identify a machine (protocol 12.2).

@@ -16,7 +16,7 @@
 
 #include "base/bytes.hpp"
 #include "base/result.hpp"
-#include "tree/types.hpp"
+#include "tree/common/types.hpp"
 
 namespace quorate::wire {
 

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "base/prng.hpp"
-#include "wire/errors.hpp"
-#include "wire/opcodes.hpp"
-#include "wire/test_support.hpp"
+#include "wire/testing/test_support.hpp"
+#include "wire/zookeeper/errors.hpp"
+#include "wire/zookeeper/opcodes.hpp"
 
 namespace quorate::wire {
 namespace {

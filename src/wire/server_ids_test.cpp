@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "paxos/cluster.hpp"
-#include "wire/command.hpp"
-#include "wire/configuration.hpp"
-#include "wire/log_format.hpp"
-#include "wire/payload_fields.hpp"
-#include "wire/peer_hello.hpp"
+#include "wire/disk/log_format.hpp"
+#include "wire/entry/command.hpp"
+#include "wire/entry/configuration.hpp"
+#include "wire/peer/payload_fields.hpp"
+#include "wire/peer/peer_hello.hpp"
 
 namespace quorate::wire {
 namespace {

@@ -6,12 +6,12 @@
 #include <string>
 #include <vector>
 
-#include "wire/batch.hpp"
-#include "wire/command.hpp"
-#include "wire/jute.hpp"
-#include "wire/peer_payload.hpp"
-#include "wire/replies.hpp"
-#include "wire/requests.hpp"
+#include "wire/entry/batch.hpp"
+#include "wire/entry/command.hpp"
+#include "wire/peer/peer_payload.hpp"
+#include "wire/zookeeper/jute.hpp"
+#include "wire/zookeeper/replies.hpp"
+#include "wire/zookeeper/requests.hpp"
 
 namespace quorate::wire {
 namespace {

@@ -6,7 +6,7 @@
 #include "admin/cluster/report_codec.hpp"
 #include "admin/cluster/session_view.hpp"
 #include "admin/cluster/traffic_view.hpp"
-#include "wire/peer_frame.hpp"
+#include "wire/peer/peer_frame.hpp"
 
 namespace quorate::admin {
 namespace {

@@ -10,7 +10,7 @@
 #include "cli/status/leader.hpp"
 #include "client/io/sasl_login.hpp"
 #include "client/io/tls_connector.hpp"
-#include "server/http/sasl_login.hpp"
+#include "server/admin/http/sasl_login.hpp"
 
 namespace quorate::cli::backup {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/text.hpp"
-#include "client/io/channel.hpp"
+#include "client/load/channel.hpp"
 #include "net/blocking_stream.hpp"
 #include "net/tls/session.hpp"
 

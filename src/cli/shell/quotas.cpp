@@ -11,7 +11,7 @@
 #include "cli/znodes/notation.hpp"
 #include "cli/znodes/pipeline.hpp"
 #include "cli/znodes/subtree.hpp"
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 #include "tree/quota.hpp"
 
 namespace quorate::cli::shell {

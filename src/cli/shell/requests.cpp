@@ -17,7 +17,7 @@
 #include "cli/znodes/pipeline.hpp"
 #include "cli/znodes/subtree.hpp"
 #include "cli/znodes/walk.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::cli::shell {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "client/io/channel.hpp"
+#include "client/load/channel.hpp"
 
 namespace quorate::cli {
 

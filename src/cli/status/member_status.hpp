@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::cli::status {
 

@@ -14,7 +14,7 @@
 #include "cli/connect/base64.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/znodes/notation.hpp"
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 
 namespace quorate::cli::znodes {
 

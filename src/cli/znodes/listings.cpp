@@ -15,7 +15,7 @@
 #include "cli/znodes/notation.hpp"
 #include "cli/znodes/pipeline.hpp"
 #include "cli/znodes/walk.hpp"
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 
 namespace quorate::cli::znodes {
 

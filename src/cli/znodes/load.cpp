@@ -20,7 +20,7 @@
 #include "cli/znodes/load_writer.hpp"
 #include "cli/znodes/notation.hpp"
 #include "cli/znodes/pipeline.hpp"
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 
 namespace quorate::cli::znodes {
 

@@ -10,9 +10,9 @@
 #include "base/text.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/znodes/notation.hpp"
-#include "replica/front/digest.hpp"
+#include "replica/front/auth/digest.hpp"
 #include "server/process/true_random.hpp"
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 
 namespace quorate::cli::znodes {
 

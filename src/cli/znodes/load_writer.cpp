@@ -9,7 +9,7 @@
 
 #include "cli/connect/terminal.hpp"
 #include "cli/znodes/subtree.hpp"
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 
 namespace quorate::cli::znodes {
 

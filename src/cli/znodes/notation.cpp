@@ -11,7 +11,7 @@
 #include "base/utf8.hpp"
 #include "cli/connect/base64.hpp"
 #include "cli/connect/text.hpp"
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 
 namespace quorate::cli::znodes {
 

@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "client/api/hosting.hpp"
-#include "client/recipes/tree_cache.hpp"
+#include "client/recipes/cache/tree_cache.hpp"
 
 namespace quorate::zk {
 

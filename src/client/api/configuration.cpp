@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "client/api/hosting.hpp"
-#include "client/recipes/last_good.hpp"
-#include "client/recipes/publication.hpp"
-#include "client/recipes/subscription.hpp"
+#include "client/recipes/cache/publication.hpp"
+#include "client/recipes/cache/subscription.hpp"
+#include "client/recipes/common/last_good.hpp"
 
 namespace quorate::zk {
 

@@ -2,7 +2,7 @@
 #include <quorate/election.hpp>
 #include <utility>
 
-#include "client/recipes/election_observer.hpp"
+#include "client/recipes/locks/election_observer.hpp"
 #include "client/runtime.hpp"
 
 namespace quorate::zk {

@@ -2,8 +2,8 @@
 #include <utility>
 
 #include "client/api/hosting.hpp"
-#include "client/recipes/children_view.hpp"
-#include "client/recipes/presence.hpp"
+#include "client/recipes/common/children_view.hpp"
+#include "client/recipes/discovery/presence.hpp"
 
 namespace quorate::zk {
 namespace {

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "client/recipes/tenure.hpp"
+#include "client/recipes/locks/tenure.hpp"
 #include "client/runtime.hpp"
 
 namespace quorate::client {

@@ -10,7 +10,7 @@
 #include <quorate/freshness.hpp>
 #include <utility>
 
-#include "client/recipes/readiness.hpp"
+#include "client/recipes/common/readiness.hpp"
 #include "client/runtime.hpp"
 #include "net/clock.hpp"
 

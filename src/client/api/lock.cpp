@@ -1,11 +1,11 @@
-#include "client/recipes/lock.hpp"
+#include "client/recipes/locks/lock.hpp"
 
 #include <quorate/lock.hpp>
 #include <utility>
 
 #include "client/api/holding.hpp"
-#include "client/recipes/contenders.hpp"
-#include "client/recipes/semaphore.hpp"
+#include "client/recipes/locks/contenders.hpp"
+#include "client/recipes/locks/semaphore.hpp"
 
 namespace quorate::zk {
 

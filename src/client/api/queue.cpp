@@ -2,8 +2,8 @@
 #include <utility>
 
 #include "client/api/holding.hpp"
-#include "client/recipes/queue_consumer.hpp"
-#include "client/recipes/queue_producer.hpp"
+#include "client/recipes/queues/queue_consumer.hpp"
+#include "client/recipes/queues/queue_producer.hpp"
 
 namespace quorate::zk {
 namespace {

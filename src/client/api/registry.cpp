@@ -2,8 +2,8 @@
 #include <utility>
 
 #include "client/api/hosting.hpp"
-#include "client/recipes/resolver.hpp"
-#include "client/recipes/service_record.hpp"
+#include "client/recipes/discovery/resolver.hpp"
+#include "client/recipes/discovery/service_record.hpp"
 
 namespace quorate::zk {
 namespace {

@@ -7,9 +7,9 @@
 
 #include "auth/jaas.hpp"
 #include "auth/sasl.hpp"
-#include "wire/client/replies.hpp"
-#include "wire/client/requests.hpp"
-#include "wire/jute.hpp"
+#include "wire/zookeeper/client/replies.hpp"
+#include "wire/zookeeper/client/requests.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::client {
 

@@ -12,8 +12,8 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
-#include "client/connection.hpp"
-#include "client/io/channel.hpp"
+#include "client/load/channel.hpp"
+#include "client/load/connection.hpp"
 #include "net/address.hpp"
 #include "net/descriptor.hpp"
 #include "net/poller.hpp"

@@ -8,9 +8,9 @@
 #include "base/ensure.hpp"
 #include "client/load/preparation.hpp"
 #include "net/clock.hpp"
-#include "wire/client/replies.hpp"
-#include "wire/client/requests.hpp"
-#include "wire/jute.hpp"
+#include "wire/zookeeper/client/replies.hpp"
+#include "wire/zookeeper/client/requests.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::client::load {
 

@@ -16,7 +16,7 @@
 #include "base/ids.hpp"
 #include "base/prng.hpp"
 #include "base/result.hpp"
-#include "client/connection.hpp"
+#include "client/load/connection.hpp"
 #include "client/load/fleet.hpp"
 #include "client/load/mix.hpp"
 #include "client/load/schedule.hpp"

@@ -5,9 +5,9 @@
 
 #include "base/ensure.hpp"
 #include "net/clock.hpp"
-#include "wire/client/replies.hpp"
-#include "wire/client/requests.hpp"
-#include "wire/errors.hpp"
+#include "wire/zookeeper/client/replies.hpp"
+#include "wire/zookeeper/client/requests.hpp"
+#include "wire/zookeeper/errors.hpp"
 
 namespace quorate::client::load {
 

@@ -12,7 +12,7 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
-#include "client/connection.hpp"
+#include "client/load/connection.hpp"
 #include "client/load/fleet.hpp"
 #include "client/load/workload.hpp"
 

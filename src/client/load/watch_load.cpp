@@ -3,10 +3,10 @@
 #include <utility>
 #include <variant>
 
-#include "client/connection.hpp"
+#include "client/load/connection.hpp"
 #include "net/clock.hpp"
-#include "wire/client/requests.hpp"
-#include "wire/errors.hpp"
+#include "wire/zookeeper/client/requests.hpp"
+#include "wire/zookeeper/errors.hpp"
 
 namespace quorate::client::load {
 

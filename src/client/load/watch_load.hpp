@@ -10,7 +10,7 @@
 #include "base/histogram.hpp"
 #include "base/ids.hpp"
 #include "base/result.hpp"
-#include "client/connection.hpp"
+#include "client/load/connection.hpp"
 #include "client/load/fleet.hpp"
 
 namespace quorate::client::load {

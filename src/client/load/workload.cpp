@@ -4,8 +4,8 @@
 #include <cstring>
 
 #include "base/ensure.hpp"
-#include "wire/client/requests.hpp"
-#include "wire/jute.hpp"
+#include "wire/zookeeper/client/requests.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::client::load {
 

@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "base/bytes.hpp"
-#include "client/connection.hpp"
+#include "client/load/connection.hpp"
 #include "client/load/mix.hpp"
 
 namespace quorate::client::load {

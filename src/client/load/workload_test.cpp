@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "client/load/preparation.hpp"
-#include "wire/jute.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::client::load {
 namespace {

@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
-#include "client/recipes/retrier.hpp"
-#include "tree/path.hpp"
+#include "client/recipes/common/retrier.hpp"
+#include "tree/common/path.hpp"
 
 namespace quorate::client::recipes {
 namespace {

@@ -5,7 +5,7 @@
 #include <quorate/counter.hpp>
 #include <string>
 
-#include "client/recipes/retrying.hpp"
+#include "client/recipes/common/retrying.hpp"
 
 namespace quorate::client::recipes {
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/text.hpp"
-#include "client/recipes/removal.hpp"
-#include "client/recipes/znode_names.hpp"
+#include "client/recipes/common/removal.hpp"
+#include "client/recipes/common/znode_names.hpp"
 
 namespace quorate::client::recipes {
 namespace {

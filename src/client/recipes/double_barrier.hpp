@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "client/recipes/ownership.hpp"
-#include "client/recipes/retrier.hpp"
+#include "client/recipes/common/ownership.hpp"
+#include "client/recipes/common/retrier.hpp"
 
 namespace quorate::client::recipes {
 

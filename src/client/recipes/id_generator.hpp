@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "client/recipes/retrying.hpp"
+#include "client/recipes/common/retrying.hpp"
 
 namespace quorate::client::recipes {
 

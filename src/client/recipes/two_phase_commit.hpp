@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "client/recipes/retrying.hpp"
+#include "client/recipes/common/retrying.hpp"
 
 namespace quorate::client::recipes {
 

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "client/recipes/lock.hpp"
-#include "client/recipes/semaphore.hpp"
+#include "client/recipes/locks/lock.hpp"
+#include "client/recipes/locks/semaphore.hpp"
 #include "client/testing/testbed.hpp"
 
 namespace quorate::client::testing {

@@ -5,8 +5,8 @@
 
 #include "base/ensure.hpp"
 #include "replica/testing/harness.hpp"
-#include "tree/path.hpp"
-#include "wire/client/replies.hpp"
+#include "tree/common/path.hpp"
+#include "wire/zookeeper/client/replies.hpp"
 
 namespace quorate::client::testing {
 namespace {

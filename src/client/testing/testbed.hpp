@@ -20,7 +20,7 @@
 
 #include "client/scope.hpp"
 #include "client/session.hpp"
-#include "wire/opcodes.hpp"
+#include "wire/zookeeper/opcodes.hpp"
 
 namespace quorate::client::testing {
 

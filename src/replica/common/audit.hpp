@@ -8,7 +8,7 @@
 
 #include "base/ids.hpp"
 #include "tree/tree.hpp"
-#include "wire/requests.hpp"
+#include "wire/zookeeper/requests.hpp"
 
 namespace quorate::replica {
 

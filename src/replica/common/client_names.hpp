@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <string>
 
-#include "tree/types.hpp"
+#include "tree/common/types.hpp"
 
 namespace quorate::replica {
 

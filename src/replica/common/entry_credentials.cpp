@@ -1,6 +1,6 @@
 #include "replica/common/entry_credentials.hpp"
 
-#include "tree/scheme_ids.hpp"
+#include "tree/acl/scheme_ids.hpp"
 #include "wire/feature_level.hpp"
 
 namespace quorate::replica {

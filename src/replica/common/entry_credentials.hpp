@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "replica/common/submission.hpp"
-#include "tree/types.hpp"
+#include "tree/common/types.hpp"
 
 namespace quorate::replica {
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "tree/acl.hpp"
+#include "tree/acl/acl.hpp"
 #include "wire/feature_level.hpp"
 
 namespace quorate::replica {

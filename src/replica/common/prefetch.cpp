@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <string_view>
 
-#include "wire/command.hpp"
-#include "wire/jute.hpp"
-#include "wire/opcodes.hpp"
+#include "wire/entry/command.hpp"
+#include "wire/zookeeper/jute.hpp"
+#include "wire/zookeeper/opcodes.hpp"
 
 namespace quorate::replica {
 

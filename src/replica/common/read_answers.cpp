@@ -6,8 +6,8 @@
 
 #include "base/ensure.hpp"
 #include "replica/common/prefetch.hpp"
-#include "wire/jute.hpp"
-#include "wire/requests.hpp"
+#include "wire/zookeeper/jute.hpp"
+#include "wire/zookeeper/requests.hpp"
 
 namespace quorate::replica {
 namespace {

@@ -8,10 +8,10 @@
 #include <string_view>
 
 #include "base/bytes.hpp"
-#include "tree/acl.hpp"
+#include "tree/acl/acl.hpp"
 #include "tree/tree.hpp"
-#include "wire/opcodes.hpp"
-#include "wire/replies.hpp"
+#include "wire/zookeeper/opcodes.hpp"
+#include "wire/zookeeper/replies.hpp"
 
 namespace quorate::replica {
 

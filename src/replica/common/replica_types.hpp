@@ -12,7 +12,7 @@
 #include "raft/types.hpp"
 #include "replica/common/audit.hpp"
 #include "tree/tree.hpp"
-#include "wire/snapshot_format.hpp"
+#include "wire/disk/snapshot_format.hpp"
 
 namespace quorate::replica {
 

@@ -7,8 +7,8 @@
 #include "base/ids.hpp"
 #include "replica/common/mailbox.hpp"
 #include "tree/tree.hpp"
-#include "wire/command.hpp"
-#include "wire/opcodes.hpp"
+#include "wire/entry/command.hpp"
+#include "wire/zookeeper/opcodes.hpp"
 
 namespace quorate::replica {
 

@@ -11,7 +11,7 @@
 #include "replica/front/requests/reply_delivery.hpp"
 #include "replica/front/requests/request_reader.hpp"
 #include "replica/front/requests/write_submitter.hpp"
-#include "wire/jute.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::replica {
 namespace {

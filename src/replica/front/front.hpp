@@ -13,15 +13,15 @@
 #include "base/prng.hpp"
 #include "replica/common/mailbox.hpp"
 #include "replica/common/submission.hpp"
-#include "replica/front/barriers.hpp"
+#include "replica/front/auth/identity.hpp"
+#include "replica/front/common/degradation.hpp"
 #include "replica/front/common/front_clock.hpp"
 #include "replica/front/common/front_config.hpp"
 #include "replica/front/common/front_output.hpp"
-#include "replica/front/degradation.hpp"
-#include "replica/front/front_stats.hpp"
-#include "replica/front/identity.hpp"
+#include "replica/front/common/front_stats.hpp"
+#include "replica/front/requests/barriers.hpp"
 #include "tree/tree.hpp"
-#include "wire/opcodes.hpp"
+#include "wire/zookeeper/opcodes.hpp"
 
 namespace quorate::replica {
 

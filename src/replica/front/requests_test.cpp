@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "replica/front/digest.hpp"
+#include "replica/front/auth/digest.hpp"
 #include "replica/testing/harness.hpp"
 
 namespace quorate::replica::testing {

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "replica/members/server_list.hpp"
+#include "replica/state/server_list.hpp"
 
 namespace quorate::replica {
 

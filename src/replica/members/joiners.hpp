@@ -17,7 +17,7 @@
 #include "base/ids.hpp"
 #include "paxos/cluster.hpp"
 #include "raft/configuration.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::replica {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "replica/members/server_list.hpp"
+#include "replica/state/server_list.hpp"
 
 namespace quorate::replica {
 

@@ -20,7 +20,7 @@
 #include "paxos/cluster.hpp"
 #include "raft/configuration.hpp"
 #include "replica/members/joiners.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::replica {
 

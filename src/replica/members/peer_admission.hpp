@@ -12,8 +12,8 @@
 
 #include "base/ids.hpp"
 #include "paxos/cluster.hpp"
-#include "wire/peer_hello.hpp"
-#include "wire/peer_message.hpp"
+#include "wire/peer/peer_hello.hpp"
+#include "wire/peer/peer_message.hpp"
 
 namespace quorate::replica {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "wire/peer_payload.hpp"
+#include "wire/peer/peer_payload.hpp"
 #include "wire/testing/peer_messages.hpp"
 
 namespace quorate::replica::admission {  // Its names mean something else elsewhere in this room.

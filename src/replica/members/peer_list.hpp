@@ -11,7 +11,7 @@
 #include "paxos/cluster.hpp"
 #include "raft/configuration.hpp"
 #include "raft/progress.hpp"
-#include "replica/members/server_list.hpp"
+#include "replica/state/server_list.hpp"
 
 namespace quorate::replica {
 

@@ -1,7 +1,7 @@
 #include "replica/members/relocation.hpp"
 
-#include "wire/peer_hello.hpp"
-#include "wire/server_line.hpp"
+#include "wire/peer/peer_hello.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::replica {
 

@@ -9,7 +9,7 @@
 
 #include "base/ids.hpp"
 #include "raft/configuration.hpp"
-#include "wire/peer_hello.hpp"
+#include "wire/peer/peer_hello.hpp"
 
 namespace quorate::replica {
 

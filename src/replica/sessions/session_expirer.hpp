@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "replica/containers.hpp"
-#include "replica/ended_sessions.hpp"
-#include "replica/expiry.hpp"
+#include "replica/sessions/containers.hpp"
+#include "replica/sessions/ended_sessions.hpp"
+#include "replica/sessions/expiry.hpp"
 #include "replica/writes/write_forwarder.hpp"
 
 namespace quorate::replica {

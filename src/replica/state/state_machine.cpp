@@ -6,7 +6,7 @@
 
 #include "base/ensure.hpp"
 #include "raft/membership.hpp"
-#include "wire/configuration.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::replica {
 namespace {
@@ -219,7 +219,7 @@ Outcome::Kind StateMachine::execute_request(const wire::Command& command) {
 }
 
 tree::Status StateMachine::execute_write(const wire::Command& command) {
-  // Keeper's requests are decoded whatever this server's setting is: the client's server has allowed them (K-602).
+  // Keeper's requests are decoded whatever this server's setting is: the client's server has allowed them (KE-602).
   wire::Request& request = outcome_.request;
   const tree::Status decoded =
       wire::decode_request(command.opcode, command.request, decode_scratch_, request, wire::Dialect::keeper);

@@ -17,9 +17,9 @@
 
 #include "base/ring.hpp"
 #include "replica/common/replica_types.hpp"
-#include "replica/members/server_list.hpp"
-#include "replica/stream/streams.hpp"
-#include "wire/peer_message.hpp"
+#include "replica/state/server_list.hpp"
+#include "replica/state/streams.hpp"
+#include "wire/peer/peer_message.hpp"
 
 namespace quorate::replica {
 

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "replica/testing/applied_log.hpp"
-#include "tree/watch_table.hpp"
-#include "wire/configuration.hpp"
+#include "tree/watches/watch_table.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::replica {
 namespace {

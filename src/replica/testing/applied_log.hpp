@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "replica/state/state_machine.hpp"
-#include "wire/jute.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::replica::testing {
 

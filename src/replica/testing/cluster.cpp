@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "wire/peer_payload.hpp"
+#include "wire/peer/peer_payload.hpp"
 
 namespace quorate::replica::testing {
 namespace {

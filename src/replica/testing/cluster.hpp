@@ -16,8 +16,8 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "replica/testing/harness.hpp"
-#include "wire/peer_message.hpp"
-#include "wire/snapshot_format.hpp"
+#include "wire/disk/snapshot_format.hpp"
+#include "wire/peer/peer_message.hpp"
 
 namespace quorate::replica::testing {
 

@@ -19,8 +19,8 @@
 #include "base/ensure.hpp"
 #include "replica/front/front.hpp"
 #include "replica/replica.hpp"
-#include "wire/jute.hpp"
-#include "wire/opcodes.hpp"
+#include "wire/zookeeper/jute.hpp"
+#include "wire/zookeeper/opcodes.hpp"
 
 namespace quorate::replica::testing {
 

@@ -9,7 +9,7 @@
 #include "replica/pump.hpp"
 #include "replica/testing/applied_log.hpp"
 #include "replica/writes/write_forwarder.hpp"
-#include "wire/configuration.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::replica::testing {
 

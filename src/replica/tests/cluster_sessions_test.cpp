@@ -5,7 +5,7 @@
 #include <variant>
 #include <vector>
 
-#include "replica/state_digests.hpp"
+#include "replica/state/state_digests.hpp"
 #include "replica/testing/cluster.hpp"
 
 namespace quorate::replica::testing {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/limits.hpp"
-#include "replica/stream/own_stream.hpp"
+#include "replica/writes/own_stream.hpp"
 
 namespace quorate::replica::testing {
 namespace {

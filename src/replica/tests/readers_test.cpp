@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "replica/front/connection.hpp"
+#include "replica/front/connections/connection.hpp"
 #include "replica/testing/harness.hpp"
 
 namespace quorate::replica::testing {

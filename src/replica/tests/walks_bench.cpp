@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "replica/testing/harness.hpp"
-#include "wire/snapshot_format.hpp"
+#include "wire/disk/snapshot_format.hpp"
 
 namespace quorate::replica::testing {
 namespace {

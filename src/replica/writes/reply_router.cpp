@@ -11,7 +11,7 @@
 #include "replica/common/prefetch.hpp"
 #include "replica/common/read_answers.hpp"
 #include "replica/common/submission.hpp"
-#include "wire/replies.hpp"
+#include "wire/zookeeper/replies.hpp"
 
 namespace quorate::replica {
 namespace {

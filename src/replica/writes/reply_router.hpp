@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "replica/state/state_machine.hpp"
-#include "replica/stream/own_stream.hpp"
-#include "tree/watch_table.hpp"
+#include "replica/writes/own_stream.hpp"
+#include "tree/watches/watch_table.hpp"
 
 namespace quorate::replica {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/ensure.hpp"
-#include "replica/growth.hpp"
-#include "wire/entry_check.hpp"
+#include "replica/writes/growth.hpp"
+#include "wire/entry/entry_check.hpp"
 
 namespace quorate::replica {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "base/ensure.hpp"
 #include "base/limits.hpp"
-#include "wire/configuration.hpp"
-#include "wire/entry_check.hpp"
+#include "wire/entry/configuration.hpp"
+#include "wire/entry/entry_check.hpp"
 
 namespace quorate::replica {
 namespace {

@@ -14,8 +14,8 @@
 #include "raft/core.hpp"
 #include "replica/state/log_clock.hpp"
 #include "replica/state/state_machine.hpp"
-#include "replica/stream/stream_intake.hpp"
-#include "replica/sync_counter.hpp"
+#include "replica/writes/stream_intake.hpp"
+#include "replica/writes/sync_counter.hpp"
 
 namespace quorate::replica {
 

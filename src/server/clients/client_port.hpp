@@ -15,8 +15,8 @@
 #include "base/ids.hpp"
 #include "net/poller.hpp"
 #include "net/stream.hpp"
+#include "replica/front/auth/identity.hpp"
 #include "replica/front/front.hpp"
-#include "replica/front/identity.hpp"
 #include "server/clients/client_limits.hpp"
 #include "server/process/event_lines.hpp"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "replica/front/front.hpp"
-#include "tree/acl.hpp"
+#include "tree/acl/acl.hpp"
 
 namespace quorate::server {
 

@@ -5,7 +5,7 @@
 #include "base/text.hpp"
 #include "server/config/config.hpp"
 #include "server/config/config_values.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::server {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "server/config/config_values.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::server {
 

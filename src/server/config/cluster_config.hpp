@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::server {
 

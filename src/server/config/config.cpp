@@ -10,7 +10,7 @@
 #include "base/ensure.hpp"
 #include "base/limits.hpp"
 #include "base/text.hpp"
-#include "replica/front/digest.hpp"
+#include "replica/front/auth/digest.hpp"
 #include "server/config/auth_config.hpp"
 #include "server/config/client_tls_config.hpp"
 #include "server/config/config_servers.hpp"
@@ -18,7 +18,7 @@
 #include "server/config/peer_security_config.hpp"
 #include "server/config/properties.hpp"
 #include "server/config/protection_check.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::server {
 

@@ -13,8 +13,8 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
-#include "replica/front/connection_throttle.hpp"
-#include "replica/front/read_level.hpp"
+#include "replica/front/common/connection_throttle.hpp"
+#include "replica/front/common/read_level.hpp"
 #include "server/config/admin_config.hpp"
 #include "server/config/cluster_config.hpp"
 #include "server/config/settings.hpp"

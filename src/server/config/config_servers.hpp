@@ -9,7 +9,7 @@
 
 #include "server/config/config.hpp"
 #include "server/config/config_values.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::server {
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "server/config/properties.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::server {
 namespace {

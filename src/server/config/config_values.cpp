@@ -7,7 +7,7 @@
 
 #include "base/ensure.hpp"
 #include "base/text.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::server {
 

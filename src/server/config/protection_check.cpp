@@ -9,7 +9,7 @@
 #include "base/text.hpp"
 #include "server/config/misspelled_keys.hpp"
 #include "server/config/peer_security_config.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::server {
 

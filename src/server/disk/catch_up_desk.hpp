@@ -21,7 +21,7 @@
 #include "storage/snapshot_transfer.hpp"
 #include "storage/wal.hpp"
 #include "tree/tree.hpp"
-#include "wire/snapshot_format.hpp"
+#include "wire/disk/snapshot_format.hpp"
 
 namespace quorate::server {
 

@@ -8,7 +8,7 @@
 #include "base/ensure.hpp"
 #include "net/clock.hpp"
 #include "server/process/logging.hpp"
-#include "wire/snapshot_format.hpp"
+#include "wire/disk/snapshot_format.hpp"
 
 namespace quorate::server {
 

@@ -8,7 +8,7 @@
 #include "server/process/logging.hpp"
 #include "server/process/true_random.hpp"
 #include "storage/founding_file.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::server {
 

@@ -13,7 +13,7 @@
 #include "raft/configuration.hpp"
 #include "server/config/config.hpp"
 #include "storage/data_directory.hpp"
-#include "wire/peer_hello.hpp"
+#include "wire/peer/peer_hello.hpp"
 
 namespace quorate::server {
 

@@ -4,7 +4,7 @@
 
 #include "base/ids.hpp"
 #include "raft/types.hpp"
-#include "wire/peer_message.hpp"
+#include "wire/peer/peer_message.hpp"
 
 namespace quorate::server {
 

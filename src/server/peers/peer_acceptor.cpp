@@ -6,7 +6,7 @@
 #include "net/tls/session.hpp"
 #include "server/peers/peer_security.hpp"
 #include "server/process/loop_tags.hpp"
-#include "wire/server_line.hpp"
+#include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::server {
 

@@ -12,7 +12,7 @@
 #include "base/bytes.hpp"
 #include "base/result.hpp"
 #include "net/stream.hpp"
-#include "wire/peer_frame.hpp"
+#include "wire/peer/peer_frame.hpp"
 
 namespace quorate::server {
 

@@ -5,8 +5,8 @@
 #include "net/clock.hpp"
 #include "net/tls/session.hpp"
 #include "server/process/loop_tags.hpp"
-#include "wire/founding_payload.hpp"
-#include "wire/listed_payload.hpp"
+#include "wire/peer/founding_payload.hpp"
+#include "wire/peer/listed_payload.hpp"
 
 namespace quorate::server {
 

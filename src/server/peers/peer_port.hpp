@@ -3,7 +3,7 @@
 #include "server/peers/peer_acceptor.hpp"
 #include "server/peers/peer_dialer.hpp"
 #include "server/peers/peer_table.hpp"
-#include "wire/peer_payload.hpp"
+#include "wire/peer/peer_payload.hpp"
 
 namespace quorate::server {
 

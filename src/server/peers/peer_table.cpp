@@ -5,7 +5,7 @@
 #include "base/ensure.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
-#include "wire/listed_payload.hpp"
+#include "wire/peer/listed_payload.hpp"
 
 namespace quorate::server {
 

@@ -16,8 +16,8 @@
 #include "paxos/founding.hpp"
 #include "replica/members/peer_list.hpp"
 #include "replica/members/restart_check.hpp"
-#include "wire/peer_hello.hpp"
-#include "wire/peer_message.hpp"
+#include "wire/peer/peer_hello.hpp"
+#include "wire/peer/peer_message.hpp"
 
 namespace quorate::server {
 

@@ -9,7 +9,7 @@
 
 #include "base/ids.hpp"
 #include "raft/core.hpp"
-#include "wire/peer_message.hpp"
+#include "wire/peer/peer_message.hpp"
 
 namespace quorate::server {
 

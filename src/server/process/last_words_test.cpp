@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/ensure.hpp"
-#include "wire/configuration.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::server {
 namespace {

@@ -28,9 +28,9 @@
 #include "server/startup/stored_state.hpp"
 #include "storage/posix_disk.hpp"
 #include "storage/recovery.hpp"
-#include "tree/memory_advice.hpp"
+#include "tree/store/memory_advice.hpp"
 #include "tree/tree.hpp"
-#include "wire/configuration.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::server {
 

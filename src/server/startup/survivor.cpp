@@ -11,7 +11,7 @@
 #include "server/config/loop_config.hpp"
 #include "server/process/true_random.hpp"
 #include "storage/snapshots.hpp"
-#include "wire/configuration.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::server {
 

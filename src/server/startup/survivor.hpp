@@ -8,7 +8,7 @@
 #include "base/result.hpp"
 #include "replica/replica.hpp"
 #include "storage/data_directory.hpp"
-#include "tree/watch_table.hpp"
+#include "tree/watches/watch_table.hpp"
 
 namespace quorate::server {
 

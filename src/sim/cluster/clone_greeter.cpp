@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "sim/judges/judges.hpp"
+#include "sim/checkers/judges.hpp"
 
 namespace quorate::sim {
 

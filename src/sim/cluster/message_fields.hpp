@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "raft/messages.hpp"
-#include "wire/peer_message.hpp"
+#include "wire/peer/peer_message.hpp"
 
 namespace quorate::sim {
 

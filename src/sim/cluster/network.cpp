@@ -8,8 +8,8 @@
 #include <variant>
 
 #include "base/ensure.hpp"
-#include "wire/peer_frame.hpp"
-#include "wire/peer_payload.hpp"
+#include "wire/peer/peer_frame.hpp"
+#include "wire/peer/peer_payload.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -15,7 +15,7 @@
 #include "base/prng.hpp"
 #include "sim/cluster/trace.hpp"
 #include "sim/kernel/scheduler.hpp"
-#include "wire/peer_message.hpp"
+#include "wire/peer/peer_message.hpp"
 
 namespace quorate::sim {
 

@@ -18,9 +18,9 @@
 #include "storage/data_directory.hpp"
 #include "storage/snapshots.hpp"
 #include "tree/snapshot.hpp"
+#include "wire/disk/snapshot_format.hpp"
 #include "wire/feature_level.hpp"
-#include "wire/peer_message.hpp"
-#include "wire/snapshot_format.hpp"
+#include "wire/peer/peer_message.hpp"
 
 namespace quorate::sim {
 

@@ -10,7 +10,7 @@
 #include "replica/members/peer_admission.hpp"
 #include "sim/cluster/place.hpp"
 #include "sim/cluster/server_process.hpp"
-#include "wire/configuration.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -8,9 +8,9 @@
 
 #include "base/prng.hpp"
 #include "raft/messages.hpp"
+#include "sim/checkers/judges.hpp"
 #include "sim/cluster/network.hpp"
 #include "sim/cluster/trace.hpp"
-#include "sim/judges/judges.hpp"
 #include "sim/kernel/scheduler.hpp"
 #include "sim/plan/knobs.hpp"
 

@@ -7,7 +7,7 @@
 #include "raft/describe.hpp"
 #include "sim/cluster/message_fields.hpp"
 #include "sim/kernel/trace_version.hpp"
-#include "wire/configuration.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -12,7 +12,7 @@
 #include "base/ids.hpp"
 #include "raft/types.hpp"
 #include "sim/kernel/scheduler.hpp"
-#include "wire/peer_message.hpp"
+#include "wire/peer/peer_message.hpp"
 
 namespace quorate::sim {
 

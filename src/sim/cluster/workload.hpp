@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "sim/checkers/report.hpp"
 #include "sim/cluster/server.hpp"
-#include "sim/judges/report.hpp"
 
 namespace quorate::sim {
 

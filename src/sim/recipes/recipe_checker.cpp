@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 
 namespace quorate::sim {
 namespace {

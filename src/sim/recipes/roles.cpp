@@ -8,11 +8,11 @@
 
 #include "client/recipes/barrier.hpp"
 #include "client/recipes/double_barrier.hpp"
-#include "client/recipes/election_observer.hpp"
-#include "client/recipes/lock.hpp"
-#include "client/recipes/queue_consumer.hpp"
-#include "client/recipes/queue_producer.hpp"
-#include "client/recipes/semaphore.hpp"
+#include "client/recipes/locks/election_observer.hpp"
+#include "client/recipes/locks/lock.hpp"
+#include "client/recipes/locks/semaphore.hpp"
+#include "client/recipes/queues/queue_consumer.hpp"
+#include "client/recipes/queues/queue_producer.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -16,7 +16,7 @@
 #include "base/result.hpp"
 #include "raft/entry.hpp"
 #include "tree/snapshot.hpp"
-#include "wire/command.hpp"
+#include "wire/entry/command.hpp"
 
 namespace quorate::sim {
 

@@ -11,7 +11,7 @@
 
 #include "base/checksum.hpp"
 #include "base/ensure.hpp"
-#include "wire/configuration.hpp"
+#include "wire/entry/configuration.hpp"
 
 namespace quorate::sim::search {
 namespace {

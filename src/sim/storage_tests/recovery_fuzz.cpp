@@ -12,9 +12,9 @@
 #include "storage/recovery.hpp"
 #include "storage/verify.hpp"
 #include "tree/tree.hpp"
-#include "wire/log_format.hpp"
+#include "wire/disk/log_format.hpp"
+#include "wire/disk/snapshot_format.hpp"
 #include "wire/packing.hpp"
-#include "wire/snapshot_format.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "sim/testing/storage_life.hpp"
-#include "wire/log_format.hpp"
+#include "wire/disk/log_format.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -8,8 +8,8 @@
 #include "sim/testing/storage_life.hpp"
 #include "storage/repair.hpp"
 #include "storage/verify.hpp"
-#include "wire/configuration.hpp"
-#include "wire/log_format.hpp"
+#include "wire/disk/log_format.hpp"
+#include "wire/entry/configuration.hpp"
 #include "wire/packing.hpp"
 
 namespace quorate::sim {

@@ -7,7 +7,7 @@
 #include "storage/founding_file.hpp"
 #include "storage/repair.hpp"
 #include "storage/verify.hpp"
-#include "wire/log_format.hpp"
+#include "wire/disk/log_format.hpp"
 
 namespace quorate::sim {
 namespace {

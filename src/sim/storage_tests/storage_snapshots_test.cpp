@@ -5,7 +5,7 @@
 
 #include "sim/testing/storage_life.hpp"
 #include "storage/install.hpp"
-#include "wire/snapshot_format.hpp"
+#include "wire/disk/snapshot_format.hpp"
 
 namespace quorate::sim {
 namespace {

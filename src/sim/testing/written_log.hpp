@@ -9,7 +9,7 @@
 
 #include "raft/entry.hpp"
 #include "sim/zookeeper/chronicle.hpp"
-#include "wire/command.hpp"
+#include "wire/entry/command.hpp"
 
 namespace quorate::sim::testing {
 

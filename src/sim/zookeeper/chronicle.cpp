@@ -5,8 +5,8 @@
 #include <variant>
 
 #include "base/ensure.hpp"
-#include "tree/path.hpp"
-#include "wire/configuration.hpp"
+#include "tree/common/path.hpp"
+#include "wire/entry/configuration.hpp"
 #include "wire/feature_level.hpp"
 
 namespace quorate::sim {

@@ -15,12 +15,12 @@
 
 #include "base/ids.hpp"
 #include "raft/entry.hpp"
-#include "sim/judges/judges.hpp"
+#include "sim/checkers/judges.hpp"
 #include "sim/zookeeper/members_model.hpp"
 #include "tree/testing/tree_model.hpp"
-#include "wire/command.hpp"
-#include "wire/requests.hpp"
-#include "wire/snapshot_format.hpp"
+#include "wire/disk/snapshot_format.hpp"
+#include "wire/entry/command.hpp"
+#include "wire/zookeeper/requests.hpp"
 
 namespace quorate::sim {
 

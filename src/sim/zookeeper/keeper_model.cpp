@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "wire/replies.hpp"
+#include "wire/zookeeper/replies.hpp"
 
 namespace quorate::sim {
 namespace {

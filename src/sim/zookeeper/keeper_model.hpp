@@ -11,9 +11,9 @@
 
 #include "base/ids.hpp"
 #include "sim/zookeeper/chronicle.hpp"
-#include "tree/types.hpp"
-#include "wire/jute.hpp"
-#include "wire/opcodes.hpp"
+#include "tree/common/types.hpp"
+#include "wire/zookeeper/jute.hpp"
+#include "wire/zookeeper/opcodes.hpp"
 
 namespace quorate::sim {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "sim/zookeeper/user_requests.hpp"
-#include "wire/client/requests.hpp"
-#include "wire/jute.hpp"
+#include "wire/zookeeper/client/requests.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::sim {
 namespace {

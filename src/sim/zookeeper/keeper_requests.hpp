@@ -8,7 +8,7 @@
 #include "base/prng.hpp"
 #include "sim/zookeeper/chronicle.hpp"
 #include "sim/zookeeper/keeper_model.hpp"
-#include "wire/opcodes.hpp"
+#include "wire/zookeeper/opcodes.hpp"
 
 namespace quorate::sim {
 

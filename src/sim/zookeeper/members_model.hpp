@@ -11,9 +11,9 @@
 
 #include "base/ids.hpp"
 #include "raft/configuration.hpp"
-#include "tree/status.hpp"
-#include "wire/command.hpp"
-#include "wire/requests.hpp"
+#include "tree/common/status.hpp"
+#include "wire/entry/command.hpp"
+#include "wire/zookeeper/requests.hpp"
 
 namespace quorate::sim {
 

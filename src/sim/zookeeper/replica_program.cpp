@@ -5,7 +5,7 @@
 #include <ranges>
 #include <utility>
 
-#include "replica/front/digest.hpp"
+#include "replica/front/auth/digest.hpp"
 #include "replica/membership_manager.hpp"
 #include "sim/zookeeper/user_requests.hpp"
 

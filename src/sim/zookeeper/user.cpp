@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <utility>
 
-#include "wire/jute.hpp"
-#include "wire/replies.hpp"
+#include "wire/zookeeper/jute.hpp"
+#include "wire/zookeeper/replies.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "wire/client/requests.hpp"
+#include "wire/zookeeper/client/requests.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -9,8 +9,8 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
-#include "tree/types.hpp"
-#include "wire/opcodes.hpp"
+#include "tree/common/types.hpp"
+#include "wire/zookeeper/opcodes.hpp"
 
 namespace quorate::sim {
 

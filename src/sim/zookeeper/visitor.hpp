@@ -11,7 +11,7 @@
 
 #include "sim/zookeeper/replica_server.hpp"
 #include "sim/zookeeper/user_requests.hpp"
-#include "wire/jute.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::sim {
 

@@ -5,10 +5,10 @@
 #include <iterator>
 #include <utility>
 
-#include "tree/path.hpp"
+#include "tree/common/path.hpp"
 #include "wire/feature_level.hpp"
-#include "wire/jute.hpp"
-#include "wire/replies.hpp"
+#include "wire/zookeeper/jute.hpp"
+#include "wire/zookeeper/replies.hpp"
 
 namespace quorate::sim {
 namespace {

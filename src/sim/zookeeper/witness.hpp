@@ -16,8 +16,8 @@
 #include "sim/zookeeper/chronicle.hpp"
 #include "sim/zookeeper/keeper_model.hpp"
 #include "sim/zookeeper/user_requests.hpp"
-#include "tree/watch_table.hpp"
-#include "wire/opcodes.hpp"
+#include "tree/watches/watch_table.hpp"
+#include "wire/zookeeper/opcodes.hpp"
 
 namespace quorate::sim {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "sim/testing/written_log.hpp"
-#include "wire/replies.hpp"
+#include "wire/zookeeper/replies.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "tree/acl.hpp"
+#include "tree/acl/acl.hpp"
 #include "tree/tree.hpp"
 
 namespace quorate::tree::testing {

@@ -18,8 +18,8 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
-#include "tree/acl.hpp"
-#include "tree/path.hpp"
+#include "tree/acl/acl.hpp"
+#include "tree/common/path.hpp"
 #include "tree/quota.hpp"
 #include "tree/testing/model_values.hpp"
 #include "tree/tree.hpp"

@@ -9,8 +9,8 @@
 
 #include "base/prng.hpp"
 #include "paxos/founding.hpp"
-#include "wire/peer_message.hpp"
-#include "wire/test_support.hpp"
+#include "wire/peer/peer_message.hpp"
+#include "wire/testing/test_support.hpp"
 
 namespace quorate::wire::testing {
 

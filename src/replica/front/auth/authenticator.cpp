@@ -6,8 +6,8 @@
 
 #include "base/text.hpp"
 #include "base/utf8.hpp"
-#include "replica/front/amplification.hpp"
-#include "replica/front/digest.hpp"
+#include "replica/front/auth/digest.hpp"
+#include "replica/front/common/amplification.hpp"
 
 namespace quorate::replica {
 namespace {

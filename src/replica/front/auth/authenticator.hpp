@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "replica/front/auth/held_logins.hpp"
+#include "replica/front/auth/identity.hpp"
 #include "replica/front/connections/reply_writer.hpp"
-#include "replica/front/held_logins.hpp"
-#include "replica/front/identity.hpp"
 #include "tree/tree.hpp"
 
 namespace quorate::replica {

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "base/limits.hpp"
-#include "replica/front/connection_throttle.hpp"
-#include "replica/front/read_level.hpp"
-#include "replica/front/size_limits.hpp"
-#include "tree/watch_table.hpp"
+#include "replica/front/common/connection_throttle.hpp"
+#include "replica/front/common/read_level.hpp"
+#include "replica/front/common/size_limits.hpp"
+#include "tree/watches/watch_table.hpp"
 
 namespace quorate::replica {
 

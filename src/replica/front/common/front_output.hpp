@@ -6,7 +6,7 @@
 
 #include "base/ids.hpp"
 #include "replica/common/mailbox.hpp"
-#include "replica/front/close_reason.hpp"
+#include "replica/front/common/close_reason.hpp"
 
 namespace quorate::replica {
 

@@ -1,7 +1,7 @@
 #include "replica/front/connections/connection_closer.hpp"
 
 #include "replica/front/connections/frames.hpp"
-#include "wire/jute.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::replica {
 namespace {

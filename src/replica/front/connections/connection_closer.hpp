@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "replica/front/connections/flow_control.hpp"
-#include "replica/front/session_clients.hpp"
+#include "replica/front/connections/session_clients.hpp"
 
 namespace quorate::replica {
 

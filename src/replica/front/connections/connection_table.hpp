@@ -9,7 +9,7 @@
 
 #include "replica/front/common/front_clock.hpp"
 #include "replica/front/common/front_output.hpp"
-#include "replica/front/connection.hpp"
+#include "replica/front/connections/connection.hpp"
 
 namespace quorate::replica {
 

@@ -65,7 +65,7 @@ class FlowControl {
   // The next three return false if the connection has to wait. It is made ready when it can try again.
   [[nodiscard]] bool admit_request(Connection& connection);
   [[nodiscard]] bool admit_write(Connection& connection, std::size_t bytes);
-  // Reserves memory for the rest of an oversized first frame (K-404), until release_oversized().
+  // Reserves memory for the rest of an oversized first frame (KE-404), until release_oversized().
   [[nodiscard]] bool admit_oversized(Connection& connection, std::size_t bytes);
   void release_oversized(Connection& connection);
   // Makes ready the waiting connections for which there is room now.

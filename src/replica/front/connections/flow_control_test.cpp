@@ -26,7 +26,7 @@ TEST(FlowControlTest, small_writes_do_not_overtake_one_that_waits_for_room) {  /
   EXPECT_TRUE(parts.flow.admit_write(large, 5000));
 }
 
-TEST(FlowControlTest, oversized_requests_share_a_budget) {  // K-404
+TEST(FlowControlTest, oversized_requests_share_a_budget) {  // KE-404
   FrontParts parts;
   parts.config.sizes.keeper_request_bytes_max = 100;
   Connection& first = parts.client(1);

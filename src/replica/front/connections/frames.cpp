@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "replica/common/read_answers.hpp"
-#include "wire/jute.hpp"
-#include "wire/requests.hpp"
+#include "wire/zookeeper/jute.hpp"
+#include "wire/zookeeper/requests.hpp"
 
 namespace quorate::replica {
 

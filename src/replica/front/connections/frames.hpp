@@ -7,7 +7,7 @@
 
 #include "base/bytes.hpp"
 #include "replica/front/common/front_config.hpp"
-#include "wire/opcodes.hpp"
+#include "wire/zookeeper/opcodes.hpp"
 
 namespace quorate::replica {
 
@@ -16,7 +16,7 @@ namespace quorate::replica {
 }
 
 // Whether the first frame of `input` may exceed jute.maxbuffer. Only a multiRead with Keeper's extensions may, because
-// ClickHouse sends the reads of a whole block of rows in one request (K-404). True while the opcode has not arrived.
+// ClickHouse sends the reads of a whole block of rows in one request (KE-404). True while the opcode has not arrived.
 [[nodiscard]] bool may_be_oversized(ByteView input, const FrontConfig& config);
 // Takes the first frame off `input` and returns it without its length, if it is complete and of a permitted size.
 [[nodiscard]] std::optional<ByteView> next_frame(ByteView& input, const FrontConfig& config);

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "replica/front/connections/connection_closer.hpp"
-#include "wire/replies.hpp"
+#include "wire/zookeeper/replies.hpp"
 
 namespace quorate::replica {
 

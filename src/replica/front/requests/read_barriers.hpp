@@ -4,8 +4,8 @@
 #include <optional>
 #include <vector>
 
-#include "replica/front/barriers.hpp"
 #include "replica/front/connections/connection_closer.hpp"
+#include "replica/front/requests/barriers.hpp"
 
 namespace quorate::replica {
 

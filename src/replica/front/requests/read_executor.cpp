@@ -9,8 +9,8 @@
 #include "base/ensure.hpp"
 #include "base/utf8.hpp"
 #include "replica/common/read_answers.hpp"
-#include "replica/front/keeper_requests.hpp"
-#include "replica/front/read_cost.hpp"
+#include "replica/front/keeper/keeper_requests.hpp"
+#include "replica/front/keeper/read_cost.hpp"
 
 namespace quorate::replica {
 namespace {

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "replica/front/connections/connection_closer.hpp"
-#include "replica/front/keeper_tree.hpp"
+#include "replica/front/keeper/keeper_tree.hpp"
 #include "replica/front/requests/request_decoder.hpp"
-#include "wire/replies.hpp"
+#include "wire/zookeeper/replies.hpp"
 
 namespace quorate::replica {
 

@@ -139,7 +139,7 @@ void ReplyDelivery::answer_refused_writes(Connection& connection) {
   while (!connection.writes.unanswered.empty() && connection.writes.unanswered.front().is_refused) {
     const Unanswered write = flow_.pop_unanswered(connection);
     const wire::ReplyHeader header{.xid = write.xid, .zxid = connection.last_zxid, .status = status_of(write.refusal)};
-    // ClickHouse ends its session if an error has a body (K-501).
+    // ClickHouse ends its session if an error has a body (KE-501).
     if (write.multi_operations > 0 && !connection.reads.has_discovered_keeper) {
       replies_.send_encoded(connection,
                             [&](std::string& out) { wire::encode_refused_multi(out, header, write.multi_operations); });

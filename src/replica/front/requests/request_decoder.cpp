@@ -4,9 +4,9 @@
 #include <string_view>
 #include <variant>
 
-#include "replica/front/amplification.hpp"
+#include "replica/front/common/amplification.hpp"
 #include "replica/front/connections/frames.hpp"
-#include "tree/scheme_ids.hpp"
+#include "tree/acl/scheme_ids.hpp"
 
 namespace quorate::replica {
 

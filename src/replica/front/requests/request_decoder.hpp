@@ -3,9 +3,9 @@
 #include <vector>
 
 #include "replica/front/common/front_config.hpp"
-#include "replica/front/connection.hpp"
+#include "replica/front/connections/connection.hpp"
 #include "tree/tree.hpp"
-#include "wire/requests.hpp"
+#include "wire/zookeeper/requests.hpp"
 
 namespace quorate::replica {
 

@@ -8,7 +8,7 @@
 
 #include "replica/common/read_answers.hpp"
 #include "replica/front/connections/frames.hpp"
-#include "wire/jute.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::replica {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "replica/front/connections/reply_writer.hpp"
-#include "replica/front/traffic_sample.hpp"
+#include "replica/front/requests/traffic_sample.hpp"
 
 namespace quorate::replica {
 

@@ -6,7 +6,7 @@
 #include <openssl/evp.h>
 
 #include "base/ensure.hpp"
-#include "wire/jute.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::replica {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "base/prng.hpp"
 #include "replica/front/auth/authenticator.hpp"
-#include "replica/front/degradation.hpp"
+#include "replica/front/common/degradation.hpp"
 #include "replica/front/requests/read_barriers.hpp"
 
 namespace quorate::replica {

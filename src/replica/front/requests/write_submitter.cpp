@@ -5,10 +5,10 @@
 #include <variant>
 
 #include "replica/common/read_answers.hpp"
-#include "replica/front/amplification.hpp"
-#include "replica/front/keeper_requests.hpp"
-#include "wire/jute.hpp"
-#include "wire/readable.hpp"
+#include "replica/front/common/amplification.hpp"
+#include "replica/front/keeper/keeper_requests.hpp"
+#include "wire/zookeeper/jute.hpp"
+#include "wire/zookeeper/readable.hpp"
 
 namespace quorate::replica {
 

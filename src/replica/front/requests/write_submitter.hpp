@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "replica/front/connections/flow_control.hpp"
-#include "replica/front/keeper_tree.hpp"
+#include "replica/front/keeper/keeper_tree.hpp"
 #include "replica/front/requests/request_decoder.hpp"
 
 namespace quorate::replica {

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <quorate/error.hpp>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "client/recipes/common/znode_names.hpp"
+#include "client/scope.hpp"
+
+namespace quorate::client::recipes {
+
+// A Scope that repeats a step after errors that will pass: a broken connection, overload, or a session that is renewed.
+// The pause grows until succeeded() is called (T-19). Unlike Retrier, which repeats single calls, it is for recipes
+// that have to read again before they repeat a write.
+class Retrying : public Scope {
+ public:
+  using Scope::Scope;
+
+  [[nodiscard]] bool will_pass(const zk::Error& error) const {
+    return !session().has_ended() && (error.is_transient() || error.code == zk::Code::session_expired);
+  }
+  // Schedules `step` if `error` will pass. false: it will not, and the caller has to deal with it.
+  bool repeats(const zk::Error& error, Task step) {
+    if (will_pass(error)) {
+      back_off(std::move(step));
+    }
+    return will_pass(error);
+  }
+  void back_off(Task step) { retry(attempts_++, std::move(step)); }
+  void succeeded() { attempts_ = 0; }
+
+ private:
+  std::uint32_t attempts_ = 0;
+};
+
+// The parent's path; "/" for a path that has none, so that the call on the path itself reports the mistake.
+[[nodiscard]] inline std::string path_above(std::string_view path) {
+  const std::size_t slash = path.rfind('/');
+  return slash == 0 || slash == std::string_view::npos ? "/" : std::string(path.substr(0, slash));
+}
+
+}  // namespace quorate::client::recipes

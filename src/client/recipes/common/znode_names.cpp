@@ -1,0 +1,33 @@
+#include "client/recipes/common/znode_names.hpp"
+
+#include "base/text.hpp"
+#include "tree/common/path.hpp"
+
+namespace quorate::client::recipes {
+
+zk::Result<void> check_recipe_path(std::string_view path) {
+  if (!tree::is_valid_path(path)) {
+    return zk::error(zk::Code::bad_arguments, "'" + std::string(path) + "' is not a valid path");
+  }
+  return {};
+}
+
+zk::Error sequence_used_up(std::string_view parent) {
+  return {.code = zk::Code::limit_reached,
+          .message = std::string(parent) + ": its sequence numbers are used up; they start anew once it is empty"};
+}
+
+std::string draw_hex(Prng& prng) {
+  const std::string high = hex_digits(prng.next_u64());
+  return high + hex_digits(prng.next_u64());
+}
+
+std::string draw_uuid(Prng& prng) {
+  std::string uuid = draw_hex(prng);
+  for (const std::size_t at : {8U, 13U, 18U, 23U}) {
+    uuid.insert(at, 1, '-');
+  }
+  return uuid;
+}
+
+}  // namespace quorate::client::recipes

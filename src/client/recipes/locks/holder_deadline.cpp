@@ -1,0 +1,106 @@
+#include "client/recipes/locks/holder_deadline.hpp"
+
+#include <algorithm>
+
+namespace quorate::client::recipes {
+namespace {
+
+// Of the timeout that the server granted last (T-23).
+std::int64_t sixth_of_timeout_us(const Session& session) {
+  return std::max<std::int64_t>(1, session.timeout().count() * 1000 / 6);
+}
+
+}  // namespace
+
+void HolderDeadline::start(std::int64_t session_id, MonoTime sent_at) {
+  scope_.reset();
+  session_id_ = session_id;
+  confirmed_ = sent_at;
+  unanswered_since_.reset();
+  set(counted_from(sent_at));
+  beat_timer_ = scope_.at(after_us(sent_at, sixth_of_timeout_us(scope_.session())), [this] { beat(); });
+  scope_.on_state([this](const zk::StateChange& change) {
+    unanswered_since_.reset();
+    if (change.state == zk::State::connected) {
+      reconnected();
+    }
+  });
+}
+
+DeadlineTimes HolderDeadline::counted_from(MonoTime sent_at) const {
+  const std::int64_t timeout_us = scope_.session().timeout().count() * 1000;
+  return {.stop_at = after_us(sent_at, timeout_us / 2), .end_at = after_us(sent_at, 2 * timeout_us / 3)};
+}
+
+// Timers run before replies, so a reply that waited out a pause cannot take back a deadline that has passed (T-20).
+void HolderDeadline::set(const DeadlineTimes& times) {
+  times_ = times;
+  scope_.cancel(stop_timer_);
+  stop_timer_ = scope_.at(times.stop_at, [this] {
+    scope_.reset();
+    if (const auto on_passed = events_.on_passed) {
+      on_passed();
+    }
+  });
+}
+
+void HolderDeadline::move_to(const DeadlineTimes& times) {
+  if (times != times_) {
+    set(times);
+    if (events_.on_moved) {
+      events_.on_moved(times_);
+    }
+  }
+}
+
+void HolderDeadline::schedule_beat() {
+  scope_.cancel(beat_timer_);
+  beat_timer_ = scope_.at(after_us(scope_.session().now(), sixth_of_timeout_us(scope_.session())), [this] { beat(); });
+}
+
+void HolderDeadline::beat() {
+  Session& session = scope_.session();
+  if (session.now() >= times_.stop_at) {
+    return;
+  }
+  const std::int64_t sixth_us = sixth_of_timeout_us(session);
+  schedule_beat();
+  // A server that is cut off from the leader keeps its clients for T/2, which is too long to wait.
+  if (unanswered_since_ && elapsed_us(*unanswered_since_, session.now()) >= sixth_us &&
+      session.statistics().hosts.size() > 1) {
+    session.reconnect("a sync was not answered within a sixth of the session timeout");
+  } else {
+    send_sync();
+  }
+  const std::int64_t silent_us = elapsed_us(confirmed_, session.now());
+  if (silent_us >= 2 * sixth_us && events_.on_warning) {
+    events_.on_warning("the leader has not confirmed the session for " + std::to_string(silent_us / 1000) + " ms; " +
+                       std::to_string(elapsed_us(session.now(), times_.stop_at) / 1000) + " ms are left");
+  }
+}
+
+void HolderDeadline::send_sync() {
+  if (!scope_.session().is_connected()) {
+    return;  // reconnected() sends one.
+  }
+  unanswered_since_ = unanswered_since_.value_or(scope_.session().now());
+  auto on_reply = [this](const zk::Result<Synced>& synced) {
+    unanswered_since_.reset();
+    if (synced) {
+      confirmed_ = std::max(confirmed_, synced->sent_at);
+      move_to(counted_from(confirmed_));
+    }
+  };
+  scope_.sync("/", std::move(on_reply), {.timeout = scope_.session().timeout(), .session_id = session_id_});
+}
+
+// A shorter timeout counts at once. A longer one counts only from a sync that is answered under it.
+void HolderDeadline::reconnected() {
+  schedule_beat();
+  send_sync();
+  if (const DeadlineTimes times = counted_from(confirmed_); times.stop_at < times_.stop_at) {
+    move_to(times);
+  }
+}
+
+}  // namespace quorate::client::recipes

@@ -1,0 +1,46 @@
+#pragma once
+
+// Curator's semaphore: take the mutex at P/locks, create a lease below P/leases, wait until fewer leases than slots are
+// before it, and release the mutex. Only the holder of the mutex watches the leases (T-01). The limit holds even if
+// the mutex is lost, since the newest holder has seen the leases of all others.
+
+#include <cstdint>
+#include <string>
+
+#include "client/recipes/locks/lock.hpp"
+
+namespace quorate::client::recipes {
+
+class Semaphore final : public Lockable {
+ public:
+  Semaphore(Session& session, const std::string& path, std::uint32_t slots, LockSettings settings = {});
+  ~Semaphore() override { remove_lease({}); }
+
+ private:
+  [[nodiscard]] zk::Result<void> check_arguments() const override;
+  void contend() override;
+  void withdraw(zk::Callback<void> done) override;
+
+  void refuse_when_full();
+  void create_lease();
+  void created(const zk::Result<std::vector<zk::OpResult>>& result);
+  void look();
+  void examine(const std::vector<std::string>& names);
+  void fail(const zk::Error& error);
+  void remove_lease(zk::Callback<void> done);
+  [[nodiscard]] Retrier calls() { return Retrier(scope_, session_id_); }
+
+  std::string leases_;
+  std::uint32_t slots_;
+  std::string identifier_;
+  SequenceLimits limits_;
+
+  std::int64_t session_id_ = 0;
+  std::string prefix_;       // "_c_UUID-lease-". Empty if no lease of this object can exist.
+  std::string lease_;        // Its path, once that is known.
+  std::uint32_t tries_ = 0;  // Creates without a reply.
+  Ticket mutex_;
+  Scope scope_;
+};
+
+}  // namespace quorate::client::recipes

@@ -1,0 +1,233 @@
+#include "client/recipes/locks/ticket.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cstdio>
+#include <utility>
+
+#include "base/text.hpp"
+#include "client/recipes/common/removal.hpp"
+#include "tree/common/path.hpp"
+
+namespace quorate::client::recipes {
+namespace {
+
+// The counter's value in one of our names. Past its end it is negative.
+std::int32_t counter_in(std::string_view name) {
+  const std::string_view digits = name.substr(name.rfind('_') + 1);
+  std::int32_t counter = -1;
+  std::from_chars(digits.data(), digits.data() + digits.size(), counter);
+  return counter;
+}
+
+// What the server appends `steps` creates after `counter`.
+std::string suffix_after(std::int32_t counter, std::int32_t steps) {
+  std::array<char, 16> text{};
+  const auto value = static_cast<std::int32_t>(std::int64_t{counter} + steps);
+  const int length = std::snprintf(text.data(), text.size(), "%010d", value);
+  return {text.data(), static_cast<std::size_t>(length)};
+}
+
+// A bare name says nothing about its owner, and a parent that was made anew gives it out again. So it is ours only
+// beside one of our named znodes, or if it is left over and our session owns it.
+void find_ticket_znodes(const Retrier& calls, const std::string& parent, const std::string& prefix,
+                        const std::string& known_bare, std::int64_t session_id, zk::Callback<Removal::Paths> done) {
+  calls.children(parent, [=, done = std::move(done)](const zk::Result<zk::Children>& listed) mutable {
+    if (!listed) {
+      done(std::unexpected(listed.error()));
+      return;
+    }
+    Removal::Paths paths;
+    std::string bare = known_bare;
+    for (const std::string& name : listed->names) {
+      if (name.starts_with(prefix)) {
+        paths.push_back(child_path(parent, name));
+        bare = suffix_after(counter_in(name), name.contains(curator_writer_mark) ? -2 : -1);
+      }
+    }
+    const bool has_bare = std::ranges::find(listed->names, bare) != listed->names.end();
+    if (!has_bare || !paths.empty()) {
+      if (has_bare) {
+        paths.push_back(child_path(parent, bare));
+      }
+      done(std::move(paths));
+      return;
+    }
+    const std::vector<LineEntry> line = parse_line(listed->names);
+    if (const auto entry = std::ranges::find(line, bare, &LineEntry::name);
+        entry != line.end() && entry->is_companion) {
+      done(Removal::Paths{});
+      return;
+    }
+    const std::string path = child_path(parent, bare);
+    calls.exists(path,
+                 [path, session_id, done = std::move(done)](const zk::Result<std::optional<zk::Stat>>& found) mutable {
+                   if (!found) {
+                     done(std::unexpected(found.error()));
+                   } else {
+                     done(*found && (*found)->ephemeral_owner == session_id ? Removal::Paths{path} : Removal::Paths{});
+                   }
+                 });
+  });
+}
+
+}  // namespace
+
+Ticket::Ticket(Session& session, std::string path, LockKind kind, std::string identifier, SequenceLimits limits)
+    : path_(std::move(path)), kind_(kind), identifier_(std::move(identifier)), limits_(limits), scope_(session) {}
+
+void Ticket::join(Blocking blocking, zk::Callback<bool> done) {
+  blocking_ = blocking;
+  done_ = std::move(done);
+  tries_ = 0;
+  start();
+}
+
+void Ticket::withdraw(zk::Callback<void> done) {
+  done_ = {};
+  remove_znodes(std::move(done));
+}
+
+void Ticket::start() {
+  remove_znodes({});
+  Retrier(scope_).session_id([this](const zk::Result<std::int64_t>& id) {
+    if (!id) {
+      finish(std::unexpected(id.error()));
+      return;
+    }
+    session_id_ = *id;
+    create();
+  });
+}
+
+void Ticket::create() {
+  prefix_ = "q_" + hex_digits(static_cast<std::uint64_t>(session_id_)) + "_" + draw_hex(scope_.session().prng());
+  const zk::CreateOptions how{.mode = zk::CreateMode::ephemeral_sequential};
+  const std::string stem = child_path(path_, prefix_);
+  std::vector<zk::Op> operations{zk::Op::create(child_path(path_, ""), identifier_, how),
+                                 zk::Op::create(stem + std::string(mark()), identifier_, how)};
+  if (kind_ == LockKind::writer) {
+    operations.push_back(zk::Op::create(stem + std::string(curator_writer_mark), identifier_, how));
+  }
+  calls().multi(std::move(operations), [this](const auto& result) { created(result); });
+}
+
+void Ticket::created(const zk::Result<std::vector<zk::OpResult>>& result) {
+  if (result) {
+    for (const zk::OpResult& each : *result) {
+      paths_.push_back(each.path);
+    }
+    std::swap(paths_[0], paths_[1]);
+    look();
+    return;
+  }
+  if (is_in_doubt(result.error())) {
+    scope_.retry(tries_++, [this] { recover(); });
+    return;
+  }
+  prefix_.clear();
+  if (result.error().code == zk::Code::no_node) {
+    calls().ensure_path(path_, zk::CreateMode::container,
+                        [this](const zk::Result<void>& made) { made ? create() : fail(made.error()); });
+  } else if (result.error().code == zk::Code::node_exists) {
+    fail(sequence_used_up(path_));  // ZooKeeper repeats the last number.
+  } else {
+    fail(result.error());
+  }
+}
+
+// T-02: the znodes may exist. After a sync the listing shows them if they do.
+void Ticket::recover() {
+  calls().sync([this](const zk::Result<Synced>& synced) { synced ? look() : fail(synced.error()); });
+}
+
+void Ticket::look() {
+  scope_.reset();
+  calls().children(path_, [this](zk::Result<zk::Children> listed) {
+    listed ? examine(std::move(listed->names)) : fail(listed.error());
+  });
+}
+
+void Ticket::examine(std::vector<std::string> names) {
+  const std::string stem = prefix_ + std::string(mark());
+  const auto named = std::ranges::find_if(names, [&stem](const std::string& name) { return name.starts_with(stem); });
+  if (named == names.end()) {
+    paths_.empty() ? create() : start();  // The create was not executed, or somebody deleted the znode (T-24).
+    return;
+  }
+  const std::int32_t number = counter_in(*named);
+  if (paths_.empty()) {
+    paths_ = {child_path(path_, *named), child_path(path_, suffix_after(number, -1))};
+    if (kind_ == LockKind::writer) {
+      paths_.push_back(child_path(path_, prefix_ + std::string(curator_writer_mark) + suffix_after(number, 1)));
+    }
+  }
+  if (number <= 0 || number >= limits_.refuse_at) {
+    fail(sequence_used_up(path_));
+    return;
+  }
+  const std::vector<LineEntry> line = parse_line(std::move(names));
+  const auto nearest = std::find_if(line.rbegin(), line.rend(), [&](const LineEntry& entry) {
+    return entry.number < number - 1 && !(entry.is_reader && kind_ == LockKind::reader);
+  });
+  if (nearest == line.rend()) {
+    finish(true);
+  } else if (blocking_ == Blocking::no) {
+    finish(false);
+  } else {
+    wait_for(nearest->name);
+  }
+}
+
+// The event is no grant, because the contender before this one may only have been waiting (T-21). If it went before
+// the watch was set, no event comes (T-10).
+void Ticket::wait_for(const std::string& name) {
+  calls().watch_exists(
+      child_path(path_, name), [this](const zk::Event&) { look(); },
+      [this](const zk::Result<std::optional<zk::Stat>>& found) {
+        if (!found) {
+          fail(found.error());
+        } else if (!*found) {
+          look();
+        }
+      });
+}
+
+void Ticket::fail(const zk::Error& error) {
+  if (can_start_again(scope_.session(), error)) {
+    start();
+  } else {
+    finish(std::unexpected(error));
+  }
+}
+
+void Ticket::finish(zk::Result<bool> result) {
+  scope_.reset();
+  if (!result.value_or(false)) {
+    remove_znodes({});
+  }
+  std::exchange(done_, {})(std::move(result));
+}
+
+void Ticket::remove_znodes(zk::Callback<void> done) {
+  scope_.reset();
+  if (prefix_.empty()) {
+    remove_nothing(scope_.session(), std::move(done));
+    return;
+  }
+  Removal removal{.session_id = session_id_, .paths = std::exchange(paths_, {})};
+  std::string bare;
+  if (!removal.paths.empty()) {
+    bare = tree::name_of(removal.paths[1]);
+    const std::int32_t number = counter_in(removal.paths[0]);
+    removal.worn_parent = number <= 0 || number >= limits_.renew_at ? path_ : "";
+  }
+  removal.find = [parent = path_, prefix = std::exchange(prefix_, {}), bare, session_id = session_id_](
+                     const Retrier& calls, zk::Callback<Removal::Paths> found) {
+    find_ticket_znodes(calls, parent, prefix, bare, session_id, std::move(found));
+  };
+  remove_in_background(scope_.session(), std::move(removal), std::move(done));
+}
+
+}  // namespace quorate::client::recipes

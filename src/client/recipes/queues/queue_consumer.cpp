@@ -1,0 +1,356 @@
+#include "client/recipes/queues/queue_consumer.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/text.hpp"
+#include "client/recipes/common/removal.hpp"
+
+namespace quorate::client::recipes {
+namespace {
+
+// Listing a long queue for every item would take quadratic time. So one listing of more than `queue_backlog` free items
+// serves for a tenth of them, and newer items of a better priority wait that long.
+constexpr std::size_t queue_backlog = 1000;
+
+// Whether the claim at `path` is the one that was made with this session and token.
+void is_own_claim(const Retrier& calls, const std::string& path, std::int64_t session_id, const std::string& token,
+                  zk::Callback<bool> done) {
+  calls.get(path, [session_id, token, done = std::move(done)](const zk::Result<zk::Data>& claim) mutable {
+    if (!claim && claim.error().code != zk::Code::no_node) {
+      done(std::unexpected(claim.error()));
+    } else {
+      done(claim && claim->stat.ephemeral_owner == session_id && claim->bytes == token);
+    }
+  });
+}
+
+}  // namespace
+
+QueueConsumer::QueueConsumer(Session& session, std::string path, std::uint32_t max_attempts, HoldEvents events)
+    : path_(std::move(path)),
+      entries_(child_path(path_, "entries")),
+      taken_(child_path(path_, "taken")),
+      failed_(child_path(path_, "failed/entries")),
+      max_attempts_(max_attempts),
+      tenure_(session, std::move(events)),
+      scope_(session) {}
+
+void QueueConsumer::take(Blocking blocking, zk::Callback<std::optional<ClaimedItem>> done) {
+  if (on_taken_ || is_granted_) {
+    done(zk::error(zk::Code::invalid_state, path_ + ": this object is waiting for an item, or still has one"));
+  } else if (const zk::Result<void> checked = check_recipe_path(path_); !checked) {
+    done(std::unexpected(checked.error()));
+  } else {
+    blocking_ = blocking;
+    on_taken_ = std::move(done);
+    start();
+  }
+}
+
+void QueueConsumer::start() {
+  remove_claim({});
+  tries_ = 0;
+  if (!has_backlog_) {
+    candidates_.clear();
+  }
+  Retrier(scope_).session_id([this](const zk::Result<std::int64_t>& id) {
+    if (!id) {
+      end_take(std::unexpected(id.error()));
+      return;
+    }
+    session_id_ = *id;
+    if (blocking_ == Blocking::yes) {
+      try_next();
+    } else {  // T-11: a lagging server must not make the queue look empty.
+      calls().sync([this](const zk::Result<Synced>& synced) { synced ? try_next() : fail_take(synced.error()); });
+    }
+  });
+}
+
+// A busy consumer sets no watches. Before it waits, it lists again with them (T-09).
+void QueueConsumer::look(bool watches) {
+  scope_.reset();
+  const auto list = [this, watches](const std::string& path, zk::Callback<zk::Children> done) {
+    if (watches) {
+      calls().watch_children(path, [this](const zk::Event&) { look(false); }, std::move(done));
+    } else {
+      calls().children(path, std::move(done));
+    }
+  };
+  list(entries_, [this, watches, list](zk::Result<zk::Children> items) {
+    if (!items) {
+      fail_take(items.error());
+      return;
+    }
+    list(taken_, [this, watches, items = std::move(items->names)](zk::Result<zk::Children> claims) mutable {
+      claims ? choose(std::move(items), std::move(claims->names), watches) : fail_take(claims.error());
+    });
+  });
+}
+
+void QueueConsumer::choose(std::vector<std::string> items, std::vector<std::string> claims, bool watches) {
+  std::ranges::sort(items);
+  std::ranges::sort(claims);
+  candidates_.clear();
+  std::ranges::set_difference(items, claims, std::back_inserter(candidates_));
+  has_backlog_ = candidates_.size() > queue_backlog;
+  if (has_backlog_) {
+    candidates_.resize(candidates_.size() / 10);
+  }
+  if (!candidates_.empty()) {
+    try_next();
+  } else if (blocking_ == Blocking::no) {
+    end_take(std::nullopt);
+  } else if (!watches) {
+    look(true);
+  }
+}
+
+void QueueConsumer::try_next() {
+  scope_.reset();
+  if (candidates_.empty()) {
+    look(false);
+    return;
+  }
+  item_ = ClaimedItem{.name = std::move(candidates_.front())};
+  candidates_.pop_front();
+  max_attempts_ == 0 ? claim(zk::Op::check(item_path())) : try_counted();
+}
+
+void QueueConsumer::try_counted() {
+  calls().get(item_path(), [this](zk::Result<zk::Data> item) {
+    if (!item) {
+      item.error().code == zk::Code::no_node ? try_next() : fail_take(item.error());
+    } else if (std::cmp_greater_equal(item->stat.version, max_attempts_)) {
+      set_aside(*item);
+    } else {
+      item_.attempt = static_cast<std::uint32_t>(item->stat.version) + 1;
+      claim(zk::Op::set(item_path(), std::move(item->bytes), item->stat.version));
+    }
+  });
+}
+
+// `guard` fails if the item is gone.
+void QueueConsumer::claim(zk::Op guard) {
+  token_ = draw_hex(scope_.session().prng());
+  const auto recovered = [this](const zk::Result<bool>& is_own) {
+    if (!is_own) {
+      fail_take(is_own.error());
+    } else if (*is_own) {
+      read_claimed();
+    } else {
+      token_.clear();
+      look(false);
+    }
+  };
+  calls().multi({std::move(guard), zk::Op::create(claim_path(), token_, {.mode = zk::CreateMode::ephemeral})},
+                [this, recovered](const zk::Result<std::vector<zk::OpResult>>& claimed) {
+                  if (claimed) {
+                    read_claimed();
+                  } else if (!is_in_doubt(claimed.error())) {
+                    token_.clear();
+                    refused(claimed.error(), claimed.error().failed_operation == 1U);
+                  } else {  // T-02.
+                    scope_.retry(tries_++, [this, recovered] {
+                      calls().sync([this, recovered](const zk::Result<Synced>& synced) {
+                        synced ? is_own_claim(calls(), claim_path(), session_id_, token_, recovered)
+                               : fail_take(synced.error());
+                      });
+                    });
+                  }
+                });
+}
+
+// The claim that comes and goes within the multi shows that nobody is working on the item. Since the item is deleted in
+// the same multi, a repetition cannot add it twice (T-12).
+void QueueConsumer::set_aside(const zk::Data& item) {
+  const bool is_numbered = sequence_number(item_.name).has_value();
+  const std::string prefix = is_numbered ? item_.name.substr(0, item_.name.size() - sequence_digits) : "entry-100-";
+  std::vector<zk::Op> operations{
+      zk::Op::remove(item_path(), item.stat.version),
+      zk::Op::create(claim_path(), "", {.mode = zk::CreateMode::ephemeral}), zk::Op::remove(claim_path()),
+      zk::Op::create(child_path(failed_, prefix), item.bytes, {.mode = zk::CreateMode::persistent_sequential})};
+  calls().multi(std::move(operations), [this](const zk::Result<std::vector<zk::OpResult>>& moved) {
+    if (moved) {
+      try_next();
+    } else if (is_in_doubt(moved.error())) {
+      scope_.retry(tries_++, [this] { look(false); });
+    } else if (moved.error().code == zk::Code::no_node && moved.error().failed_operation == 3U) {
+      calls().ensure_path(failed_, zk::CreateMode::persistent,
+                          [this](const zk::Result<void>& made) { made ? try_counted() : fail_take(made.error()); });
+    } else {
+      refused(moved.error(), moved.error().failed_operation == 1U);
+    }
+  });
+}
+
+// `lacks_parent`: what no_node means. Otherwise it means, like the other conflicts, that somebody else was faster.
+void QueueConsumer::refused(const zk::Error& error, bool lacks_parent) {
+  if (error.code == zk::Code::no_node && lacks_parent) {
+    candidates_.push_front(item_.name);
+    calls().ensure_path(taken_, zk::CreateMode::persistent,
+                        [this](const zk::Result<void>& made) { made ? try_next() : fail_take(made.error()); });
+  } else if (error.code == zk::Code::no_node || error.code == zk::Code::node_exists ||
+             error.code == zk::Code::bad_version) {
+    try_next();
+  } else {
+    fail_take(error);
+  }
+}
+
+void QueueConsumer::read_claimed() {
+  calls().get(item_path(), [this](zk::Result<zk::Data> item) {
+    if (!item) {
+      item.error().code == zk::Code::no_node ? start() : fail_take(item.error());
+      return;
+    }
+    item_.data = std::move(item->bytes);
+    tenure_.begin({claim_path()}, session_id_, [this](zk::Result<Hold> hold) {
+      if (!hold) {
+        hold.error().code == zk::Code::no_node ? start() : fail_take(hold.error());
+        return;
+      }
+      is_granted_ = true;
+      std::exchange(on_taken_, {})(ClaimedItem{.name = item_.name,
+                                               .data = std::exchange(item_.data, {}),
+                                               .attempt = item_.attempt,
+                                               .claim = std::move(*hold)});
+    });
+  });
+}
+
+void QueueConsumer::fail_take(const zk::Error& error) {
+  can_start_again(scope_.session(), error) ? start() : end_take(std::unexpected(error));
+}
+
+void QueueConsumer::end_take(zk::Result<std::optional<ClaimedItem>> result) {
+  remove_claim({});
+  std::exchange(on_taken_, {})(std::move(result));
+}
+
+void QueueConsumer::complete(std::vector<zk::Op> also, zk::Callback<void> done) {
+  if (!is_granted_ || on_completed_) {
+    done(zk::error(zk::Code::invalid_state, path_ + ": this object has no item to complete"));
+    return;
+  }
+  on_completed_ = std::move(done);
+  also_ = std::move(also);
+  may_be_completed_ = false;
+  tries_ = 0;
+  const bool is_held = tenure_.held().has_value();
+  tenure_.end();
+  is_held ? delete_both() : check_then_delete();
+}
+
+void QueueConsumer::delete_both() {
+  std::vector<zk::Op> operations{zk::Op::remove(claim_path()), zk::Op::remove(item_path())};
+  operations.insert(operations.end(), also_.begin(), also_.end());
+  calls().multi(std::move(operations), [this](const zk::Result<std::vector<zk::OpResult>>& deleted) {
+    if (deleted) {
+      token_.clear();
+      remove_claim({});
+      std::exchange(on_completed_, {})({});
+    } else if (is_in_doubt(deleted.error())) {
+      may_be_completed_ = true;
+      scope_.retry(tries_++, [this] { check_then_delete(); });
+    } else {
+      fail_complete(deleted.error());
+    }
+  });
+}
+
+// T-12: while the session lives, only our own multi deletes both claim and item. The item is read first: if it is gone
+// and the session is still alive afterwards, then nobody else can have completed it.
+void QueueConsumer::check_then_delete() {
+  const auto decide = [this](bool has_item, const zk::Result<bool>& is_own) {
+    if (!is_own) {
+      fail_complete(is_own.error());
+    } else if (*is_own) {
+      may_be_completed_ = false;
+      delete_both();
+    } else if (may_be_completed_ && !has_item) {
+      token_.clear();
+      remove_claim({});
+      std::exchange(on_completed_, {})({});
+    } else {
+      may_be_completed_ = false;
+      fail_complete({.code = zk::Code::no_node, .message = claim_path() + " was deleted", .failed_operation = 0});
+    }
+  };
+  calls().sync([this, decide](const zk::Result<Synced>& synced) {
+    if (!synced) {
+      fail_complete(synced.error());
+      return;
+    }
+    calls().exists(item_path(), [this, decide](const zk::Result<std::optional<zk::Stat>>& item) {
+      if (!item) {
+        fail_complete(item.error());
+        return;
+      }
+      is_own_claim(
+          calls(), claim_path(), session_id_, token_,
+          [decide, has_item = item->has_value()](const zk::Result<bool>& is_own) { decide(has_item, is_own); });
+    });
+  });
+}
+
+void QueueConsumer::fail_complete(zk::Error error) {
+  constexpr std::size_t own_operations = 2;
+  const std::optional<std::size_t> failed = std::exchange(error.failed_operation, std::nullopt);
+  if (failed >= own_operations) {
+    error.failed_operation = *failed - own_operations;
+  } else if (error.code == zk::Code::no_node || error.code == zk::Code::session_expired) {
+    error.code = zk::Code::lost;
+    error.message = "the claim of " + item_.name + " is lost: " + error.message;
+  }
+  error.outcome = may_be_completed_ ? zk::Outcome::unknown : zk::Outcome::not_executed;
+  remove_claim({});
+  std::exchange(on_completed_, {})(std::unexpected(std::move(error)));
+}
+
+void QueueConsumer::give_up(const zk::Error& error) {
+  if (on_taken_ || on_completed_) {
+    end_calls(error, {});
+  }
+}
+
+void QueueConsumer::release(zk::Callback<void> done) {
+  end_calls({.code = zk::Code::cancelled, .message = path_ + ": the call was cancelled"}, std::move(done));
+}
+
+void QueueConsumer::end_calls(zk::Error error, zk::Callback<void> removed) {
+  candidates_.clear();  // An item that is given back keeps its place.
+  remove_claim(std::move(removed));
+  if (on_taken_) {
+    std::exchange(on_taken_, {})(std::unexpected(std::move(error)));
+  } else if (on_completed_) {
+    error.outcome = zk::Outcome::unknown;
+    std::exchange(on_completed_, {})(std::unexpected(std::move(error)));
+  }
+}
+
+void QueueConsumer::remove_claim(zk::Callback<void> done) {
+  scope_.reset();
+  tenure_.end();
+  is_granted_ = false;
+  if (token_.empty()) {
+    remove_nothing(scope_.session(), std::move(done));
+    return;
+  }
+  auto find = [path = claim_path(), session_id = session_id_, token = std::exchange(token_, {})](
+                  const Retrier& calls, zk::Callback<Removal::Paths> found) {
+    is_own_claim(calls, path, session_id, token,
+                 [path, found = std::move(found)](const zk::Result<bool>& is_own) mutable {
+                   if (!is_own) {
+                     found(std::unexpected(is_own.error()));
+                   } else {
+                     found(*is_own ? Removal::Paths{path} : Removal::Paths{});
+                   }
+                 });
+  };
+  remove_in_background(scope_.session(), {.session_id = session_id_, .find = std::move(find)}, std::move(done));
+}
+
+}  // namespace quorate::client::recipes

@@ -1,0 +1,112 @@
+#include "client/recipes/queues/queue_producer.hpp"
+
+#include <utility>
+
+#include "base/text.hpp"
+#include "client/recipes/common/retrier.hpp"
+#include "tree/common/path.hpp"
+
+namespace quorate::client::recipes {
+namespace {
+
+// Stat::cversion counts creates and deletes, and wraps at 32 bits.
+std::int64_t creates_below(const zk::Stat& parent) {
+  return (std::int64_t{static_cast<std::uint32_t>(parent.cversion)} + parent.num_children) / 2;
+}
+
+}  // namespace
+
+void QueueProducer::put(Scope& scope, std::string data, std::uint32_t priority, zk::Callback<std::string> done) {
+  // A consumer that counts attempts or sets the item aside sends its data again, beside up to four paths.
+  const std::size_t overhead = 1024 + 4 * (path_.size() + scope.session().options().servers.size());
+  const std::size_t request_max = scope.session().options().max_request_bytes;
+  if (const zk::Result<void> checked = check_recipe_path(path_); !checked) {
+    done(std::unexpected(checked.error()));
+  } else if (priority > 999) {
+    done(zk::error(zk::Code::bad_arguments, "a priority is at most 999, not " + std::to_string(priority)));
+  } else if (data.size() + overhead > request_max) {
+    done(zk::error(zk::Code::bad_arguments, path_ + ": an item of " + std::to_string(data.size()) +
+                                                " bytes is too large for requests of " + std::to_string(request_max)));
+  } else {
+    const std::string prefix = "entry-" + std::to_string(1000 + priority).substr(1) + "-";
+    zk::Op create =
+        zk::Op::create(child_path(entries_, prefix), std::move(data), {.mode = zk::CreateMode::persistent_sequential});
+    is_prepared_ ? add(scope, std::move(create), std::move(done)) : prepare(scope, std::move(create), std::move(done));
+  }
+}
+
+// An item cannot be taken back, so the counter is checked before it is added (T-08).
+void QueueProducer::prepare(Scope& scope, zk::Op create, zk::Callback<std::string> done) {
+  Retrier(scope).exists(entries_, [this, &scope, create = std::move(create),
+                                   done = std::move(done)](const zk::Result<std::optional<zk::Stat>>& found) mutable {
+    const std::int64_t creates = found && *found ? creates_below(**found) : 0;
+    if (!found) {
+      done(std::unexpected(found.error()));
+    } else if (creates >= limits_.renew_at && (*found)->num_children == 0) {
+      renew(scope, std::move(create), std::move(done));
+    } else if (creates >= limits_.refuse_at) {
+      done(std::unexpected(sequence_used_up(entries_)));
+    } else {
+      add(scope, std::move(create), std::move(done));
+    }
+  });
+}
+
+void QueueProducer::renew(Scope& scope, zk::Op create, zk::Callback<std::string> done) {
+  Retrier(scope).multi({zk::Op::remove(entries_), zk::Op::create(entries_)},
+                       [this, &scope, create = std::move(create), done = std::move(done)](const auto& renewed) mutable {
+                         if (renewed || is_in_doubt(renewed.error()) || renewed.error().code == zk::Code::not_empty ||
+                             renewed.error().code == zk::Code::no_node) {
+                           prepare(scope, std::move(create), std::move(done));
+                         } else {
+                           done(std::unexpected(renewed.error()));
+                         }
+                       });
+}
+
+// T-12: a create without a reply is reported as such, since nothing tells this item from an equal one.
+void QueueProducer::add(Scope& scope, zk::Op create, zk::Callback<std::string> done) {
+  std::vector<zk::Op> operations{create};
+  auto on_result = [this, &scope, create = std::move(create),
+                    done = std::move(done)](const zk::Result<std::vector<zk::OpResult>>& made) mutable {
+    if (made) {
+      const std::string name(tree::name_of(made->front().path));
+      is_prepared_ = sequence_number(name).value_or(limits_.renew_at) + 1 < limits_.renew_at;
+      done(name);
+    } else if (made.error().code != zk::Code::no_node) {
+      zk::Error error = made.error();
+      error.failed_operation.reset();
+      done(std::unexpected(std::move(error)));
+    } else {
+      Retrier(scope).ensure_path(
+          entries_, zk::CreateMode::persistent,
+          [this, &scope, create = std::move(create), done = std::move(done)](const zk::Result<void>& parent) mutable {
+            parent ? add(scope, std::move(create), std::move(done)) : done(std::unexpected(parent.error()));
+          });
+    }
+  };
+  Retrier(scope).multi(std::move(operations), std::move(on_result));
+}
+
+void QueueProducer::size(Scope& scope, zk::Callback<std::size_t> done) const {
+  if (const zk::Result<void> checked = check_recipe_path(path_); !checked) {
+    done(std::unexpected(checked.error()));
+    return;
+  }
+  const Retrier calls(scope);
+  calls.sync([calls, entries = entries_, done = std::move(done)](const zk::Result<Synced>& synced) mutable {
+    if (!synced) {
+      done(std::unexpected(synced.error()));
+      return;
+    }
+    calls.exists(entries, [done = std::move(done)](const zk::Result<std::optional<zk::Stat>>& found) mutable {
+      if (!found) {
+        done(std::unexpected(found.error()));
+      } else {
+        done(*found ? static_cast<std::size_t>((*found)->num_children) : 0U);
+      }
+    });
+  });
+}
+
+}  // namespace quorate::client::recipes

@@ -1,0 +1,37 @@
+#pragma once
+
+// The producing side of kazoo's LockingQueue: items are sequential znodes P/entries/entry-PPP-N, in the order of their
+// names. Each call runs on a scope of the caller's, which must be reset before this object is destroyed.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/text.hpp"
+#include "client/recipes/common/znode_names.hpp"
+#include "client/scope.hpp"
+
+namespace quorate::client::recipes {
+
+// They behave as the methods of zk::Queue. bad_arguments is reported at once.
+class QueueProducer {
+ public:
+  explicit QueueProducer(std::string path, SequenceLimits limits = {})
+      : path_(std::move(path)), entries_(child_path(path_, "entries")), limits_(limits) {}
+
+  void put(Scope& scope, std::string data, std::uint32_t priority, zk::Callback<std::string> done);
+  void size(Scope& scope, zk::Callback<std::size_t> done) const;
+
+ private:
+  void prepare(Scope& scope, zk::Op create, zk::Callback<std::string> done);
+  void renew(Scope& scope, zk::Op create, zk::Callback<std::string> done);
+  void add(Scope& scope, zk::Op create, zk::Callback<std::string> done);
+
+  std::string path_;
+  std::string entries_;
+  SequenceLimits limits_;
+  bool is_prepared_ = false;  // The parent existed at the last put, and its counter was far from its end.
+};
+
+}  // namespace quorate::client::recipes

@@ -1,0 +1,238 @@
+#include <gtest/gtest.h>
+#include <set>
+
+#include "client/recipes/queues/queue_consumer.hpp"
+#include "client/recipes/queues/queue_producer.hpp"
+#include "client/testing/testbed.hpp"
+
+namespace quorate::client::recipes {
+namespace {
+
+struct QueueWorker {
+  explicit QueueWorker(testing::TestClient& owner, std::uint32_t max_attempts = 0, const std::string& path = "/q")
+      : client(owner),
+        queue(owner.session(), path, max_attempts,
+              {.on_lost = [this](const HoldLoss& loss) { losses.push_back(loss); }}) {}
+
+  void take(Blocking blocking = Blocking::yes) {
+    result.reset();
+    queue.take(blocking, [this](zk::Result<std::optional<ClaimedItem>> taken) { result = std::move(taken); });
+  }
+  [[nodiscard]] const ClaimedItem& item() const { return result.value().value().value(); }
+
+  testing::TestClient& client;
+  std::optional<zk::Result<std::optional<ClaimedItem>>> result;
+  std::vector<HoldLoss> losses;
+  QueueConsumer queue;
+};
+
+class QueueTest : public ::testing::Test {
+ protected:
+  zk::Result<std::string> put(const std::string& data, std::uint32_t priority = 100) {
+    return bed.await<std::string>([&](auto done) { producer.put(source.scope(), data, priority, std::move(done)); });
+  }
+  // The data of the item that a pending take() gets.
+  std::string gets(QueueWorker& worker) {
+    const bool has_ended = bed.run_until([&] { return worker.result.has_value(); });
+    return has_ended && *worker.result && **worker.result ? worker.item().data : "nothing";
+  }
+  std::string take(QueueWorker& worker, Blocking blocking = Blocking::yes) {
+    worker.take(blocking);
+    return gets(worker);
+  }
+  zk::Result<void> complete(QueueWorker& worker, const std::vector<zk::Op>& also = {}) {
+    return bed.await<void>([&](auto done) { worker.queue.complete(also, std::move(done)); });
+  }
+
+  testing::Testbed bed;
+  testing::TestClient& source = bed.connect();
+  QueueProducer producer{"/q"};
+  QueueWorker a{bed.connect()};
+  QueueWorker b{bed.connect()};
+};
+
+TEST_F(QueueTest, ItemsGoByPriorityAndArrivalInKazoosLayout) {
+  EXPECT_EQ(put("first").value(), "entry-100-0000000000");
+  EXPECT_EQ(put("second").value(), "entry-100-0000000001");
+  EXPECT_EQ(put("urgent", 7).value(), "entry-007-0000000002");
+  EXPECT_EQ(take(a), "urgent");
+  EXPECT_EQ(take(b), "first");
+  EXPECT_EQ(a.item().claim.path, "/q/taken/entry-007-0000000002");
+  EXPECT_EQ(bed.await<std::size_t>([&](auto done) { producer.size(source.scope(), std::move(done)); }).value(), 3U);
+  EXPECT_TRUE(complete(a));
+  EXPECT_EQ(complete(a).error().code, zk::Code::invalid_state);
+  EXPECT_TRUE(bed.await<void>([&](auto done) { b.queue.release(std::move(done)); }));
+  EXPECT_EQ(take(a), "first");
+  EXPECT_EQ(take(b, Blocking::no), "second");
+  EXPECT_TRUE(complete(b));
+  EXPECT_EQ(take(b, Blocking::no), "nothing");
+  EXPECT_TRUE(b.result->has_value());
+}
+
+// RECIPE-09
+TEST_F(QueueTest, AProducerTenTimesAsFastLosesNothingWhileConsumersDie) {
+  std::multiset<std::string> done;
+  for (int round = 0; round < 60; ++round) {
+    for (int count = 0; round < 5 && count < 10; ++count) {
+      ASSERT_TRUE(put(std::to_string(round * 10 + count)));
+    }
+    const std::string data = take(a, Blocking::no);
+    if (round % 6 == 0) {
+      a.client.expire();
+      EXPECT_EQ(complete(a).error().code, zk::Code::lost);
+    } else if (complete(a)) {
+      done.insert(data);
+    }
+  }
+  EXPECT_EQ(done.size(), 50U);
+  EXPECT_EQ(std::set<std::string>(done.begin(), done.end()).size(), 50U);
+  EXPECT_TRUE(bed.children("/q/entries").empty());
+}
+
+// T-16, T-04, T-05
+TEST_F(QueueTest, TheItemOfASilentConsumerIsDeliveredAgainAfterItsDeadline) {
+  ASSERT_TRUE(put("x"));
+  ASSERT_EQ(take(a), "x");
+  a.client.black_hole();
+  ASSERT_EQ(take(b), "x");
+  EXPECT_LT(a.losses.at(0).deadline.end_at, bed.now());
+  EXPECT_GT(b.item().claim.fence, a.item().claim.fence);
+  a.client.restore();
+  EXPECT_EQ(complete(a).error().code, zk::Code::lost);
+  EXPECT_TRUE(b.queue.held());
+  EXPECT_TRUE(complete(b));
+}
+
+// T-16
+TEST_F(QueueTest, AnItemThatAlwaysFailsIsSetAside) {
+  QueueWorker counting(a.client, 2);
+  ASSERT_TRUE(put("poison", 5) && put("good"));
+  ASSERT_EQ(take(counting), "poison");
+  EXPECT_EQ(counting.item().attempt, 1U);
+  counting.client.expire();  // The claim of a consumer that died counts too.
+  bed.advance(zk::Duration(2000));
+  counting.queue.release();
+  ASSERT_EQ(take(counting), "poison");
+  EXPECT_EQ(counting.item().attempt, 2U);
+  EXPECT_TRUE(bed.await<void>([&](auto done) { counting.queue.release(std::move(done)); }));
+  counting.client.drop_reply(wire::Opcode::multi, 1);  // T-12: the first lacks the parent, the second moves the item.
+  EXPECT_EQ(take(counting), "good");
+  EXPECT_EQ(bed.children("/q/failed/entries"), std::vector<std::string>{"entry-005-0000000000"});
+  QueueWorker failed(b.client, 0, "/q/failed");
+  EXPECT_EQ(take(failed), "poison");
+}
+
+// T-02, T-12
+TEST_F(QueueTest, LostRepliesNeitherAddNorCompleteTwice) {
+  bed.create("/q/taken");
+  bed.create("/done");
+  ASSERT_TRUE(put("x"));
+  source.drop_reply(wire::Opcode::multi);
+  EXPECT_EQ(put("y").error().outcome, zk::Outcome::unknown);
+  EXPECT_EQ(bed.children("/q/entries").size(), 2U);
+  a.client.drop_reply(wire::Opcode::multi);
+  EXPECT_EQ(take(a), "x");
+  b.client.drop_request(wire::Opcode::multi);
+  EXPECT_EQ(take(b), "y");
+  a.client.drop_reply(wire::Opcode::multi);
+  b.client.drop_request(wire::Opcode::multi);
+  EXPECT_TRUE(complete(a, {zk::Op::set("/done", "")}));
+  EXPECT_TRUE(complete(b, {zk::Op::set("/done", "")}));
+  EXPECT_EQ(bed.get("/done")->stat.version, 2);
+  EXPECT_TRUE(bed.children("/q/entries").empty() && bed.children("/q/taken").empty());
+}
+
+// T-07, T-03
+TEST_F(QueueTest, AFailedOperationOfTheCallerGivesTheItemBack) {
+  ASSERT_TRUE(put("x"));
+  ASSERT_EQ(take(a), "x");
+  a.client.drop_request(wire::Opcode::multi, 1);
+  const zk::Error error = complete(a, {zk::Op::check("/"), zk::Op::remove("/missing")}).error();
+  EXPECT_EQ(error.code, zk::Code::no_node);
+  EXPECT_EQ(error.failed_operation, 1U);
+  EXPECT_EQ(take(b), "x");
+}
+
+// T-24
+TEST_F(QueueTest, AConsumerWhoseClaimWasDeletedLeavesTheNextClaimAlone) {
+  ASSERT_TRUE(put("x"));
+  ASSERT_EQ(take(a), "x");
+  a.client.cut();
+  bed.remove(a.item().claim.path);
+  ASSERT_EQ(take(b), "x");
+  a.client.restore();
+  ASSERT_TRUE(bed.run_until([&] { return !a.losses.empty(); }));
+  EXPECT_EQ(a.losses[0].reason, zk::Loss::Reason::znode_deleted);
+  EXPECT_EQ(complete(a).error().code, zk::Code::lost);
+  bed.advance(zk::Duration(1000));
+  EXPECT_TRUE(b.queue.held());
+}
+
+// T-20
+TEST_F(QueueTest, AnItemCanBeCompletedAfterTheDeadlineWhileTheClaimStands) {
+  ASSERT_TRUE(put("x"));
+  ASSERT_EQ(take(a), "x");
+  a.client.pause();
+  bed.advance(zk::Duration(5500));
+  a.client.restore();
+  bed.settle();
+  EXPECT_EQ(a.losses.at(0).reason, zk::Loss::Reason::deadline);
+  EXPECT_TRUE(complete(a));
+}
+
+// T-09, T-06
+TEST_F(QueueTest, AWaiterGetsWhatCameWhileItWasAwayAndACancelledOneGetsNothing) {
+  a.take();
+  b.take();
+  bed.settle();
+  b.queue.release();
+  EXPECT_EQ(b.result.value().error().code, zk::Code::cancelled);
+  a.client.cut();
+  ASSERT_TRUE(put("x"));
+  a.client.restore();
+  EXPECT_EQ(gets(a), "x");
+  b.take();
+  bed.settle();
+  b.client.expire();
+  ASSERT_TRUE(put("y"));
+  EXPECT_EQ(gets(b), "y");
+}
+
+// T-17
+TEST_F(QueueTest, ALongQueueIsNotListedForEachItemAndOneBeyondTheReplyLimitIsAnError) {
+  for (int count = 0; count < 1100; ++count) {
+    producer.put(source.scope(), "x", 100, [](const zk::Result<std::string>&) {});
+  }
+  bed.settle();
+  for (int count = 0; count < 20; ++count) {
+    ASSERT_EQ(take(a), "x");
+    ASSERT_TRUE(complete(a));
+  }
+  EXPECT_EQ(a.client.requests(wire::Opcode::get_children2), 2U);
+  zk::Options options = testing::Testbed::default_options();
+  options.max_reply_bytes = 16'384;
+  QueueWorker small(bed.connect(options));
+  EXPECT_EQ(take(small), "nothing");
+  EXPECT_EQ(small.result.value().error().code, zk::Code::reply_too_large);
+  EXPECT_EQ(small.client.attempts().size(), 1U);
+}
+
+// T-08
+TEST_F(QueueTest, AWornQueueRefusesItemsUntilItIsEmpty) {
+  producer = QueueProducer("/q", {.renew_at = 1, .refuse_at = 2});
+  ASSERT_TRUE(put("x") && put("y"));
+  EXPECT_EQ(put("z").error().code, zk::Code::limit_reached);
+  ASSERT_TRUE(take(a) == "x" && complete(a) && take(a) == "y" && complete(a));
+  a.take();
+  bed.settle();
+  EXPECT_EQ(put("z").value(), "entry-100-0000000000");
+  EXPECT_EQ(gets(a), "z");
+}
+
+TEST_F(QueueTest, BadItemsAreRefused) {
+  EXPECT_EQ(put("x", 1000).error().code, zk::Code::bad_arguments);
+  EXPECT_EQ(put(std::string(0xFFFFF - 500, 'x')).error().code, zk::Code::bad_arguments);
+}
+
+}  // namespace
+}  // namespace quorate::client::recipes

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <variant>
+
+#include "base/ids.hpp"
+#include "replica/common/mailbox.hpp"
+#include "replica/front/auth/identity.hpp"
+
+namespace quorate::replica {
+
+// The password logins of a front that wait for their turn, because their address has failed too often. It holds at most
+// one for each connection slot.
+class HeldLogins {
+ public:
+  struct Digest {
+    std::int32_t xid = 0;
+    VerifiedIdentity identity;
+  };
+  struct Login {
+    ConnectionRef connection;
+    MonoTime turn{};
+    std::variant<Digest, SaslAnswer> outcome;
+  };
+
+  // Replaces the login of the slot's earlier connection.
+  void hold(Login login);
+  // Removes and returns the login with the earliest turn, if that has come.
+  [[nodiscard]] std::optional<Login> take_due(MonoTime now);
+  [[nodiscard]] std::optional<MonoTime> next_turn() const;
+  [[nodiscard]] const std::map<std::uint32_t, Login>& by_slot() const { return by_slot_; }
+
+ private:
+  std::map<std::uint32_t, Login> by_slot_;
+  std::set<std::pair<MonoTime, std::uint32_t>> turns_;
+};
+
+}  // namespace quorate::replica

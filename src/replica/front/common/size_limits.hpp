@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+
+namespace quorate::replica {
+
+// The limits, in bytes, on what one client can make a front hold in memory (S-202 to S-204). None of them decides the
+// result of a log entry, so they may differ between servers. The defaults are those of a server with ample memory.
+struct SizeLimits {
+  // The reply that lists the children of one znode. It is about as large as those children are in the tree.
+  std::size_t list_bytes_max = 256U << 20;
+  // The reply to a multiRead in ZooKeeper's form. It can be far larger than the znodes that it reads.
+  std::size_t multi_read_bytes_max = 64U << 20;
+  // The reply to a multiRead in Keeper's form, or to a recursive list (KE-403).
+  std::size_t keeper_reply_bytes_max = 256U << 20;
+  // A multiRead request with keeperExtensions, which may exceed jute.maxbuffer (KE-404).
+  std::size_t keeper_request_bytes_max = 64U << 20;
+  // The paths of one session's ephemerals, which are all in memory at once when the session ends.
+  std::size_t ephemeral_bytes_max = 64U << 20;
+  // The unsent output of all connections. Beyond it, an event disconnects a client that is far behind.
+  std::size_t backlog_bytes_max = std::numeric_limits<std::size_t>::max();
+};
+
+// The limits for each of `fronts` fronts of a server with `memory_bytes` of memory (0: unknown) whose jute.maxbuffer is
+// `frame_bytes_max`.
+[[nodiscard]] SizeLimits size_limits(std::uint64_t memory_bytes, std::size_t fronts, std::size_t frame_bytes_max);
+
+}  // namespace quorate::replica

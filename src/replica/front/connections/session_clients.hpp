@@ -1,0 +1,49 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/ring.hpp"
+#include "replica/common/client_names.hpp"
+#include "replica/front/common/close_reason.hpp"
+#include "tree/watches/watch_table.hpp"
+
+namespace quorate::replica {
+
+struct Connection;
+
+// The connection that a session has to a front, or the last one that it had.
+struct SessionClient {
+  SessionId session{};
+  std::uint32_t generation = 0;  // Of several connections of a session, the one with the highest is the latest.
+  ClientNames names = {};
+  std::uint16_t port = 0;
+  MonoTime opened{};
+  MonoTime heard{};  // Its latest request or ping.
+  std::uint64_t requests = 0;
+  tree::WatcherId watcher{};  // Valid while it is open.
+  std::optional<MonoTime> closed = {};
+  CloseReason reason = CloseReason::none;  // Why the server closed it; none if the client or the network did.
+};
+
+[[nodiscard]] SessionClient client_of(const Connection& connection);
+
+// The latest connections that ended without a closeSession. When such a session expires, they say where its client was
+// and when it fell silent.
+class Disconnects {
+ public:
+  static constexpr std::size_t records_max = 2048;
+
+  void record(const Connection& connection, CloseReason reason, MonoTime now);
+  // Appends the latest record of each of `sessions`, which is ascending.
+  void find(std::span<const SessionId> sessions, std::vector<SessionClient>& into) const;
+
+ private:
+  Ring<SessionClient> records_;
+};
+
+}  // namespace quorate::replica

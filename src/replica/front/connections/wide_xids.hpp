@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "base/bytes.hpp"
+#include "base/ring.hpp"
+
+namespace quorate::replica {
+
+// Translates one connection between ClickHouse's dialect with 64-bit xids (KE-102) and ZooKeeper's framing, so that the
+// front and the log only ever see 32-bit xids. A request keeps the low 31 bits of its xid, and the whole xid is queued
+// here. Replies leave in the order of the requests, so each takes the oldest queued one. Pings and the negative xids
+// of events and auth packets are not queued. The queue is never larger than the requests that are unanswered.
+class WideXids {
+ public:
+  // Whether a connection whose first bytes are `input` asks for this dialect. False until 8 bytes have arrived.
+  [[nodiscard]] static bool is_requested(ByteView input);
+  // Whether `handshake`, a frame without its length, asks for the dialect with tracing contexts (KE-103).
+  [[nodiscard]] static bool asks_for_tracing(ByteView handshake);
+
+  // Appends the translation of the next bytes that the client sent, starting with its handshake. They may end anywhere.
+  // A length that no request can have becomes a frame that the front refuses, and later bytes are dropped.
+  void narrow(ByteView bytes, std::string& input);
+  // Translates the whole frames from `begin` to the end of `output` in place. The first one ever is the connect reply.
+  void widen(std::string& output, std::size_t begin);
+
+  // Known once the handshake has been translated.
+  [[nodiscard]] bool wants_compression() const { return wants_compression_; }
+
+ private:
+  // Moves bytes into `head_` until it has `size`; false if they do not suffice.
+  bool gather(ByteView& bytes, std::size_t size);
+  void translate_handshake(std::string& input);
+  void translate_header(std::string& input);
+  [[nodiscard]] std::int64_t take_xid(std::int32_t narrow_xid);
+
+  enum class Stage : std::uint8_t { handshake, requests, broken };
+  Stage stage_ = Stage::handshake;
+  bool wants_compression_ = false;
+  bool has_replied_ = false;
+  std::string head_;           // The incomplete handshake, or the incomplete length and header of a request.
+  std::size_t body_left_ = 0;  // Bytes of the current request that pass unchanged.
+  Ring<std::int64_t> xids_;
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstddef>
+#include <span>
+#include <string_view>
+
+#include "replica/front/common/size_limits.hpp"
+#include "replica/front/connections/connection.hpp"
+#include "replica/front/keeper/keeper_tree.hpp"
+#include "tree/watches/watch_table.hpp"
+#include "wire/zookeeper/replies.hpp"
+#include "wire/zookeeper/requests.hpp"
+
+namespace quorate::replica {
+
+// Whether a write that was decoded in Keeper's dialect may become a log entry. It may not if it needs a feature level
+// that the cluster has not reached (KE-601), or names a discovery znode (KE-204). KeeperRequest answers those.
+[[nodiscard]] bool is_admissible(const KeeperTree& view, wire::Opcode opcode, const wire::Request& request);
+
+// Answers one decoded request of a server with keeperExtensions=true, if the extensions affect it: Keeper's own reads
+// and checks, every multiRead, reads of the discovery znodes and the root's children, and writes that are not
+// admissible. It lives for that request, under the tree's lock.
+class KeeperRequest {
+ public:
+  KeeperRequest(const KeeperTree& view, tree::WatchTable& watches, Connection& connection,
+                const wire::ReplyHeader& header, const SizeLimits& limits);
+
+  // Appends the reply to the connection's output. False: it is an ordinary request, and nothing has changed.
+  [[nodiscard]] bool answer(wire::Opcode opcode, const wire::Request& request);
+  // The work that answer() did, in bytes written or examined.
+  [[nodiscard]] std::size_t cost() const { return cost_; }
+
+ private:
+  bool answer_standard_read(wire::Opcode opcode, const wire::PathWatchRequest& wanted);
+  bool answer_path_request(wire::Opcode opcode, std::string_view path);
+  bool refuse_write(wire::Opcode opcode, const wire::Request& request);
+  void answer_status(tree::Status status);
+  [[nodiscard]] std::size_t limit_of(std::span<const wire::ReadOperation> operations,
+                                     wire::KeeperReadReply::Form form) const;
+  void answer_reads(std::span<const wire::ReadOperation> operations, wire::KeeperReadReply::Form form);
+
+  // These write the body of one result. After an error, the caller discards what they wrote.
+  tree::Status read(wire::KeeperReadReply& reply, const wire::ReadOperation& operation);
+  tree::Status list(wire::KeeperReadReply& reply, const wire::ReadOperation& operation, const tree::Stat& stat) const;
+  void list_recursively(wire::KeeperReadReply& reply, const wire::ReadOperation& operation) const;
+
+  [[nodiscard]] bool may_read(const tree::ZnodeView& znode) const;
+  // Sets the watch if the operation asks for one. An error if the limit on watches is reached.
+  tree::Status watch(const wire::ReadOperation& operation, tree::WatchKind kind);
+
+  const KeeperTree& view_;
+  tree::WatchTable& watches_;
+  Connection& connection_;
+  wire::ReplyHeader header_;
+  const SizeLimits& limits_;
+  std::size_t cost_ = 0;
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "tree/tree.hpp"
+
+namespace quorate::replica {
+
+inline constexpr std::string_view keeper_path = "/keeper";
+
+// The tree as the clients of one server see it: the replicated znodes and, with keeperExtensions=true, the discovery
+// znodes under /keeper (KE-201 to KE-205). These describe this server, so they are computed here and never stored. A
+// stored /keeper takes precedence: while it exists, this is just the replicated tree. Reads need the tree's lock.
+class KeeperTree {
+ public:
+  struct Settings {
+    bool is_enabled = false;
+    std::size_t request_bytes_max = 0;
+    std::string_view zone;  // Empty: there is no /keeper/availability_zone.
+  };
+
+  // `tree` must outlive this object.
+  KeeperTree(const tree::Tree& tree, const Settings& settings);
+
+  void set_feature_level(std::uint32_t level) { feature_level_ = level; }
+  // Whether every member can apply Keeper's writes (KE-601).
+  [[nodiscard]] bool allows_keeper_writes() const;
+
+  [[nodiscard]] const tree::Tree& stored() const { return *tree_; }
+  // Whether `path` is at or below a /keeper that is computed here, whether or not such a znode exists.
+  [[nodiscard]] bool is_reserved(std::string_view path) const;
+  // Whether the root's children include a /keeper that is computed here, and `path` is the root.
+  [[nodiscard]] bool is_extended_root(std::string_view path) const;
+  // Whether a client that reads `path` learns from it which extensions it may use.
+  [[nodiscard]] bool announces_extensions(std::string_view path) const;
+
+  // As tree::Tree's functions of these names.
+  [[nodiscard]] std::optional<tree::ZnodeView> find(std::string_view path) const;
+  void visit_children(std::string_view path, const tree::Tree::ChildVisitor& visit) const;
+  [[nodiscard]] std::int64_t count_descendants(std::string_view path) const;
+
+ private:
+  [[nodiscard]] bool has_discovery() const;
+  [[nodiscard]] ByteView feature_flags() const;
+  void visit_discovery(const tree::Tree::ChildVisitor& visit) const;
+
+  const tree::Tree* tree_;
+  bool is_enabled_;
+  std::string request_bytes_max_;
+  std::string zone_;
+  std::uint32_t feature_level_ = 0;
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,85 @@
+#include "replica/front/requests/traffic_sample.hpp"
+
+#include <array>
+#include <gtest/gtest.h>
+#include <map>
+
+#include "replica/front/connections/connection.hpp"
+#include "replica/front/connections/session_clients.hpp"
+#include "wire/packing.hpp"
+
+namespace quorate::replica {
+namespace {
+
+std::string frame_with_text(wire::Opcode opcode, std::string_view text) {
+  std::string frame(12, '\0');
+  wire::put_big(wire::put_big(frame.data() + 4, std::to_underlying(opcode)), static_cast<std::int32_t>(text.size()));
+  return frame.append(text);
+}
+
+void offer(TrafficSample& sample, const std::string& frame, std::int64_t at_us) {
+  if (sample.is_due()) {
+    sample.take(frame, SessionId{1}, MonoTime{at_us});
+  }
+}
+
+TEST(traffic_sample, takes_every_request_at_a_low_rate_but_never_credentials) {
+  TrafficSample sample;
+  offer(sample, frame_with_text(wire::Opcode::set_data, "/" + std::string(1000, 'a')), 0);
+  offer(sample, frame_with_text(wire::Opcode::sasl, "/secret"), 0);
+  offer(sample, frame_with_text(wire::Opcode::auth, "/secret"), 0);
+  offer(sample, "abc", 0);
+  ASSERT_EQ(sample.samples().size(), 1U);
+  EXPECT_TRUE(sample.samples()[0].is_write);
+  EXPECT_EQ(sample.samples()[0].weight, 1U);
+  EXPECT_EQ(sample.samples()[0].path.size(), TrafficSample::path_bytes_max);
+  sample.tick(after_ms(MonoTime{}, TrafficSample::window_ms + 1));
+  EXPECT_TRUE(sample.samples().empty());
+}
+
+TEST(traffic_sample, takes_keepers_requests) {
+  TrafficSample sample;
+  offer(sample, frame_with_text(wire::Opcode::filtered_list, "/a"), 0);
+  ASSERT_EQ(sample.samples().size(), 1U);
+  EXPECT_EQ(sample.samples()[0].path, "/a");
+}
+
+TEST(traffic_sample, estimates_a_repeating_sequence_from_few_samples) {
+  const std::array frames{frame_with_text(wire::Opcode::get_data, "/hot"),
+                          frame_with_text(wire::Opcode::exists, "/cold")};
+  TrafficSample sample;
+  constexpr std::int64_t a_second = 50'000;
+  for (std::int64_t request = 1; request <= 8 * a_second; ++request) {
+    const std::int64_t at_us = request * 1'000'000 / a_second;
+    offer(sample, frames.at(request % 4 == 0 ? 1 : 0), at_us);
+    if (request % a_second == 0) {
+      sample.tick(MonoTime{at_us});
+    }
+  }
+  std::map<std::string, double> sums;
+  for (std::size_t i = 0; i < sample.samples().size(); ++i) {
+    sums[sample.samples()[i].path] += sample.samples()[i].weight;
+  }
+  EXPECT_LT(sample.samples().size(), 12 * TrafficSample::samples_a_second);
+  EXPECT_NEAR(sums["/hot"], 300'000, 25'000);
+  EXPECT_NEAR(sums["/cold"], 100'000, 25'000);
+}
+
+TEST(disconnects, keep_the_latest_of_each_session_within_a_bound) {
+  Disconnects disconnects;
+  Connection connection;
+  connection.phase = Phase::serving;
+  for (std::int64_t i = 0; i <= static_cast<std::int64_t>(Disconnects::records_max); ++i) {
+    connection.session.id = SessionId{i == 0 ? 1 : 2};
+    disconnects.record(connection, CloseReason::none, MonoTime{i});
+  }
+  connection.session.id = SessionId{3};
+  disconnects.record(connection, CloseReason::session_closed, MonoTime{});
+  std::vector<SessionClient> found;
+  disconnects.find(std::array{SessionId{1}, SessionId{2}, SessionId{3}}, found);
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].closed, MonoTime{Disconnects::records_max});
+}
+
+}  // namespace
+}  // namespace quorate::replica

@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/ring.hpp"
+#include "replica/common/client_names.hpp"
+#include "tree/tree.hpp"
+#include "wire/entry/command.hpp"
+
+namespace quorate::replica {
+
+// Among the credentials of a closeSession entry, this says that an operator has ended the session. It changes no
+// result, so every release applies such an entry alike. No client can authenticate with this scheme.
+inline constexpr tree::Identity operator_mark{.scheme = "quorate", .id = "operator"};
+
+struct EndedSession {
+  enum class Cause : std::uint8_t { closed, expired, by_operator };
+
+  SessionId id{};
+  Cause cause = Cause::closed;
+  WallTime time{};  // Of the entry that ended it.
+  Zxid zxid{};
+  NodeId owner{};     // The server that its client was last connected to.
+  NodeId ended_on{};  // The server that proposed the entry.
+  std::int32_t timeout_ms = 0;
+  std::optional<WallTime> last_heard = {};  // Known only to the leader that expired it.
+  ClientNames closer = {};                  // The client or the operator that closed it.
+  std::size_t ephemerals = 0;
+  std::vector<std::string> ephemeral_paths = {};  // A few of them, unless its client closed it.
+};
+
+// The sessions that ended most recently, and why. It is not replicated state: a server knows of the entries that it has
+// applied since it started. Orderly closes have a ring of their own, so that they cannot displace the other causes.
+class EndedSessions {
+ public:
+  static constexpr std::size_t records_max = 1024;  // In each ring.
+  static constexpr std::size_t paths_max = 3;
+  static constexpr std::size_t path_bytes_max = 256;
+
+  // Call it before `command`, a closeSession or an expiry, is applied to `tree`.
+  void record(const tree::Tree& tree, const wire::Command& command, std::optional<WallTime> last_heard = {});
+
+  // Pointers are valid until the next record().
+  [[nodiscard]] const EndedSession* find(SessionId id) const;
+  // Newest first.
+  [[nodiscard]] std::vector<const EndedSession*> newest(std::size_t count, bool with_closed) const;
+
+ private:
+  Ring<EndedSession> closed_;
+  Ring<EndedSession> others_;
+};
+
+}  // namespace quorate::replica

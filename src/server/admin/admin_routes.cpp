@@ -1,0 +1,22 @@
+#include "server/admin/admin_routes.hpp"
+
+#include "server/admin/console/console_api.hpp"
+#include "server/admin/http/sasl_login.hpp"
+
+namespace quorate::server {
+
+void add_all_routes(AdminRouter& router) {
+  add_admin_commands(router);
+  add_monitoring_routes(router);
+  add_snapshot_command(router);
+  add_sasl_login(router);
+  if (router.config().admin.has_console) {
+    ConsoleApi& api = ConsoleApi::install(router);
+    add_cluster_routes(api);
+    add_znode_reads(api);
+    add_znode_changes(api);
+    add_lock_routes(api);
+  }
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,234 @@
+#include "server/admin/cluster/cluster_desk.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+#include <variant>
+
+#include "admin/cluster/report_codec.hpp"
+#include "base/text.hpp"
+#include "net/clock.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/true_random.hpp"
+#include "wire/peer/peer_frame.hpp"
+#include "wire/zookeeper/server_line.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+admin::MemberAnswer unasked_member(const raft::Configuration& configuration, const raft::Member& member) {
+  admin::MemberAnswer answer{.server = member.id, .is_voter = raft::is_voter(configuration, member.id)};
+  if (const auto line = wire::parse_server_line(fmt::format("server.{}", raw(member.id)), member.address)) {
+    const bool has_host = line->has_client && !wire::is_wildcard(line->client_host);
+    const std::string& host = has_host ? line->client_host : line->addresses.front().host;
+    answer.host = with_brackets(host);
+    answer.client_port = line->client_port;
+  }
+  return answer;
+}
+
+}  // namespace
+
+// Inquiries begin at a random number, so that a report for an earlier start of this server matches none.
+ClusterDesk::ClusterDesk(const Config& config, const MemberReporter::Sources& sources,
+                         const std::unique_ptr<PeerService>& peers)
+    : config_(config),
+      replica_(sources.replica),
+      log_(sources.log),
+      peers_(peers),
+      leaders_(config.node, config.cluster.election_ms),
+      reporter_(config, sources, leaders_),
+      last_number_(true_random() >> 32U) {}
+
+// This server is listed even if it is no member yet, or any more.
+std::vector<admin::MemberAnswer> ClusterDesk::members() const {
+  const raft::Configuration& configuration = replica_.core().configuration();
+  std::vector<admin::MemberAnswer> answers;
+  answers.reserve(configuration.members.size() + 1);
+  for (const raft::Member& member : configuration.members) {
+    answers.push_back(unasked_member(configuration, member));
+  }
+  if (raft::find_member(configuration, config_.node) == nullptr) {
+    answers.insert(std::ranges::lower_bound(answers, config_.node, {}, &admin::MemberAnswer::server),
+                   {.server = config_.node, .is_voter = false});
+  }
+  return answers;
+}
+
+void ClusterDesk::survey(const admin::Inquiry& inquiry, Receiver receiver) {
+  if (!has_room()) {
+    return;
+  }
+  const std::uint64_t number = ++last_number_;
+  Pending& pending = surveys_[number];
+  pending = {.survey = {.self = config_.node, .members = members()},
+             .missing = {config_.node},
+             .deadline = after_ms(net::monotonic_now(), answer_ms_max),
+             .receiver = std::move(receiver)};
+  const std::string payload = admin::encode_status({.number = number, .inquiry = inquiry});
+  for (admin::MemberAnswer& member : pending.survey.members) {
+    using enum admin::MemberAnswer::Reach;
+    member.reach = not_answering;
+    if (member.server == config_.node) {
+      continue;
+    }
+    if (!peers_ || !peers_->port().is_connected(member.server)) {
+      member.reach = down;
+      member.trouble = peers_ ? peers_->port().trouble_with(member.server) : "";
+    } else if (peers_->port().version_of(member.server) < wire::status_frame_version) {
+      member.reach = older_release;
+    } else if (peers_->send_status(member.server, payload)) {
+      pending.missing.insert(member.server);
+    }
+  }
+  answer(inquiry, [this, number](admin::Report report) { take_report(number, config_.node, std::move(report)); });
+}
+
+void ClusterDesk::answer(const admin::Inquiry& inquiry, MemberReporter::Receiver receiver) {
+  const NodeId successor = inquiry.transfer_to;
+  if (successor == config_.node || inquiry.transfer_term != replica_.core().term() ||
+      replica_.core().role() != raft::Role::leader) {
+    reporter_.report(inquiry, std::move(receiver));
+    return;
+  }
+  const Result<void> begun = hand_over(successor, admin::LeaderCause::requested);
+  log_info(fmt::format("leadership transfer to server {} requested{}", raw(successor),
+                       begun ? "" : ", but refused: " + begun.error().message));
+  reporter_.report(inquiry, [refusal = begun ? "" : begun.error().message,
+                             then = std::move(receiver)](admin::Report report) mutable {
+    report.transfer_refusal = refusal;
+    then(std::move(report));
+  });
+}
+
+void ClusterDesk::take_message(NodeId from, ByteView payload, MonoTime now) {
+  Result<admin::StatusMessage> decoded = admin::decode_status(payload);
+  if (!decoded) {
+    log_debug(fmt::format("ignoring a frame from server {}: {}", raw(from), decoded.error().message));
+    return;
+  }
+  admin::StatusMessage& message = *decoded;
+  if (message.abdication) {
+    leaders_.note_abdication(*message.abdication, now);
+  }
+  if (message.report) {
+    take_report(message.number, from, std::move(*message.report));
+  }
+  if (message.inquiry && reports_for_peers_ < pending_max) {
+    ++reports_for_peers_;
+    answer(*message.inquiry, [this, from, number = message.number](admin::Report report) {
+      --reports_for_peers_;
+      (void)peers_->send_status(from, admin::encode_status({.number = number, .report = std::move(report)}));
+    });
+  }
+}
+
+void ClusterDesk::take_report(std::uint64_t number, NodeId from, admin::Report report) {
+  const auto found = surveys_.find(number);
+  if (found == surveys_.end() || found->second.missing.erase(from) == 0) {
+    return;  // Too late, or never asked for.
+  }
+  admin::MemberAnswer& member = *std::ranges::find(found->second.survey.members, from, &admin::MemberAnswer::server);
+  member.reach = admin::MemberAnswer::Reach::up;
+  member.report = std::move(report);
+}
+
+void ClusterDesk::finish_surveys(MonoTime now) {
+  for (auto place = surveys_.begin(); place != surveys_.end();) {
+    Pending& pending = place->second;
+    for (admin::MemberAnswer& member : pending.survey.members) {
+      if (member.server != config_.node && pending.missing.contains(member.server) &&
+          !peers_->port().is_connected(member.server)) {
+        member.reach = admin::MemberAnswer::Reach::down;
+        pending.missing.erase(member.server);
+      }
+    }
+    // This server's own report always comes, and waiting for it keeps the tours of its fronts bounded.
+    if (!pending.missing.empty() && (now < pending.deadline || pending.missing.contains(config_.node))) {
+      ++place;
+      continue;
+    }
+    Pending done = std::move(pending);
+    place = surveys_.erase(place);
+    done.survey.time_ms = static_cast<std::uint64_t>(raw(net::wall_now()));
+    done.receiver(done.survey);
+  }
+}
+
+Result<void> ClusterDesk::hand_over(NodeId successor, admin::LeaderCause cause) {
+  Result<void> begun = replica_.transfer_leadership(successor);
+  if (begun) {
+    // A server that stops does so whoever succeeds it.
+    abdicate(cause, cause == admin::LeaderCause::shutdown ? NodeId{} : successor);
+  }
+  return begun;
+}
+
+bool ClusterDesk::hand_over_before_stop(MonoTime now) {
+  constexpr std::int64_t election_timeouts_max = 3;
+  const auto* leader = std::get_if<raft::Leader>(&replica_.core().role_state());
+  const NodeId successor = peers_ && leader != nullptr ? peers_->successor(last_successor_) : NodeId{};
+  if (successor == NodeId{}) {
+    return false;
+  }
+  if (!stop_deadline_) {
+    stop_deadline_ = after_ms(now, election_timeouts_max * config_.cluster.election_ms);
+    log_info(fmt::format("stopping: transferring leadership to server {}", raw(successor)));
+  }
+  // If the transfer fails, for example because the successor's disk is full, another follower is tried.
+  if (!leader->transfer && hand_over(successor, admin::LeaderCause::shutdown)) {
+    last_successor_ = successor;
+  }
+  return now < *stop_deadline_;
+}
+
+void ClusterDesk::abdicate(admin::LeaderCause cause, NodeId successor) {
+  const MonoTime now = net::monotonic_now();
+  const admin::Abdication abdication{.term = replica_.core().term(), .cause = cause, .successor = successor};
+  explained_until_ = after_ms(now, config_.cluster.election_ms);  // A transfer takes no longer.
+  leaders_.note_abdication(abdication, now);
+  const std::string payload = admin::encode_status({.abdication = abdication});
+  for (const raft::Progress& peer : replica_.core().peers()) {
+    (void)peers_->send_status(peer.id(), payload);
+  }
+}
+
+// The replica begins some handovers by itself; their causes are told from its state.
+void ClusterDesk::watch_leader(MonoTime now) {
+  const raft::Core& core = replica_.core();
+  leaders_.observe({.term = core.term(),
+                    .leader = core.leader(),
+                    .has_voted = core.hard_state().vote != NodeId{},
+                    .contact = core.contact(),
+                    .now = now,
+                    .wall_ms = static_cast<std::uint64_t>(raw(net::wall_now()))});
+  const auto* leader = std::get_if<raft::Leader>(&core.role_state());
+  if (!peers_ || leader == nullptr || now < explained_until_) {
+    return;
+  }
+  if (!raft::is_voter(core.configuration(), config_.node)) {
+    abdicate(admin::LeaderCause::removed, NodeId{});
+  } else if (leader->transfer && log_.space() != replica::DiskSpace::enough) {
+    abdicate(admin::LeaderCause::full_disk, leader->transfer->target);
+  } else if (core.flush_wait_us() > core.config().timing.stall_us) {
+    abdicate(admin::LeaderCause::stalled_disk, NodeId{});
+  }
+}
+
+void ClusterDesk::turn(MonoTime now) {
+  if (peers_) {
+    for (const NodeId server : peers_->take_ended_processes()) {
+      leaders_.note_process_ended(server, now);
+    }
+    for (const auto& [from, payload] : peers_->take_status()) {
+      take_message(from, payload.view(), now);
+    }
+  }
+  watch_leader(now);
+  reporter_.keep_time(now);
+  finish_surveys(now);
+  std::erase_if(awaited_, [](auto& is_over) { return is_over(); });
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,82 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "admin/cluster/leader_history.hpp"
+#include "admin/cluster/reports.hpp"
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "replica/replica.hpp"
+#include "server/admin/cluster/member_reporter.hpp"
+#include "server/config/config.hpp"
+#include "server/peers/peer_service.hpp"
+
+namespace quorate::server {
+
+// Lets one server speak for the whole cluster: it asks the other members for their reports over the peer connections,
+// answers theirs, and keeps the history of leader changes. Nothing in consensus depends on it: a message that is lost
+// or malformed only leaves a gap in an answer. Main loop only.
+class ClusterDesk {
+ public:
+  static constexpr std::int64_t answer_ms_max = 750;  // A member that takes longer is reported as not answering.
+  static constexpr std::size_t pending_max = 64;      // Surveys and awaited outcomes; and as many reports for peers.
+
+  using Receiver = std::move_only_function<void(const admin::Survey&)>;
+
+  // `peers` is null on a standalone server. It may be set later, but before the first turn.
+  ClusterDesk(const Config& config, const MemberReporter::Sources& sources, const std::unique_ptr<PeerService>& peers);
+
+  // Asks every member, and calls `receiver` in a later turn. Without room it is destroyed instead.
+  void survey(const admin::Inquiry& inquiry, Receiver receiver);
+  // Calls `is_over` in every turn until it returns true. Check has_room() first.
+  void await(std::move_only_function<bool()> is_over) { awaited_.push_back(std::move(is_over)); }
+  [[nodiscard]] bool has_room() const { return surveys_.size() + awaited_.size() < pending_max; }
+
+  // Begins a transfer of leadership and tells the other members why. Errors: those of Replica::transfer_leadership().
+  Result<void> hand_over(NodeId successor, admin::LeaderCause cause);
+  // Call it in every turn of a server that is about to stop. A leader transfers its leadership first, so that writes
+  // pause for a moment and not for an election. True: the stop has to wait for that.
+  [[nodiscard]] bool hand_over_before_stop(MonoTime now);
+
+  // In every turn, after the peers were read.
+  void turn(MonoTime now);
+
+ private:
+  struct Pending {
+    admin::Survey survey;
+    std::set<NodeId> missing;
+    MonoTime deadline{};
+    Receiver receiver;
+  };
+  [[nodiscard]] std::vector<admin::MemberAnswer> members() const;
+  void answer(const admin::Inquiry& inquiry, MemberReporter::Receiver receiver);
+  void take_message(NodeId from, ByteView payload, MonoTime now);
+  void take_report(std::uint64_t number, NodeId from, admin::Report report);
+  void finish_surveys(MonoTime now);
+  void watch_leader(MonoTime now);
+  void abdicate(admin::LeaderCause cause, NodeId successor);
+
+  const Config& config_;
+  replica::Replica& replica_;
+  const LogWriter& log_;
+  const std::unique_ptr<PeerService>& peers_;
+  admin::LeaderHistory leaders_;
+  MemberReporter reporter_;
+  std::map<std::uint64_t, Pending> surveys_;  // By the number of their inquiry.
+  std::uint64_t last_number_;
+  std::size_t reports_for_peers_ = 0;  // In progress.
+  std::vector<std::move_only_function<bool()>> awaited_;
+  MonoTime explained_until_{};             // The other members know why this leader is handing over.
+  std::optional<MonoTime> stop_deadline_;  // A stop waits no longer for another leader.
+  NodeId last_successor_{};                // The server that was last asked to take over before the stop.
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "admin/cluster/leader_history.hpp"
+#include "admin/cluster/load_history.hpp"
+#include "admin/cluster/reports.hpp"
+#include "base/ids.hpp"
+#include "replica/replica.hpp"
+#include "server/admin/status/admin_desk.hpp"
+#include "server/admin/status/degradation_control.hpp"
+#include "server/config/config.hpp"
+#include "server/disk/log_writer.hpp"
+
+namespace quorate::server {
+
+// Answers inquiries about this server, and keeps its load history. Each client loop adds its part between two of its
+// turns, so none is paused. Main loop only.
+class MemberReporter {
+ public:
+  struct Sources {
+    replica::Replica& replica;
+    const LogWriter& log;
+    const DegradationControl& degradation;
+    AdminDesk& admin;
+    Inbox& inbox;
+  };
+  using Receiver = std::move_only_function<void(admin::Report)>;
+
+  MemberReporter(const Config& config, const Sources& sources, const admin::LeaderHistory& leaders);
+
+  // Calls `receiver` in a later turn.
+  void report(const admin::Inquiry& inquiry, Receiver receiver);
+  // In every turn; it adds to the load history once a second.
+  void keep_time(MonoTime now);
+
+ private:
+  struct Point;
+  [[nodiscard]] admin::MemberReport describe_member(std::uint64_t load_seconds) const;
+
+  const Config& config_;
+  Sources sources_;
+  const admin::LeaderHistory& leaders_;
+  MonoTime started_;
+  admin::LoadHistory load_;
+  MonoTime next_point_{};
+  std::shared_ptr<Point> point_;  // On its way through the fronts.
+};
+
+}  // namespace quorate::server

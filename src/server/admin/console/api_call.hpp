@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/json_writer.hpp"
+#include "net/http/message.hpp"
+#include "server/admin/http/caller.hpp"
+
+namespace quorate::server {
+
+// One request to /api/v1/ and the means to answer it. It is cheap to copy, and may be kept and answered from any
+// thread; the first answer counts. If the last copy is destroyed without an answer, the client gets status 503.
+class ApiCall {
+ public:
+  // `parameters`: the query of a read, or the members of a change's JSON body as text.
+  ApiCall(std::vector<net::http::Field> parameters, Caller caller, const net::http::Responder& responder);
+
+  [[nodiscard]] ApiCall with_caller(Caller caller) const;
+  [[nodiscard]] const Caller& caller() const { return *caller_; }
+  [[nodiscard]] std::optional<std::string_view> parameter(std::string_view name) const;
+
+  // These three answer with status 400 and return nullopt if the parameter is malformed, or missing without a fallback.
+  // An integer is decimal, or 0x and up to 16 hexadecimal digits as hex_id() writes them.
+  [[nodiscard]] std::optional<std::int64_t> integer(std::string_view name, std::int64_t min, std::int64_t max,
+                                                    std::optional<std::int64_t> fallback = std::nullopt) const;
+  [[nodiscard]] std::optional<bool> flag(std::string_view name) const;  // Missing: false.
+  [[nodiscard]] std::optional<std::string> path() const;                // The znode path in the parameter `path`.
+
+  void reply(JsonWriter& json) const;
+  // Answers {"error": code, "message": message}. The code is for programs, such as "NoNode".
+  void fail(int status, std::string_view code, std::string_view message) const;
+
+ private:
+  struct Exchange;
+  std::shared_ptr<const Exchange> exchange_;
+  std::shared_ptr<const Caller> caller_;
+};
+
+// The members of a flat JSON object as text, without those that are null. nullopt: it is not such an object.
+[[nodiscard]] std::optional<std::vector<net::http::Field>> parse_flat_object(std::string_view json);
+
+}  // namespace quorate::server

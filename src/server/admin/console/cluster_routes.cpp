@@ -1,0 +1,346 @@
+#include <algorithm>
+#include <fmt/format.h>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "admin/cluster/cluster_view.hpp"
+#include "admin/cluster/session_view.hpp"
+#include "admin/cluster/traffic_view.hpp"
+#include "base/text.hpp"
+#include "net/clock.hpp"
+#include "replica/front/requests/traffic_sample.hpp"
+#include "server/admin/cluster/cluster_desk.hpp"
+#include "server/admin/console/console_api.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+constexpr std::size_t session_looks_max = 5000;  // For one page of one server's sessions; about a millisecond.
+// Looking up every ancestor takes quadratic time, so longer paths are shown to the super user only.
+constexpr std::size_t checked_path_bytes_max = 4096;
+constexpr std::ptrdiff_t checked_path_depth_max = 32;
+constexpr std::int64_t session_end_ms_max = 10'000;
+constexpr std::int64_t transfer_timeouts_max = 4;
+
+// The rule of `quorate members transfer`. By default only the super user may write that znode.
+bool is_operator(const Caller& caller, const tree::Tree& tree) {
+  const auto members = tree.find(tree::members_path);
+  return caller.identity && members && caller.may(tree, members->acl, tree::permission::write);
+}
+
+// Whether the caller could have found the path by listing from the root. The ACL of an ancestor that is gone is
+// unknown, so it counts as closed.
+bool could_list(const Caller& caller, const tree::Tree& tree, std::string_view path) {
+  if (path.size() > checked_path_bytes_max || std::ranges::count(path, '/') > checked_path_depth_max) {
+    return false;
+  }
+  for (std::size_t slash = 0; slash != std::string_view::npos; slash = path.find('/', slash + 1)) {
+    const auto ancestor = tree.find(path.substr(0, std::max<std::size_t>(slash, 1)));
+    if (!ancestor || !caller.may(tree, ancestor->acl, tree::permission::read)) {
+      return false;
+    }
+  }
+  return true;
+}
+
+// Surveys the cluster, and answers with what `write` makes of it on the main loop.
+using SurveyWriter = std::function<void(const admin::Survey&, const admin::Viewer&)>;
+void with_survey(LoopView& loop, const ApiCall& call, const admin::Inquiry& inquiry, SurveyWriter write) {
+  loop.cluster.survey(inquiry, [&replica = loop.replica, call, then = std::move(write)](const admin::Survey& survey) {
+    const Caller& caller = call.caller();
+    then(survey, {.sees_identities = is_operator(caller, replica.tree()), .sees_path = [&](std::string_view path) {
+                    return caller.is_super() || could_list(caller, replica.tree(), path);
+                  }});
+  });
+}
+
+void reply_from_survey(ConsoleApi& api, const ApiCall& call, const admin::Inquiry& inquiry,
+                       const std::function<JsonWriter(const admin::Survey&, const admin::Viewer&)>& write) {
+  api.on_loop(call, [call, inquiry, write](LoopView& loop) {
+    with_survey(loop, call, inquiry, [call, write](const admin::Survey& survey, const admin::Viewer& viewer) {
+      JsonWriter json = write(survey, viewer);
+      call.reply(json);
+    });
+  });
+}
+
+std::optional<std::size_t> count_parameter(const ApiCall& call, std::string_view name, std::int64_t min,
+                                           std::size_t max, std::int64_t fallback) {
+  return call.integer(name, min, static_cast<std::int64_t>(max), fallback).transform([](std::int64_t count) {
+    return static_cast<std::size_t>(count);
+  });
+}
+
+std::optional<SessionId> session_parameter(const ApiCall& call, std::string_view name) {
+  return call.integer(name, INT64_MIN, INT64_MAX).transform([](std::int64_t id) { return SessionId{id}; });
+}
+
+std::optional<NodeId> server_parameter(const ApiCall& call) {
+  return call.integer("server", 0, INT64_MAX).transform([](std::int64_t id) {
+    return node_id(static_cast<std::uint64_t>(id));
+  });
+}
+
+void get_cluster(ConsoleApi& api, const ApiCall& call) {
+  if (const auto seconds = count_parameter(call, "seconds", 0, admin::LoadHistory::seconds_max, 1)) {
+    reply_from_survey(api, call, {.wants_member = true, .load_seconds = *seconds},
+                      [](const admin::Survey& survey, const admin::Viewer&) { return admin::cluster_json(survey); });
+  }
+}
+
+void get_leader_changes(ConsoleApi& api, const ApiCall& call) {
+  if (const auto limit = count_parameter(call, "limit", 1, admin::LeaderHistory::changes_max, 20)) {
+    reply_from_survey(api, call, {.wants_member = true},
+                      [count = *limit](const admin::Survey& survey, const admin::Viewer&) {
+                        return admin::leader_changes_json(survey, count);
+                      });
+  }
+}
+
+void get_traffic(ConsoleApi& api, const ApiCall& call) {
+  const auto limit = count_parameter(call, "limit", 1, 100, 20);
+  const auto depth = count_parameter(call, "depth", 0, 100, 0);
+  if (limit && depth) {
+    reply_from_survey(api, call, {.wants_traffic = true, .path_depth = *depth},
+                      [count = *limit](const admin::Survey& survey, const admin::Viewer& viewer) {
+                        return admin::traffic_json(survey, replica::TrafficSample::window_ms, count, viewer);
+                      });
+  }
+}
+
+void get_ended_sessions(ConsoleApi& api, const ApiCall& call) {
+  const auto limit = count_parameter(call, "limit", 1, 100, 50);
+  const std::optional<bool> with_closed = call.flag("closed");
+  if (limit && with_closed) {
+    reply_from_survey(api, call, {.ended = *limit, .with_closed = *with_closed},
+                      [count = *limit](const admin::Survey& survey, const admin::Viewer& viewer) {
+                        return admin::ended_sessions_json(survey, count, viewer);
+                      });
+  }
+}
+
+admin::LiveSession live_session(const tree::Tree& tree, const tree::Session& session) {
+  return {.id = session.id,
+          .owner = session.owner,
+          .generation = session.generation,
+          .timeout_ms = session.timeout_ms,
+          .ephemeral_count = tree.ephemeral_count(session.id)};
+}
+
+admin::SessionPage session_page(const tree::Tree& tree, std::optional<SessionId> after, std::optional<NodeId> server,
+                                std::size_t limit) {
+  const tree::SessionTable& table = tree.sessions();
+  admin::SessionPage page{.total = table.size()};
+  const tree::Session* session = after ? table.find_after(*after) : table.find_first();
+  for (std::size_t looks = 0; session != nullptr; ++looks, session = table.find_after(session->id)) {
+    const bool matches = !server || session->owner == *server;
+    if (looks == session_looks_max || (matches && page.sessions.size() == limit)) {
+      page.next = after;
+      break;
+    }
+    if (matches) {
+      page.sessions.push_back(live_session(tree, *session));
+    }
+    after = session->id;
+  }
+  return page;
+}
+
+void get_sessions(ConsoleApi& api, const ApiCall& call) {
+  const auto limit = count_parameter(call, "limit", 1, admin::report_rows_max, 100);
+  const std::optional<SessionId> after = call.parameter("after") ? session_parameter(call, "after") : std::nullopt;
+  const std::optional<NodeId> server = call.parameter("server") ? server_parameter(call) : std::nullopt;
+  if (!limit || (call.parameter("after") && !after) || (call.parameter("server") && !server)) {
+    return;
+  }
+  api.on_loop(call, [call, after, server, count = *limit](LoopView& loop) {
+    admin::SessionPage found = session_page(loop.replica.tree(), after, server, count);
+    admin::Inquiry inquiry{.sessions = std::vector<SessionId>(found.sessions.size())};
+    std::ranges::transform(found.sessions, inquiry.sessions.begin(), &admin::LiveSession::id);
+    with_survey(loop, call, inquiry,
+                [call, page = std::move(found)](const admin::Survey& survey, const admin::Viewer& viewer) {
+                  JsonWriter json = admin::sessions_json(survey, page, viewer);
+                  call.reply(json);
+                });
+  });
+}
+
+void describe_session(const ApiCall& call, const tree::Tree& tree, SessionId id, const admin::Survey& survey,
+                      const admin::Viewer& viewer) {
+  std::optional<admin::LiveSession> live;
+  if (const tree::Session* session = tree.sessions().find(id)) {
+    admin::LiveSession& found = live.emplace(live_session(tree, *session));
+    tree.for_each_ephemeral(
+        id, [&found, budget = admin::GatherBudget(admin::report_rows_max)](std::string_view path) mutable {
+          if (budget.spend(path.size())) {
+            found.ephemerals.emplace_back(path);
+          }
+          return !budget.is_spent();
+        });
+    std::ranges::sort(found.ephemerals);
+  }
+  if (std::optional<JsonWriter> json = admin::session_json(survey, id, live, viewer)) {
+    call.reply(*json);
+  } else {
+    call.fail(404, "NoSession",
+              fmt::format("Session {} does not exist, and no reachable member remembers its end.", hex_id(raw(id))));
+  }
+}
+
+void get_session(ConsoleApi& api, const ApiCall& call) {
+  if (const std::optional<SessionId> wanted = session_parameter(call, "id")) {
+    api.on_loop(call, [call, id = *wanted](LoopView& loop) {
+      with_survey(loop, call, {.sessions = {id}, .wants_details = true},
+                  [call, id, &replica = loop.replica](const admin::Survey& survey, const admin::Viewer& viewer) {
+                    describe_session(call, replica.tree(), id, survey, viewer);
+                  });
+    });
+  }
+}
+
+// A change in progress. Its outcome is both the answer and a line of the audit log.
+struct OperatorChange {
+  const ConsoleApi& api;
+  ApiCall call;
+  std::string operation;
+
+  void fail(int status, std::string_view code, std::string_view message) const {
+    api.audit(call.caller(), operation, false);
+    call.fail(status, code, message);
+  }
+  void succeed(std::string_view name, std::string_view value) const {
+    api.audit(call.caller(), operation, true);
+    JsonWriter json;
+    json.field(name, value);
+    call.reply(json);
+  }
+  // False: it has been refused.
+  [[nodiscard]] bool may_begin(const LoopView& loop) const {
+    if (!is_operator(call.caller(), loop.replica.tree())) {
+      fail(403, "NoAuth", "This needs the super user, or another login that may write /zookeeper/config.");
+      return false;
+    }
+    if (!loop.cluster.has_room()) {
+      fail(503, "Busy", "Too many requests are in progress. Try again.");
+      return false;
+    }
+    return true;
+  }
+};
+
+void end_session(LoopView& loop, const OperatorChange& change, SessionId id) {
+  replica::Replica& replica = loop.replica;
+  const tree::Session* session = replica.tree().sessions().find(id);
+  if (session == nullptr) {
+    change.fail(404, "NoSession", fmt::format("Session {} does not exist.", hex_id(raw(id))));
+    return;
+  }
+  // Without a leader the proposal would wait, and end the session at some surprising later time.
+  if (replica.core().leader() == NodeId{} || !replica.close_for_operator(id, change.call.caller().credentials())) {
+    change.fail(503, "Unavailable", "This server has no leader, or is refusing writes. The session was not ended.");
+    return;
+  }
+  loop.cluster.await([&replica, change, id, generation = session->generation,
+                      deadline = after_ms(net::monotonic_now(), session_end_ms_max)]() mutable {
+    const tree::Session* present = replica.tree().sessions().find(id);
+    if (present == nullptr) {
+      change.succeed("id", hex_id(raw(id)));
+      return true;
+    }
+    if (net::monotonic_now() >= deadline) {
+      change.fail(504, "Timeout", "The cluster has not committed the request in time. The session may still end.");
+      return true;
+    }
+    // Its client has reconnected meanwhile, which made the proposal void.
+    if (present->generation != generation && replica.close_for_operator(id, change.call.caller().credentials())) {
+      generation = present->generation;
+    }
+    return false;
+  });
+}
+
+// Why the leader has not begun a transfer; empty if it has.
+std::string transfer_refusal(const admin::Survey& survey, NodeId leader) {
+  const auto answer = std::ranges::find(survey.members, leader, &admin::MemberAnswer::server);
+  if (answer != survey.members.end() && answer->reach == admin::MemberAnswer::Reach::older_release) {
+    return "The leader runs an older release that the console cannot ask. Use quorate members transfer.";
+  }
+  if (answer == survey.members.end() || answer->report.transfer_refusal.empty()) {
+    return {};
+  }
+  const std::string& why = answer->report.transfer_refusal;
+  return fmt::format("The leader refused: {}.", why.substr(0, why.find(" (R-")));
+}
+
+void transfer_leadership(LoopView& loop, const OperatorChange& change, NodeId successor) {
+  const raft::Core& core = loop.replica.core();
+  if (!raft::is_voter(core.configuration(), successor)) {
+    change.fail(409, "NotVoter", fmt::format("Server {} is not a voter of this cluster.", raw(successor)));
+    return;
+  }
+  if (core.leader() == NodeId{}) {
+    change.fail(503, "Unavailable", "There is no leader that could hand over.");
+    return;
+  }
+  const MonoTime deadline = after_ms(
+      net::monotonic_now(), ClusterDesk::answer_ms_max + (transfer_timeouts_max * loop.config.cluster.election_ms));
+  const auto is_over = [&core, change, successor, deadline] {
+    if (core.leader() == successor) {
+      change.succeed("leader", std::to_string(raw(successor)));
+      return true;
+    }
+    const bool is_late = net::monotonic_now() >= deadline;
+    if (is_late) {
+      change.fail(504, "Timeout", fmt::format("Server {} did not take over in time.", raw(successor)));
+    }
+    return is_late;
+  };
+  loop.cluster.survey({.transfer_to = successor, .transfer_term = core.term()},
+                      [&cluster = loop.cluster, change, is_over, leader = core.leader()](const admin::Survey& survey) {
+                        const std::string refusal = transfer_refusal(survey, leader);
+                        refusal.empty() ? cluster.await(is_over) : change.fail(409, "Refused", refusal);
+                      });
+}
+
+void post_session_end(ConsoleApi& api, const ApiCall& call) {
+  if (const std::optional<SessionId> wanted = session_parameter(call, "id")) {
+    api.on_loop(call, [&api, call, id = *wanted](LoopView& loop) {
+      const OperatorChange change{.api = api, .call = call, .operation = "endSession:" + hex_id(raw(id))};
+      if (change.may_begin(loop)) {
+        end_session(loop, change, id);
+      }
+    });
+  }
+}
+
+void post_transfer(ConsoleApi& api, const ApiCall& call) {
+  if (const std::optional<NodeId> wanted = server_parameter(call)) {
+    api.on_loop(call, [&api, call, successor = *wanted](LoopView& loop) {
+      const OperatorChange change{
+          .api = api, .call = call, .operation = fmt::format("transferLeadership:{}", raw(successor))};
+      if (change.may_begin(loop)) {
+        transfer_leadership(loop, change, successor);
+      }
+    });
+  }
+}
+
+}  // namespace
+
+void add_cluster_routes(ConsoleApi& api) {
+  const auto with_api = [&api](void (*handler)(ConsoleApi&, const ApiCall&)) {
+    return [&api, handler](const ApiCall& call) { handler(api, call); };
+  };
+  api.add_read("cluster", with_api(get_cluster), Access::clients);
+  api.add_read("leader/changes", with_api(get_leader_changes), Access::clients);
+  api.add_change("leader/transfer", with_api(post_transfer));
+  api.add_read("sessions", with_api(get_sessions));
+  api.add_read("sessions/ended", with_api(get_ended_sessions));
+  api.add_read("session", with_api(get_session));
+  api.add_change("session/end", with_api(post_session_end));
+  api.add_read("traffic", with_api(get_traffic));
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,196 @@
+#include "server/admin/console/console_api.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <memory>
+#include <utility>
+
+#include "net/clock.hpp"
+#include "server/admin/http/identities.hpp"
+#include "server/process/audit_log.hpp"
+#include "server/process/logging.hpp"
+#include "web/site.hpp"
+
+namespace quorate::server {
+
+using net::http::Request;
+using net::http::Responder;
+
+namespace {
+
+constexpr std::string_view api_prefix = "/api/v1/";
+constexpr std::string_view unknown_host_message =
+    "The console does not answer to this host name. Use an IP address, or add the name to admin.consoleHosts.";
+
+void refuse_call(const ApiCall& call, const HttpRefusal& refusal) {
+  call.fail(refusal.status, refusal.code, refusal.message);
+}
+
+}  // namespace
+
+ConsoleApi& ConsoleApi::install(AdminRouter& router) {
+  const std::shared_ptr<ConsoleApi> api(new ConsoleApi(router));
+  for (const char* path : {"/", "/assets/*"}) {
+    router.add_open("GET", path,
+                    [api](const Request& request, const Responder& responder) { api->serve_page(request, responder); });
+  }
+  for (const char* method : {"GET", "POST"}) {
+    router.add_open(method, fmt::format("{}*", api_prefix),
+                    [api](const Request& request, const Responder& responder) { api->dispatch(request, responder); });
+  }
+  for (const char* name : {"login", "logout"}) {
+    router.note_route(fmt::format("{}{}", api_prefix, name), Access::anyone);
+  }
+  return *api;
+}
+
+void ConsoleApi::add_read(const std::string& name, Handler handler, Access access) {
+  routes_[name] = {.is_change = false, .access = access, .handler = std::move(handler)};
+  router_.note_route(fmt::format("{}{}", api_prefix, name), access);
+}
+
+void ConsoleApi::add_change(const std::string& name, Handler handler) {
+  routes_[name] = {.is_change = true, .access = Access::znodes, .handler = std::move(handler)};
+  router_.note_route(fmt::format("{}{}", api_prefix, name), Access::znodes);
+}
+
+void ConsoleApi::serve_page(const Request& request, const Responder& responder) const {
+  if (!router_.has_known_host(request)) {
+    responder.send(net::http::text_response(403, fmt::format("{}\n", unknown_host_message)));
+    return;
+  }
+  const std::string_view path = request.path;
+  responder.send(web::asset_response(request, path == "/" ? "console.html" : path.substr(path.find('/', 1) + 1)));
+}
+
+void ConsoleApi::dispatch(const Request& request, const Responder& responder) {
+  const std::string name = request.path.substr(api_prefix.size());
+  const bool is_post = request.method == "POST";
+  const auto route = routes_.find(name);
+  const bool is_known = route != routes_.end() || name == "login" || name == "logout";
+  const bool needs_post = route != routes_.end() ? route->second.is_change : name == "logout" || is_post;
+  std::optional<std::vector<net::http::Field>> parameters = is_post ? parse_flat_object(request.body) : request.query;
+  const bool is_well_formed = parameters.has_value();
+  const ApiCall call(std::move(parameters).value_or(std::vector<net::http::Field>()), {.ip = request.peer_host},
+                     responder);
+  if (!router_.has_known_host(request)) {
+    call.fail(403, "UnknownHost", unknown_host_message);
+  } else if (!is_known) {
+    call.fail(404, "NotFound", "There is no such API route.");
+  } else if (is_post != needs_post) {
+    call.fail(405, "MethodNotAllowed", needs_post ? "Use POST." : "Use GET.");
+  } else if (is_post && !web::is_same_origin_json(request)) {
+    call.fail(403, "CrossSite", "A change needs Content-Type: application/json, and cannot come from another origin.");
+  } else if (!is_well_formed) {
+    call.fail(400, "BadArguments", "The body must be a JSON object of strings, numbers and booleans.");
+  } else if (route != routes_.end()) {
+    identify(request, call, [this, route](const ApiCall& known) { run(route->first, route->second, known); });
+  } else if (name == "logout") {
+    identify(request, call, [this, token = std::string(authorization_of(request).second)](const ApiCall& known) {
+      if (known.caller().identity) {
+        router_.authenticator().logins().remove(token);
+        audit(known.caller(), "logout", true);
+      }
+      describe_login(known.with_caller({.ip = known.caller().ip}));
+    });
+  } else if (is_post) {
+    log_in(request, call);
+  } else {
+    identify(request, call, [this](const ApiCall& known) { describe_login(known); });
+  }
+}
+
+void ConsoleApi::identify(const Request& request, const ApiCall& call, const Handler& then) {
+  router_.authenticator().identify(request, with_caller(call, then));
+}
+
+Authenticator::Receiver ConsoleApi::with_caller(const ApiCall& call, const Handler& then) const {
+  return [this, call, then](const Authenticator::Outcome& caller) {
+    if (caller) {
+      then(call.with_caller(*caller));
+      return;
+    }
+    if (caller.error().code == "AuthFailed") {
+      audit(call.caller(), "login", false);
+    }
+    refuse_call(call, caller.error());
+  };
+}
+
+void ConsoleApi::run(const std::string& name, const Route& route, const ApiCall& call) {
+  const Caller& caller = call.caller();
+  const std::optional<HttpRefusal> refusal = router_.login_rules().refusal(route.access, caller);
+  if (!refusal && (caller.identity || !route.is_change)) {
+    route.handler(call);
+    return;
+  }
+  if (route.is_change) {
+    audit(caller, name, false);
+  }
+  refuse_call(call, refusal.value_or(HttpRefusal{401, "LoginRequired", "Log in to make changes."}));
+}
+
+void ConsoleApi::log_in(const Request& request, const ApiCall& call) {
+  const std::string secret =
+      fmt::format("{}:{}", call.parameter("user").value_or(""), call.parameter("password").value_or(""));
+  const auto add_login = [this](const ApiCall& known) {
+    if (const auto& identity = known.caller().identity) {
+      audit(known.caller(), "login", true);
+      describe_login(known, router_.authenticator().logins().add(*identity, net::monotonic_now()));
+    }
+  };
+  router_.authenticator().verify(request, call.parameter("scheme").value_or("digest"), secret,
+                                 with_caller(call, add_login));
+}
+
+void ConsoleApi::describe_login(const ApiCall& call, std::string_view token) const {
+  const Caller& caller = call.caller();
+  JsonWriter json;
+  if (!token.empty()) {
+    json.field("token", token);
+  }
+  caller.identity ? json.field("user", caller.user()) : json.field("user", nullptr);
+  json.field("scheme", caller.identity ? std::string_view(caller.identity->scheme) : "world");
+  json.field("super", caller.is_super());
+  const std::optional<HttpRefusal> refusal = router_.login_rules().refusal(Access::znodes, caller);
+  json.field("may_read", !refusal);
+  refusal ? json.field("reason", refusal->message) : json.field("reason", nullptr);
+  // The dialog offers the first scheme, which should be one that the login rules accept.
+  std::vector<std::string_view> schemes = login_schemes(router_.config());
+  const auto sufficient = std::ranges::find_if(schemes, [&](std::string_view scheme) {
+    const Caller with_scheme{.ip = caller.ip,
+                             .identity = replica::VerifiedIdentity{.scheme = std::string(scheme), .id = {}},
+                             .has_client_certificate = scheme == "x509"};
+    return !router_.login_rules().refusal(Access::znodes, with_scheme);
+  });
+  std::ranges::rotate(schemes, sufficient);
+  json.field("schemes", schemes);
+  call.reply(json);
+}
+
+void ConsoleApi::on_loop(const ApiCall& call, std::function<void(LoopView&)> task) {
+  if (!router_.loop().post(std::move(task))) {
+    refuse_call(call, LoopScans::no_loop);
+  }
+}
+
+void ConsoleApi::in_slices(const ApiCall& call, LoopScans::Slice slice) {
+  router_.scans().start(std::move(slice), [call](const HttpRefusal& refusal) { refuse_call(call, refusal); });
+}
+
+void ConsoleApi::audit(const Caller& caller, std::string_view operation, bool is_success,
+                       std::string_view znode) const {
+  const std::string user = caller.user();
+  if (is_success) {
+    log_info(fmt::format("console request {} by {} from {}", operation, user, caller.ip));
+  }
+  if (router_.config().audit) {
+    router_.config().audit->write({.user = user,
+                                   .ip = caller.ip,
+                                   .operation = fmt::format("console:{}", operation),
+                                   .znode = std::string(znode),
+                                   .result = is_success ? "success" : "failure"});
+  }
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,70 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "server/admin/console/api_call.hpp"
+#include "server/admin/http/admin_router.hpp"
+
+namespace quorate::server {
+
+// Serves the console's pages and dispatches /api/v1/. A handler runs on the HTTP thread, and only after the checks that
+// all routes share: the Host header, the login, enforced authentication and, for a change, the origin.
+class ConsoleApi {
+ public:
+  using Handler = std::function<void(const ApiCall&)>;
+
+  // The router owns the result.
+  static ConsoleApi& install(AdminRouter& router);
+
+  // GET /api/v1/NAME. Access::clients is for a route that shows no znode path or data.
+  void add_read(const std::string& name, Handler handler, Access access = Access::znodes);
+  // POST /api/v1/NAME with a flat JSON object. The caller is logged in; what the login may do is the handler's to
+  // check.
+  void add_change(const std::string& name, Handler handler);
+
+  // These two may be called from any thread. They answer with status 503 if the main loop cannot take the work.
+  void on_loop(const ApiCall& call, std::function<void(LoopView&)> task);
+  // For long work. Clients are served between two slices, so the tree may have changed.
+  void in_slices(const ApiCall& call, LoopScans::Slice slice);
+
+  // Writes "console:OPERATION" to the server's log and the audit log. Any thread.
+  void audit(const Caller& caller, std::string_view operation, bool is_success, std::string_view znode = {}) const;
+
+  [[nodiscard]] AdminRouter& router() { return router_; }
+
+ private:
+  struct Route {
+    bool is_change = false;
+    Access access = Access::znodes;
+    Handler handler;
+  };
+
+  explicit ConsoleApi(AdminRouter& router) : router_(router) {}
+  void serve_page(const net::http::Request& request, const net::http::Responder& responder) const;
+  void dispatch(const net::http::Request& request, const net::http::Responder& responder);
+  // Calls `then` with the caller that the Authorization header names, or refuses the call.
+  void identify(const net::http::Request& request, const ApiCall& call, const Handler& then);
+  [[nodiscard]] Authenticator::Receiver with_caller(const ApiCall& call, const Handler& then) const;
+  void run(const std::string& name, const Route& route, const ApiCall& call);
+  void log_in(const net::http::Request& request, const ApiCall& call);
+  void describe_login(const ApiCall& call, std::string_view token = {}) const;
+
+  AdminRouter& router_;
+  std::map<std::string, Route, std::less<>> routes_;  // Last: a handler may own a thread that uses the rest.
+};
+
+// ---- The groups of routes, each in a file of its own.
+
+// The routes that speak for all members: cluster, leader/*, sessions, session/* and traffic (docs/http-api.md).
+void add_cluster_routes(ConsoleApi& api);
+// GET znode, children and search.
+void add_znode_reads(ConsoleApi& api);
+// POST znode/create, znode/set and znode/delete.
+void add_znode_changes(ConsoleApi& api);
+// GET locks.
+void add_lock_routes(ConsoleApi& api);
+
+}  // namespace quorate::server

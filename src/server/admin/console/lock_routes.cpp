@@ -1,0 +1,73 @@
+#include <memory>
+
+#include "base/text.hpp"
+#include "server/admin/console/console_api.hpp"
+#include "server/admin/console/lock_survey.hpp"
+#include "server/admin/console/znode_json.hpp"
+
+namespace quorate::server {
+namespace {
+
+void write_contender(JsonWriter& json, const LockContender& contender, WallTime now) {
+  json.begin_object();
+  json.field("path", contender.path);
+  json.field("library", contender.library);
+  json.field("shared", contender.is_shared);
+  json.field("holds", contender.holds);
+  json.field("readable", contender.stat.has_value());
+  if (const std::optional<tree::Stat>& stat = contender.stat) {
+    json.field("identifier", contender.identifier);
+    stat->ephemeral_owner == 0 ? json.field("session", nullptr) : json.field("session", hex_id(stat->ephemeral_owner));
+    json.field("fence", hex_id(raw(stat->czxid)));
+    json.field("age_ms", std::max<std::int64_t>(0, raw(now) - raw(stat->ctime)));
+  }
+  json.end();
+}
+
+void write_locks(const ApiCall& call, LockSurvey& survey, WallTime now, bool may_be_outdated) {
+  JsonWriter json;
+  json.key("locks").begin_array();
+  for (const LockState& lock : survey.take_locks()) {
+    json.begin_object();
+    json.field("path", lock.path);
+    json.field("kind", lock.kind);
+    json.field("total", lock.total);
+    json.key("contenders").begin_array();
+    for (const LockContender& contender : lock.contenders) {
+      write_contender(json, contender, now);
+    }
+    json.end();
+    json.end();
+  }
+  json.end();
+  json.field("examined", survey.examined());
+  json.field("complete", survey.is_complete());
+  json.field("stale", may_be_outdated);
+  call.reply(json);
+}
+
+}  // namespace
+
+void add_lock_routes(ConsoleApi& api) {
+  api.add_read("locks", [&api](const ApiCall& call) {
+    const std::optional<std::string> path = call.parameter("path") ? call.path() : "/";
+    const std::optional<std::int64_t> limit = call.integer("limit", 1, 1000, 10);
+    const std::optional<bool> is_exact = call.flag("exact");
+    if (!path || !limit || !is_exact) {
+      return;
+    }
+    const auto survey = std::make_shared<LockSurvey>(*path, call.caller(), static_cast<std::size_t>(*limit), *is_exact);
+    api.in_slices(call, [&api, call, survey](LoopView& loop, MonoTime until) {
+      SliceTimer timer(until);
+      if (survey->advance(loop.replica.tree(), timer)) {
+        return true;
+      }
+      api.router().service().post([call, survey, now = loop.replica.log_time(), stale = is_stale(loop)] {
+        write_locks(call, *survey, now, stale);
+      });
+      return false;
+    });
+  });
+}
+
+}  // namespace quorate::server

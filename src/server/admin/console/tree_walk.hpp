@@ -1,0 +1,84 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/text.hpp"
+#include "server/admin/http/caller.hpp"
+#include "tree/tree.hpp"
+
+namespace quorate::server {
+
+// Tells a loop over many small items when its slice is over, without reading the clock for each.
+class SliceTimer {
+ public:
+  explicit SliceTimer(MonoTime until) : until_(until) {}
+
+  // Counts an item for which `bytes` were read. False: the time is over, from now on.
+  bool spend(std::size_t bytes);
+  [[nodiscard]] bool is_over() const { return is_over_; }
+
+ private:
+  MonoTime until_;
+  std::size_t unchecked_bytes_ = 0;
+  bool is_over_ = false;
+};
+
+// A depth-first walk below a znode that can pause, while the tree changes. It lists only znodes that the caller may
+// read. A complete walk has visited every znode that existed throughout. Its position is a znode: if that is deleted
+// during a pause, the walk starts again, and after `restarts_max` times it ends incomplete.
+class TreeWalk {
+ public:
+  static constexpr int restarts_max = 8;
+
+  TreeWalk(std::string root, Caller caller);
+  virtual ~TreeWalk() = default;
+  TreeWalk(const TreeWalk&) = delete;
+  TreeWalk& operator=(const TreeWalk&) = delete;
+
+  // True: the time is over, and there is more to do.
+  bool advance(const tree::Tree& tree, SliceTimer& timer);
+
+  [[nodiscard]] const std::string& root() const { return root_; }
+  // Why the root cannot be listed: no_node or no_auth. Otherwise ok.
+  [[nodiscard]] tree::Status status() const { return status_; }
+  [[nodiscard]] bool is_complete() const { return is_complete_; }
+
+ protected:
+  enum class Next : std::uint8_t { sibling, descend, stop };
+
+  // `descend` is obeyed if the child has children and the caller may read it. `stop` ends the walk incomplete.
+  virtual Next visit(const tree::Tree& tree, std::string_view parent, const tree::ChildView& child,
+                     SliceTimer& timer) = 0;
+  // All children of `path`, which is the root or was descended into, have been visited. False: stop.
+  virtual bool leave(std::string_view /*path*/) { return true; }
+  // The walk starts again: forget what was found.
+  virtual void forget() = 0;
+
+  [[nodiscard]] bool may_read(const tree::Tree& tree, tree::AclId acl) const {
+    return tree.allows(acl, tree::permission::read, credentials_);
+  }
+
+ private:
+  bool resume(const tree::Tree& tree);
+  // Goes on in the current directory. False: the walk has ended.
+  bool step(const tree::Tree& tree, SliceTimer& timer);
+  [[nodiscard]] std::string position() const { return after_.empty() ? directory_ : child_path(directory_, after_); }
+
+  const std::string root_;
+  const Caller caller_;
+  const std::vector<tree::Identity> credentials_;  // Views of caller_.
+  std::string directory_;
+  std::string after_;  // The child of directory_ that was visited last; empty: none.
+  bool is_paused_ = false;
+  Zxid position_czxid_{};  // A znode that was created anew under the same name has another place among its siblings.
+  int restarts_ = 0;
+  tree::Status status_ = tree::Status::ok;
+  bool is_complete_ = false;
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,61 @@
+#include "server/admin/console/znode_json.hpp"
+
+#include <fmt/format.h>
+
+#include "base/text.hpp"
+#include "server/admin/status/ensemble_status.hpp"
+#include "wire/zookeeper/errors.hpp"
+
+namespace quorate::server {
+namespace {
+
+int http_status_of(tree::Status status) {
+  switch (status) {
+    case tree::Status::no_node:
+      return 404;
+    case tree::Status::no_auth:
+    case tree::Status::session_closed_require_auth:
+      return 403;
+    case tree::Status::bad_version:
+    case tree::Status::node_exists:
+    case tree::Status::not_empty:
+    case tree::Status::no_children_for_ephemerals:
+    case tree::Status::quota_exceeded:
+      return 409;
+    case tree::Status::bad_arguments:
+    case tree::Status::invalid_acl:
+      return 400;
+    default:
+      return 503;
+  }
+}
+
+}  // namespace
+
+void fail_with(const ApiCall& call, tree::Status status, std::string_view path, std::string_view addition) {
+  const wire::ErrorInfo* const info = wire::find_error(status);
+  call.fail(http_status_of(status), wire::error_name(status),
+            fmt::format("{}: {}.{}", path, info == nullptr ? "unknown error" : info->meaning, addition));
+}
+
+void write_stat(JsonWriter& json, const tree::Stat& stat) {
+  json.key("stat").begin_object();
+  json.field("czxid", hex_id(raw(stat.czxid)));
+  json.field("mzxid", hex_id(raw(stat.mzxid)));
+  json.field("pzxid", hex_id(raw(stat.pzxid)));
+  json.field("ctime_ms", raw(stat.ctime));
+  json.field("mtime_ms", raw(stat.mtime));
+  json.field("version", stat.version);
+  json.field("cversion", stat.cversion);
+  json.field("aversion", stat.aversion);
+  json.text_or_null("ephemeral_owner", stat.ephemeral_owner == 0 ? "" : hex_id(stat.ephemeral_owner));
+  json.field("data_length", stat.data_length);
+  json.field("num_children", stat.num_children);
+  json.end();
+}
+
+bool is_stale(const LoopView& loop) {
+  return loop.peers != nullptr && !has_service(loop.replica, loop.config.cluster, loop.now);
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,24 @@
+#pragma once
+
+// What the routes about znodes share in their answers.
+
+#include <string_view>
+
+#include "base/json_writer.hpp"
+#include "server/admin/console/api_call.hpp"
+#include "server/admin/http/loop_link.hpp"
+#include "tree/common/status.hpp"
+#include "tree/common/types.hpp"
+
+namespace quorate::server {
+
+// Answers with ZooKeeper's name for `status`, which is not ok, and a sentence about `path`.
+void fail_with(const ApiCall& call, tree::Status status, std::string_view path, std::string_view addition = {});
+
+// The key "stat".
+void write_stat(JsonWriter& json, const tree::Stat& stat);
+
+// This server has no leader or has not caught up, so what it reads may be out of date.
+[[nodiscard]] bool is_stale(const LoopView& loop);
+
+}  // namespace quorate::server

@@ -1,0 +1,181 @@
+#include <array>
+#include <memory>
+#include <utility>
+
+#include "base/text.hpp"
+#include "base/utf8.hpp"
+#include "server/admin/console/console_api.hpp"
+#include "server/admin/console/walks.hpp"
+#include "server/admin/console/znode_json.hpp"
+#include "tree/common/path.hpp"
+
+namespace quorate::server {
+namespace {
+
+constexpr std::size_t shown_data_bytes_max = 1U << 20;
+constexpr std::size_t shown_acl_entries_max = 1000;
+constexpr std::size_t search_text_bytes_max = 256;
+constexpr std::int64_t rows_max = 1000;
+constexpr std::int64_t rows_default = 100;
+
+void write_permissions(JsonWriter& json, std::string_view key, std::int32_t bits) {
+  constexpr auto names = std::to_array<std::string_view>({"read", "write", "create", "delete", "admin"});
+  json.key(key).begin_array();
+  for (std::size_t bit = 0; bit < names.size(); ++bit) {
+    if ((bits & (1 << bit)) != 0) {
+      json.value(names[bit]);
+    }
+  }
+  json.end();
+}
+
+void write_acl(JsonWriter& json, tree::AclView acl) {
+  json.key("acl").begin_array();
+  for (const tree::AclEntry& entry : acl.first(std::min(acl.size(), shown_acl_entries_max))) {
+    json.begin_object();
+    json.field("scheme", entry.identity.scheme);
+    json.field("id", public_id(entry.identity));
+    write_permissions(json, "permissions", entry.permissions);
+    json.end();
+  }
+  json.end();
+  json.field("acl_entries", acl.size());
+}
+
+std::string_view kind_of(const tree::Stat& stat, const tree::Expiry& expiry) {
+  if (stat.ephemeral_owner != 0) {
+    return "ephemeral";
+  }
+  return expiry.is_container ? "container" : expiry.ttl_ms > 0 ? "ttl" : "persistent";
+}
+
+void write_data(JsonWriter& json, const std::optional<std::string>& data) {
+  std::string storage;
+  const bool is_text = data && as_utf8(*data, storage) == *data;
+  is_text ? json.field("data", *data) : json.field("data", nullptr);
+  data && !is_text ? json.field("data_hex", bytes_to_hex(*data)) : json.field("data_hex", nullptr);
+}
+
+// As getACL, it needs the permission to read or to administer; the data needs the first.
+void show_znode(ConsoleApi& api, const ApiCall& call, const std::string& path, LoopView& loop) {
+  const tree::Tree& tree = loop.replica.tree();
+  const std::optional<tree::ZnodeView> znode = tree.find(path);
+  std::int32_t granted = 0;
+  for (std::int32_t bit = 1; znode && bit <= tree::permission::admin; bit *= 2) {
+    granted |= call.caller().may(tree, znode->acl, bit) ? bit : 0;
+  }
+  if (!znode || (granted & (tree::permission::read | tree::permission::admin)) == 0) {
+    fail_with(call, znode ? tree::Status::no_auth : tree::Status::no_node, path);
+    return;
+  }
+  const tree::Expiry expiry = tree.expiry_of(path);
+  JsonWriter json;
+  json.field("path", path);
+  json.field("kind", kind_of(znode->stat, expiry));
+  expiry.ttl_ms > 0 ? json.field("ttl_ms", expiry.ttl_ms) : json.field("ttl_ms", nullptr);
+  write_stat(json, znode->stat);
+  write_acl(json, tree.acls().entries(znode->acl));
+  write_permissions(json, "granted", granted);
+  json.field("protected", tree::is_protected(path));
+  json.field("stale", is_stale(loop));
+  json.field("now_ms", raw(loop.replica.log_time()));
+  std::optional<std::string> data;
+  if ((granted & tree::permission::read) != 0) {
+    data = znode->data.substr(0, shown_data_bytes_max);
+  }
+  data ? json.field("descendants", tree.count_descendants(path).value_or(0)) : json.field("descendants", nullptr);
+  json.field("data_truncated", data && data->size() < znode->data.size());
+  // Encoding a large value takes milliseconds, which the main loop does not have.
+  api.router().service().post([call, answer = std::move(json), value = std::move(data)]() mutable {
+    write_data(answer, value);
+    call.reply(answer);
+  });
+}
+
+void write_children(const ApiCall& call, const ChildPage& page, const tree::Tree& tree) {
+  JsonWriter json;
+  json.field("total", tree.find(page.root()).value_or(tree::ZnodeView{}).stat.num_children);
+  json.key("children").begin_array();
+  for (const std::string& name : page.names()) {
+    const std::optional<tree::ZnodeView> child = tree.find(child_path(page.root(), name));
+    if (!child) {
+      continue;
+    }
+    const bool is_readable = call.caller().may(tree, child->acl, tree::permission::read);
+    json.begin_object();
+    json.field("name", name);
+    json.field("readable", is_readable);
+    if (is_readable) {
+      json.field("num_children", child->stat.num_children);
+      json.field("ephemeral", child->stat.ephemeral_owner != 0);
+    }
+    json.end();
+  }
+  json.end();
+  page.has_more() ? json.field("next", *page.names().rbegin()) : json.field("next", nullptr);
+  json.field("complete", page.is_complete());
+  call.reply(json);
+}
+
+void write_matches(const ApiCall& call, const TreeSearch& search, const tree::Tree& /*tree*/) {
+  JsonWriter json;
+  json.key("matches").begin_array();
+  for (const TreeSearch::Match& match : search.matches()) {
+    json.begin_object();
+    json.field("path", match.path);
+    json.field("in", match.is_in_data ? "data" : "name");
+    json.end();
+  }
+  json.end();
+  json.field("visited", search.visits());
+  json.field("complete", search.is_complete());
+  call.reply(json);
+}
+
+template <class Walk>
+void walk_then_answer(ConsoleApi& api, const ApiCall& call, const std::shared_ptr<Walk>& walk,
+                      void (*answer)(const ApiCall&, const Walk&, const tree::Tree&)) {
+  api.in_slices(call, [call, walk, answer](LoopView& loop, MonoTime until) {
+    SliceTimer timer(until);
+    if (walk->advance(loop.replica.tree(), timer)) {
+      return true;
+    }
+    walk->status() == tree::Status::ok ? answer(call, *walk, loop.replica.tree())
+                                       : fail_with(call, walk->status(), walk->root());
+    return false;
+  });
+}
+
+}  // namespace
+
+void add_znode_reads(ConsoleApi& api) {
+  api.add_read("znode", [&api](const ApiCall& call) {
+    if (const std::optional<std::string> path = call.path()) {
+      api.on_loop(call, [&api, call, wanted = *path](LoopView& loop) { show_znode(api, call, wanted, loop); });
+    }
+  });
+  api.add_read("children", [&api](const ApiCall& call) {
+    const std::optional<std::string> path = call.path();
+    const std::optional<std::int64_t> limit = call.integer("limit", 1, rows_max, rows_default);
+    if (path && limit) {
+      const std::string after(call.parameter("after").value_or(""));
+      const auto page = std::make_shared<ChildPage>(*path, call.caller(), after, static_cast<std::size_t>(*limit));
+      walk_then_answer(api, call, page, write_children);
+    }
+  });
+  api.add_read("search", [&api](const ApiCall& call) {
+    const std::optional<std::string> path = call.path();
+    const std::optional<std::int64_t> limit = call.integer("limit", 1, rows_max, rows_default);
+    const std::optional<bool> in_data = call.flag("data");
+    const std::string text(call.parameter("text").value_or(""));
+    if (text.empty() || text.size() > search_text_bytes_max) {
+      call.fail(400, "BadArguments", "The text to search for must have 1 to 256 bytes.");
+    } else if (path && limit && in_data) {
+      const auto search =
+          std::make_shared<TreeSearch>(*path, call.caller(), text, *in_data, static_cast<std::size_t>(*limit));
+      walk_then_answer(api, call, search, write_matches);
+    }
+  });
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,230 @@
+#include "server/admin/http/admin_router.hpp"
+
+#include <array>
+#include <fmt/format.h>
+#include <memory>
+#include <optional>
+#include <unistd.h>
+#include <utility>
+
+#include "net/clock.hpp"
+#include "server/admin/http/identities.hpp"
+#include "server/process/audit_log.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/process_facts.hpp"
+#include "server/process/version.hpp"
+#include "web/site.hpp"
+
+namespace quorate::server {
+
+using net::http::Request;
+using net::http::Responder;
+using net::http::Response;
+
+namespace {
+
+std::vector<std::string> own_host_names(const Config& config) {
+  std::vector<std::string> names = config.admin.console_hosts;
+  for (const HttpPortConfig& port : config.admin.ports) {
+    names.push_back(port.host);
+  }
+  for (const wire::ServerLine& line : config.cluster.servers) {
+    names.push_back(line.client_host);
+    for (const wire::ServerAddress& address : line.addresses) {
+      names.push_back(address.host);
+    }
+  }
+  if (std::array<char, 256> name{}; ::gethostname(name.data(), name.size() - 1) == 0) {
+    names.emplace_back(name.data());
+  }
+  return names;
+}
+
+}  // namespace
+
+Response command_response(std::string_view command, JsonWriter& data, std::string_view error) {
+  data.field("command", command);
+  error.empty() ? data.field("error", nullptr) : data.field("error", error);
+  return net::http::json_response(200, data.finish());
+}
+
+Response command_response(std::string_view command, int status, std::string_view error) {
+  JsonWriter nothing;
+  Response response = command_response(command, nothing, error);
+  response.status = status;
+  return response;
+}
+
+AdminRouter::AdminRouter(const ConfigReading& reading, net::http::Service& service, LoopLink& loop)
+    : reading_(reading),
+      service_(service),
+      loop_(loop),
+      host_names_(own_host_names(reading.config)),
+      scans_(service, loop),
+      login_rules_(reading.config, loop),
+      authenticator_(reading.config, service, scans_, login_rules_) {
+  for (const char* method : {"GET", "POST"}) {
+    for (const char* rest : {"", "/*"}) {
+      admin_routes_.add(
+          method, config().admin.command_path + rest,
+          [this](const Request& request, const Responder& responder) { run_command(request, responder); });
+    }
+  }
+}
+
+void AdminRouter::add_open(std::string method, std::string path, net::http::Handler handler) {
+  note_route(path, Access::anyone);
+  admin_routes_.add(std::move(method), std::move(path), std::move(handler));
+}
+
+void AdminRouter::add_command(const AdminCommand& command) {
+  for (const std::string_view name : command.names) {
+    commands_.insert_or_assign(name, command);
+    note_route(fmt::format("{}/{}", config().admin.command_path, name), command.access);
+  }
+}
+
+void AdminRouter::add_to_all_ports(const std::string& path, const net::http::Handler& handler) {
+  add_open("GET", path, handler);
+  metrics_routes_.add("GET", path, handler);
+}
+
+void AdminRouter::route(bool is_admin_port, const Request& request, const Responder& responder) const {
+  (is_admin_port ? admin_routes_ : metrics_routes_).route(request, responder);
+}
+
+bool AdminRouter::has_known_host(const Request& request) const {
+  return web::has_known_host(request, host_names_);
+}
+
+void AdminRouter::run_for_super_user(const AdminCommand& command, const Request& request, const Responder& responder) {
+  const std::string scheme = authorization_of(request).first;
+  const bool is_password = scheme == "digest" || scheme == "sasl";
+  if (is_password && !authenticator_.has_room(request)) {
+    refuse(command.names.front(), request, responder, 429, "Too many failed authentication attempts");
+    return;
+  }
+  if (const auto refusal = scheme == "x509" ? login_rules_.refusal_of_certificate(request) : std::nullopt) {
+    refuse(command.names.front(), request, responder, refusal->status, refusal->message);
+    return;
+  }
+  const SuperUserCheck decision = check_super_user(config(), request);
+  const auto conclude = [this, &command, decision, kept = std::make_shared<const Request>(request), responder] {
+    if (decision.status == 200) {
+      audit(command.names.front(), decision.user, *kept);
+      command.handler(*kept, responder);
+    } else {
+      refuse(command.names.front(), *kept, responder, decision.status, decision.error);
+    }
+  };
+  is_password ? authenticator_.in_turn(request, decision.status != 200, conclude) : conclude();
+}
+
+// Scrapers reach a server under any name, so only a browser is held to the names that the console accepts.
+void AdminRouter::run_for_clients(const AdminCommand& command, const Request& request, const Responder& responder) {
+  if (web::is_from_browser(request) && !has_known_host(request)) {
+    refuse(command.names.front(), request, responder, 403,
+           "A browser cannot use this command under this host name. Use an IP address, or add the name to "
+           "admin.consoleHosts.");
+    return;
+  }
+  if (!login_rules_.refusal(command.access, {.ip = request.peer_host})) {
+    command.handler(request, responder);
+    return;
+  }
+  const auto kept = std::make_shared<const Request>(request);
+  authenticator_.identify(request, [this, &command, kept, responder](const Authenticator::Outcome& caller) {
+    if (const std::optional<HttpRefusal> refusal =
+            caller ? login_rules_.refusal(command.access, *caller) : std::optional(caller.error())) {
+      refuse(command.names.front(), *kept, responder, refusal->status, refusal->message);
+    } else {
+      command.handler(*kept, responder);
+    }
+  });
+}
+
+void AdminRouter::audit(std::string_view name, const std::string& user, const Request& request) const {
+  log_info(fmt::format("admin request {} by {} from {}", name, user, request.peer_host));
+  if (config().audit) {
+    const std::optional<std::string_view> level = request.parameter("level");
+    config().audit->write({.user = user,
+                           .ip = request.peer_host,
+                           .operation = fmt::format("admin:{}{}{}", name, level ? ":" : "", level.value_or("")),
+                           .result = "invoked"});
+  }
+}
+
+void AdminRouter::refuse(std::string_view name, const Request& request, const Responder& responder, int status,
+                         std::string_view error) {
+  if (refusal_lines_.admit(net::monotonic_now())) {
+    log_warning(fmt::format("admin request {} from {} refused: {}", name, request.peer_host, error));
+  }
+  Response refusal = command_response(name, status, error);
+  refusal.closes = status == 429;
+  responder.send(std::move(refusal));
+}
+
+void AdminRouter::run_command(const Request& request, const Responder& responder) {
+  const std::string_view rest = std::string_view(request.path).substr(config().admin.command_path.size());
+  if (rest.size() <= 1) {
+    responder.send(list_commands());
+    return;
+  }
+  const std::string_view name = rest.substr(1);
+  const auto found = commands_.find(name);
+  if (found == commands_.end()) {
+    responder.send(command_response(name, 200, fmt::format("Unknown command: {}", name)));
+    return;
+  }
+  const AdminCommand& command = found->second;
+  const bool is_read = command.access != Access::super_user;
+  const std::string_view method = request.method == "HEAD" && is_read ? "GET" : std::string_view(request.method);
+  if (method != command.method && method != "POST") {
+    Response refusal = command_response(command.names.front(), 405, fmt::format("Use {}", command.method));
+    refusal.headers.push_back({.name = "Allow", .value = std::string(command.method)});
+    responder.send(std::move(refusal));
+  } else if (command.access == Access::anyone) {
+    command.handler(request, responder);
+  } else if (is_read) {
+    run_for_clients(command, request, responder);
+  } else {
+    run_for_super_user(command, request, responder);
+  }
+}
+
+Response AdminRouter::list_commands() const {
+  std::string path;
+  for (const char each : config().admin.command_path) {
+    path += std::string_view("\"<>&").contains(each) ? fmt::format("%{:02X}", static_cast<int>(each))
+                                                     : std::string(1, each);
+  }
+  Response page{.content_type = "text/html; charset=utf-8"};
+  for (const auto& [name, command] : commands_) {
+    if (name == command.names.front()) {
+      page.body += fmt::format("<a href=\"{0}/{1}\">{1}</a>\n<br/>\n", path, name);
+    }
+  }
+  return page;
+}
+
+void AdminRouter::with_status(const admin::Parts& parts, const StatusReceiver& then) {
+  if (loop_.post([this, parts, then](LoopView& view) { with_status(view, parts, then); })) {
+    return;
+  }
+  admin::Snapshot snapshot;
+  snapshot.server.version = admin::version_text(version(), commit(), commit_date());
+  snapshot.server.serving = false;
+  constexpr replica::Degradation level = replica::Degradation::drained;
+  snapshot.server.degradation = {
+      .level = std::to_underlying(level), .name = describe(level), .reason = "this server is starting or stopping"};
+  snapshot.environment = environment();
+  then(snapshot);
+}
+
+void AdminRouter::with_status(LoopView& view, const admin::Parts& parts, const StatusReceiver& then) {
+  view.admin.collect(parts, [this, then](const std::shared_ptr<const admin::Snapshot>& snapshot) {
+    service_.post([then, snapshot] { then(*snapshot); });
+  });
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,109 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "admin/four_letter_words.hpp"
+#include "admin/status.hpp"
+#include "base/json_writer.hpp"
+#include "net/http/message.hpp"
+#include "net/http/router.hpp"
+#include "net/http/service.hpp"
+#include "server/admin/http/authenticator.hpp"
+#include "server/admin/http/login_rules.hpp"
+#include "server/admin/http/loop_link.hpp"
+#include "server/admin/http/loop_scans.hpp"
+#include "server/config/config.hpp"
+#include "server/process/line_limit.hpp"
+
+namespace quorate::server {
+
+// A command under admin.commandURL.
+struct AdminCommand {
+  std::vector<std::string_view> names;  // The primary name, then aliases. They must be literals.
+  std::string_view method = "GET";      // A GET command also takes POST, and HEAD unless it is the super user's.
+  Access access = Access::super_user;
+  net::http::Handler handler;
+};
+
+// The answer of a command: the keys in `data`, then "command" and "error", which is null if `error` is empty.
+[[nodiscard]] net::http::Response command_response(std::string_view command, JsonWriter& data,
+                                                   std::string_view error = {});
+[[nodiscard]] net::http::Response command_response(std::string_view command, int status, std::string_view error);
+
+// The routes of a server's HTTP ports, and what their handlers need: authorization and a way to the main loop. Routes
+// are added before the HTTP thread starts, and handlers run on it.
+class AdminRouter {
+ public:
+  using StatusReceiver = std::function<void(const admin::Snapshot&)>;
+
+  AdminRouter(const ConfigReading& reading, net::http::Service& service, LoopLink& loop);
+  AdminRouter(const AdminRouter&) = delete;
+  AdminRouter& operator=(const AdminRouter&) = delete;
+
+  // For anyone, on the admin port. See net::http::Router for the form of `path`.
+  void add_open(std::string method, std::string path, net::http::Handler handler);
+  void add_command(const AdminCommand& command);
+  // For anyone, on the admin port and the metrics ports.
+  void add_to_all_ports(const std::string& path, const net::http::Handler& handler);
+  // Lists a route that a handler of add_open() dispatches and guards itself.
+  void note_route(const std::string& path, Access access) { routes_[path] = access; }
+  // Every route, command and alias, by its path.
+  [[nodiscard]] const std::map<std::string, Access>& routes() const { return routes_; }
+
+  // Collects a status snapshot without pausing any loop, and passes it to `then` on the HTTP thread. While no loop
+  // runs, the snapshot says that the server is not serving, and has only the version and the environment.
+  void with_status(const admin::Parts& parts, const StatusReceiver& then);
+  // The same from the main loop.
+  void with_status(LoopView& view, const admin::Parts& parts, const StatusReceiver& then);
+
+  [[nodiscard]] const Config& config() const { return reading_.config; }
+  [[nodiscard]] const std::vector<Effective>& settings() const { return reading_.effective; }
+  [[nodiscard]] net::http::Service& service() { return service_; }
+  [[nodiscard]] LoopLink& loop() { return loop_; }
+  [[nodiscard]] LoopScans& scans() { return scans_; }
+  [[nodiscard]] const LoginRules& login_rules() const { return login_rules_; }
+  [[nodiscard]] Authenticator& authenticator() { return authenticator_; }
+  // Whether the Host header names this server, which it does not after DNS rebinding.
+  [[nodiscard]] bool has_known_host(const net::http::Request& request) const;
+
+  void route(bool is_admin_port, const net::http::Request& request, const net::http::Responder& responder) const;
+
+ private:
+  void run_for_super_user(const AdminCommand& command, const net::http::Request& request,
+                          const net::http::Responder& responder);
+  void run_for_clients(const AdminCommand& command, const net::http::Request& request,
+                       const net::http::Responder& responder);
+  void audit(std::string_view name, const std::string& user, const net::http::Request& request) const;
+  void refuse(std::string_view name, const net::http::Request& request, const net::http::Responder& responder,
+              int status, std::string_view error);
+  void run_command(const net::http::Request& request, const net::http::Responder& responder);
+  [[nodiscard]] net::http::Response list_commands() const;
+
+  const ConfigReading& reading_;
+  net::http::Service& service_;
+  LoopLink& loop_;
+  std::vector<std::string> host_names_;
+  LoopScans scans_;
+  LoginRules login_rules_;
+  Authenticator authenticator_;
+  LineLimit refusal_lines_;
+  net::http::Router admin_routes_;
+  net::http::Router metrics_routes_;
+  std::map<std::string_view, AdminCommand> commands_;  // Under each of their names.
+  std::map<std::string, Access> routes_;
+};
+
+// ---- The groups of routes, each in a file of its own.
+
+// ZooKeeper's AdminServer commands (operations 3.2) other than snapshot and restore, and those for degradation levels.
+void add_admin_commands(AdminRouter& router);
+// /metrics, /livez, /readyz and /startupz, on every HTTP port. The probes never wait for the main loop.
+void add_monitoring_routes(AdminRouter& router);
+// The admin command `snapshot` (operations 3.3): has a snapshot written and streams its file to the super user.
+void add_snapshot_command(AdminRouter& router);
+
+}  // namespace quorate::server

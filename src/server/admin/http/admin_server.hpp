@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "base/result.hpp"
+#include "net/address.hpp"
+#include "net/http/service.hpp"
+#include "net/name_lookup.hpp"
+#include "server/admin/http/admin_router.hpp"
+#include "server/admin/http/loop_link.hpp"
+#include "server/config/config.hpp"
+#include "server/process/line_limit.hpp"
+#include "server/tls/reloading_context.hpp"
+
+namespace quorate::server {
+
+// The HTTP ports of a server process, on a thread of their own. It starts before the data is loaded, so that the probes
+// answer at every stage. A port that cannot be opened is a warning and is tried again every second.
+class AdminServer {
+ public:
+  // Fails only if the key stores for HTTPS cannot be loaded. Without a configured port, no thread is started.
+  static Result<std::unique_ptr<AdminServer>> start(const ConfigReading& reading,
+                                                    const std::function<void(AdminRouter&)>& add_routes);
+  ~AdminServer();
+  AdminServer(const AdminServer&) = delete;
+  AdminServer& operator=(const AdminServer&) = delete;
+
+  [[nodiscard]] LoopLink& link() { return link_; }
+
+ private:
+  explicit AdminServer(ConfigReading reading);
+  // `number` is the port's position in the configuration.
+  void open_port(std::size_t number);
+  void await_name(std::size_t number, const net::NameLookup& lookup);
+  void listen_or_retry(std::size_t number, const Result<std::vector<net::Address>>& addresses);
+  Result<void> listen(const HttpPortConfig& config, const std::vector<net::Address>& addresses);
+  void complain(std::string_view peer_host, std::string_view reason);
+
+  const ConfigReading reading_;
+  std::unique_ptr<ReloadingContext> tls_;
+  std::unique_ptr<ReloadingContext> metrics_tls_;
+  LoopLink link_;
+  net::http::Service service_;
+  AdminRouter router_;
+  std::vector<MonoTime> next_warnings_;  // By port.
+  LineLimit complaints_;
+  std::thread thread_;
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,66 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "net/http/message.hpp"
+#include "net/http/service.hpp"
+#include "server/admin/http/caller.hpp"
+#include "server/admin/http/login_rules.hpp"
+#include "server/admin/http/login_table.hpp"
+#include "server/admin/http/loop_scans.hpp"
+#include "server/admin/http/refusal.hpp"
+#include "server/clients/password_limiter.hpp"
+#include "server/config/config.hpp"
+
+namespace quorate::server {
+
+// The scheme of the Authorization header in lower case, and what follows it.
+[[nodiscard]] std::pair<std::string, std::string_view> authorization_of(const net::http::Request& request);
+
+// Finds out who sent a request to the admin port, and makes the password attempts of an address that has failed too
+// often wait for their turn. Certificates and tokens never wait. HTTP thread only.
+class Authenticator {
+ public:
+  using Outcome = std::expected<Caller, HttpRefusal>;
+  // Is called on the HTTP thread, at once or later.
+  using Receiver = std::function<void(const Outcome&)>;
+
+  static constexpr std::int64_t failures_budget = 10;  // Of one address.
+  // The failures that fit into it are fewer than the port's connections.
+  static constexpr std::int64_t wait_ms_max = 10'000;
+  static constexpr std::size_t waiting_bytes_max = 64U << 20;  // Of the requests that wait, from all addresses.
+
+  Authenticator(const Config& config, net::http::Service& service, LoopScans& scans, const LoginRules& rules)
+      : config_(config), service_(service), scans_(scans), rules_(rules) {}
+
+  // By the Authorization header. Without one, the caller is anonymous.
+  void identify(const net::http::Request& request, const Receiver& then);
+  // By `secret`, which is "user:password", or by the request's certificate.
+  void verify(const net::http::Request& request, std::string_view scheme, std::string_view secret,
+              const Receiver& then);
+  [[nodiscard]] LoginTable& logins() { return logins_; }
+
+  // For a password that is checked elsewhere: ask has_room() before the check, and act on its result in `then`.
+  [[nodiscard]] bool has_room(const net::http::Request& request);
+  void in_turn(const net::http::Request& request, bool is_failure, std::function<void()> then);
+
+ private:
+  void verify_by_acls(const Caller& caller, std::size_t bytes, const Receiver& then);
+  void wait_until(MonoTime turn, std::size_t bytes, std::function<void()> then);
+
+  const Config& config_;
+  net::http::Service& service_;
+  LoopScans& scans_;
+  const LoginRules& rules_;
+  LoginTable logins_;
+  PasswordLimiter passwords_{failures_budget};
+  std::size_t waiting_bytes_ = 0;
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,109 @@
+#include "server/admin/http/identities.hpp"
+
+#include <algorithm>
+#include <openssl/crypto.h>
+
+#include "base/utf8.hpp"
+#include "net/clock.hpp"
+#include "replica/front/auth/digest.hpp"
+#include "server/admin/http/authenticator.hpp"
+#include "server/admin/http/sasl_login.hpp"
+#include "server/config/auth_config.hpp"
+
+namespace quorate::server {
+namespace {
+
+constexpr std::size_t login_secret_bytes_max = 1024;
+
+bool equals_in_constant_time(std::string_view left, std::string_view right) {
+  return left.size() == right.size() && CRYPTO_memcmp(left.data(), right.data(), left.size()) == 0;
+}
+
+std::optional<replica::VerifiedIdentity> sasl_identity(const SaslConfig& sasl, std::string_view secret) {
+  const std::string user(secret.substr(0, secret.find(':')));
+  const auto known = sasl.server.passwords.find(user);
+  if (known == sasl.server.passwords.end() || !equals_in_constant_time(secret, user + ":" + known->second)) {
+    return std::nullopt;
+  }
+  return replica::VerifiedIdentity{
+      .scheme = "sasl", .id = user, .is_super = std::ranges::count(sasl.super_users, user) > 0};
+}
+
+replica::VerifiedIdentity digest_identity(const Config& config, std::string_view secret) {
+  std::string storage;
+  const std::string id = replica::digest_id(as_utf8(secret, storage), config.digest_algorithm);
+  return {.scheme = "digest", .id = id, .is_super = equals_in_constant_time(id, config.super_digest)};
+}
+
+std::optional<replica::VerifiedIdentity> x509_identity(const Config& config, const std::string& subject) {
+  if (subject.empty()) {
+    return std::nullopt;
+  }
+  return replica::VerifiedIdentity{
+      .scheme = "x509", .id = subject, .is_super = subject == config.admin.x509_super_user};
+}
+
+}  // namespace
+
+std::vector<std::string_view> login_schemes(const Config& config) {
+  std::vector<std::string_view> schemes;
+  if (config.digest_enabled) {
+    schemes.emplace_back("digest");
+  }
+  if (config.sasl && !config.sasl->server.kerberos) {
+    schemes.emplace_back("sasl");
+  }
+  if (config.admin.tls && config.admin.tls->client_auth == net::tls::ClientAuth::need) {
+    schemes.emplace_back("x509");
+  }
+  return schemes;
+}
+
+std::optional<replica::VerifiedIdentity> claimed_identity(const Config& config, std::string_view scheme,
+                                                          std::string_view secret, const std::string& subject) {
+  if (auto holder = ticket_holder(scheme, secret)) {
+    return holder;
+  }
+  if (std::ranges::count(login_schemes(config), scheme) == 0 || secret.size() > login_secret_bytes_max) {
+    return std::nullopt;
+  }
+  if (scheme == "sasl") {
+    return sasl_identity(*config.sasl, secret);
+  }
+  return scheme == "digest" ? digest_identity(config, secret) : x509_identity(config, subject);
+}
+
+SuperUserCheck check_super_user(const Config& config, const net::http::Request& request) {
+  if (!request.header("authorization")) {
+    return {.status = 401, .error = "Auth info is missing for the command"};
+  }
+  const auto [scheme, secret] = authorization_of(request);
+  std::optional<replica::VerifiedIdentity> identity;
+  if (scheme == "digest" && config.digest_enabled && !secret.empty()) {
+    identity = digest_identity(config, secret);
+    identity->id = identity->id.substr(0, identity->id.find(':'));
+  } else {
+    identity = scheme == "x509" ? x509_identity(config, request.client_subject) : ticket_holder(scheme, secret);
+  }
+  if (!identity && scheme != "ip") {
+    return {.status = 401, .error = "Not authenticated"};
+  }
+  return identity && identity->is_super ? SuperUserCheck{.error = {}, .user = identity->id}
+                                        : SuperUserCheck{.status = 403, .error = "Not authorized"};
+}
+
+std::optional<bool> find_in_acls(const tree::AclTable& acls, const tree::Identity& identity, std::uint32_t& next,
+                                 MonoTime until) {
+  while (next < acls.id_end()) {
+    const tree::AclId id{next++};
+    if (acls.contains(id) && std::ranges::count(acls.entries(id), identity, &tree::AclEntry::identity) > 0) {
+      return true;
+    }
+    if (net::monotonic_now() >= until) {
+      return std::nullopt;
+    }
+  }
+  return false;
+}
+
+}  // namespace quorate::server

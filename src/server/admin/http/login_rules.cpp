@@ -1,0 +1,76 @@
+#include "server/admin/http/login_rules.hpp"
+
+#include <algorithm>
+
+#include "net/address.hpp"
+#include "net/tls/client_trust.hpp"
+#include "server/config/client_tls_config.hpp"
+
+namespace quorate::server {
+
+bool LoginRules::has_client_certificate(const net::http::Request& request) const {
+  if (request.client_chain.empty() ||
+      (!remote_clients_need_certificates() && std::ranges::count(config_.enforced_schemes, "x509") == 0)) {
+    return false;
+  }
+  const net::tls::ContextPtr context = loop_.client_ports().tls;
+  return context && net::tls::trusts_client(*context, request.client_chain);
+}
+
+std::optional<HttpRefusal> LoginRules::refusal_of_certificate(const net::http::Request& request) const {
+  if (request.client_chain.empty() || !config_.client_tls ||
+      config_.client_tls->tls.client_auth == net::tls::ClientAuth::none) {
+    return std::nullopt;
+  }
+  const net::tls::ContextPtr context = loop_.client_ports().tls;
+  if (!context) {
+    return HttpRefusal{503, "Unavailable", "This server is starting or stopping, and cannot check certificates."};
+  }
+  if (!net::tls::trusts_client(*context, request.client_chain)) {
+    return HttpRefusal{403, "LoginRequired",
+                       "This login requires a certificate that ssl.trustStore.location trusts and has not revoked."};
+  }
+  return std::nullopt;
+}
+
+// What a host name stands for is known only once the port is open. Until then it counts as loopback.
+bool LoginRules::remote_clients_need_certificates() const {
+  const bool needs_certificate = config_.client_tls && config_.client_tls->port != 0 &&
+                                 config_.client_tls->tls.client_auth == net::tls::ClientAuth::need;
+  return needs_certificate &&
+         !(config_.has_plain_port && (config_.listen_host.empty() || loop_.client_ports().has_remote_plaintext));
+}
+
+bool LoginRules::has_enforced_scheme(const Caller& caller) const {
+  const auto is_met = [&caller](const std::string& scheme) {
+    const bool is_of_login = caller.identity && caller.identity->scheme == scheme;
+    return scheme == "x509" ? caller.has_client_certificate || (is_of_login && caller.is_super())
+                            : is_of_login || scheme == "ip";
+  };
+  return config_.enforced_schemes.empty() || std::ranges::any_of(config_.enforced_schemes, is_met);
+}
+
+std::optional<HttpRefusal> LoginRules::refusal(Access access, const Caller& caller) const {
+  if (access == Access::anyone) {
+    return std::nullopt;
+  }
+  const std::optional<net::Address> address = net::parse_address(caller.ip, 0);
+  // A caller on loopback may be a proxy for remote ones, so it sees znodes only with a login.
+  const bool may_use_plain_port =
+      config_.has_plain_port && address && address->is_loopback() && (caller.identity || access != Access::znodes);
+  const bool lacks_certificate =
+      remote_clients_need_certificates() && !may_use_plain_port && !caller.has_client_certificate && !caller.is_super();
+  if (!lacks_certificate && has_enforced_scheme(caller)) {
+    return std::nullopt;
+  }
+  if (!caller.identity) {
+    return HttpRefusal{401, "LoginRequired",
+                       "This server requires a login. Send the header Authorization with a scheme that clients need."};
+  }
+  return HttpRefusal{403, "LoginRequired",
+                     lacks_certificate
+                         ? "This server requires a certificate that ssl.trustStore.location trusts."
+                         : "This server enforces authentication with another scheme than that of this login."};
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,50 @@
+#include "server/admin/http/login_table.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "replica/front/auth/digest.hpp"
+#include "server/process/true_random.hpp"
+
+namespace quorate::server {
+namespace {
+
+// The prefix is needed because digest_id() repeats whatever precedes the first colon.
+std::string token_hash(std::string_view token) {
+  return replica::digest_id(fmt::format(":{}", token), "SHA-256");
+}
+
+}  // namespace
+
+std::string LoginTable::add(const replica::VerifiedIdentity& identity, MonoTime now) {
+  std::erase_if(logins_, [now](const auto& login) { return login.second.ends <= now; });
+  if (logins_.size() >= logins_max) {
+    make_room();
+  }
+  std::string token = fmt::format("{:016x}{:016x}{:016x}", true_random(), true_random(), true_random());
+  logins_[token_hash(token)] = {.identity = identity, .ends = after_ms(now, lifetime_ms)};
+  return token;
+}
+
+// A script that logs in again and again ends its own logins and not those of others.
+void LoginTable::make_room() {
+  std::map<std::string, std::int64_t> counts;
+  for (const auto& [hash, login] : logins_) {
+    ++counts[login.identity.id];
+  }
+  logins_.erase(std::ranges::min_element(logins_, {}, [&counts](const auto& login) {
+    return std::pair(-counts[login.second.identity.id], login.second.ends);
+  }));
+}
+
+std::optional<replica::VerifiedIdentity> LoginTable::find(std::string_view token, MonoTime now) const {
+  const auto found = logins_.find(token_hash(token));
+  return found == logins_.end() || found->second.ends <= now ? std::nullopt : std::optional(found->second.identity);
+}
+
+void LoginTable::remove(std::string_view token) {
+  logins_.erase(token_hash(token));
+}
+
+}  // namespace quorate::server

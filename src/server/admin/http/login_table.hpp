@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/ids.hpp"
+#include "replica/front/auth/identity.hpp"
+
+namespace quorate::server {
+
+// The console's logins on this server, by their bearer tokens. They are not replicated and end with the process.
+class LoginTable {
+ public:
+  static constexpr std::size_t logins_max = 1024;  // Beyond it, the oldest login of the most frequent identity ends.
+  static constexpr std::int64_t lifetime_ms = 8LL * 3600 * 1000;
+
+  // Returns a new token.
+  [[nodiscard]] std::string add(const replica::VerifiedIdentity& identity, MonoTime now);
+  [[nodiscard]] std::optional<replica::VerifiedIdentity> find(std::string_view token, MonoTime now) const;
+  void remove(std::string_view token);
+
+ private:
+  struct Login {
+    replica::VerifiedIdentity identity;
+    MonoTime ends{};
+  };
+  void make_room();
+
+  std::map<std::string, Login> logins_;  // By the token's hash, so that the time of a lookup reveals nothing.
+};
+
+}  // namespace quorate::server

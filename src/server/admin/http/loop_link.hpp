@@ -1,0 +1,81 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "admin/probes.hpp"
+#include "base/ids.hpp"
+#include "net/tls/context.hpp"
+#include "replica/replica.hpp"
+#include "server/admin/status/admin_desk.hpp"
+#include "server/admin/status/degradation_control.hpp"
+#include "server/config/config.hpp"
+#include "server/disk/snapshot_order.hpp"
+#include "server/disk/snapshotter.hpp"
+#include "server/peers/peer_service.hpp"
+#include "server/process/worker.hpp"
+#include "storage/data_directory.hpp"
+
+namespace quorate::server {
+
+class ClusterDesk;
+
+// How clients can reach a running server.
+struct ClientPorts {
+  bool has_remote_plaintext = false;  // The plaintext port listens on an address other than loopback.
+  net::tls::ContextPtr tls = {};      // Null without TLS for clients.
+};
+
+// What a task may use while it runs on the main loop. Reading the tree there needs no lock.
+struct LoopView {
+  const Config& config;
+  replica::Replica& replica;
+  const ClientService& clients;
+  AdminDesk& admin;
+  ClusterDesk& cluster;
+  DegradationControl& degradation;
+  Snapshotter& snapshotter;
+  SnapshotOrder& snapshot_order;
+  storage::DataDirectory& directory;
+  PeerService* peers;  // Null on a standalone server.
+  Inbox& inbox;
+  const MonoTime& now;
+  // Serves a connection as if the client port had accepted it. False: a limit on connections refuses it.
+  std::function<bool(NewClient&&)> admit_client = {};
+};
+
+// Connects the HTTP thread, which lives as long as the process, with the main loop, which exists only once the data is
+// loaded and may be replaced. Tasks travel one way and the facts for the probes the other. Any thread may use it.
+class LoopLink {
+ public:
+  using LoopTask = std::move_only_function<void(LoopView&)>;
+  static constexpr std::size_t tasks_max = 1024;  // Waiting for a loop that is stalled.
+
+  // Runs `task` at the start of a turn. False: no loop runs, or too many tasks wait; the task is destroyed. It is also
+  // destroyed without running if the loop ends first.
+  bool post(LoopTask task);
+  [[nodiscard]] admin::Vitals vitals(MonoTime now) const;
+  // As last reported. Empty while no loop runs.
+  [[nodiscard]] ClientPorts client_ports() const;
+
+  // ---- For the server.
+
+  // Any stage but `running`. It detaches the loop.
+  void enter(admin::Stage stage);
+  void attach(const LoopView& view);
+  // On the attached loop, at least twice a second.
+  void report(const LoopView& view);
+
+ private:
+  mutable std::mutex mutex_;
+  std::shared_ptr<LoopView> view_;
+  std::size_t waiting_ = 0;
+  admin::Vitals vitals_;
+  ClientPorts client_ports_;
+  MonoTime reported_{};
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,436 @@
+#include "server/admin/status/admin_desk.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "net/clock.hpp"
+#include "replica/state/server_list.hpp"
+#include "server/admin/status/ensemble_status.hpp"
+#include "server/config/client_tls_config.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/process_facts.hpp"
+#include "server/process/version.hpp"
+#include "storage/snapshots.hpp"
+#include "tree/store/session_table.hpp"
+#include "tree/tree.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+constexpr std::size_t unpaused_words_max = 64;
+
+void reset_front(replica::Front& front, admin::Effect effect) {
+  if (effect == admin::Effect::reset_server_statistics) {
+    front.reset_stats();
+  } else if (effect == admin::Effect::reset_connection_statistics) {
+    front.reset_connection_stats();
+  }
+}
+
+// One value, if what it measures took place.
+Histogram once(const std::optional<std::uint64_t>& value) {
+  Histogram histogram;
+  if (value) {
+    histogram.record(*value);
+  }
+  return histogram;
+}
+
+void gather_tls(const TlsAcceptor* acceptor, admin::Metrics& into) {
+  if (acceptor != nullptr) {
+    into.tls_handshakes_outstanding = acceptor->figures().outstanding;
+    into.tls_handshakes_failed = acceptor->figures().failed;
+    into.tls_handshakes_over_limit = acceptor->figures().over_limit;
+    into.plaintext_remote_connections = acceptor->figures().plaintext_remote;
+    into.plaintext_local_connections = acceptor->figures().plaintext_local;
+    into.connections_rejected += acceptor->figures().refused;
+  }
+  for (const CertificateStatus& status : certificate_statuses()) {
+    admin::CertificateExpiry& expiry = status.name == "client" ? into.client_certificates : into.quorum_certificates;
+    expiry = {.key_store = status.key_store_expiry, .trust_store = status.trust_store_expiry};
+    into.certificate_reloads += status.reloads;
+    into.certificate_reloads_failed += status.failed_reloads;
+  }
+}
+
+// As in ZooKeeper, clientPort stands in for a client address that this server's own line lacks.
+void add_own_client_address(const Config& config, std::vector<wire::ServerLine>& members) {
+  const auto own =
+      std::ranges::find(members, config.node, [](const wire::ServerLine& line) { return node_id(line.id); });
+  if (own == members.end() || own->has_client) {
+    return;
+  }
+  const bool is_plain = config.has_plain_port || !config.client_tls;
+  const std::string& host = is_plain ? config.listen_host : config.client_tls->listen_host;
+  own->has_client = true;
+  own->client_host = host.empty() ? "0.0.0.0" : host;
+  own->client_port = is_plain ? config.port : config.client_tls->port;
+}
+
+}  // namespace
+
+AdminDesk::AdminDesk(const Config& config, const Sources& sources)
+    : config_(config),
+      sources_(sources),
+      whitelist_(config.four_letter_words, config.serves_read_only),
+      started_(net::monotonic_now()) {
+  fronts_.reserve(1 + sources.clients.loops().all().size());
+  fronts_.push_back({.front = sources.clients.front(), .port = sources.clients.port()});
+  for (const std::unique_ptr<ClientLoop>& loop : sources.clients.loops().all()) {
+    fronts_.push_back({.front = loop->front(), .port = loop->port(), .loop = loop.get()});
+  }
+  (void)environment();  // The first call reads a file, which must not happen during service.
+}
+
+void AdminDesk::take(std::uint32_t front, replica::Front::AdminRequest request) {
+  if (!answer_unpaused(front, request)) {
+    words_.push_back({.front = front, .request = std::move(request)});
+  }
+}
+
+bool AdminDesk::answer_words(MonoTime now) {
+  sources_.clients.front().take_admin_requests(own_words_);
+  for (replica::Front::AdminRequest& request : own_words_) {
+    words_.push_back({.front = 0, .request = std::move(request)});
+  }
+  // Answering pauses all client loops, and anybody can send words, so the pauses are short and spaced out.
+  constexpr std::int64_t pause_interval_ms = 10;
+  constexpr std::int64_t pause_ms_max = 5;
+  ClientLoops& loops = sources_.clients.loops();
+  if (words_.empty() || (!loops.empty() && now < next_pause_)) {
+    return false;
+  }
+  const auto paused = loops.pause();
+  const MonoTime end = after_ms(net::monotonic_now(), pause_ms_max);
+  do {
+    const WaitingWord& word = words_.front();
+    answer(word.front, word.request, now, net::wall_now());
+    if (word.front != 0) {
+      loops.at(word.front).wake();
+    }
+    words_.pop_front();
+  } while (!words_.empty() && net::monotonic_now() < end);
+  next_pause_ = after_ms(net::monotonic_now(), pause_interval_ms);
+  return true;
+}
+
+std::optional<MonoTime> AdminDesk::deadline() const {
+  return words_.empty() ? std::nullopt : std::optional(next_pause_);
+}
+
+void AdminDesk::answer(std::uint32_t front, const replica::Front::AdminRequest& request, MonoTime now, WallTime wall) {
+  now_ = now;
+  wall_ = wall;
+  const Clients& asking = fronts_[front];
+  if (!asking.front.awaits_word(request.connection)) {
+    return;  // Who has gone meanwhile costs nothing.
+  }
+  const std::string_view name(request.word.data(), request.word.size());
+  const std::optional<admin::Word> word = admin::recognise(name);
+  // Without its argument a word comes only if it is not allowed anyway.
+  if (!word || (whitelist_.allows(*word) && request.rest.size() < admin::argument_bytes(*word))) {
+    asking.front.answer_admin(request.connection, "");
+    return;
+  }
+  log_debug(fmt::format("four-letter word {} from {}", name, asking.port.host_of(request.connection)));
+  FrontReport fronts(whitelist_.allows(*word) ? admin::parts_of(*word) : admin::Parts{}, now, wall);
+  std::ranges::for_each(fronts_, [&](const Clients& each) { fronts.add(each.front, each.port); });
+  const admin::Answer answer = admin::answer(
+      *word, std::string_view(request.rest).substr(0, admin::argument_bytes(*word)), whitelist_, gather(fronts));
+  std::ranges::for_each(fronts_, [&](const Clients& each) { reset_front(each.front, answer.effect); });
+  if (answer.effect == admin::Effect::set_trace_mask) {
+    trace_mask_ = answer.trace_mask;
+  }
+  asking.front.answer_admin(request.connection, answer.text);
+}
+
+bool AdminDesk::answer_unpaused(std::uint32_t front, const replica::Front::AdminRequest& request) {
+  using enum admin::Word;
+  const std::optional<admin::Word> known = admin::recognise({request.word.data(), request.word.size()});
+  const Clients& asking = fronts_[front];
+  if (!known || (*known != mntr && *known != srvr && *known != ruok && *known != isro && *known != clid) ||
+      asking.loop == nullptr || unpaused_words_ == unpaused_words_max) {
+    return false;
+  }
+  ++unpaused_words_;
+  const admin::Word word = *known;
+  collect(admin::parts_of(word), [this, &asking, word, connection = request.connection](const auto& snapshot) {
+    --unpaused_words_;
+    asking.loop->post([&asking, word, connection, text = admin::answer(word, {}, whitelist_, *snapshot).text] {
+      if (asking.front.awaits_word(connection)) {
+        log_debug(fmt::format("four-letter word {} from {}", describe(word), asking.port.host_of(connection)));
+        asking.front.answer_admin(connection, text);
+      }
+    });
+  });
+  return true;
+}
+
+void AdminDesk::collect(const admin::Parts& parts, Receiver receiver) {
+  auto collection =
+      std::make_unique<Collection>(FrontReport(parts, net::monotonic_now(), net::wall_now()), std::move(receiver));
+  collection->report.add(fronts_.front().front, fronts_.front().port);
+  visit(1, std::move(collection));
+}
+
+// It is called on the loop before `front`, and reads only what does not change after the start.
+void AdminDesk::visit(std::size_t front, std::unique_ptr<Collection> collection) {
+  if (front < fronts_.size()) {
+    fronts_[front].loop->post([this, front, passed = std::move(collection)]() mutable {
+      passed->report.add(fronts_[front].front, fronts_[front].port);
+      visit(front + 1, std::move(passed));
+    });
+    return;
+  }
+  sources_.inbox.post([this, complete = std::move(collection)] {
+    now_ = net::monotonic_now();
+    wall_ = net::wall_now();
+    complete->receiver(std::make_shared<const admin::Snapshot>(gather(complete->report)));
+  });
+}
+
+// It is called on the loop of `front`.
+void AdminDesk::visit_from(std::size_t front, FrontVisitor visitor, Task done) {
+  visitor(fronts_[front].front);
+  if (front + 1 == fronts_.size()) {
+    done();
+    return;
+  }
+  fronts_[front + 1].loop->post([this, front, next = std::move(visitor), then = std::move(done)]() mutable {
+    visit_from(front + 1, std::move(next), std::move(then));
+  });
+}
+
+void AdminDesk::reset(admin::Effect effect) {
+  for (const Clients& each : fronts_) {
+    if (each.loop == nullptr) {
+      reset_front(each.front, effect);
+    } else {
+      each.loop->post([&front = each.front, effect] { reset_front(front, effect); });
+    }
+  }
+}
+
+admin::Snapshot AdminDesk::gather(FrontReport& fronts) const {
+  const admin::Parts& parts = fronts.parts();
+  admin::Snapshot snapshot;
+  gather_server(snapshot.server);
+  if (parts.metrics) {
+    gather_memory(snapshot.server);
+    snapshot.server.open_files = open_descriptors();
+    snapshot.metrics = gather_metrics(fronts.stats());
+  }
+  fronts.move_into(snapshot);
+  if (parts.sessions) {
+    gather_sessions(snapshot);
+  }
+  if (parts.ephemerals) {
+    gather_ephemerals(snapshot);
+  }
+  if (parts.digests) {
+    sources_.replica.for_each_digest(
+        [&](Zxid zxid, std::uint64_t digest) { snapshot.digests.push_back({.zxid = zxid, .digest = digest}); });
+  }
+  if (parts.configuration) {
+    gather_configuration(snapshot.configuration);
+  }
+  if (parts.directories || parts.configuration) {
+    gather_directories(snapshot.directories);
+  }
+  if (parts.environment) {
+    snapshot.environment = environment();
+  }
+  if (parts.members) {
+    snapshot.members = replica::servers_of(sources_.replica.core().configuration());
+    add_own_client_address(config_, snapshot.members);
+  }
+  return snapshot;
+}
+
+void AdminDesk::gather_server(admin::ServerStatus& into) const {
+  const tree::Tree& tree = sources_.replica.tree();
+  into.version = admin::version_text(version(), commit(), commit_date());
+  into.serving = sources_.replica.is_serving();
+  if (sources_.peers) {
+    into.serving = has_service(sources_.replica, config_.cluster, now_);
+    into.role = role_in(sources_.replica);
+    into.ensemble = ensemble_status(sources_.replica, *sources_.peers, config_.cluster, now_);
+    into.read_only_mode = fronts_.front().front.is_read_only();
+    into.serving = into.serving || into.read_only_mode;
+    into.role = into.read_only_mode ? admin::Role::read_only : into.role;
+  }
+  into.last_zxid = tree.last_zxid();
+  const raft::Core& core = sources_.replica.core();
+  into.cluster_id = paxos::describe(sources_.cluster);
+  into.term = core.term();
+  into.log_last = core.log().last().index;
+  into.log_durable = core.durable_index();
+  into.log_commit = core.commit_index();
+  into.log_applied = core.applied_index();
+  into.feature_level = sources_.replica.feature_level();
+  into.znodes = tree.znode_count();
+  into.ephemerals = tree.ephemeral_count();
+  into.data_bytes = static_cast<std::uint64_t>(std::max<std::int64_t>(tree.approximate_data_size(), 0));
+  into.sessions = tree.sessions().size();
+  into.files_max = sources_.clients.limits().descriptors_max();
+  into.uptime_ms = static_cast<std::uint64_t>(elapsed_us(started_, now_) / 1000);
+  into.trace_mask = trace_mask_;
+  into.degradation = sources_.degradation.status(now_);
+}
+
+// Walks all ACLs, so only for who asks.
+void AdminDesk::gather_memory(admin::ServerStatus& into) const {
+  const tree::Tree& tree = sources_.replica.tree();
+  into.memory = {.resident_bytes = resident_bytes(),
+                 .tree_bytes = tree.memory_bytes(),
+                 .tree_live_bytes = tree.live_bytes(),
+                 .tree_limit_bytes = config_.tree_bytes_max.value_or(0),
+                 .log_bytes = sources_.replica.core().log().bytes()};
+}
+
+std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontStats& front) const {
+  auto metrics = std::make_unique<admin::Metrics>();
+  const replica::ReplicaStats& replica = sources_.replica.stats();
+  metrics->read_latency_us = front.read_latency_us;
+  metrics->update_latency_us = front.write_latency_us;
+  metrics->fsync_us = sources_.storage.log().stats().flush_us;
+  metrics->snapshot_us = sources_.storage.snapshotter().stats().took_us;
+  metrics->snapshots_failed = sources_.storage.snapshotter().stats().failed;
+  metrics->startup_us = once(sources_.start.whole_us);
+  metrics->startup_snapshot_load_us = once(sources_.start.snapshot_us);
+  metrics->startup_log_load_us = once(sources_.start.log_us);
+  metrics->startup_entries_loaded = once(sources_.start.entries);
+  metrics->created_watches = replica.created_watches;
+  metrics->deleted_watches = replica.deleted_watches;
+  metrics->changed_watches = replica.changed_watches;
+  metrics->children_watches = replica.children_watches;
+  metrics->propagation_ms = replica.propagation_ms;
+  metrics->batch_entries = sources_.storage.log().stats().batch_entries;
+  metrics->commits = raw(sources_.replica.core().commit_index());
+  metrics->proposals = replica.proposals;
+  if (sources_.peers) {
+    metrics->elections = replica.elections;
+    metrics->election_us = replica.election_us;
+    metrics->snapshots_sent = sources_.storage.catch_up()->snapshots_sent();
+    metrics->log_syncs = replica.log_syncs;
+    metrics->forwarded_resumes = replica.forwarded_resumes;
+    metrics->peer_links_refused = sources_.peers->link_stats().refused;
+    metrics->peer_links_broken = sources_.peers->link_stats().broken;
+    metrics->digest_mismatches = replica.disputed_at ? 1 : 0;  // Where it is this server's, the process has ended.
+  }
+  metrics->connection_requests = front.sessions_connected;
+  metrics->connections_rejected = sources_.clients.door().refused();
+  gather_tls(sources_.clients.tls(), *metrics);
+  metrics->connections_dropped = front.clients_vanished + front.slow_readers_closed + front.malformed_closed +
+                                 front.handshakes_timed_out + front.connections_rate_limited +
+                                 front.large_requests_rejected + front.late_requests_dropped;
+  metrics->handshakes_timed_out = front.handshakes_timed_out;
+  metrics->resumes_asked = front.resumes_asked;
+  metrics->sessions_expired = replica.sessions_expired;
+  metrics->bytes_received = front.bytes_received;
+  metrics->response_bytes = front.bytes_sent;
+  metrics->watch_bytes = front.event_bytes;
+  metrics->stale_requests_dropped = front.late_requests_dropped;
+  metrics->is_disk_full = sources_.storage.log().is_disk_full();
+  metrics->writes_refused = replica.refused;
+  metrics->writes_refused_for_memory = replica.refused_for_memory;
+  metrics->connections_rate_limited = front.connections_rate_limited;
+  metrics->requests_throttled = front.operations_throttled;
+  metrics->large_requests_rejected = front.large_requests_rejected;
+  metrics->auth_failures = front.auth_failed;
+  metrics->ensemble_names_accepted = front.ensemble_names_accepted;
+  metrics->ensemble_names_refused = front.ensemble_names_refused;
+  metrics->ensemble_names_skipped = front.ensemble_names_skipped;
+  metrics->slow_fsyncs = sources_.storage.log().stats().slow_flushes;
+  return metrics;
+}
+
+WallTime AdminDesk::wall_of(MonoTime time) const {
+  return WallTime{raw(wall_) - elapsed_us(time, now_) / 1000};
+}
+
+void AdminDesk::gather_sessions(admin::Snapshot& into) const {
+  admin::GatherBudget budget;
+  const tree::SessionTable& sessions = sources_.replica.tree().sessions();
+  if (sources_.peers && role_in(sources_.replica) != admin::Role::leader) {
+    // When a session expires is the leader's to know.
+    const tree::Session* session = sessions.find_first();
+    for (; session != nullptr && budget.spend(32); session = sessions.find_after(session->id)) {
+      into.sessions.push_back({.id = session->id, .timeout_ms = session->timeout_ms, .expires = std::nullopt});
+    }
+    into.omitted.sessions = budget.is_spent();
+    return;
+  }
+  const auto gather = [&](MonoTime expires, const std::vector<SessionId>& ids) {
+    for (const SessionId id : ids) {
+      const tree::Session* session = sessions.find(id);
+      if (session != nullptr && budget.spend(32)) {
+        into.sessions.push_back({.id = id, .timeout_ms = session->timeout_ms, .expires = wall_of(expires)});
+      }
+    }
+  };
+  sources_.replica.expiry().for_each_bucket(gather, admin::GatherBudget::rows_default + 1);
+  into.omitted.sessions = budget.is_spent();
+}
+
+void AdminDesk::gather_ephemerals(admin::Snapshot& into) const {
+  admin::GatherBudget budget;
+  const tree::Tree& tree = sources_.replica.tree();
+  const tree::Session* session = tree.sessions().find_first();
+  while (session != nullptr && !budget.is_spent()) {
+    tree.for_each_ephemeral(session->id, [&](std::string_view path) {
+      if (budget.spend(path.size() + 16)) {
+        into.ephemerals.push_back({.owner = session->id, .path = std::string(path)});
+      }
+      return !budget.is_spent();
+    });
+    session = tree.sessions().find_after(session->id);
+  }
+  into.omitted.ephemerals = budget.is_spent();
+}
+
+void AdminDesk::gather_configuration(admin::ConfigurationStatus& into) const {
+  into.client_port = sources_.clients.door().listeners().empty()
+                         ? config_.port
+                         : sources_.clients.door().listeners().front().address().port();
+  into.admin_port = open_admin_port();
+  into.is_admin_https = std::ranges::any_of(config_.admin.ports, [](const HttpPortConfig& port) {
+    return port.has_commands && port.security == HttpPortConfig::Security::tls;
+  });
+  if (config_.client_tls && config_.client_tls->port != 0) {
+    into.client_port = config_.has_plain_port ? into.client_port : -1;
+    into.secure_client_port = config_.client_tls->port;
+  }
+  into.data_directory = config_.data_directory;
+  into.log_directory = config_.log_directory;
+  into.tick_ms = config_.tick_ms;
+  into.connections_per_address_max = static_cast<std::int64_t>(config_.connections_per_address_max);
+  into.min_session_timeout_ms = config_.min_session_timeout_ms;
+  into.max_session_timeout_ms = config_.max_session_timeout_ms;
+  into.listen_backlog = config_.listen_backlog;
+  into.server = NodeId{0};  // A server that runs alone says 0 (operations 2.5).
+  if (sources_.peers) {
+    into.server = config_.node;
+    into.ensemble = ensemble_configuration(sources_.replica, config_);
+  }
+}
+
+void AdminDesk::gather_directories(admin::DirectoryStatus& into) const {
+  into.log_bytes = sources_.storage.log().wal().disk_bytes();
+  into.data_bytes = sources_.storage.snapshotter().disk_bytes();
+  if (const Index newest = sources_.storage.snapshotter().newest(); newest != Index{}) {
+    into.snapshot_zxid = sources_.replica.zxid_of(newest);
+    into.snapshot_seconds = raw(sources_.storage.snapshotter().newest_time()) / 1000;
+  }
+  if (config_.data_directory == config_.log_directory) {
+    // One directory for both: both say the same (operations 2.2).
+    into.data_bytes += into.log_bytes;
+    into.log_bytes = into.data_bytes;
+  }
+}
+
+}  // namespace quorate::server

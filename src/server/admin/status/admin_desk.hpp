@@ -1,0 +1,109 @@
+#pragma once
+
+// Answers four-letter words: gathers what a word shows from front, replica, log and system, lets admin write it down,
+// and does what the word asks for besides. The admin server gets its snapshots here too. Main loop only.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "admin/four_letter_words.hpp"
+#include "admin/status.hpp"
+#include "base/ids.hpp"
+#include "replica/front/front.hpp"
+#include "replica/replica.hpp"
+#include "server/admin/status/degradation_control.hpp"
+#include "server/admin/status/front_report.hpp"
+#include "server/clients/client_service.hpp"
+#include "server/config/config.hpp"
+#include "server/disk/storage_service.hpp"
+#include "server/peers/peer_service.hpp"
+#include "server/process/worker.hpp"
+#include "server/startup/start.hpp"
+
+namespace quorate::server {
+
+class AdminDesk {
+ public:
+  struct Sources {
+    const replica::Replica& replica;
+    ClientService& clients;
+    StorageService& storage;
+    const StartFigures& start;
+    const std::unique_ptr<PeerService>& peers;  // Null for a server that runs alone.
+    const DegradationControl& degradation;
+    Inbox& inbox;
+    paxos::ClusterId cluster;
+  };
+  AdminDesk(const Config& config, const Sources& sources);
+
+  // Takes a word that a client loop has handed over. It is answered in this turn or a later one.
+  void take(std::uint32_t front, replica::Front::AdminRequest request);
+  // Answers the waiting words, and those of the main loop's own front, for a few milliseconds at most. Call it once a
+  // turn. True: it has answered some, and the replies are still to be sent.
+  [[nodiscard]] bool answer_words(MonoTime now);
+  // When answer_words() has to be called again, if words wait.
+  [[nodiscard]] std::optional<MonoTime> deadline() const;
+
+  // Lets each client loop add its part between two of its turns, then calls `receiver` on the main loop.
+  using Receiver = std::function<void(const std::shared_ptr<const admin::Snapshot>&)>;
+  void collect(const admin::Parts& parts, Receiver receiver);
+  // Runs `visitor` on each front in turn, on that front's loop and between two of its turns, then `done` on the last of
+  // those loops.
+  using FrontVisitor = std::function<void(replica::Front&)>;
+  void visit_fronts(FrontVisitor visitor, Task done) { visit_from(0, std::move(visitor), std::move(done)); }
+  // Each client loop resets its statistics before it runs any task that is posted later.
+  void reset(admin::Effect effect);
+  void set_trace_mask(std::int64_t mask) { trace_mask_ = mask; }
+
+ private:
+  // Of one loop.
+  struct Clients {
+    replica::Front& front;
+    const ClientPort& port;
+    ClientLoop* loop = nullptr;  // Null: the main loop.
+  };
+  struct WaitingWord {
+    std::uint32_t front = 0;
+    replica::Front::AdminRequest request;
+  };
+  struct Collection {
+    FrontReport report;
+    Receiver receiver;
+  };
+  // Other loops than the caller's stand still meanwhile.
+  void answer(std::uint32_t front, const replica::Front::AdminRequest& request, MonoTime now, WallTime wall);
+  // Answers in a later turn, without pausing anything: for the words that monitoring sends all the time. False: this
+  // word needs answer(), or too many are in progress.
+  [[nodiscard]] bool answer_unpaused(std::uint32_t front, const replica::Front::AdminRequest& request);
+  void visit(std::size_t front, std::unique_ptr<Collection> collection);
+  void visit_from(std::size_t front, FrontVisitor visitor, Task done);
+  admin::Snapshot gather(FrontReport& fronts) const;
+  void gather_server(admin::ServerStatus& into) const;
+  void gather_memory(admin::ServerStatus& into) const;
+  std::unique_ptr<admin::Metrics> gather_metrics(const replica::FrontStats& front) const;
+  void gather_sessions(admin::Snapshot& into) const;
+  void gather_ephemerals(admin::Snapshot& into) const;
+  void gather_configuration(admin::ConfigurationStatus& into) const;
+  void gather_directories(admin::DirectoryStatus& into) const;
+  [[nodiscard]] WallTime wall_of(MonoTime time) const;
+
+  const Config& config_;
+  Sources sources_;
+  std::vector<Clients> fronts_;  // By their numbers.
+  admin::Whitelist whitelist_;
+  MonoTime started_;
+  std::int64_t trace_mask_ = 306;
+  std::size_t unpaused_words_ = 0;  // In progress.
+  std::vector<replica::Front::AdminRequest> own_words_;
+  std::deque<WaitingWord> words_;
+  MonoTime next_pause_{};  // The client loops are not paused again before this.
+  MonoTime now_{};
+  WallTime wall_{};
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,67 @@
+#include "server/admin/status/degradation_control.hpp"
+
+#include <fmt/format.h>
+#include <utility>
+
+#include "server/admin/status/ensemble_status.hpp"
+#include "server/process/logging.hpp"
+
+namespace quorate::server {
+
+static_assert(admin::DegradationStatus::read_only == std::to_underlying(replica::Degradation::read_only));
+
+void DegradationControl::force(replica::Degradation level) {
+  forced_ = level;
+  clients_.front().set_degradation(level);
+  for (const std::unique_ptr<ClientLoop>& loop : clients_.loops().all()) {
+    loop->post([&front = loop->front(), level] { front.set_degradation(level); });
+  }
+}
+
+DegradationControl::Cause DegradationControl::automatic(MonoTime now) const {
+  using enum replica::Degradation;
+  const bool is_disk_full = log_.space() != replica::DiskSpace::enough;
+  if (replica_.is_removed()) {
+    return {drained, "this server was removed from the cluster"};
+  }
+  if (clients_.front().is_read_only()) {
+    return {read_only, "no leader; serving read-only clients (readonlymode.enabled)"};
+  }
+  if (!replica_.is_serving()) {
+    return {drained, is_disk_full ? "the log's disk is full" : "this server has not caught up with the cluster yet"};
+  }
+  if (is_moving_clients_) {
+    return {drained, "the log's disk is full, and other servers accept writes"};
+  }
+  if (!config_.cluster.is_alone() && !has_service(replica_, config_.cluster, now)) {
+    return {drained, "no contact with a leader"};
+  }
+  if (is_disk_full) {
+    return {read_only, "the log's disk is full"};
+  }
+  if (replica_.stats().disputed_at) {
+    return {read_only, "no majority of the servers has the same state"};
+  }
+  return connection_limit_ != nullptr ? Cause{no_new_sessions, connection_limit_} : Cause{};
+}
+
+admin::DegradationStatus DegradationControl::status(MonoTime now) const {
+  Cause cause = automatic(now);
+  if (forced_ > cause.level) {
+    cause = {forced_, "set by an operator"};
+  }
+  return {.level = std::to_underlying(cause.level),
+          .name = describe(cause.level),
+          .reason = cause.reason,
+          .forced_name = describe(forced_)};
+}
+
+void DegradationControl::tick(MonoTime now) {
+  connection_limit_ = clients_.limits().exhausted();
+  const admin::DegradationStatus current = status(now);
+  if (replica_.is_serving() && std::exchange(logged_level_, current.level) != current.level) {
+    log_info(fmt::format("degradation level is now {}", admin::describe(current)));
+  }
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <string_view>
+
+#include "admin/status.hpp"
+#include "base/ids.hpp"
+#include "replica/front/common/degradation.hpp"
+#include "replica/replica.hpp"
+#include "server/clients/client_service.hpp"
+#include "server/config/config.hpp"
+#include "server/disk/log_writer.hpp"
+
+namespace quorate::server {
+
+// The degradation level of a server (HA-04): the higher of the level that an operator has set and the one that its
+// condition implies. The fronts enforce the first. The second names what the connection limits, the log and the leader
+// contact already enforce, so it ends as soon as its cause does. Main loop only.
+class DegradationControl {
+ public:
+  DegradationControl(const Config& config, const replica::Replica& replica, const LogWriter& log,
+                     ClientService& clients)
+      : config_(config), replica_(replica), log_(log), clients_(clients) {}
+
+  // Each client loop obeys it before it runs any task that is posted later.
+  void force(replica::Degradation level);
+  // The disk is full here while other servers still write, so clients are being disconnected.
+  void set_moving_clients(bool is_moving) { is_moving_clients_ = is_moving; }
+  // Once a second. Logs changes.
+  void tick(MonoTime now);
+
+  [[nodiscard]] admin::DegradationStatus status(MonoTime now) const;
+
+ private:
+  struct Cause {
+    replica::Degradation level = replica::Degradation::normal;
+    std::string_view reason;
+  };
+  [[nodiscard]] Cause automatic(MonoTime now) const;
+
+  const Config& config_;
+  const replica::Replica& replica_;
+  const LogWriter& log_;
+  ClientService& clients_;
+  replica::Degradation forced_ = replica::Degradation::normal;
+  bool is_moving_clients_ = false;
+  const char* connection_limit_ = nullptr;  // The limit that was reached at the last tick.
+  int logged_level_ = 0;
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,279 @@
+#include "server/peers/peer_service.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "replica/members/relocation.hpp"
+#include "server/process/logging.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+constexpr std::int64_t hurried_tick_ms = 5;
+constexpr std::int64_t difference_patience_ms = 30'000;
+
+paxos::FoundingState member_of(const paxos::Cluster& cluster) {
+  paxos::FoundingState state;
+  state.cluster = cluster;
+  return state;
+}
+
+replica::MembershipSettings membership_settings(const Config& config, const storage::DataDirectory& directory) {
+  return {.self = {.id = config.node, .incarnation = identity_of(directory.identity()).incarnation},
+          .listed = config.cluster.servers,
+          .election_ms = config.cluster.election_ms,
+          .supported_level = wire::known_feature_level(),
+          .reconfig_enabled = config.reconfig_enabled,
+          .reconfig_moves = config.cluster.reconfig_moves,
+          .allows_single_voter = config.cluster.allows_single_voter,
+          .has_acl_schemes = config.sasl_scheme || config.x509_scheme,
+          .has_keeper_extensions = config.keeper_extensions,
+          .is_copy = directory.is_copy()};
+}
+
+}  // namespace
+
+PeerService::PeerService(const Config& config, storage::DataDirectory& directory, const paxos::Cluster& cluster,
+                         net::Poller& poller, std::vector<net::Listener> listeners, replica::Replica& replica,
+                         LastWords& last_words)
+    : config_(config),
+      replica_(replica),
+      last_words_(last_words),
+      self_(identity_of(directory.identity())),
+      port_(PeerPortConfig{.self = self_,
+                           .feature_level = replica::MembershipManager::required_level(replica),
+                           .election_ms = config.cluster.election_ms,
+                           .origin = {.address = replica::listed_address(config.cluster.servers, config.node),
+                                      .last_index = replica.core().log().last().index,
+                                      .is_bound = !config.cluster.listens_everywhere,
+                                      .is_copy = directory.is_copy()},
+                           .incumbent_of = [this](NodeId id) { return membership_.incumbent_of(id); },
+                           .listed = config.reconfig_enabled ? std::vector<NodeId>()
+                                                             : replica::listed_ids(config.cluster.servers),
+                           .security = config.peer_security},
+            poller, std::move(listeners)),
+      founding_(config, directory, member_of(cluster)),
+      membership_(membership_settings(config, directory), founders_configuration(cluster), replica, links_),
+      pace_(config_.cluster.heartbeat_ms) {}
+
+void PeerService::receive(MonoTime now) {
+  turn_ = now;
+  if (std::optional<replica::PeerList> list = membership_.follow_log()) {
+    set_peers(*std::move(list), now);
+  }
+  if (replica_.core().leader() != NodeId{}) {
+    port_.note_leader();
+  }
+  port_.read(now);
+  port_.tick(now);
+  if (now >= next_round_) {
+    next_round_ = after_ms(now, replica::MembershipManager::round_ms);
+    founding_.follow(replica_.core().configuration_at(replica_.core().commit_index()).configuration);
+    port_.set_wanted(membership_.manage(now).recalled);
+    write_log_lines();
+  }
+  if (!port_.has_work()) {
+    return;
+  }
+  port_.take_events(events_);
+  for (const LinkEvent& event : events_) {
+    membership_.note_progress();
+    switch (event.change) {
+      case LinkChange::connected:
+        replica_.set_member_level(event.peer, port_.feature_level_of(event.peer));
+        replica_.connected(event.peer);
+        break;
+      case LinkChange::lost:
+      case LinkChange::undelivered:
+        replica_.unreachable(event.peer, event.change == LinkChange::undelivered);
+        break;
+      case LinkChange::gone:
+        replica_.process_is_gone(event.peer);
+        ended_processes_.insert(event.peer);
+        hurries_until_ = after_ms(now, config_.cluster.election_ms);
+        break;
+    }
+  }
+  port_.take_messages(messages_);
+  for (PeerPort::Received& received : messages_) {
+    last_words_.heard(received.from, received.message, now);
+    pace_.received(received.message, now);
+    if (const Result<void> taken = replica_.step(received.from, std::move(received.message)); !taken) {
+      port_.reject(received.from, taken.error().message);
+    }
+  }
+  messages_.clear();
+  take_founding(now);
+}
+
+void PeerService::send(const std::vector<wire::PeerEnvelope>& messages) {
+  for (const wire::PeerEnvelope& envelope : messages) {
+    port_.send(envelope.to, envelope.message);
+    pace_.sent(envelope.message, turn_);
+  }
+  port_.flush();
+}
+
+bool PeerService::send_status(NodeId to, ByteView payload) {
+  const bool is_queued = port_.send_status(to, payload);
+  port_.flush();
+  return is_queued;
+}
+
+replica::PeerLinks::State PeerService::PortLinks::state_of(NodeId peer) const {
+  return {.is_connected = port_.is_connected(peer),
+          .is_reached = port_.is_reached(peer),
+          .feature_level = port_.feature_level_of(peer),
+          .protocol_version = port_.version_of(peer),
+          .announced_address = port_.announced_address(peer),
+          .listed = port_.listed_by(peer)};
+}
+
+void PeerService::set_peers(replica::PeerList list, MonoTime now) {
+  write_log_lines();
+  port_.set_peers(std::move(list.peers), std::move(list.removed), now);
+}
+
+void PeerService::write_log_lines() {
+  for (const replica::MembershipManager::LogLine& line : membership_.take_log_lines()) {
+    line.is_warning ? log_warning(line.text) : log_info(line.text);
+  }
+}
+
+bool PeerService::is_led(MonoTime now) const {
+  return elapsed_us(replica_.leader_contact(), now) < config_.cluster.election_ms * 1000;
+}
+
+MonoTime PeerService::deadline(MonoTime now, bool is_idle) const {
+  if (now < hurries_until_) {
+    return std::min(port_.deadline(), after_ms(now, hurried_tick_ms));
+  }
+  if (!is_idle) {
+    return std::min(port_.deadline(), pace_.busy_tick(now));
+  }
+  // With nobody to dial, the port's routine checks can wait for the next heartbeat.
+  const auto is_reached = [this](NodeId id) { return id == config_.node || port_.is_reached(id); };
+  const bool reaches_all = std::ranges::all_of(replica_.core().configuration().members, is_reached, &raft::Member::id);
+  const MonoTime tick = pace_.idle_tick(replica_.core().role(), now);
+  return reaches_all ? tick : std::min(port_.deadline(), tick);
+}
+
+void PeerService::take_founding(MonoTime now) {
+  port_.take_founding(questions_);
+  founding_.set_led(is_led(now));
+  for (const auto& [from, message] : questions_) {
+    const paxos::Seat seat{.id = from, .incarnation = message.sender};
+    const auto* ask = std::get_if<paxos::Ask>(&message.content);
+    const auto* answer = std::get_if<paxos::Answer>(&message.content);
+    if ((ask != nullptr && !ask->cluster) || (answer != nullptr && !answer->cluster)) {
+      if (membership_.on_join_request(seat, now) && ask != nullptr) {
+        port_.look_again(from);
+      }
+      write_log_lines();
+    } else if (answer != nullptr && answer->cluster->id == self_.cluster && port_.is_at_home(seat)) {
+      membership_.on_found(seat);
+    }
+    founding_.receive(from, message);
+  }
+  if (!questions_.empty()) {
+    answer_founding(now);
+  }
+}
+
+void PeerService::tick(MonoTime now) {
+  set_peers(membership_.tick(now), now);
+  port_.set_feature_level(replica::MembershipManager::required_level(replica_));
+  membership_.update_feature_level();
+  answer_founding(now);
+  port_.set_probing(!config_.reconfig_enabled && !is_led(now));
+  if (membership_.is_leading()) {
+    ask_absent();
+  }
+  if (const std::optional<std::string> why = replica_.take_change_refusal()) {
+    log_warning("membership change refused: " + *why);
+  }
+  tell_difference(now);
+  tell_other_cluster(now);
+}
+
+void PeerService::answer_founding(MonoTime now) {
+  if (const Result<void> turned = founding_.turn(now); !turned) {
+    failed_ = turned.error();
+    return;
+  }
+  founding_.take_outgoing(answers_);
+  for (const paxos::FoundingEnvelope& answer : answers_) {
+    port_.send(answer.to, answer.message);
+  }
+  if (!answers_.empty()) {
+    port_.flush();
+  }
+}
+
+// An answer that names no cluster is a request to join.
+void PeerService::ask_absent() {
+  const paxos::FoundingMessage question{.sender = self_.incarnation,
+                                        .content = paxos::Ask{.nonce = 1, .cluster = self_.cluster}};
+  for (const NodeId id : membership_.absent_servers()) {
+    port_.send_home(id, question);
+  }
+  port_.flush();
+}
+
+// Servers that are listed join within seconds, if they run.
+void PeerService::tell_difference(MonoTime now) {
+  std::string difference = replica::difference_between(config_.cluster.servers, replica_.core().configuration());
+  if (difference != difference_) {
+    difference_ = std::move(difference);
+    differs_since_ = now;
+    is_difference_told_ = difference_.empty();
+  } else if (!is_difference_told_ && now >= after_ms(differs_since_, difference_patience_ms)) {
+    log_warning(
+        "the server lines differ from the cluster's membership, which takes precedence (change it with quorate "
+        "members): " +
+        difference_);
+    is_difference_told_ = true;
+  }
+}
+
+// F-704: who serves already goes on, and whoever runs it has to know.
+void PeerService::tell_other_cluster(MonoTime now) {
+  if (now < look_for_others_) {
+    return;
+  }
+  look_for_others_ = after_ms(now, difference_patience_ms);
+  if (const paxos::Report report = founding_.report(); report.objection == paxos::Objection::two_clusters) {
+    log_error(paxos::describe(report));
+  }
+}
+
+bool PeerService::must_begin_anew() const {
+  return membership_.must_reset(
+      {.is_recalled = port_.is_wanted_anew(), .is_removed = port_.is_removed(), .is_copy = port_.is_refused_as_copy()});
+}
+
+std::uint16_t PeerService::client_port() const {
+  const raft::Core& core = replica_.core();
+  const raft::Member* own = raft::find_member(core.configuration_at(core.commit_index()).configuration, config_.node);
+  const auto line = replica::parse_line(config_.node, own ? own->address : "");
+  return line && line->has_client ? line->client_port : std::uint16_t{0};
+}
+
+NodeId PeerService::successor(NodeId last) const {
+  const raft::Core& core = replica_.core();
+  NodeId best{};
+  Index most{};
+  for (const raft::Progress& peer : core.peers()) {
+    const raft::Member* member = raft::find_member(core.configuration(), peer.id());
+    const bool can_lead = member != nullptr && member->role == raft::MemberRole::voter && port_.is_connected(peer.id());
+    if (can_lead && (best == NodeId{} || best == last || (peer.match() > most && peer.id() != last))) {
+      best = peer.id();
+      most = peer.match();
+    }
+  }
+  return best;
+}
+
+}  // namespace quorate::server

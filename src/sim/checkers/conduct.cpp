@@ -1,0 +1,263 @@
+// Elections, terms and doubt (R-009, R-123, R-2xx).
+
+#include "sim/checkers/conduct.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <variant>
+
+namespace quorate::sim {
+namespace {
+
+// R-123, in election time-outs from the start on: so long whoever may lack something votes for nobody, and so long only
+// for the longest log that it was offered.
+constexpr std::int64_t doubt_rounds = 3;
+constexpr std::int64_t doubt_rounds_max = 9;
+constexpr std::uint64_t terms_forgotten_max = 1000;
+
+bool is_word_of_leader(const raft::Message& message) {
+  return std::holds_alternative<raft::AppendRequest>(message) || std::holds_alternative<raft::Heartbeat>(message) ||
+         std::holds_alternative<raft::SnapshotChunk>(message);
+}
+
+// By the entry behind which a leader's word goes on. Not where the core may leave it unread.
+bool is_contradicted(const raft::Core& core, const raft::Message& message) {
+  const auto* append = std::get_if<raft::AppendRequest>(&message);
+  const auto* part = std::get_if<raft::SnapshotChunk>(&message);
+  const raft::LogId named = append != nullptr ? append->previous : part != nullptr ? part->id.point : raft::LogId{};
+  return raft::term_of(message) >= core.term() && named.index <= core.commit_index() &&
+         core.applied_index() == core.commit_index() && !core.is_receiving_snapshot() &&
+         core.log().known_term(named.index).value_or(named.term) != named.term;
+}
+
+}  // namespace
+
+void Conduct::violate(const raft::Core& core, const char* rule, std::string_view words) {
+  judges_->violate(rule, fmt::format("server {} {}", raw(core.self()), words));
+}
+
+// ---- A process.
+
+void Conduct::begins(const raft::Core& core) {
+  life_ = Life{.first_term = core.term(), .needed = judges_->committed(), .is_in_doubt = core.is_in_doubt()};
+  leader_ = LeaderConduct(*judges_);
+  if (ended_in_doubt_ && !core.is_in_doubt() && core.role() != raft::Role::leader) {
+    violate(core, "R-123", "has forgotten that it may lack something");
+  }
+}
+
+void Conduct::ticks(const raft::Core& core, MonoTime now) {
+  life_.began = life_.began.value_or(now);
+  life_.tick = now;
+  leader_.ticks(core, now);
+}
+
+// ---- What it is told.
+
+Conduct::Before Conduct::look_at(const raft::Core& core) {
+  const auto* follower = std::get_if<raft::Follower>(&core.role_state());
+  return Before{.term = core.term(),
+                .vote = core.hard_state().vote,
+                .leader = core.leader(),
+                .role = core.role(),
+                .deadline = follower == nullptr ? MonoTime{} : follower->deadline,
+                .is_in_doubt = core.is_in_doubt()};
+}
+
+void Conduct::hears(const raft::Core& core, NodeId from, const raft::Message& message, MonoTime now) {
+  from_ = from;
+  term_ = raft::term_of(message);
+  message_ = is_word_of_leader(message) ? std::nullopt : std::optional(message);
+  now_ = now;
+  before_ = look_at(core);
+  is_contradicted_ = is_contradicted(core, message);
+  leader_.hears(core, from);
+  const auto* request = std::get_if<raft::VoteRequest>(&message);
+  if (request != nullptr && raft::is_voter(core.configuration(), from)) {
+    life_.longest = std::max(life_.longest, request->last);
+  }
+  if (request != nullptr && (request->is_transfer || !is_patient(core, before_, from, now))) {
+    life_.askers.emplace(from, request->campaign);
+  }
+}
+
+void Conduct::has_heard(const raft::Core& core, bool is_refused) {
+  judge_term(core);
+  if (is_contradicted_ && !is_refused) {
+    violate(core, "R-907", "goes on with a leader that has lost what is committed here");
+  }
+  if (!message_) {
+    has_heard_leader(core);
+  } else if (const auto* request = std::get_if<raft::VoteRequest>(&*message_)) {
+    judge_answer(core, *request);
+  } else if (std::holds_alternative<raft::TimeoutNow>(*message_)) {
+    life_.is_ordered = life_.is_ordered || (term_ == before_.term && before_.leader == from_);
+    life_.heard.is_gone = life_.heard.is_gone || life_.is_ordered;
+  } else {
+    leader_.has_heard(core, from_, *message_);
+  }
+}
+
+void Conduct::has_heard_leader(const raft::Core& core) {
+  if (term_ < core.term() && judges_->durable_term(core.self()) == core.term()) {
+    life_.debt = Debt{.to = from_, .term = term_};
+  }
+  // A full disk may have let nothing of it through.
+  const bool is_taken = term_ == core.term() && core.leader() == from_ && look_at(core).deadline != before_.deadline;
+  if (is_taken) {
+    life_.heard = Heard{.leader = from_, .at = now_};
+    life_.lost = 0;
+  }
+}
+
+void Conduct::learns_of_death(const raft::Core& core, NodeId peer) {
+  leader_.learns_of_death(peer);
+  life_.heard.is_gone = life_.heard.is_gone || (life_.heard.leader == peer && !core.config().has_leases);
+}
+
+// but for what only proposes a term, and for what stickiness ignores.
+void Conduct::judge_term(const raft::Core& core) {
+  if (core.term() >= term_) {
+    return;
+  }
+  const auto* vote = message_ ? std::get_if<raft::VoteReply>(&*message_) : nullptr;
+  const bool is_proposal = vote != nullptr && vote->is_pre && vote->is_granted;
+  if (!is_proposal && (!message_ || !std::holds_alternative<raft::VoteRequest>(*message_))) {
+    violate(core, "R-201",
+            fmt::format("stays in its term although server {} speaks in term {}", raw(from_), raw(term_)));
+  }
+}
+
+// Whether it has promised a leader to depose it neither for this candidate nor for itself, by what it has heard
+// or may have before it was started anew.
+bool Conduct::is_patient(const raft::Core& core, const Before& then, NodeId candidate, MonoTime now) const {
+  const raft::Config& config = core.config();
+  if (config.has_leases && elapsed_us(life_.began.value_or(now), now) < config.timing.election_us) {
+    return true;
+  }
+  const Heard& heard = life_.heard;
+  if (raw(heard.leader) == 0 || heard.leader == candidate || elapsed_us(heard.at, now) >= config.timing.election_us) {
+    return false;
+  }
+  const bool follows = then.role == raft::Role::follower && then.leader == heard.leader && !heard.is_gone;
+  return config.has_leases || (config.has_stickiness && follows);
+}
+
+void Conduct::judge_answer(const raft::Core& core, const raft::VoteRequest& request) {
+  const raft::HardState& now = core.hard_state();
+  const bool is_given = !request.is_pre && now.term == request.term && now.vote == from_;
+  if (is_given && (before_.term != now.term || before_.vote != now.vote)) {
+    if (!request.is_transfer && is_patient(core, before_, from_, now_)) {
+      violate(core, "R-210", fmt::format("votes for server {} although it has a leader", raw(from_)));
+    }
+    if (before_.is_in_doubt) {
+      judge_vote_in_doubt(core, request);
+    }
+    return;
+  }
+  const auto* follower = std::get_if<raft::Follower>(&core.role_state());
+  if (!is_given && before_.role == raft::Role::follower && follower != nullptr &&
+      follower->deadline != before_.deadline) {
+    violate(core, "R-203", fmt::format("waits longer because server {} asked for its vote", raw(from_)));
+  }
+  // It has just taken the term, so stickiness is no reason, and the vote is free.
+  const bool is_owed = !request.is_pre && before_.term < request.term && now.term == request.term &&
+                       request.last >= core.log().last() && !before_.is_in_doubt;
+  if (is_owed && !is_given) {
+    violate(core, "R-206", fmt::format("refuses server {} its vote without a reason", raw(from_)));
+  }
+}
+
+void Conduct::judge_vote_in_doubt(const raft::Core& core, const raft::VoteRequest& request) {
+  const std::int64_t rounds = elapsed_us(life_.began.value_or(now_), now_) / core.config().timing.election_us;
+  if (rounds < doubt_rounds) {
+    violate(core, "R-123", "votes although it may lack something, and others may not");
+  }
+  if (rounds < doubt_rounds_max && request.last < life_.longest) {
+    violate(core, "R-123", "may lack something, and votes for a shorter log than it was offered");
+  }
+  if (raw(request.term) < raw(life_.first_term) + terms_forgotten_max) {
+    violate(core, "R-123", fmt::format("votes in term {}, and may have forgotten a vote in it", raw(request.term)));
+  }
+}
+
+// ---- What it makes of that.
+
+void Conduct::says(const raft::Core& core, NodeId to, const raft::Message& message) {
+  leader_.says(core, to, message);
+  if (life_.debt && life_.debt->to == to && raft::term_of(message) > life_.debt->term) {
+    life_.debt.reset();
+  }
+  const auto* vote = std::get_if<raft::VoteReply>(&message);
+  if (vote != nullptr && !life_.askers.contains({to, vote->campaign})) {
+    violate(core, "R-210", fmt::format("answers server {}, which asked for its vote while it had a leader", raw(to)));
+  }
+}
+
+void Conduct::rests(const raft::Core& core, MonoTime now) {
+  if (life_.debt) {
+    violate(core, "R-202", fmt::format("does not tell server {} that its term is over", raw(life_.debt->to)));
+  }
+  const auto* candidate = std::get_if<raft::Candidate>(&core.role_state());
+  if (candidate != nullptr && candidate->campaign != life_.campaign) {
+    judge_campaign(core, *candidate, now);
+  } else if (candidate == nullptr && core.term() != life_.called) {
+    life_.lost = 0;  // Another one's election came first.
+  }
+  life_.is_ordered = false;
+  judge_doubt(core);
+  leader_.rests(core, now);
+}
+
+void Conduct::judge_campaign(const raft::Core& core, const raft::Candidate& candidate, MonoTime now) {
+  life_.campaign = candidate.campaign;
+  if (!campaigns_.insert(candidate.campaign).second) {
+    violate(core, "R-009", "numbers a campaign like an earlier one, whose answers may still come");
+  }
+  const raft::Timing& timing = core.config().timing;
+  if (core.is_in_doubt() && elapsed_us(life_.began.value_or(now), now) < doubt_rounds * timing.election_us) {
+    violate(core, "R-123", "campaigns although it may lack something, and others may not");
+  }
+  if (candidate.is_transfer && !life_.is_ordered) {
+    violate(core, "R-501", "campaigns as if its leader had asked it to");
+  }
+  const Heard& heard = life_.heard;
+  if (!candidate.is_transfer && raw(heard.leader) != 0 && !heard.is_gone &&
+      elapsed_us(heard.at, now) < timing.election_us) {
+    violate(core, "R-203", fmt::format("campaigns {} us after its leader has spoken", elapsed_us(heard.at, now)));
+  }
+  judge_haste(core, candidate);
+}
+
+// after each election that came to nothing it waits twice as long, up to an election time-out.
+void Conduct::judge_haste(const raft::Core& core, const raft::Candidate& candidate) {
+  constexpr std::size_t doublings_max = 20;
+  if (candidate.is_pre) {
+    return;
+  }
+  life_.called = core.term();
+  if (candidate.is_transfer) {
+    life_.lost = 0;
+    return;
+  }
+  if (life_.lost > 0 && life_.tick < life_.patience) {
+    violate(core, "R-204", fmt::format("calls {} elections in a row without patience", life_.lost + 1));
+  }
+  const raft::Timing& timing = core.config().timing;
+  const std::int64_t wait_us = timing.heartbeat_us << std::min(life_.lost, doublings_max);
+  life_.patience = after_us(life_.tick, std::min(wait_us, timing.election_us));
+  ++life_.lost;
+}
+
+// Not before it has all that was committed anywhere when it began, and on disk; or leads.
+void Conduct::judge_doubt(const raft::Core& core) {
+  const bool is_over = life_.is_in_doubt && !core.is_in_doubt() && core.role() != raft::Role::leader;
+  if (is_over && core.durable_index() < life_.needed) {
+    violate(core, "R-123",
+            fmt::format("trusts a log that ends at {}, and {} was committed when it began", raw(core.durable_index()),
+                        raw(life_.needed)));
+  }
+  life_.is_in_doubt = core.is_in_doubt();
+}
+
+}  // namespace quorate::sim

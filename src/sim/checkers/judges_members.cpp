@@ -1,0 +1,82 @@
+// The judges' part in changes of the members and of leadership: I-108, R-403, R-406, R-501.
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <functional>
+#include <iterator>
+#include <optional>
+
+#include "sim/checkers/judges.hpp"
+#include "sim/checkers/majority.hpp"
+
+namespace quorate::sim {
+namespace {
+
+// By brute force: that no quorum of the one can decide behind the back of a quorum of the other (I-108).
+bool quorums_meet(const raft::Configuration& a, const raft::Configuration& b) {
+  std::set<NodeId> everybody;
+  for (const raft::Configuration* each : {&a, &b}) {
+    std::ranges::transform(each->members, std::inserter(everybody, everybody.end()), &raft::Member::id);
+    everybody.insert(each->outgoing.begin(), each->outgoing.end());
+  }
+  const std::vector<NodeId> ids(everybody.begin(), everybody.end());
+  for (std::uint64_t chosen = 0; chosen < std::uint64_t{1} << ids.size(); ++chosen) {
+    const auto is_chosen = [&](NodeId id) {
+      return (chosen >> static_cast<unsigned>(std::ranges::lower_bound(ids, id) - ids.begin()) & 1U) != 0;
+    };
+    if (holds_for_quorum(a, is_chosen) && holds_for_quorum(b, std::not_fn(is_chosen))) {
+      return false;
+    }
+  }
+  return true;
+}
+
+}  // namespace
+
+// One at a time: who leads appends the next one only when the one before is committed, in its own term.
+void Judges::judge_configuration(const raft::Core& core, Server& server, const raft::Entry& entry) {
+  const bool is_own = core.role() == raft::Role::leader && entry.term == core.term();
+  if (is_own && server.configuration > core.commit_index()) {
+    violate("I-108", fmt::format("{} appends configuration {} while {} is not committed", name(core.self()),
+                                 raw(entry.index), raw(server.configuration)));
+  }
+  if (is_own) {
+    const std::optional<Position> committed = server.memory.at(core.commit_index());
+    if (committed && committed->term != entry.term) {  // K-30
+      violate("R-403", fmt::format("{} appends configuration {} before it has committed anything in term {}",
+                                   name(core.self()), raw(entry.index), raw(entry.term)));
+    }
+    if (on_configuration_) {
+      on_configuration_(core.self());
+    }
+  }
+  server.configuration = entry.index;
+  const raft::Configuration& before = core.configuration_at(previous(entry.index)).configuration;
+  const raft::Configuration& after = core.configuration_at(entry.index).configuration;
+  if (!before.members.empty() && !quorums_meet(before, after)) {
+    violate("I-108", fmt::format("{} appends configuration {}, whose quorums need not meet those of the one before",
+                                 name(core.self()), raw(entry.index)));
+  }
+  for (const raft::Member& member : after.members) {
+    const bool is_new = member.role == raft::MemberRole::voter && raft::find_member(before, member.id) == nullptr;
+    // a sole voter adds all listed voters at once, including those that have never run.
+    const bool is_vacant = raft::is_awaited(member) &&
+                           std::ranges::count(before.members, raft::MemberRole::voter, &raft::Member::role) == 1;
+    if (is_new && !is_vacant && !before.members.empty()) {
+      violate("R-406", fmt::format("{} gives server {} a vote that was no learner", name(core.self()), raw(member.id)));
+    }
+  }
+}
+
+// who is told to campaign at once has all that its leader has, or it would lose. But for a leader that is no
+// voter any more: that one tells whoever is likeliest to win.
+void Judges::judge_transfer(NodeId id, NodeId to, Term term) {
+  const Server& from = server_of(id);
+  const Server& heir = server_of(to);
+  if (raft::is_voter(from.counted, id) && heir.newest.term == term &&
+      heir.durable.at(from.memory.last()) != from.memory.back()) {
+    violate("R-501", fmt::format("{} hands over to server {}, which lacks entries", name(id), raw(to)));
+  }
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,339 @@
+#include "sim/checkers/leader_conduct.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+#include <variant>
+
+#include "raft/describe.hpp"
+#include "sim/checkers/majority.hpp"
+
+namespace quorate::sim {
+namespace {
+
+constexpr std::int64_t departed_rounds = 5;  // Election time-outs in which who was removed is told of it, at least.
+
+std::size_t voters_of(const raft::Configuration& configuration) {
+  return static_cast<std::size_t>(
+      std::ranges::count(configuration.members, raft::MemberRole::voter, &raft::Member::role));
+}
+
+bool has_vote(const raft::Configuration& configuration, NodeId id) {
+  const raft::Member* member = raft::find_member(configuration, id);
+  return member != nullptr && member->role == raft::MemberRole::voter;
+}
+
+}  // namespace
+
+void LeaderConduct::violate(const raft::Core& core, const char* rule, std::string_view words) const {
+  judges_->violate(rule, fmt::format("server {} {}", raw(core.self()), words));
+}
+
+const raft::Progress* LeaderConduct::find(const raft::Core& core, NodeId peer) {
+  const auto found = std::ranges::find(core.peers(), peer, &raft::Progress::id);
+  return found == core.peers().end() ? nullptr : &*found;
+}
+
+bool LeaderConduct::answers(const raft::Core& core, NodeId peer, MonoTime at) const {
+  const auto known = peers_.find(peer);
+  return known != peers_.end() && known->second.answered &&
+         elapsed_us(*known->second.answered, at) < core.config().timing.election_us;
+}
+
+void LeaderConduct::ticks(const raft::Core& core, MonoTime now) {
+  decided_ = std::exchange(tick_, now);
+  const auto* leader = std::get_if<raft::Leader>(&core.role_state());
+  if (leader == nullptr || !leader->change) {
+    log_.clear();
+    return;
+  }
+  log_.emplace_back(now, core.log().last().index);
+  // The first one that is kept is two election time-outs old.
+  while (log_.size() > 1 && elapsed_us(log_[1].first, now) >= 2 * core.config().timing.election_us) {
+    log_.pop_front();
+  }
+}
+
+// ---- What its peers answer.
+
+void LeaderConduct::hears(const raft::Core& core, NodeId from) {
+  const raft::Progress* progress = find(core, from);
+  if (progress != nullptr) {
+    flow_ = Flow{.state = progress->state(),
+                 .next = progress->next_index(),
+                 .is_open = progress->is_open(core.config().limits),
+                 .snapshot = progress->snapshot ? progress->snapshot->id : std::nullopt,
+                 .offset = progress->snapshot ? progress->snapshot->offset : 0};
+  }
+}
+
+void LeaderConduct::has_heard(const raft::Core& core, NodeId from, const raft::Message& message) {
+  if (core.role() != raft::Role::leader || raft::term_of(message) != core.term() || find(core, from) == nullptr) {
+    return;
+  }
+  const auto* append = std::get_if<raft::AppendReply>(&message);
+  const auto* snapshot = std::get_if<raft::SnapshotReply>(&message);
+  const bool is_heartbeat = std::holds_alternative<raft::HeartbeatReply>(message);
+  const bool is_sound = append == nullptr || !append->is_accepted || append->match <= core.log().last().index;
+  if ((append == nullptr && snapshot == nullptr && !is_heartbeat) || !is_sound) {
+    return;
+  }
+  Peer& peer = peers_[from];
+  peer.answered = tick_;
+  peer.has_refused = peer.has_refused && !is_heartbeat && append == nullptr;
+  if (is_heartbeat) {
+    promises_[from].answered = tick_;
+  }
+  bool is_news = true;
+  if (append != nullptr && append->is_accepted) {
+    judge_accepted(core, from, *append);
+  } else if (append != nullptr) {
+    is_news = judge_refused(core, from, *append);
+  } else if (snapshot != nullptr) {
+    is_news = note_snapshot(from, *snapshot);
+  }
+  peer.has_told = peer.has_told || is_news;
+  peer.repeats_itself = !peer.has_told;
+}
+
+// R-306, K-23.
+void LeaderConduct::judge_accepted(const raft::Core& core, NodeId from, const raft::AppendReply& reply) const {
+  if (flow_.state == raft::ProgressState::probe && find(core, from)->state() == raft::ProgressState::probe) {
+    violate(core, "R-306",
+            fmt::format("goes on looking where the log of server {} is the same, and was told: {}", raw(from),
+                        raft::describe(raft::Message(reply))));
+  }
+}
+
+// a refusal of what went before the last one that counted tells nothing.
+bool LeaderConduct::judge_refused(const raft::Core& core, NodeId from, const raft::AppendReply& reply) {
+  Peer& peer = peers_[from];
+  const raft::Progress& now = *find(core, from);
+  const bool has_moved = now.state() != flow_.state || now.next_index() != flow_.next;
+  if (reply.sequence > peer.stale) {
+    peer.stale = has_moved ? peer.sequence : peer.stale;
+    return true;
+  }
+  if (has_moved) {
+    violate(core, "R-305", fmt::format("goes back for a stale refusal of server {}", raw(from)));
+  }
+  return flow_.state != raft::ProgressState::probe || flow_.is_open;
+}
+
+bool LeaderConduct::note_snapshot(NodeId from, const raft::SnapshotReply& reply) {
+  if (!(flow_.snapshot == reply.id)) {
+    return true;
+  }
+  peers_[from].has_refused = reply.is_refused;
+  return reply.is_refused || reply.offset != flow_.offset;
+}
+
+// ---- What it does.
+
+void LeaderConduct::obeys(const raft::Core& core, const replica::Output& output) {
+  for (const raft::SnapshotRead& read : output.snapshot_reads) {
+    if (peers_[read.peer].repeats_itself) {
+      violate(core, "R-608", fmt::format("reads a part once more for each answer of server {}", raw(read.peer)));
+    }
+  }
+  for (const raft::SnapshotWrite& part : output.snapshot_writes) {
+    if (part.id.point.index <= core.commit_index()) {
+      violate(core, "R-607", "takes a snapshot of what it has, at " + raft::describe(part.id.point));
+    }
+  }
+  if (output.snapshot_install && core.log().holds(output.snapshot_install->point)) {
+    violate(core, "R-607",
+            "puts a snapshot in the place of a log that goes on behind it, at " +
+                raft::describe(output.snapshot_install->point));
+  }
+}
+
+void LeaderConduct::says(const raft::Core& core, NodeId to, const raft::Message& message) {
+  has_named_successor_ = has_named_successor_ || std::holds_alternative<raft::TimeoutNow>(message);
+  const auto* append = std::get_if<raft::AppendRequest>(&message);
+  const bool is_asked = append != nullptr && append->sequence != 0;
+  if (!is_asked && !std::holds_alternative<raft::SnapshotChunk>(message)) {
+    return;
+  }
+  Peer& peer = peers_[to];
+  const bool is_known = term_ == core.term();  // A reign's first words leave before it is seen to have begun.
+  if (is_known && peer.has_refused) {
+    violate(core, "R-608", fmt::format("begins anew at once with server {}, which takes no snapshot now", raw(to)));
+  }
+  if (is_known && is_asked && peer.repeats_itself) {
+    violate(core, "R-305", fmt::format("asks server {} again for each stale refusal", raw(to)));
+  }
+  if (is_asked) {
+    peer.stale = append->sequence < peer.sequence ? 0 : peer.stale;  // It is counted anew.
+    peer.sequence = append->sequence;
+    peer.sent = append->entries.empty() ? peer.sent : std::max(peer.sent, append->entries.back().index);
+  }
+}
+
+void LeaderConduct::rests(const raft::Core& core, MonoTime now) {
+  const auto* leader = std::get_if<raft::Leader>(&core.role_state());
+  if (leader == nullptr) {
+    judge_departure(core);
+    return;
+  }
+  has_named_successor_ = false;
+  if (term_ != core.term()) {
+    begin_reign(core);
+  }
+  for (const raft::Progress& progress : leader->peers) {
+    judge_flow(core, progress);
+  }
+  judge_handover(core, *leader);
+  judge_rule(core, *leader);
+  judge_departed(core);
+  commit_ = core.commit_index();
+  if (core.config().has_leases) {
+    judge_lease(core, *leader, now);
+  }
+}
+
+// nobody else can lead, for a quorum has promised its patience; by the configuration of now, in which the leader
+// still has its vote.
+void LeaderConduct::judge_lease(const raft::Core& core, const raft::Leader& leader, MonoTime now) {
+  for (const raft::Progress& progress : leader.peers) {
+    Promise& promise = promises_[progress.id()];
+    promise.knows = promise.knows || progress.match() >= leader.term_start;
+  }
+  if (!core.holds_lease(now)) {
+    return;
+  }
+  if (judges_->newest_reign() > core.term()) {
+    violate(core, "R-707",
+            fmt::format("holds a lease in term {}, and somebody leads term {}", raw(core.term()),
+                        raw(judges_->newest_reign())));
+  }
+  const raft::Configuration& configuration = core.configuration();
+  const auto has_promised = [&](NodeId id) {
+    const auto promise = promises_.find(id);
+    return id == core.self() || (promise != promises_.end() && promise->second.knows && promise->second.answered &&
+                                 elapsed_us(*promise->second.answered, now) < core.config().timing.election_us);
+  };
+  if (!holds_for_quorum(configuration, has_promised)) {
+    violate(core, "R-707", "holds a lease that no quorum has promised it");
+  }
+  if (!raft::is_voter(configuration, core.self())) {
+    violate(core, "R-707", "holds a lease, and has no vote any more");
+  }
+}
+
+void LeaderConduct::begin_reign(const raft::Core& core) {
+  term_ = core.term();
+  rule_ = Rule{.id = core.configuration_id(), .configuration = core.configuration()};
+  peers_.clear();
+  promises_.clear();
+  departed_.clear();
+  handed_over_.reset();
+}
+
+void LeaderConduct::judge_flow(const raft::Core& core, const raft::Progress& progress) {
+  Peer& peer = peers_[progress.id()];
+  peer.has_told = false;
+  peer.repeats_itself = false;
+  if (progress.inflight_messages() == 0 && progress.inflight_bytes() != 0) {
+    violate(core, "R-307", "counts bytes that are not under way: " + raft::describe(progress));
+  }
+  if (progress.state() != raft::ProgressState::replicate) {
+    return;
+  }
+  if (progress.told_commit < core.commit_index() && core.log().term_at(previous(progress.next_index()))) {
+    violate(core, "R-311", fmt::format("keeps a commitment from server {}", raw(progress.id())));
+  }
+  // what it counts as under way has left, whether or not it is on its own disk.
+  const bool may_speak = judges_->durable_term(core.self()) == core.term();
+  if (may_speak && progress.inflight_messages() > 0 && peer.sent < previous(progress.next_index())) {
+    violate(core, "R-104", fmt::format("keeps entries from server {} that it could send", raw(progress.id())));
+  }
+}
+
+// whoever takes over has everything.
+void LeaderConduct::judge_handover(const raft::Core& core, const raft::Leader& leader) {
+  if (!leader.transfer) {
+    handed_over_.reset();
+    return;
+  }
+  const Index last = core.log().last().index;
+  handed_over_ = handed_over_.value_or(last);
+  if (last > *handed_over_) {
+    violate(core, "R-501", "goes on appending while it hands over");
+  }
+}
+
+// ---- Members.
+
+void LeaderConduct::judge_rule(const raft::Core& core, const raft::Leader& leader) {
+  if (core.configuration_id() == rule_.id) {
+    return;
+  }
+  const Rule before = std::exchange(rule_, Rule{.id = core.configuration_id(), .configuration = core.configuration()});
+  promises_.clear();
+  std::size_t sound = 0;
+  bool is_switch = voters_of(before.configuration) != voters_of(rule_.configuration);
+  // a sole voter promotes all listed voters at once. Only a majority of them has to be present.
+  const bool is_first = leader.change && leader.change->is_forced && voters_of(before.configuration) == 1;
+  for (const raft::Member& member : rule_.configuration.members) {
+    departed_.erase(member.id);
+    const bool is_new = !has_vote(before.configuration, member.id);
+    if (member.role != raft::MemberRole::voter) {
+      continue;
+    }
+    is_switch = is_switch || is_new;
+    sound += (is_new && !is_first) || member.id == core.self() || answers(core, member.id, decided_) ? 1U : 0U;
+    if (const raft::Progress* progress = is_new && !is_first ? find(core, member.id) : nullptr) {
+      judge_promotion(core, *progress);
+    }
+  }
+  const bool is_free = leader.change && !leader.change->is_forced && !raft::is_joint(before.configuration);
+  if (is_switch && (is_free || is_first) && sound <= voters_of(rule_.configuration) / 2) {
+    violate(core, "R-414", "gives the cluster to voters of whom a majority is not there");
+  }
+  for (const raft::Member& member : before.configuration.members) {
+    if (raft::find_member(rule_.configuration, member.id) == nullptr && member.id != core.self()) {
+      departed_[member.id] = tick_;
+    }
+  }
+}
+
+// it is there, and its last round took no longer than an election time-out; nor has the one before.
+void LeaderConduct::judge_promotion(const raft::Core& core, const raft::Progress& progress) const {
+  if (!answers(core, progress.id(), decided_)) {
+    violate(core, "R-406", fmt::format("gives server {} a vote, which does not answer", raw(progress.id())));
+  }
+  const bool is_known = !log_.empty() && elapsed_us(log_.front().first, tick_) >= 2 * core.config().timing.election_us;
+  if (is_known && progress.match() < log_.front().second) {
+    violate(core, "R-406", fmt::format("gives server {} a vote, which has fallen behind", raw(progress.id())));
+  }
+}
+
+//
+void LeaderConduct::judge_departed(const raft::Core& core) const {
+  for (const auto& [id, when] : departed_) {
+    if (elapsed_us(when, tick_) < departed_rounds * core.config().timing.election_us && find(core, id) == nullptr) {
+      violate(core, "R-410", fmt::format("does not tell server {} that it was removed", raw(id)));
+    }
+  }
+}
+
+// who goes because its removal is committed names whoever is to follow, if anybody is there.
+void LeaderConduct::judge_departure(const raft::Core& core) {
+  if (raw(term_) == 0) {
+    return;
+  }
+  const Index removal = core.configuration_id().index;
+  const bool is_removed = !raft::is_joint(core.configuration()) && !has_vote(core.configuration(), core.self()) &&
+                          removal > commit_ && removal <= core.commit_index();
+  const bool has_heir = std::ranges::any_of(core.configuration().members, [&](const raft::Member& member) {
+    return member.role == raft::MemberRole::voter && answers(core, member.id, tick_);
+  });
+  if (term_ == core.term() && is_removed && has_heir && !has_named_successor_) {
+    violate(core, "R-409", "was removed, and leaves the others to wait for their time-outs");
+  }
+  has_named_successor_ = false;
+  term_ = Term{};
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,62 @@
+#pragma once
+
+// What servers say to each other beside the consensus core's own messages (design chapters 5, 6 and 10). The sender is
+// known from the link that delivered a message; the link's frames are peer_frame.hpp's.
+
+#include <cstdint>
+#include <variant>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "raft/messages.hpp"
+#include "wire/entry/command.hpp"
+
+namespace quorate::wire {
+
+// Writes of the sender's clients, for the leader of `term` and nobody else: commands as encode_command()
+// made them, contiguous in the stream from `first` on.
+struct StreamWrites {
+  Term term{};
+  StreamId stream;
+  std::uint64_t first = 0;
+  std::vector<Blob> commands;
+
+  friend bool operator==(const StreamWrites&, const StreamWrites&) = default;
+};
+
+// The leader's answer to writes that do not follow what its log has of the stream: the number that it takes next.
+struct StreamExpected {
+  Term term{};
+  StreamId stream;
+  std::uint64_t number = 0;
+
+  friend bool operator==(const StreamExpected&, const StreamExpected&) = default;
+};
+
+// Sessions whose clients the sender heard of since its last report, for the leader of `term`.
+struct SessionTouches {
+  Term term{};
+  std::vector<SessionId> sessions;
+
+  friend bool operator==(const SessionTouches&, const SessionTouches&) = default;
+};
+
+// The digest of the sender's state behind the entry at `index`, for whoever has one of the same index.
+struct StateDigest {
+  Index index{};
+  std::uint64_t digest = 0;
+
+  friend bool operator==(const StateDigest&, const StateDigest&) = default;
+};
+
+using PeerMessage = std::variant<raft::Message, StreamWrites, StreamExpected, SessionTouches, StateDigest>;
+
+struct PeerEnvelope {
+  NodeId to{};
+  PeerMessage message;
+
+  friend bool operator==(const PeerEnvelope&, const PeerEnvelope&) = default;
+};
+
+}  // namespace quorate::wire

@@ -1,0 +1,75 @@
+#pragma once
+
+// The client's half of the codec, incoming: what wire/zookeeper/replies.hpp encodes (protocol 1.4, 2, 3, 7.2). Results
+// are views into the bytes given. nullopt: the bytes do not decode. Trailing bytes are ignored.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "tree/common/types.hpp"
+#include "wire/zookeeper/opcodes.hpp"
+
+namespace quorate::wire {
+
+struct SessionGrant {
+  std::int32_t timeout_ms = 0;
+  SessionId session{};
+  ByteView password{};
+  bool is_read_only = false;
+
+  // The session has expired, or the password is wrong.
+  [[nodiscard]] bool is_refusal() const { return session == SessionId{} || timeout_ms <= 0; }
+};
+
+// A reply or a watch event.
+struct ServerMessage {
+  static constexpr std::size_t header_bytes = 16;
+  static constexpr std::int32_t xid_of_event = -1;
+  static constexpr std::int32_t xid_of_ping = -2;
+  static constexpr std::int32_t xid_of_auth = -4;
+
+  std::int32_t xid = 0;
+  Zxid zxid{};
+  std::int32_t error = 0;
+  ByteView body{};
+};
+
+// These two take a frame without its length.
+[[nodiscard]] std::optional<SessionGrant> decode_session_grant(ByteView frame);
+[[nodiscard]] std::optional<ServerMessage> decode_server_message(ByteView frame);
+
+// The rest take the body of a message without an error.
+
+struct Notification {
+  std::int32_t type = 0;  // tree::EventType's numbers.
+  std::int32_t state = 0;
+  std::string_view path{};
+};
+[[nodiscard]] std::optional<Notification> decode_notification(ByteView body);
+
+// What a reply holds. Each operation fills the fields that it has.
+struct ReplyFields {
+  std::string_view path{};                   // create and its variants, sync
+  ByteView data{};                           // getData, reconfig
+  std::optional<tree::Stat> stat{};          // All that return one.
+  std::vector<std::string_view> names{};     // getChildren, getChildren2, getEphemerals
+  std::vector<tree::AclEntry> acl{};         // getACL
+  std::vector<tree::Identity> identities{};  // whoAmI
+  std::int32_t number = 0;                   // getAllChildrenNumber; the code of a multi's error entry
+};
+// For every opcode but multi and multiRead.
+[[nodiscard]] std::optional<ReplyFields> decode_reply(Opcode opcode, ByteView body);
+
+struct MultiEntry {
+  Opcode opcode{};  // Opcode::error: it failed or was rolled back, with its code in fields.number.
+  ReplyFields fields{};
+};
+// For multi and multiRead. More than `entries_max` entries do not decode.
+[[nodiscard]] std::optional<std::vector<MultiEntry>> decode_multi_reply(ByteView body, std::size_t entries_max);
+
+}  // namespace quorate::wire
