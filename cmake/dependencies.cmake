@@ -14,7 +14,7 @@ pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 find_package(Snappy REQUIRED)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash>=0.8)
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
-set_source_files_properties(src/auth/java_regex.cpp PROPERTIES COMPILE_DEFINITIONS PCRE2_CODE_UNIT_WIDTH=8 SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(src/auth/java_regex.cpp PROPERTIES COMPILE_DEFINITIONS PCRE2_CODE_UNIT_WIDTH=8)
 pkg_check_modules(LIBEDIT REQUIRED IMPORTED_TARGET libedit)
 pkg_check_modules(QUORATE_SASL REQUIRED IMPORTED_TARGET libsasl2 mit-krb5-gssapi mit-krb5)
 # CMake 3.25 reads their -isystem as a directory when it first configures, and as an option from then on. That would rebuild the tree.

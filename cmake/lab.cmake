@@ -16,30 +16,29 @@ set(lab_protocols
   redlock
 )
 
-# Sets `variable` to the C++ initializers of a table of BuiltInFile. `name` is a regular expression for the end of a path.
-function(lab_embed variable pattern name)
+# Sets `variable` to the C++ initializers of a table of BuiltInFile. `folder` is a regular expression for the part of a file's
+# folder that belongs to its name.
+function(lab_embed variable pattern folder)
   file(GLOB_RECURSE files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${pattern})
   set(table "")
   foreach(file ${files})
-    if(file MATCHES "/testdata/(${name})\\.txt$")
+    if(file MATCHES "/testdata/(${folder})(.+/)?([^/]+)\\.txt$")
       set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
       file(READ ${file} text)
-      string(APPEND table "    {\"${CMAKE_MATCH_1}\", R\"scenario(${text})scenario\"},\n")
+      string(APPEND table "    {\"${CMAKE_MATCH_1}${CMAKE_MATCH_3}\", R\"scenario(${text})scenario\"},\n")
     endif()
   endforeach()
   set(${variable} "${table}" PARENT_SCOPE)
 endfunction()
 
-lab_embed(lab_scenarios src/lab/*.txt "[^/]+")
-lab_embed(lab_raft_scripts src/raft/testdata/*.txt "[^/]+/[^/]+")
+lab_embed(lab_scenarios src/lab/*.txt "")
+lab_embed(lab_raft_scripts src/raft/testdata/*.txt "[^/]+/")
 list(TRANSFORM lab_protocols REPLACE ".+" "Protocol \\0_protocol()" OUTPUT_VARIABLE lab_declarations)
 list(TRANSFORM lab_protocols APPEND "_protocol()" OUTPUT_VARIABLE lab_calls)
 list(JOIN lab_declarations ";\n" lab_declarations)
 list(JOIN lab_calls ", " lab_calls)
 configure_file(${CMAKE_SOURCE_DIR}/cmake/lab_built_in.cpp.in ${CMAKE_BINARY_DIR}/generated/lab_built_in.cpp @ONLY)
 target_sources(quorate_lab PRIVATE ${CMAKE_BINARY_DIR}/generated/lab_built_in.cpp)
-set_source_files_properties(${CMAKE_BINARY_DIR}/generated/lab_built_in.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # `quorate lab run raft` plays the scripts of the Raft core's tests with the tests' own interpreter.
 target_sources(quorate_lab PRIVATE src/raft/testing/cluster.cpp src/raft/testing/notation.cpp src/raft/testing/scenario.cpp)
-set_source_files_properties(src/raft/testing/notation.cpp src/raft/testing/scenario.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

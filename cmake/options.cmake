@@ -11,6 +11,7 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+set(CMAKE_OPTIMIZE_DEPENDENCIES ON)  # With Make too, a static library compiles without waiting for those that it uses.
 
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
@@ -41,8 +42,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(quorate_flags INTERFACE -Wno-maybe-uninitialized)
 endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  # A target with the property QUORATE_COLD has no hot path, and compiles in half the time at -O1.
-  target_compile_options(quorate_flags INTERFACE $<IF:$<BOOL:$<TARGET_PROPERTY:QUORATE_COLD>>,-O1,-O2> -g1 -D_FORTIFY_SOURCE=2 -fstack-protector-strong)
+  target_compile_options(quorate_flags INTERFACE -O2 -g1 -D_FORTIFY_SOURCE=2 -fstack-protector-strong)
   target_link_options(quorate_flags INTERFACE -Wl,-z,relro,-z,now)
   # Results must not depend on it: NDEBUG is not used, assertions stay (R-007).
   set(CMAKE_CXX_FLAGS_RELEASE "")

@@ -1,4 +1,4 @@
-# quorate_room(name [PURE] [BUSY] [TOGETHER] [BINARY binary] [TEST_PARTS n] [DEPENDS rooms...] [LINK libraries...])
+# quorate_room(name [PURE] [BUSY] [SEPARATE] [BINARY binary] [TEST_PARTS n] [DEPENDS rooms...] [LINK libraries...])
 #
 # A room is the folder src/name: every .cpp in it is part of the library quorate_name, except
 #   x_test.cpp   collected into the GoogleTest binary name_test,
@@ -8,8 +8,7 @@
 #   testing/     what tests and benchmarks share: the library name_testing.
 # PURE rooms build without exceptions; their tests do not (GoogleTest needs none, but may use them).
 # BUSY: the tests spend their time in it, so the sanitizer trees optimize it, as they do every PURE module.
-# TOGETHER: its files are compiled several at a time in all trees. Not where one of them may be replaced by a broken one
-# (test/mutants, test/next); the trees of clang do it everywhere.
+# SEPARATE: no unity build (cmake/unity.cmake), because the installed client library takes many of its object files.
 # TEST_PARTS: CTest runs name_test in so many parts side by side, where its tests mostly wait.
 
 # Exhaustive searches and long randomized runs take minutes with sanitizers, so CTest runs them in the release tree only.
@@ -23,8 +22,10 @@ if(QUORATE_SANITIZE)
   set(QUORATE_TEST_FILTER --gtest_filter=-${long_tests})
 endif()
 
+add_custom_target(benchmarks)  # Builds the benchmarks of all modules, which the target `all` leaves out.
+
 function(quorate_room name)
-  cmake_parse_arguments(ROOM "PURE;BUSY;TOGETHER" "BINARY;TEST_PARTS" "DEPENDS;LINK" ${ARGN})
+  cmake_parse_arguments(ROOM "PURE;BUSY;SEPARATE" "BINARY;TEST_PARTS" "DEPENDS;LINK" ${ARGN})
   set(folder ${CMAKE_SOURCE_DIR}/src/${name})
   # Relative, so that the filters do not match the path of the checkout.
   file(GLOB_RECURSE sources RELATIVE ${folder} CONFIGURE_DEPENDS ${folder}/*.cpp)
@@ -48,7 +49,7 @@ function(quorate_room name)
   set(kind PUBLIC)
   if(sources)
     add_library(quorate_${name} STATIC ${sources})
-    if(ROOM_TOGETHER OR QUORATE_SANITIZE)
+    if(NOT ROOM_SEPARATE)
       quorate_unite(quorate_${name})
     endif()
     if(QUORATE_FUZZ AND name MATCHES "^(raft|paxos|sim|lab|cli)$")  # No fuzz target is guided by them, and coverage is slow.
@@ -104,7 +105,8 @@ function(quorate_room name)
     endif()
   endif()
   if(benches AND NOT QUORATE_SANITIZE)
-    add_executable(${name}_bench ${benches})
+    add_executable(${name}_bench EXCLUDE_FROM_ALL ${benches})
+    add_dependencies(benchmarks ${name}_bench)
     target_link_libraries(${name}_bench PRIVATE ${test_helpers} quorate_${name} benchmark::benchmark_main GTest::gtest)
   endif()
   if(QUORATE_FUZZ)

@@ -1,45 +1,112 @@
-# Unity builds: the files of a folder are compiled in batches, because reading their headers is most of the work. All presets
-# use the same batches. A file whose local names collide with another file's is compiled alone. The debug tree shows that every
-# file compiles by itself (./check --long headers).
+# Unity builds. Half of a file's compile time goes into headers and templates that its neighbors need too, so the files of a module
+# are compiled in a few large batches. The debug tree compiles every file by itself (./check --long headers).
 
-set(QUORATE_TOGETHER 1 CACHE STRING "Compile so many files of a room at a time")
+set(QUORATE_TOGETHER 60 CACHE STRING "The largest number of files in a unity batch; 1 turns unity builds off")
+set(QUORATE_TESTS_TOGETHER 16)  # Tests are long, and are edited more often.
 
+# A module is one batch, except for these groups of folders. The largest modules are divided, so that their parts compile in parallel
+# and within 1.5 GB of memory each. A file belongs to the first pattern that matches its path below src/.
+set(QUORATE_BATCHES
+  "front=replica/front/"
+  "recipes=client/recipes/"
+  "api=client/api/"
+  "checkers=sim/(kernel|plan|checkers|cluster)/"
+  "history=sim/history/"
+  "programs=sim/(zookeeper|recipes)/"
+  "protocols=lab/(raft|paxos|multi_paxos|zab|consensus|gossip)/"
+  "config=server/(config|startup)/"
+  "console=server/admin/(console|cluster)/"
+  "admin=server/admin/"
+  "clients=cli/(connect|znodes|shell|status|backup|guard|input)/"
+  "tools=cli/(lab|play|up|manual)/")
+
+# These batches are on no hot path. They are optimized for size, which takes a third less time.
+set(QUORATE_COLD "^(cli|lab|admin)|^server_(config|console|admin)")
+
+# Files that are compiled alone.
 set(QUORATE_ALONE
-  sim/search/explore raft/reference_test raft/roles_test raft/testing/cluster paxos/describe paxos/founding_test paxos/decree_search_test
-  tree/quota_test tree/tree_test tree/watches/watch_table_test tree/watches/watch_model_test
-  wire/disk/snapshot_format wire/entry/command wire/disk/founding_record wire/peer/peer_frame wire/peer/peer_hello wire/disk/snapshot_items
-  wire/entry/configuration_test wire/entry/entry_check_test wire/peer/peer_hello_test wire/entry/command_test
-  replica/tests/cluster_sessions_test replica/tests/cluster_test replica/sessions/expiry_test replica/writes/stream_intake_test
-  storage/snapshot_files storage/snapshot_writer storage/data_directory
-  client/load/preparation admin/metrics
-  client/recipes/locks/ticket client/recipes/locks/holder_deadline  # Mutants replace them.
-  sim/bootstrap/decree_judge_test sim/zookeeper/witness sim/search/server sim/plan/faults sim/bootstrap/founding_storm sim/history/history_core sim/cluster/nemesis sim/cluster/nemesis_relapse sim/plan/scenes
-  sim/history/linearizability sim/history/sequential sim/history/named_histories_test sim/history/causal_events sim/history/register_steps sim/history/sequential_test sim/storage_tests/storage_recovery_test
-  sim/storage_tests/storage_repair_test sim/storage_tests/storage_snapshots_test sim/storage_tests/storage_space_test sim/storage_tests/storage_transfer_test
-  sim/history/linearizability_test sim/storage_tests/storage_crash_test sim/storage_tests/storage_damage_test sim/storage_tests/storage_member_test
-  server/startup/survivor server/clients/client_loop server/peers/peer_list_test cli/up/probe
-  server/startup/rejoin_stage server/startup/founding_lane cli/up/terminal)
+  # The canary and test/next replace them.
+  raft/election paxos/founding wire/feature_level
+  # The installed client library takes them from their modules.
+  tree/common/path wire/zookeeper/errors wire/zookeeper/jute wire/zookeeper/opcodes wire/zookeeper/server_line
+  wire/zookeeper/client/lock_line wire/zookeeper/client/replies wire/zookeeper/client/requests
+  # They have flags of their own.
+  raft/testing/cluster raft/reference_test)
 
-# A batch stays within one folder, so that a new file regroups only its neighbors.
+# Files with a local name that collides with another in their batch. They go into a second batch, a third, or none.
+set(QUORATE_SECOND
+  admin/metrics cli/up/probe client/load/preparation paxos/decree_search paxos/founding_test raft/roles_test
+  replica/tests/cluster_sessions_test replica/tests/cluster_test server/startup/rejoin_stage sim/cluster/nemesis_relapse
+  sim/history/proposed_order sim/plan/scenes sim/storage_tests/storage_member_test sim/testing/random_histories sim/zookeeper/witness
+  storage/data_directory storage/snapshot_files storage/snapshot_writer tree/quota_test tree/tree_test wire/disk/snapshot_items
+  wire/entry/command_test wire/peer/peer_hello wire/peer/peer_hello_test wire/peer/peer_payload)
+set(QUORATE_THIRD
+  paxos/describe sim/history/register_steps sim/storage_tests/storage_snapshots_test tree/watches/watch_model_test
+  wire/disk/snapshot_format)
+set(QUORATE_APART
+  sim/history/causal_events sim/history/history_core sim/history/linearizability sim/storage_tests/storage_anew_test
+  sim/storage_tests/storage_damage_test sim/storage_tests/storage_repair_test sim/storage_tests/storage_space_test
+  sim/storage_tests/storage_transfer_test tree/watches/watch_table_test wire/entry/batch wire/entry/command)
+
+# Sets `result` to the name of the batch for a path below src/, without ".cpp"; to nothing for a file that is compiled alone.
+function(quorate_batch_of path result)
+  set(batch "")
+  if(NOT path IN_LIST QUORATE_ALONE AND NOT path IN_LIST QUORATE_APART)
+    string(REGEX MATCH "^[a-z]+" batch ${path})
+    foreach(group ${QUORATE_BATCHES})
+      string(REPLACE "=" ";" group ${group})
+      list(POP_FRONT group name pattern)
+      if(path MATCHES "^${pattern}")
+        string(APPEND batch _${name})
+        break()
+      endif()
+    endforeach()
+    if(path IN_LIST QUORATE_SECOND)
+      string(APPEND batch _second)
+    elseif(path IN_LIST QUORATE_THIRD)
+      string(APPEND batch _third)
+    endif()
+  endif()
+  set(${result} "${batch}" PARENT_SCOPE)
+endfunction()
+
+# Replaces the sources of a target with generated files that include them. CMake's own unity files cannot have flags of their own,
+# and name the checkout's path, which keeps two checkouts from sharing the compiler cache.
 function(quorate_unite target)
   if(NOT QUORATE_TOGETHER GREATER 1)
     return()
   endif()
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+  set(size ${QUORATE_TOGETHER})
+  set(prefix "")
+  if(NOT target MATCHES "^quorate_")
+    set(size ${QUORATE_TESTS_TOGETHER})
+    set(prefix ${CMAKE_SOURCE_DIR}/src/)  # Tests find their data through __FILE__.
+  endif()
   get_target_property(sources ${target} SOURCES)
-  list(REMOVE_ITEM sources ${QUORATE_ALONE})
   foreach(source ${sources})
-    cmake_path(GET source PARENT_PATH folder)
-    cmake_path(GET folder FILENAME folder)
-    list(APPEND seen_${folder} ${source})
-    list(LENGTH seen_${folder} count)
-    math(EXPR batch "(${count} - 1) / ${QUORATE_TOGETHER}")
-    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder}_${batch})
+    file(RELATIVE_PATH path ${CMAKE_SOURCE_DIR}/src ${source})
+    string(REGEX REPLACE "\\.cpp$" "" path ${path})
+    quorate_batch_of(${path} batch)
+    if(batch)
+      list(LENGTH paths_${batch} count)
+      list(APPEND paths_${batch} ${path})
+      math(EXPR number "${count} / ${size}")
+      list(APPEND units ${batch}_${number})
+      string(APPEND text_${batch}_${number} "#include \"${prefix}${path}.cpp\"\n")
+      list(REMOVE_ITEM sources ${source})
+    endif()
   endforeach()
+  list(REMOVE_DUPLICATES units)
+  foreach(unit ${units})
+    set(file ${CMAKE_BINARY_DIR}/unity/${target}/${unit}.cpp)
+    file(CONFIGURE OUTPUT ${file} CONTENT "${text_${unit}}" @ONLY)
+    list(PREPEND sources ${file})
+    if(CMAKE_BUILD_TYPE STREQUAL "Release" AND target MATCHES "^quorate_" AND unit MATCHES "${QUORATE_COLD}")
+      set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS -Os SKIP_PRECOMPILE_HEADERS ON)
+    endif()
+  endforeach()
+  set_target_properties(${target} PROPERTIES SOURCES "${sources}")
 endfunction()
-
-list(TRANSFORM QUORATE_ALONE PREPEND ${CMAKE_SOURCE_DIR}/src/)
-list(TRANSFORM QUORATE_ALONE APPEND .cpp)
 
 # These tests spend their time in their own code, and take many times as long without optimization.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" OR QUORATE_SANITIZE)

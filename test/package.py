@@ -3,7 +3,6 @@
 
 import argparse
 import contextlib
-import json
 import os
 import pathlib
 import pwd
@@ -201,11 +200,8 @@ def install_from_clone(home):
     # Only to keep the test short: with the release tree's flags and depth, the compiler cache that ./check fills in CI
     # has nearly every object.
     tree = "build/plain"
-    presets = json.loads((clone / "CMakePresets.json").read_text())["configurePresets"]
-    batch = next(each for each in presets if each["name"] == "release")["cacheVariables"]["QUORATE_TOGETHER"]
     run("cmake", "-S", ".", "-B", tree, "-DBUILD_TESTING=OFF", "-DCMAKE_DISABLE_FIND_PACKAGE_GTest=ON",
-        "-DCMAKE_DISABLE_FIND_PACKAGE_benchmark=ON", "-DCMAKE_CXX_COMPILER=g++", f"-DQUORATE_TOGETHER={batch}",
-        "-DQUORATE_WERROR=ON", cwd=clone)
+        "-DCMAKE_DISABLE_FIND_PACKAGE_benchmark=ON", "-DCMAKE_CXX_COMPILER=g++", "-DQUORATE_WERROR=ON", cwd=clone)
     run("cmake", "--build", tree, "--target", "quorate", "--parallel", len(os.sched_getaffinity(0)), cwd=clone,
         seconds=3600, env={**os.environ, "CCACHE_BASEDIR": str(clone), "CCACHE_NOHASHDIR": "1"})
     run("cmake", "--install", tree, "--prefix", prefix, cwd=clone)

@@ -70,8 +70,8 @@ def translation_units(tree: pathlib.Path) -> list[tuple[list[str], list[str]]]:
         # Only the compiler that made a precompiled header can read it. The same header is also included as text.
         words = shlex.split(re.sub(r"-Xclang -include-pch -Xclang \S+", "", entry["command"]))
         unit = pathlib.Path(entry["file"])
-        parts = re.findall(r'^#include "(.+)"', unit.read_text(), re.M) if unit.parent.name == "Unity" else [unit]
-        names = [os.path.relpath(pathlib.Path(part).resolve(), ROOT) for part in parts]
+        parts = re.findall(r'^#include "(.+)"', unit.read_text(), re.M) if unit.parts[-3] == "unity" else [unit]
+        names = [os.path.relpath((ROOT / "src" / part).resolve(), ROOT) for part in parts]
         units.append((names, words[1 : words.index("-o")]))
     return units
 

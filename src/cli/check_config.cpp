@@ -20,7 +20,7 @@ namespace quorate::cli {
 namespace {
 
 // A file may hold any bytes: they are shown as the log shows them.
-void print_line(const std::string& line, std::FILE* to) {
+void write_line(const std::string& line, std::FILE* to) {
   std::fputs((server::escape_line(line, server::LogFormat::text) + "\n").c_str(), to);
 }
 
@@ -42,12 +42,12 @@ int check(const ConfigArguments& arguments) {
   for (const server::Effective& each : reading.effective) {
     const bool has_effect =
         each.setting->effect == server::Effect::active || each.setting->effect == server::Effect::implied;
-    print_line(fmt::format("{:<{}}  {:<{}}  {}{}", each.setting->name, widest_name, each.value, widest_value,
+    write_line(fmt::format("{:<{}}  {:<{}}  {}{}", each.setting->name, widest_name, each.value, widest_value,
                            each.origin, has_effect ? "" : " (no effect)"),
                stdout);
   }
   for (const server::Finding& finding : reading.findings) {
-    print_line(server::describe(finding), stderr);
+    write_line(server::describe(finding), stderr);
   }
   return static_cast<int>(code);
 }

@@ -54,9 +54,15 @@ TEST(Page, has_a_place_for_each_section_and_for_figure_3_1) {  // RAFT-45
 TEST(Page, names_scenarios_that_exist) {  // its tables of rows and of known bugs stay true.
   const std::string page = text_of_page();
   const std::regex name("`((election|replication|membership|snapshots|reads|transfer)/[a-z0-9_]+)`");
+  std::set<std::string> scenarios;  // A name leaves out the folders between the topic and the file.
+  for (const auto& topic : std::filesystem::directory_iterator(this_room() / "testdata")) {
+    for (const auto& file : std::filesystem::recursive_directory_iterator(topic)) {
+      scenarios.insert((topic.path().filename() / file.path().stem()).string());
+    }
+  }
   std::size_t named = 0;
   for (std::sregex_iterator found(page.begin(), page.end(), name); found != std::sregex_iterator(); ++found) {
-    EXPECT_TRUE(std::filesystem::exists(this_room() / "testdata" / ((*found)[1].str() + ".txt"))) << found->str();
+    EXPECT_TRUE(scenarios.contains((*found)[1].str())) << found->str();
     ++named;
   }
   EXPECT_GT(named, 80U);
