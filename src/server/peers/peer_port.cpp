@@ -65,12 +65,12 @@ void PeerPort::on_ready(const net::Ready& ready, MonoTime now) {
     }
     return;
   }
-  link->hangup = link->hangup || ready.hangup;
+  link->io.hangup = link->io.hangup || ready.hangup;
   if (ready.input || link->stage == Stage::securing) {
     table_.want_read(*link);
   }
-  if (ready.output && link->is_blocked) {
-    link->is_blocked = false;
+  if (ready.output && link->io.is_blocked) {
+    link->io.is_blocked = false;
     poller_.change(link->pipe.stream().number(), net::Interest::input_edge, ready.tag);
     flush_link(*link);
   }
@@ -93,7 +93,7 @@ void PeerPort::read(MonoTime now) {
 }
 
 void PeerPort::read_link(Link& link) {
-  link.awaits_read = false;
+  link.io.awaits_read = false;
   if (link.stage == Stage::securing && !secure_link(link)) {
     return;
   }
@@ -119,7 +119,7 @@ void PeerPort::read_link(Link& link) {
     } else {
       table_.close(link, why.empty() ? "closed by the peer" : why);
     }
-  } else if (!got.blocked || link.hangup) {
+  } else if (!got.blocked || link.io.hangup) {
     table_.want_read(link);
   }
 }
@@ -238,13 +238,13 @@ void PeerPort::send(NodeId to, const wire::PeerMessage& message) {
   const wire::FrameRule* const rule = wire::find_frame_rule(wire::frame_type_of(message));
   Neighbour* const neighbour = table_.find(to);
   Link* const link = neighbour != nullptr ? neighbour->route(rule->lane) : nullptr;
-  if (link == nullptr || link->is_choked) {
+  if (link == nullptr || link->io.is_choked) {
     ++stats_.unsent;
     return;
   }
   if (link->pipe.unsent_bytes() >= config_.queue_bytes_max) {
     ++stats_.unsent;
-    link->is_choked = true;
+    link->io.is_choked = true;
     table_.update_connected(*neighbour, true,
                             fmt::format("the peer has stopped reading its {} connection", wire::name_of(link->lane)));
     return;
@@ -301,7 +301,7 @@ void PeerPort::flush() {
   table_.take_unflushed(batch_);
   for (const std::uint32_t number : batch_) {
     if (Link* const link = table_.find_link(number)) {
-      link->awaits_flush = false;
+      link->io.awaits_flush = false;
       flush_link(*link);
     }
   }
@@ -309,7 +309,7 @@ void PeerPort::flush() {
 }
 
 void PeerPort::flush_link(Link& link) {
-  if (link.is_blocked) {
+  if (link.io.is_blocked) {
     return;  // The poller reports when there is room.
   }
   const net::Transfer sent = link.pipe.flush();
@@ -318,10 +318,10 @@ void PeerPort::flush_link(Link& link) {
   } else if (sent.ended) {
     table_.close(link, "the peer is gone");
   } else if (sent.blocked) {
-    link.is_blocked = true;
+    link.io.is_blocked = true;
     poller_.change(link.pipe.stream().number(), net::Interest::input_or_output,
                    make_tag(TagKind::peer_link, link.number));
-  } else if (std::exchange(link.is_choked, false)) {
+  } else if (std::exchange(link.io.is_choked, false)) {
     table_.update_connected(*table_.find(link.peer));
   }
 }

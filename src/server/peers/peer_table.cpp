@@ -155,8 +155,8 @@ wire::Verdict PeerTable::check_restart(const wire::PeerIdentity& other, wire::La
   incumbent.address = neighbour->announced_address;
   std::vector<Link*> live;
   for (auto& [number, link] : links_) {
-    const MonoTime heard = link.awaits_read ? clock_.now : link.last_input;
-    if (link.peer == other.server && is_open_raft_link(link) && neighbour->is_member(&link) && !link.hangup &&
+    const MonoTime heard = link.io.awaits_read ? clock_.now : link.last_input;
+    if (link.peer == other.server && is_open_raft_link(link) && neighbour->is_member(&link) && !link.io.hangup &&
         clock_.now < after_ms(heard, config_.silence_timeout_ms(wire::Lane::control))) {
       live.push_back(&link);
       incumbent.heard = std::max(incumbent.heard.value_or(heard), heard);
@@ -286,13 +286,13 @@ void PeerTable::reject(NodeId peer, std::string_view why) {
 }
 
 void PeerTable::want_read(Link& link) {
-  if (!std::exchange(link.awaits_read, true)) {
+  if (!std::exchange(link.io.awaits_read, true)) {
     readable_.push_back(link.number);
   }
 }
 
 void PeerTable::want_flush(Link& link) {
-  if (!std::exchange(link.awaits_flush, true)) {
+  if (!std::exchange(link.io.awaits_flush, true)) {
     unflushed_.push_back(link.number);
   }
 }
@@ -306,7 +306,7 @@ void PeerTable::send_empty_frame(Link& link, wire::FrameType type) {
 // outbound one by the grace period.
 bool PeerTable::can_send(const Neighbour& neighbour, wire::Lane lane) const {
   const Link* const link = neighbour.route(lane);
-  return neighbour.is_member(link) && !link->is_choked &&
+  return neighbour.is_member(link) && !link->io.is_choked &&
          (link->is_outbound || neighbour.is_connected || neighbour.redial[lane].grace_end <= clock_.now);
 }
 

@@ -26,6 +26,15 @@ class PeerTable {
  public:
   enum class Stage : std::uint8_t { connecting, securing, greeting, open };
 
+  // What a link's socket is waiting for.
+  struct IoState {
+    bool awaits_read = false;
+    bool awaits_flush = false;
+    bool is_blocked = false;  // The socket's buffer is full; the poller will report room.
+    bool is_choked = false;   // The send queue was full, and has not emptied since.
+    bool hangup = false;      // The other side has closed: read until the end of the stream.
+  };
+
   // One TCP connection.
   struct Link {
     PeerLink pipe;
@@ -50,11 +59,7 @@ class PeerTable {
     MonoTime last_founding_message{};
     bool is_pinged = false;     // Since the last input.
     std::uint64_t arrived = 0;  // PeerLink::arrived_bytes() at the last check.
-    bool awaits_read = false;
-    bool awaits_flush = false;
-    bool is_blocked = false;  // The socket's buffer is full; the poller will report room.
-    bool is_choked = false;   // The send queue was full, and has not emptied since.
-    bool hangup = false;      // The other side has closed: read until the end of the stream.
+    IoState io = {};
   };
 
   // When and how to dial one lane next.
