@@ -41,8 +41,8 @@ set(QUORATE_SECOND
   storage/data_directory storage/snapshot_files storage/snapshot_writer tree/quota_test tree/tree_test wire/disk/snapshot_items
   wire/entry/command_test wire/peer/peer_hello wire/peer/peer_hello_test wire/peer/peer_payload)
 set(QUORATE_THIRD
-  paxos/describe sim/history/register_steps sim/storage_tests/storage_snapshots_test tree/watches/watch_model_test
-  wire/disk/snapshot_format)
+  paxos/describe replica/writes/stream_intake_test sim/history/register_steps sim/storage_tests/storage_snapshots_test
+  tree/watches/watch_model_test wire/disk/snapshot_format)
 set(QUORATE_APART
   sim/history/causal_events sim/history/history_core sim/history/linearizability sim/storage_tests/storage_anew_test
   sim/storage_tests/storage_damage_test sim/storage_tests/storage_repair_test sim/storage_tests/storage_space_test

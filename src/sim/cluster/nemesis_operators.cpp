@@ -226,7 +226,6 @@ std::vector<raft::Member> Nemesis::draw_members(const Server& leading, std::uint
     voters += member.role == raft::MemberRole::voter ? 1U : 0U;
     doomed += member.role == raft::MemberRole::voter && server != nullptr && server->disk().has_bad_sectors() ? 1U : 0U;
   }
-  if (doomed > 0 && 2 * doomed >= voters && std::getenv("GUARD")) std::puts("GUARD HIT");
   return doomed > 0 && 2 * doomed >= voters ? leading.core().configuration().members : target;
 }
 
