@@ -155,7 +155,7 @@ class User final : public ClientEnd {
   std::string unread_;
   std::int32_t last_xid_ = 0;
   std::deque<Request> requests_;  // Without an answer, in order.
-  ClientId client_{};  // In the history.
+  ClientId client_{};             // In the history.
   std::int64_t last_value_ = 0;
   std::uint64_t last_acl_ = 0;
   std::vector<Seen> seen_;
