@@ -30,10 +30,13 @@ set(QUORATE_ALONE
   # The installed client library takes them from their modules.
   tree/common/path wire/zookeeper/errors wire/zookeeper/jute wire/zookeeper/opcodes wire/zookeeper/server_line
   wire/zookeeper/client/lock_line wire/zookeeper/client/replies wire/zookeeper/client/requests
+  # It changes with every commit.
+  server/process/version
   # They have flags of their own.
   raft/testing/cluster raft/reference_test)
 
-# Files with a local name that collides with another in their batch. They go into a second batch, a third, or none.
+# Files with a local name that collides with another in their batch. They go into a second batch, a third, or none. Two
+# local functions of one name collide even if they compile as overloads, because one may take the calls of the other.
 set(QUORATE_SECOND
   admin/metrics cli/up/probe client/load/preparation paxos/decree_search paxos/founding_test raft/roles_test
   replica/tests/cluster_sessions_test replica/tests/cluster_test server/startup/rejoin_stage sim/cluster/nemesis_relapse
@@ -44,6 +47,7 @@ set(QUORATE_THIRD
   paxos/describe replica/writes/stream_intake_test sim/history/register_steps sim/storage_tests/storage_snapshots_test
   tree/watches/watch_model_test wire/disk/snapshot_format)
 set(QUORATE_APART
+  wire/entry/batch_test
   sim/history/causal_events sim/history/history_core sim/history/linearizability sim/storage_tests/storage_anew_test
   sim/storage_tests/storage_damage_test sim/storage_tests/storage_repair_test sim/storage_tests/storage_space_test
   sim/storage_tests/storage_transfer_test tree/watches/watch_table_test wire/entry/batch wire/entry/command)

@@ -28,7 +28,7 @@ class ReconfigDriverTest : public ::testing::Test {
 };
 
 TEST_F(ReconfigDriverTest, a_voter_that_never_connects_is_refused_and_only_then_is_the_client_answered) {
-  const std::string join = testing::reconfig_request_bytes("server.2=host2:2888:3888:participant", null_bytes);
+  const std::string join = testing::reconfig_request_bytes("server.2=host2:2888:3888:participant;2181", null_bytes);
   driver.submit(
       testing::command_of(wire::CommandKind::client_request, join, path.open_session(), wire::Opcode::reconfig),
       Origin{.front = 0, .connection = {}});
