@@ -3,7 +3,9 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.net.BindException;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -29,6 +31,11 @@ public class TlsOracle {
     private static ServerCnxnFactory factory;
 
     public static void main(String[] arguments) throws Exception {
+        // ZooKeeper's threads would keep the JVM alive, and the test waiting for an answer.
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
+            failure.printStackTrace();
+            Runtime.getRuntime().halt(1);
+        });
         PrintStream answers = System.out;
         System.setOut(System.err);
         System.setProperty("zookeeper.4lw.commands.whitelist", "*");
@@ -68,9 +75,27 @@ public class TlsOracle {
         ProviderRegistry.reset();
         File data = Files.createTempDirectory(Path.of("."), "data").toFile();
         factory = ServerCnxnFactory.createFactory();
-        factory.configure(new InetSocketAddress("127.0.0.1", Integer.parseInt(words[1])), 0, -1, true);
+        InetSocketAddress address = new InetSocketAddress("127.0.0.1", Integer.parseInt(words[1]));
+        waitUntilFree(address);
+        factory.configure(address, 0, -1, true);
         factory.startup(new ZooKeeperServer(data, data, 2000));
         return "done";
+    }
+
+    /** Netty may close the previous server's listener some time after shutdown() has returned. */
+    private static void waitUntilFree(InetSocketAddress address) throws Exception {
+        for (int attempt = 0; ; attempt++) {
+            try (ServerSocket probe = new ServerSocket()) {
+                probe.setReuseAddress(true);
+                probe.bind(address);
+                return;
+            } catch (BindException taken) {
+                if (attempt == 3000) {
+                    throw taken;
+                }
+                Thread.sleep(10);
+            }
+        }
     }
 
     private static String dial(String[] words) throws Exception {
