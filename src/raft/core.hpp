@@ -63,6 +63,8 @@ class Core {
   // the clock, read after the request had come. `by_lease`: no round is needed while this server holds a lease at that
   // time.
   void read_index(std::uint64_t id, MonoTime now, bool by_lease = true);
+  // Refuses a peer's request for a read index, in place of step(). The reply waits until the term is durable.
+  void refuse_read(NodeId from, const ReadRequest& request) { answer_read({.from = from, .id = request.attempt}, {}); }
 
   // Begins a change to the members `target` (whole list). New voters first catch up as learners. The end comes
   // in Output::change. Refused; `is_forced`: also when fewer than a quorum of `target` are healthy and

@@ -278,9 +278,7 @@ Result<void> Replica::receive(NodeId from, raft::Message&& message) {
       }
     }
   } else if (const auto* read = std::get_if<raft::ReadRequest>(&message); read != nullptr && is_forming_) {
-    // The follower would start serving if its read index were confirmed.
-    const raft::ReadReply refusal{.term = core_->term(), .attempt = read->attempt, .index = {}, .is_refused = true};
-    outbox_.emplace_back(from, raft::Message(refusal));
+    core_->refuse_read(from, *read);  // The follower would start serving if its read index were confirmed.
     return {};
   } else if (std::holds_alternative<raft::TimeoutNow>(message) && admission_->disk_space() != DiskSpace::enough) {
     return {};  // Leadership should go to a server that has disk space.

@@ -1,7 +1,7 @@
 #pragma once
 
-// What a snapshot consists of, as values: the tree knows no bytes (design chapter 2), wire/snapshot_format encodes
-// these.
+// What a snapshot consists of, as values: the tree knows no bytes (design chapter 2), wire/disk/snapshot_format
+// encodes these.
 
 #include <cstdint>
 #include <string_view>

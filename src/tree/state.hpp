@@ -178,7 +178,7 @@ struct TreeState {
   void list_push(ZnodeList& list, SlotNumber slot);
   void list_remove(ZnodeList& list, SlotNumber slot);
 
-  // --- undo.cpp
+  // --- multi.cpp
   void begin_undo();
   void commit();
   void roll_back();
@@ -189,7 +189,7 @@ struct TreeState {
   void fire(const Change& change);
   [[nodiscard]] bool has_watchers() const;
 
-  // --- checks.cpp: what the single operations and multi share
+  // --- writes.cpp: what the single operations and multi share
   [[nodiscard]] bool allows(AclId acl, std::int32_t wanted, CredentialsView credentials) const;
   // The ACL of a request: open_acl without work for what nearly everybody sends, else normalised into acl_scratch.
   [[nodiscard]] Status judge_acl(AclView acl, CredentialsView credentials, bool& open);

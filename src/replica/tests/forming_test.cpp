@@ -1,7 +1,9 @@
 // A cluster that starts from one server's imported data (docs/internals/import.md).
 
+#include <algorithm>
 #include <gtest/gtest.h>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "replica/members/joiners.hpp"
@@ -85,6 +87,25 @@ TEST_F(FormingCluster, takes_no_forwarded_write) {
           .term = origin().core().term(), .stream = stream, .first = 1, .commands = {Blob::copy(bytes)}}));
   cluster_.run_ms(100);
   EXPECT_EQ(origin().core().log().last().index, last);
+}
+
+TEST_F(FormingCluster, refuses_a_read_only_once_its_term_is_durable) {
+  join(2);
+  Server& server = cluster_.server(1);
+  const auto is_refusal = [](const wire::PeerEnvelope& envelope) {
+    const auto* message = std::get_if<raft::Message>(&envelope.message);
+    return message != nullptr && std::holds_alternative<raft::ReadReply>(*message);
+  };
+  server.sent.clear();
+  server.set_disk_slow(true);
+  const Term term = origin().core().term();
+  ASSERT_TRUE(cluster_.forge(2, 1, raft::Message(raft::ReadReply{.term = Term{raw(term) + 1}})));
+  ASSERT_TRUE(cluster_.forge(2, 1, raft::Message(raft::ReadRequest{.term = term, .attempt = 1})));
+  server.turn();
+  EXPECT_EQ(std::ranges::count_if(server.sent, is_refusal), 0);
+  server.finish_disk();
+  server.turn();
+  EXPECT_EQ(std::ranges::count_if(server.sent, is_refusal), 1);
 }
 
 TEST_F(FormingCluster, commits_only_with_a_majority_of_the_listed_voters) {

@@ -1,7 +1,7 @@
 #pragma once
 
 // Sessions as replicated state: identity, password, timeout, owner, generation. Liveness is not here:
-// touches belong to the leader (replica/expiry).
+// touches belong to the leader (replica/sessions/expiry).
 
 #include <cstddef>
 #include <cstdint>
