@@ -32,7 +32,8 @@ bool has_entries(const wire::PeerMessage& message) {
 // Exponential, in whole numbers: half of them within one half-life, a quarter in the next.
 std::int64_t draw_exponential(std::int64_t average, Prng& prng) {
   const std::int64_t half_life = average * 693 / 1000;
-  return half_life * std::countr_zero(prng.next_u64() | (std::uint64_t{1} << 20U)) + prng.between(0, half_life);
+  const int half_lives = std::countr_zero(prng.next_u64() | (std::uint64_t{1} << 20U));
+  return half_life * half_lives + prng.between(0, half_life);
 }
 
 // as bytes, with one bit or the whole end changed, or without its end, no link takes it for a message; the

@@ -124,8 +124,10 @@ void write_late(Scene& scene) {
 
 // a voter whose newest write was cut short is asked for its vote at once, for the leader is gone as well.
 void tear_voter(Scene& scene) {
-  scene.add(Kind::power, 0, scene.draw(1, 30), scene.draw_server());
-  scene.add(Kind::kill, scene.draw(0, 30), scene.draw(200, 900), leader);
+  const NodeId voter = scene.draw_server();  // One draw a call: compilers evaluate arguments in different orders.
+  scene.add(Kind::power, 0, scene.draw(1, 30), voter);
+  const std::int64_t downtime = scene.draw(200, 900);
+  scene.add(Kind::kill, scene.draw(0, 30), downtime, leader);
 }
 
 // Writes of several sectors, nearly always one of them under way.
