@@ -47,7 +47,7 @@ INCLUDE = re.compile(r'^#include "([^"]+)"')
 PUBLIC_INCLUDE = re.compile(r"#include <([a-z_]+|quorate/\w+\.hpp)>")
 MACRO = re.compile(r"^\s*#define\s+(\w+)")
 MACROS_ALLOWED = {"XXH_INLINE_ALL"}
-DRAW = re.compile(r"[\w\])]\s*(?:\.|->)\s*(?:below|between|chance|next_u64)\s*\(|\bdraw_\w+\s*\(")
+DRAW = re.compile(r"[\w\])]\s*(?:\.|->)\s*(?:below|between|chance|next_u64)\s*\(|\bdraw(?:_\w+)?\s*\(")
 CALL = re.compile(r"([\w>\])]+)\s*\(")
 NO_CALLS = {"if", "while", "for", "switch", "return", "co_return", "sizeof", "alignof", "decltype", "noexcept", "catch"}
 

@@ -68,6 +68,7 @@ CASES = [
     ("src/net/planted.cpp", "std::thread t;\n", "threads start in server, cli"),
     ("src/base/planted.cpp", "#define LOUD 1\n", "a macro of our own"),
     ("src/sim/planted.cpp", "int f(Prng& prng) { return g(prng.below(6), prng.chance(1, 2)); }\n", "two draws of a Prng"),
+    ("src/sim/planted.cpp", "void f(Scene& s) { s.add(s.draw(1, 30), s.draw_server()); }\n", "two draws of a Prng"),
     ("src/sim/planted.cpp", "int f() {\n  return g(\n      1 + h(prng_.below(6)),\n      A{prng_.next_u64()});\n}\n", "cpp:2: two draws"),
     ("src/sim/planted_test.cpp", "A a(prng.next_u64(), random->between(1, 2));\n", "two draws of a Prng"),
     ("src/sim/planted.cpp", "auto f = [&] { return g(prng.below(6), draw_trip()); };\n", "two draws of a Prng"),
