@@ -21,7 +21,7 @@ class LastWords {
   LastWords(const LastWords&) = delete;
   LastWords& operator=(const LastWords&) = delete;
 
-  // Before it is acted on. Costs no memory: what a message carries is left out.
+  // Before it is acted on. Payloads are left out: they cost memory, and may hold znode data (S-604).
   void heard(NodeId from, const wire::PeerMessage& message, MonoTime now);
 
   [[nodiscard]] std::string text() const;
