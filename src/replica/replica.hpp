@@ -53,12 +53,12 @@ class Replica {
   Replica(Replica&&) noexcept;
   Replica& operator=(Replica&&) noexcept;
 
-  // Front 0, 1, ...: replies and events for it are posted into its mailbox; its watches are fired. Both outlive the
-  // replica's use of them.
+  // Registers a Front; they are numbered from 0. Its replies and events go to `mailbox`, and applying entries triggers
+  // its `watches`. Both must outlive the replica's use of them.
   void attach(std::uint32_t front, Mailbox& mailbox, tree::WatchTable& watches);
 
-  // Gives the write a number in this server's stream; false: refused before it had one (too much under way, disk full,
-  // the tree's budget used up, not yet serving) and the front answers with an error (Front::refused).
+  // Gives the write a number in this server's stream. Returns false if it is refused: too many writes are in flight,
+  // the disk or the tree's memory is full, or the server is not serving yet. The front then replies with an error.
   [[nodiscard]] bool submit(std::uint32_t front, const Submission& submission);
   // Proposes to close a session for the operator with these credentials. Nobody is told the outcome, and the proposal
   // is void if the session is resumed first. False: there is no such session, or this server takes no writes now.
@@ -67,28 +67,27 @@ class Replica {
   [[nodiscard]] Refusal last_refusal() const;
   // Reports must reach the replica within SessionExpiry::report_lag_ms of `at`, and before a tick of the same turn.
   void touch(SessionId session, MonoTime at);
-  // Moves time on, proposes what is due: expired sessions, containers. Once a turn, before take_output().
+  // Advances time and proposes due expiries of sessions and containers. Call once a turn, before take_output().
   void tick(MonoTime now, WallTime wall);
 
   // Closes the turn's batch: everything submitted since becomes one proposal with one time. What the core refuses for
   // now stays queued (design chapter 6).
   void take_output(Output& into);
   void persisted(raft::PersistToken token) { pump_->persisted(token); }
-  // Whether take_output() would bring something now, without any further input: after apply() often the answers of read
-  // barriers.
+  // Whether take_output() would return anything without further input, such as the read barriers that apply() passed.
   [[nodiscard]] bool has_output() const;
   // The same, but entries that wait to be applied do not count.
   [[nodiscard]] bool has_batch();
 
-  // ---- Peers (design chapter 10). Who speaks was checked by its link.
+  // ---- Peers (design chapter 10). The link has already verified the sender.
 
-  // A message of a peer. Refused (ErrorCode::invalid, unsupported): malformed, impossible, or of a newer version; close
-  // the link (S-301).
+  // Handles a peer's message. Fails with ErrorCode::invalid or unsupported if it is malformed, impossible or of a newer
+  // version; the caller must then close the link (S-301).
   Result<void> step(NodeId from, wire::PeerMessage&& message);
-  // A link to `peer` stands, the first one or a new one: what was under way on the last one may be lost.
+  // A link to `peer` has been established. Messages in flight on the previous link may have been lost.
   void connected(NodeId peer);
   // Messages to `peer` were lost: the link has ended, or a lane was full.
-  // `is_undelivered`: what was sent does not get through, though `peer` may be there (F-108).
+  // `is_undelivered` means that messages do not get through, although `peer` may be running (F-108).
   void unreachable(NodeId peer, bool is_undelivered = true) { core_->unreachable(peer, is_undelivered); }
   // The process of `peer` is proved gone; see raft::Core.
   void process_is_gone(NodeId peer) { core_->process_is_gone(peer); }
@@ -103,10 +102,10 @@ class Replica {
   void snapshot_stored(const raft::SnapshotId& id, std::uint64_t offset) { core_->snapshot_stored(id, offset); }
   void snapshot_failed(const raft::SnapshotId& id) { core_->snapshot_failed(id); }
 
-  // The good answer to Output::snapshot_install: the snapshot `id` has its name on disk, the log there was reset to its
-  // point (R-606 steps 1 and 2), and this is what it holds; it replaces the whole state. Every client's connection
-  // closes, and so writes under way have no known outcome. A snapshot of this server's own that is being
-  // written must have been abandoned. Returns the old tree: destroying a large one takes long.
+  // Completes Output::snapshot_install by replacing the whole state. The snapshot `id` must be durable, the stored log
+  // reset to its index (R-606 steps 1 and 2), and any snapshot that this server was writing abandoned. Every client
+  // connection closes, so the outcome of writes in flight is unknown. Returns the old tree, because destroying
+  // a large one takes long.
   [[nodiscard]] tree::Tree install(const raft::SnapshotId& id, const wire::SnapshotHeader& header, tree::Tree tree);
 
   // ---- Reads.
@@ -129,43 +128,41 @@ class Replica {
   // it applies a configuration with another voter, it takes no client's write, lets no peer begin to serve, and expires
   // no session or container.
   [[nodiscard]] bool is_forming() const { return is_forming_; }
-  // A server that is no member speaks to this one, with this data directory: a reconfig that names it admits that one
-  // . May be called at any time, and again.
+  // Records the incarnation of a non-member that has connected. A reconfig that names its id admits this incarnation
+  // . It may be called at any time, and repeatedly.
   void set_candidate(NodeId server, raft::Incarnation incarnation);
   // Whether a reconfig that a client submits here may leave one voter (standaloneEnabled=false). Initially not.
   void allow_single_voter(bool is_allowed);
-  // Why this server, as leader, has refused a reconfig since the last call: clients get a number.
+  // The reason, for the log, if this leader has refused a reconfig since the last call. Clients get only an error code.
   [[nodiscard]] std::optional<std::string> take_change_refusal();
-  // Whom the reconfig under way, or the configuration, names and nobody has come for: an observer may be a member
-  // before it runs.
+  // The servers that the pending reconfig or the configuration names, and that have never connected. An observer may
+  // become a member before it first runs.
   [[nodiscard]] std::vector<wire::ServerLine> wanted_members() const;
-  // Members that went without a client's asking, because they had lost their disks, and their addresses: whoever leads
-  // takes them back. As this process has seen it happen, so each replica that was there knows of it.
+  // The addresses of members that were removed because they had lost their disks, and not by a reconfig. A leader
+  // admits them again. The list is not stored: it covers the removals that this process has applied.
   [[nodiscard]] const std::map<NodeId, std::string>& departed() const;
-  // Whom a reconfig was to add that was refused, and none has named since: they may go on catching up, and get no vote.
+  // The servers that a refused reconfig would have added. They may catch up, but get no vote until another names them.
   [[nodiscard]] const std::set<NodeId>& refused_joiners() const;
-  // What all members can read, by what each said of itself; 0: some are not heard. A leader raises the cluster's level
-  // to it.
+  // Sets the highest feature level that all members support, or 0 if one is disconnected. A leader raises the
+  // cluster's level to it.
   void set_common_level(std::uint32_t level);
   // The highest level that another member said it can read when it connected. 0 changes nothing.
   void set_member_level(NodeId member, std::uint32_t level);
-  // In force, as of the applied index.
+  // The cluster's feature level at the applied index.
   [[nodiscard]] std::uint32_t feature_level() const;
 
   // ---- The state machine.
 
-  // Applies up to `entries` committed entries, posting replies and events; true if more is left. Fewer, but at least
-  // one, if they fill a mailbox: who has one with much in it lets it be drained before the next call. The writer lock,
-  // where there is one, is held around this call.
+  // Applies up to `entries` committed entries, posts their replies and events, and returns whether more are waiting.
+  // It stops early, after at least one, when a mailbox is full. The caller holds the writer lock, if there is one.
   bool apply(std::size_t entries);
   // Whether apply() would do anything.
   [[nodiscard]] bool can_apply();
-  // Somebody has to take his mail before more is applied.
+  // Whether a front must drain its mailbox before the next call of apply().
   [[nodiscard]] bool is_mail_full() const;
 
-  // with space low client writes are refused; what shrinks the problem goes on: resume, closeSession, expiry,
-  // cleaning. With none left resume and closeSession are refused as well, rather than left without an answer.
-  // `room`: bytes that the log still takes when that is not enough.
+  // While space is low, clients' writes are refused, but sessions still resume, close and expire. With no space
+  // left, resuming and closing are refused too, so that they get a reply. `room` is the bytes that the log still takes.
   void set_disk_space(DiskSpace space, std::uint64_t room = 0);
   // See raft::Core::set_overwrites_fail().
   void set_overwrites_fail(bool do_fail) { core_->set_overwrites_fail(do_fail); }
@@ -179,10 +176,10 @@ class Replica {
   // The log since the newest snapshot is longer than what a start has memory for: writes wait for the next one.
   [[nodiscard]] bool needs_snapshot() const;
 
-  // This start has once caught up with its cluster; it goes on through changes of leader, and while there is none.
+  // Whether this process has caught up with its cluster. It stays true through elections and without a leader.
   [[nodiscard]] bool is_serving() const { return is_serving_; }
-  // When this server was last in contact with a leader, itself with a quorum behind it included. Clients whose sessions
-  // are at risk are let go by it.
+  // When this server last heard from a leader or, as leader, from a quorum. It decides when clients whose sessions are
+  // at risk are disconnected.
   [[nodiscard]] MonoTime leader_contact() const;
   // When this server last heard a leader while it lagged only because of its own log flush, and none of the entries
   // waiting for that flush expired a session. Idle clients can stay that long. It falls back to zero when the

@@ -145,6 +145,10 @@ bool add_joining(std::string_view text, ServerList& servers) {
 
 }  // namespace
 
+bool has_line(ServerLines lines, std::uint64_t id) {
+  return std::ranges::find(lines, id, &wire::ServerLine::id) != lines.end();
+}
+
 const wire::ServerLine* find_line(ServerLines lines, NodeId id) {
   const auto found = std::ranges::find(lines, raw(id), &wire::ServerLine::id);
   return found == lines.end() ? nullptr : &*found;

@@ -26,6 +26,7 @@ using ServerLines = std::span<const wire::ServerLine>;
 
 // Null if no line has this id.
 [[nodiscard]] const wire::ServerLine* find_line(ServerLines lines, NodeId id);
+[[nodiscard]] bool has_line(ServerLines lines, std::uint64_t id);
 // Parses the address of a member. Errors as wire::parse_server_line(), also for an empty address.
 [[nodiscard]] Result<wire::ServerLine> parse_line(NodeId id, const std::string& address);
 

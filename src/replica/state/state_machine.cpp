@@ -38,10 +38,6 @@ bool adds_unlisted_server(const raft::Configuration& former, const raft::Configu
 
 }  // namespace
 
-bool has_line(const ServerList& servers, std::uint64_t id) {
-  return std::ranges::find(servers, id, &wire::ServerLine::id) != servers.end();
-}
-
 StateMachine::StateMachine(const wire::SnapshotHeader& header, tree::Tree tree, ReplicaStats& stats)
     : tree_(std::move(tree)), stats_(stats) {
   load(header);

@@ -58,8 +58,6 @@ struct Outcome {
   std::optional<wire::PendingChange> ended_change;
 };
 
-[[nodiscard]] bool has_line(const ServerList& servers, std::uint64_t id);
-
 class StateMachine {
  public:
   // Starts from a snapshot, or from an empty tree at index 0. Counts skipped entries, expiries and deleted containers
