@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <map>
 #include <vector>
 
 #include "base/text.hpp"
@@ -76,11 +77,18 @@ std::string protections_as_markdown() {
 }  // namespace
 
 const Setting* find_setting(std::string_view key) {
-  const auto all = settings();
-  const auto found = std::ranges::find_if(all, [key](const Setting& setting) {
-    return any_spelling(setting, [key](std::string_view spelling) { return spelling == key; });
-  });
-  return found == all.end() ? nullptr : &*found;
+  static const auto by_spelling = [] {
+    std::map<std::string_view, const Setting*> index;
+    for (const Setting& setting : settings()) {
+      any_spelling(setting, [&](std::string_view spelling) {
+        index.emplace(spelling, &setting);
+        return false;
+      });
+    }
+    return index;
+  }();
+  const auto found = by_spelling.find(key);
+  return found == by_spelling.end() ? nullptr : found->second;
 }
 
 bool is_java_setting(std::string_view key) {
