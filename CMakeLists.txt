@@ -40,6 +40,9 @@ if(BUILD_TESTING)
 endif()
 quorate_room(admin DEPENDS base wire LINK fmt)
 quorate_room(sim DEPENDS base raft paxos tree wire replica storage client LINK boost)
+if(BUILD_TESTING)
+  set_tests_properties(sim_test PROPERTIES COST 2000)  # The longest test starts first.
+endif()
 # The exhaustive search of the Raft core, scope by scope (docs/internals/raft.md).
 add_executable(explore EXCLUDE_FROM_ALL src/sim/search/main.cpp)
 target_link_libraries(explore PRIVATE quorate_sim)

@@ -13,7 +13,7 @@
 #   ./check --long crash           the storage's crash tests over many seeds
 #   ./check --long mutants         every single-rule breakage of the core, against its tests and 1,000 simulated runs
 #   ./check --long headers         each header compiled alone, and each source file
-#   ./check --long analyze         clang's static analyzer over the product
+#   ./check --long analyze         clang-tidy over every module, with clang's static analyzer
 #   ./check --long upgrade         a loaded cluster of each release (or of the commit QUORATE_BEFORE) is upgraded one server at a time
 #   ./check --long bench           the whole comparison with Debian's ZooKeeper, of one server and of three
 set -uo pipefail
