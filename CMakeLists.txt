@@ -30,10 +30,7 @@ quorate_room(migrate DEPENDS base paxos tree wire storage LINK zlib snappy)
 quorate_room(net DEPENDS base LINK ssl)
 quorate_room(web DEPENDS base net assets)
 quorate_room(auth SEPARATE DEPENDS base LINK sasl crypto pcre2)
-if(QUORATE_FUZZ)
-  set(client_busy BUSY)  # Unoptimized, its fuzz target gets through ten inputs a second.
-endif()
-quorate_room(client ${client_busy} DEPENDS base net auth wire LINK json threads)
+quorate_room(client DEPENDS base net auth wire LINK json threads)
 target_include_directories(quorate_client PUBLIC ${CMAKE_SOURCE_DIR}/include)
 if(BUILD_TESTING)
   target_link_libraries(client_testing PUBLIC quorate_replica)  # Its tests run against the server's core.

@@ -23,6 +23,9 @@ set(QUORATE_BATCHES
 # These batches are on no hot path. They are optimized for size, which takes a third less time.
 set(QUORATE_COLD "^(cli|lab|admin)|^server_(config|console|admin)")
 
+# The fuzzing tree optimizes this batch, although its module is not BUSY. Otherwise its fuzz target gets through ten inputs a second.
+set(QUORATE_FUZZED "^client_[0-9]")
+
 # Files that are compiled alone.
 set(QUORATE_ALONE
   # The canary and test/next replace them.
@@ -107,6 +110,8 @@ function(quorate_unite target)
     list(PREPEND sources ${file})
     if(CMAKE_BUILD_TYPE STREQUAL "Release" AND target MATCHES "^quorate_" AND unit MATCHES "${QUORATE_COLD}")
       set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS -Os SKIP_PRECOMPILE_HEADERS ON)
+    elseif(QUORATE_FUZZ AND target MATCHES "^quorate_" AND unit MATCHES "${QUORATE_FUZZED}")
+      set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS -O1 SKIP_PRECOMPILE_HEADERS ON)
     endif()
   endforeach()
   set_target_properties(${target} PROPERTIES SOURCES "${sources}")
