@@ -10,6 +10,7 @@
 #   ./check --long hostile         clients that break the rules, ten times as many
 #   ./check --long fuzz            20 minutes for each fuzz target
 #   ./check --long sanitize        all unit tests with sanitizers, including the searches that the strict tier leaves out
+#   ./check --long threads         every module that has threads with ThreadSanitizer, whether or not it has changed
 #   ./check --long crash           the storage's crash tests over many seeds
 #   ./check --long mutants         every single-rule breakage of the core, against its tests and 1,000 simulated runs
 #   ./check --long headers         each header compiled alone, and each source file
@@ -19,8 +20,8 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-all_parts=(sim explore kill cluster soak differential hostile fuzz sanitize crash mutants headers analyze upgrade bench)
-usage() { sed -n '2,18p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
+all_parts=(sim explore kill cluster soak differential hostile fuzz sanitize threads crash mutants headers analyze upgrade bench)
+usage() { sed -n '2,19p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
 
 # Names are judged before anything is installed or built.
 parts=("$@")
@@ -103,6 +104,7 @@ long_sanitize() {
     [ "$test" = build/asan-ubsan/client_live_test ] || "$test" --gtest_brief=1 || return 1
   done
 }
+long_threads() { ./check threads; }
 long_crash() { QUORATE_CRASH_SEEDS=3000 build/release/sim_test --gtest_filter='Storage*.many_lives*'; }
 long_mutants() { ninja -C build/release && python3 tools/mutants.py --table build/mutants.md; }
 long_headers() { tools/check_headers.sh && tools/configure.sh debug strict && ninja -C build/debug quorate; }

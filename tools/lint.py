@@ -15,9 +15,10 @@ import shlex
 import subprocess
 import sys
 
+from changes import in_changed_modules
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 EXEMPT = "tools/lint_exempt.txt"
-BASE = "tools/lint_base.txt"
 CPP = re.compile(r"^(src|test/client)/.*\.cpp$")
 CPP_TEST = re.compile(r".*(_(test|bench|fuzz)\.cpp|/testing/.*\.cpp)$")
 PYTHON_TEST = re.compile(r"^test/|_test\.py$")
@@ -33,23 +34,6 @@ def project_files() -> set[str]:
 
 def exempt_files() -> set[str]:
     return {line for line in (ROOT / EXEMPT).read_text().splitlines() if line and not line.startswith("#")}
-
-
-def module_of(name: str) -> str:
-    return "src/client" if name.startswith("include/") else "/".join(name.split("/")[:2])
-
-
-def in_changed_modules(files: list[str]) -> list[str]:
-    """The files of the modules that differ from the base commit, or all if it is unknown or the checks differ."""
-    base = (ROOT / BASE).read_text().split()[-1]
-    changed = []
-    for listing in (["diff", "--name-only", "--no-renames", base], ["ls-files", "--others", "--exclude-standard"]):
-        done = subprocess.run(["git", *listing], cwd=ROOT, capture_output=True, text=True, check=False)
-        changed += done.stdout.splitlines()
-        if done.returncode != 0 or ".clang-tidy" in changed:
-            return files
-    modules = {module_of(name) for name in changed}
-    return [name for name in files if module_of(name) in modules]
 
 
 def is_script(name: str, suffix: str, interpreter: str) -> bool:
@@ -130,7 +114,7 @@ def main() -> int:
     which.add_argument("--no-clang", action="store_true", help="run flake8, mypy and shellcheck")
     which.add_argument("--only-clang", metavar="TREE", type=pathlib.Path, help="run clang-tidy with this tree's flags")
     parser.add_argument("--checks", default="", help="clang-tidy checks to add to those of .clang-tidy")
-    parser.add_argument("--changed", action="store_true", help=f"check only modules that differ from {BASE}'s commit")
+    parser.add_argument("--changed", action="store_true", help="check only changed modules (see changes.py)")
     parser.add_argument("files", nargs="*", help="check only these files")
     options = parser.parse_args()
 
@@ -138,7 +122,7 @@ def main() -> int:
     for name in sorted(exempt - present):
         print(f"{EXEMPT}: {name} does not exist; if it has moved, write its new path there")
     files = sorted(present.intersection(options.files or present))
-    if options.changed:
+    if options.changed and not in_changed_modules([".clang-tidy"]):
         files = in_changed_modules(files)
     if options.no_clang:
         is_clean = lint_scripts([name for name in files if name not in exempt])

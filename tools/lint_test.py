@@ -57,13 +57,13 @@ def problems_with_changed_modules(scratch):
         return is_checked
 
     (scratch / path).write_text(text)
-    (scratch / "tools/lint_base.txt").write_text("HEAD\n")
+    (scratch / "tools/checked_commit.txt").write_text("HEAD\n")
     subprocess.run(["git", "add", "."], cwd=scratch, check=True)
     subprocess.run(["git", "-c", "user.name=t", "-c", "user.email=t@example.org", "commit", "-qm", "base"], cwd=scratch,
                    check=True)
     for name, content, expected in [("src/raft/new.hpp", "\n", False), ("src/base/new.hpp", "\n", True),
                                     (path, "\n", True), (".clang-tidy", "\n", True),
-                                    ("tools/lint_base.txt", "no-such-commit\n", True)]:
+                                    ("tools/checked_commit.txt", "no-such-commit\n", True)]:
         if is_checked_after_writing(name, content) != expected:
             yield f"--changed: after a change to {name}, {path} was {'not ' * expected}checked"
 
@@ -74,7 +74,7 @@ def main():
         subprocess.run(["git", "init", "-q"], cwd=scratch, check=True)
         (scratch / "tools").mkdir()
         (scratch / "tree").mkdir()
-        for name in ("tools/lint.py", ".clang-tidy", ".gitignore"):
+        for name in ("tools/lint.py", "tools/changes.py", ".clang-tidy", ".gitignore"):
             shutil.copy(ROOT / name, scratch / name)
         found = [*problems(scratch), *problems_with_changed_modules(scratch)]
     print(*found, f"lint_test: {len(CASES)} cases, {len(found)} failed", sep="\n")
