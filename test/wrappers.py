@@ -57,6 +57,15 @@ class Stage(Programs):
         waiting.until(lambda: [each["holds"] for each in self.contenders(path, *flags)] == holds, 30,
                       f"{path} has the line {holds}")
 
+    def await_resumed(self, sessions):
+        """Waits until every server serves, and each of these sessions is connected to one of them."""
+        def are_connected():
+            connections = "".join(member.four_letter_word("cons", quiet=True).decode() for member in self.members)
+            return all(f"sid={session:#x}," in connections for session in sessions)
+
+        waiting.until(lambda: all(cluster.role(member) for member in self.members), 60, "every server serves")
+        waiting.until(are_connected, 30, "the sessions are resumed")
+
     def children(self, path):
         self.kazoo.sync(path)
         return self.kazoo.get_children(path) if self.kazoo.exists(path) else []
@@ -372,9 +381,12 @@ def leader_killed(stage):
     waiter = stage.shell("lock", "/failover")
     stage.await_line("/failover", [True, False])
     before = stage.contenders("/failover")
+    sessions = [stage.kazoo.exists(f"/failover/{name}").ephemeralOwner for name in stage.children("/failover")]
     for member in (leader, *stage.members.followers(leader)):  # So that each client loses its own server, too.
         member.kill()
         member.start()
+        # G-5 covers one outage. Without this wait, the next kill can come before the holder has reconnected.
+        stage.await_resumed(sessions)
     same(stage.contenders("/failover"), before, "the line")
     holder.finish()
     waiter.line("holds ")
@@ -403,11 +415,13 @@ def main():
     report = cases.Report(options.only)
     selected = [in_order, exit_codes, signals, terminal, shared_and_slots, wrapper_killed, wrapper_stopped,
                 watchdog_killed_too, watchdog_stopped_too, holder_cut_off, znode_deleted, election, queue, register,
-                hundred_waiters, beside_kazoo, *([beside_curator] if options.curator else []), leader_killed,
-                server_cut_off]
-    with cluster.running(cluster.Cluster(options, settings=SETTINGS, proxied=True)) as members:
-        for case in selected:
-            report.run(case.__name__.replace("_", " "), run, case, options, members)
+                hundred_waiters, beside_kazoo, *([beside_curator] if options.curator else []), leader_killed]
+    # Only the case that cuts a link gets proxies. A proxy accepts a follower's connection before a new ZooKeeper leader
+    # listens, and the election then starts again after initLimit.
+    for group, proxied in ((selected, False), ([server_cut_off], True)):
+        with cluster.running(cluster.Cluster(options, settings=SETTINGS, proxied=proxied)) as members:
+            for case in group:
+                report.run(case.__name__.replace("_", " "), run, case, options, members)
     report.finish()
 
 
