@@ -183,6 +183,10 @@ def handshake_limits(options):
             change(member, {"clusterSecretFile": path})
         first, port = cluster.members[1].launch(), cluster.peer_ports[1]
         await_line(first, "use TLS with the cluster secret")
+        with socket.create_connection(("127.0.0.1", port)) as stopping:  # As a server that stops in mid-handshake.
+            stopping.sendall(b"\x16\x03\x01\x01\x00")
+        await_line(first, "the connection was closed during the handshake")
+        check("same secret" not in log_of(first), "a closed connection is reported as a wrong secret")
         answer_to(port, b"\x16\x03\x01\x01\x00")  # A record that never ends.
         await_line(first, "the handshake timed out")
         fragment = b"\x16\x03\x01\x40\x00" + b"\x01\xff\xff\xff" + bytes(0x4000 - 4)  # Of a 16 MiB ClientHello.

@@ -18,6 +18,7 @@ namespace quorate::net::tls {
 
 namespace {
 
+constexpr std::string_view closed_during_handshake = "the connection was closed during the handshake";
 // What one system call moves at most, and so the most that a connection keeps of either direction between calls.
 constexpr std::size_t batch_bytes = 128U << 10;
 
@@ -64,17 +65,17 @@ class Session final : public StreamLayer {
       } else if (handshake_bytes_ > handshake_bytes_max) {
         failure_ = "the handshake is longer than " + std::to_string(handshake_bytes_max) + " bytes";
       } else if (outcome != 1 && got.ended) {
-        failure_ = "the connection was closed during the handshake";
+        failure_ = closed_during_handshake;
       } else if (got.blocked && got.bytes == 0) {
         break;
       }
     }
     const Transfer sent = flush(socket);  // After a failure, the alert.
     if (failure_.empty() && sent.ended) {
-      failure_ = "the connection was closed during the handshake";
+      failure_ = closed_during_handshake;
     }
     if (!failure_.empty()) {
-      return failure(ErrorCode::refused, failure_);
+      return failure(failure_ == closed_during_handshake ? ErrorCode::io : ErrorCode::refused, failure_);
     }
     return ::SSL_is_init_finished(ssl_) == 1 && unsent_.empty();
   }

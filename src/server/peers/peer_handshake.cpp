@@ -83,9 +83,11 @@ Result<bool> PeerHandshake::advance_tls(net::Stream& stream) {
   const PeerSecurityConfig& config = security_.config();
   const Result<bool> is_done = net::tls::handshake(stream);
   if (!is_done) {
+    // A server that stops closes its connections at any point, which says nothing about its secret.
+    const bool may_be_secret = !config.certificates && is_done.error().code == ErrorCode::refused;
     return failure(ErrorCode::refused,
                    fmt::format("the TLS handshake failed: {}{}", is_done.error().message,
-                               config.certificates ? "" : "; both servers need the same secret in clusterSecretFile"));
+                               may_be_secret ? "; both servers need the same secret in clusterSecretFile" : ""));
   }
   if (!*is_done) {
     return false;
