@@ -414,6 +414,8 @@ def tls_only_cluster(site):
         follower = next(member for member in members if "Mode: follower" in answer(member, "srvr"))
         site.run("members", "transfer", follower.number, *target)
         check("leader" in site.run("status", *target), "status shows no leader")
+        said = site.run("status", "--server", f"127.0.0.1:{follower.port}", code=1)
+        check("cannot check the quorum" in said and "add --tls" in said, said)
     finally:
         members.destroy()
 

@@ -38,6 +38,7 @@ inline void add_tls_flags(CLI::App& command, zk::TlsOptions& tls) {
     tls.verify_host = false;
   };
   command.add_flag_callback("--tls-no-verify-host", skip_host, "Accept a trusted certificate of any name")
+      ->envname("QUORATE_TLS_NO_VERIFY_HOST")
       ->group(group);
   const auto allow_weak = [&tls] {
     tls.enabled = true;

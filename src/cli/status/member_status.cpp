@@ -62,7 +62,7 @@ std::string notes_on_unknowns(const ClusterStatus& cluster) {
   if (!cluster.trouble.empty() && !any([](const MemberStatus& member) { return member.line.has_value(); })) {
     notes +=
         fmt::format("The membership cannot be read without a {}, so only the servers that were named are listed.\n",
-                    cluster.is_quorum_unknown ? "session" : "quorum");
+                    cluster.is_quorum_unknown || cluster.is_unreachable ? "session" : "quorum");
   }
   return notes;
 }

@@ -47,6 +47,7 @@ struct ClusterStatus {
   std::string version{};           // Of the membership, in hexadecimal.
   std::string trouble{};           // Why there is no quorum; empty if there is one.
   bool is_quorum_unknown = false;  // With `trouble`: no server would give the session that finding out takes.
+  bool is_unreachable = false;     // With `trouble`: no server answers at all.
 };
 
 // From the answers to the four-letter words srvr and mntr. Each may be empty or a refusal.

@@ -123,6 +123,29 @@ MemberStatus* find_member_at(ClusterStatus& cluster, const MemberStatus& server,
   return member == cluster.members.end() ? nullptr : &*member;
 }
 
+// The membership lists only plaintext ports. Where every member has a host of its own, the others are likely to serve
+// TLS on the port of the server that was named. A member that does not answer there stays unknown.
+void try_same_port(ClusterStatus& cluster, const std::string& named, const Tls& tls) {
+  const auto parsed = net::parse_host_port(named, default_client_port);
+  const auto host_of = [](const MemberStatus& member) {
+    return member.line ? wire::host_for_clients(*member.line) : std::string();
+  };
+  std::vector<MemberStatus> guesses;
+  for (const MemberStatus& member : cluster.members) {
+    const std::string host = host_of(member);
+    if (parsed && member.address.empty() && !wire::is_wildcard(host) &&
+        std::ranges::count(cluster.members, host, host_of) == 1) {
+      guesses.push_back({.line = member.line, .address = host_and_port(host, parsed->port)});
+    }
+  }
+  ask_servers(guesses, tls);
+  for (MemberStatus& guess : guesses) {
+    if (guess.report.health != Health::down) {
+      *std::ranges::find(cluster.members, host_of(guess), host_of) = std::move(guess);
+    }
+  }
+}
+
 // The members of `config`, reached at the addresses that were named where possible, and then the other named servers.
 ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberStatus>& named, const Tls& tls) {
   ClusterStatus cluster = parse_membership(config);
@@ -144,6 +167,9 @@ ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberSt
     if (!member.report.tls_failure.empty() && std::ranges::count(named, member.address, &MemberStatus::address) == 0) {
       member = {.line = member.line};
     }
+  }
+  if (tls && !named.empty()) {
+    try_same_port(cluster, named.front().address, tls);
   }
   // Our own session is a transaction that may still be on its way. A second answer tells that from a real lag.
   for (MemberStatus& member : cluster.members) {
@@ -177,6 +203,13 @@ ClusterStatus cluster_status(zk::Options options, const Tls& tls) {
     return {.members = named,
             .trouble = "none of the servers that were named accepts new sessions",
             .is_quorum_unknown = true};
+  }
+  if (std::ranges::all_of(named, [](const MemberStatus& server) { return server.report.health == Health::down; })) {
+    return {.members = named,
+            .trouble = tls ? "none of the servers that were named answers"
+                           : "none of the servers that were named answers; if they accept only TLS, name their secure "
+                             "port and add --tls",
+            .is_unreachable = true};
   }
   if (options.servers.empty()) {
     return {.members = named, .trouble = "none of the servers that were named is serving requests"};
@@ -228,7 +261,8 @@ int run_status(const ConnectionOptions& connection, bool json) {
     }
   }
   if (!cluster.trouble.empty()) {
-    report("status", (cluster.is_quorum_unknown ? "cannot check the quorum: " : "no quorum: ") + cluster.trouble);
+    const bool is_unknown = cluster.is_quorum_unknown || cluster.is_unreachable;
+    report("status", (is_unknown ? "cannot check the quorum: " : "no quorum: ") + cluster.trouble);
   }
   const std::string split = describe_split(cluster.members);
   if (!split.empty()) {
