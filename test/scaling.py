@@ -156,6 +156,60 @@ def member_without_report(options, binary, settings):
         await_voters(cluster, [1, 2, 3])
 
 
+def edit_files(cluster, numbers, listed):
+    for number in numbers:
+        member = cluster.members[number]
+        write_lines(cluster, member, listed)
+        member.config_path.write_text("".join(f"{key}={value}\n" for key, value in member.settings.items()))
+
+
+def await_log(member, phrase):
+    waiting.until(lambda: phrase in member.log_tail(200), 30, f"server {member.number} logs {phrase!r}")
+
+
+def reloaded_lines(options):
+    """R-423: a cluster grows and shrinks by edited files alone, also when its leader leaves."""
+    cluster = Cluster(options, 3, settings={"reloadServerLines": "true", "standaloneEnabled": "false"})
+    first = cluster.members[1]
+    try:
+        # A bootstrap that waits for absent servers follows the file too.
+        await_log(first.launch(), "no answer from")
+        edit_files(cluster, (1,), listed=(1,))
+        first.wait_until_serving()
+        put_data(first)
+        session = protocol.opened(first.port)
+        edit_files(cluster, (1,), listed=(1, 2, 3))
+        for number in (2, 3):
+            cluster.members[number].launch()
+        await_voters(cluster, [1, 2, 3])
+        same(session.exists("/kept").error, 0, "a read on a connection from before the growth")
+
+        leader = cluster.leader()
+        stays = cluster.followers(leader)[0]
+        stays.config_path.write_text("server.1=nonsense\n")
+        await_log(stays, "cannot reload the server lines")
+        edit_files(cluster, (1, 2, 3), listed=(stays.number,))
+        await_voters(cluster, [stays.number], 60)
+        has_data(stays)
+        check(not any(was_set_aside(member) for member in cluster), "a server that has left has dropped its data")
+
+        # A sole voter that restarts waits for the listed voters (R-422), but only for as long as they are listed.
+        for member in cluster:
+            member.stop()
+        edit_files(cluster, (stays.number,), listed=(1, 2, 3))
+        await_log(stays.launch(), "not serving clients yet")
+        edit_files(cluster, (stays.number,), listed=(stays.number,))
+        has_data(stays)
+        edit_files(cluster, (1, 2, 3), listed=(1, 2, 3))
+        has_data(leader.launch())
+        check(was_set_aside(leader), "the returning server did not keep its old data")
+    except Exception:
+        print(cluster.log_tails())
+        raise
+    finally:
+        cluster.destroy()
+
+
 def line_of(member, kind):
     name = f"server.{member.number}"
     return f"{name}={member.settings[name].removesuffix(':observer')}:{kind};{member.port}"
@@ -276,6 +330,7 @@ def main():
     report.run("all hosts are replaced by files", all_hosts_replaced, options)
     report.run("a member with reconfig enabled blocks retirement",
                member_without_report, options, options.quorate, {"reconfigEnabled": "true"})
+    report.run("one to three to one by reloaded lines", reloaded_lines, options)
     report.run("one voter and an observer", one_voter, options)
     report.run("two voters stay by default", two_voters_stay, options)
     if options.old:

@@ -29,6 +29,7 @@ struct Vitals {
   bool is_caught_up = false;
   bool has_leader = false;
   bool is_removed = false;       // From the cluster, so that it must be admitted again.
+  bool is_leaving = false;       // Its own server line was removed.
   std::string degradation = {};  // The level and its reason; empty: normal.
 };
 

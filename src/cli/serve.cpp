@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <unistd.h>
+#include <utility>
 
 #include "base/text.hpp"
 #include "cli/commands.hpp"
@@ -16,6 +17,7 @@
 #include "server/admin/http/admin_server.hpp"
 #include "server/config/client_tls_config.hpp"
 #include "server/config/config.hpp"
+#include "server/config/server_line_watcher.hpp"
 #include "server/process/audit_log.hpp"
 #include "server/process/exit_codes.hpp"
 #include "server/process/logging.hpp"
@@ -80,15 +82,25 @@ server::ExitCode serve_with(const server::ConfigReading& reading, storage::Disk&
     return server::ExitCode::invalid_config;
   }
   server::Config config = reading.config;
-  for (bool is_first = true;; is_first = false) {
+  if (!config.cluster.watched_file.empty()) {
+    config.cluster.watcher = std::make_shared<server::ServerLineWatcher>(config.cluster, config.node);
+  }
+  for (bool has_started = false;;) {
+    if (config.cluster.watcher != nullptr) {
+      config.cluster.servers = config.cluster.watcher->lines_for_start();
+    }
     server::Started<std::unique_ptr<server::Server>> server =
         server::Server::start(config, disk, &signals, &(*admin)->link());
+    if (!server && server.error().sequel == server::Sequel::new_lines) {
+      config.begins_anew = false;  // The old data has been set aside already.
+      continue;
+    }
     if (!server) {
       const bool is_wanted = server.error().code == server::ExitCode::stopped;
       is_wanted ? server::log_info(server.error().message) : server::log_error(server.error().message);
       return server.error().code;
     }
-    if (is_first) {
+    if (!std::exchange(has_started, true)) {
       say_how_to_use(config, (*server)->port());
       if (config.audit) {
         config.audit->note_start();

@@ -57,6 +57,14 @@ void MembershipManager::log_once(std::string text, bool is_warning) {
 
 // ---- Peers and their addresses.
 
+void MembershipManager::set_listed(std::span<const wire::ServerLine> listed) {
+  settings_.listed = listed;
+  joiners_.set_listed(listed);
+  listings_.set_own(listed);
+  followed_.reset();
+  recent_lines_.clear();
+}
+
 std::optional<PeerList> MembershipManager::follow_log() {
   has_had_leader_ = has_had_leader_ || replica_.core().leader() != NodeId{};
   if (!first_served_ && replica_.is_serving()) {
@@ -275,7 +283,7 @@ bool MembershipManager::retire_unlisted(Round& round, MonoTime now) {
   if (!step || !propose(round, Change::Kind::retirement, std::move(step->target))) {
     return false;
   }
-  log_lines_.push_back({.text = std::move(step->words), .is_warning = true});
+  log_lines_.push_back({.text = std::move(step->words), .is_warning = step->is_warning});
   return true;
 }
 
@@ -396,8 +404,9 @@ bool MembershipManager::must_reset(const Rejections& rejections) const {
     return true;
   }
   // A retired member was down when it was removed, so its log cannot know. The leader recalls it only after the commit.
+  // One that has left keeps its data until its own file lists it again.
   if (!settings_.reconfig_enabled && rejections.is_recalled) {
-    return true;
+    return find_line(settings_.listed, settings_.self.id) != nullptr;
   }
   // Otherwise a peer's word is not enough, and this server's log must confirm the removal. The exception is an old copy
   // that was put back (F-706), whose log ends before another incarnation replaced it.

@@ -6,8 +6,8 @@
 // It has no clock and does no I/O, so the server and the simulator run the same code.
 //
 // These always hold:
-//  - A member that is connected is never replaced (F-702) or retired, and one that a reachable member's configuration
-//    file lists is never retired.
+//  - A member that is connected is never replaced (F-702). One that a reachable member's configuration file lists,
+//    its own included, is never retired.
 //  - A sole voter whose file lists more voters adds them all in one change, once a majority of them has its data
 //
 //  - A server whose listed address differs from its logged one dials only listed addresses. It may belong to a
@@ -107,6 +107,10 @@ class MembershipManager {
   // The feature level that a peer must support to be connected.
   [[nodiscard]] static std::uint32_t required_level(const Replica& replica);
 
+  // Replaces the server lines, which need not include this server's own. They outlive this object or the next
+  // call. The next follow_log() returns the peers.
+  void set_listed(std::span<const wire::ServerLine> listed);
+
   // Call at the start of every turn. Returns the peers if the membership has changed.
   [[nodiscard]] std::optional<PeerList> follow_log();
   // Call once a second. Returns the peers, whose addresses and removals also depend on time.
@@ -154,7 +158,7 @@ class MembershipManager {
   [[nodiscard]] const raft::Configuration& current() const { return replica_.core().configuration(); }
   [[nodiscard]] const raft::Configuration& committed() const;
 
-  const MembershipSettings settings_;
+  MembershipSettings settings_;
   const raft::Configuration initial_;
   Replica& replica_;
   const PeerLinks& links_;

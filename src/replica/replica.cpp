@@ -417,7 +417,9 @@ void Replica::finish_forming() {
   const auto is_other_voter = [this](const raft::Member& member) {
     return member.id != core_->self() && member.role == raft::MemberRole::voter;
   };
-  if (is_forming_ && std::ranges::any_of(machine_->configuration().members, is_other_voter)) {
+  // A cluster that has shrunk to one voter replays configurations with several. The newest one tells those apart.
+  if (is_forming_ && std::ranges::any_of(machine_->configuration().members, is_other_voter) &&
+      std::ranges::any_of(core_->configuration().members, is_other_voter)) {
     is_forming_ = false;
     is_serving_ = is_serving_ || is_ready_leader_;
     expirer_->restart_timeouts();  // No client could be heard until now.

@@ -422,6 +422,9 @@ Sequel Loop::sequel() const {
   if (peers_->must_begin_anew()) {
     return Sequel::begin_anew;
   }
+  if (peers_->must_restart_with_new_lines()) {
+    return Sequel::new_lines;
+  }
   return replica_.is_outdated() ? Sequel::start_again : Sequel::none;
 }
 

@@ -27,6 +27,8 @@ class Joiners {
   Joiners(std::span<const wire::ServerLine> listed, std::int64_t election_ms)
       : listed_(listed), election_ms_(election_ms) {}
 
+  void set_listed(std::span<const wire::ServerLine> listed) { listed_ = listed; }
+
   // A server that belongs to no cluster asked this one, whoever leads. `is_twin`: while the member of its id, another
   // one, was connected here.
   void asked(const paxos::Seat& seat, bool is_twin, MonoTime now);

@@ -1,6 +1,7 @@
 #include "replica/members/listings.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "replica/state/server_list.hpp"
@@ -14,6 +15,17 @@ std::vector<NodeId> listed_ids(std::span<const wire::ServerLine> lines) {
     ids.push_back(node_id(line.id));
   }
   return ids;
+}
+
+std::vector<wire::ServerLine> reloaded_lines(std::span<const wire::ServerLine> before,
+                                             std::span<const wire::ServerLine> file) {
+  std::vector<wire::ServerLine> lines;
+  lines.reserve(file.size());
+  for (const wire::ServerLine& line : file) {
+    const wire::ServerLine* const kept = find_line(before, node_id(line.id));
+    lines.push_back(kept != nullptr ? *kept : line);
+  }
+  return lines;
 }
 
 void Listings::observe(const raft::Configuration& current, const std::function<MemberReport(NodeId)>& report_of,
@@ -56,20 +68,25 @@ std::optional<Joiners::Step> Listings::retire(const raft::Configuration& current
   if (!is_complete_ || raft::is_joint(current)) {
     return std::nullopt;
   }
+  const auto urgency = [this](const raft::Member& member) {
+    return std::tuple(unlinked_since_.contains(member.id), member.id != self_, member.role == raft::MemberRole::voter);
+  };
   const raft::Member* chosen = nullptr;
   for (const raft::Member& member : current.members) {
-    const bool qualifies = unlinked_since_.contains(member.id) && !listed_.contains(member.id);
-    if (qualifies && (chosen == nullptr || member.role == raft::MemberRole::voter)) {
+    if (!listed_.contains(member.id) && (chosen == nullptr || urgency(member) >= urgency(*chosen))) {
       chosen = &member;
     }
   }
   if (chosen == nullptr) {
     return std::nullopt;
   }
+  const bool is_unreachable = unlinked_since_.contains(chosen->id);
   Joiners::Step step{.target = current.members,
                      .words = "retiring server " + std::to_string(raw(chosen->id)) +
-                              ": it is unreachable and no reachable member lists it in its configuration file",
-                     .is_warning = true};
+                              (is_unreachable ? ": it is unreachable and no reachable member lists it"
+                                              : ": no reachable member, not even that server, lists it") +
+                              " in its configuration file",
+                     .is_warning = is_unreachable};
   std::erase(step.target, *chosen);
   return step;
 }

@@ -2,7 +2,8 @@
 
 // Membership managed by configuration files, for clusters that run without reconfig. Operators and supervisors
 // remove a server by deleting its server line and stopping it. The leader collects what each reachable member's file
-// lists, and retires the members that are both unreachable and unlisted, so that dead voters do not pile up.
+// lists, and retires the members that none of them lists, so that dead voters do not pile up. A running member lists
+// itself, unless it has reloaded a file without its line.
 //
 // Invariant: a member is retired only if every reachable member, and a majority of the voters, is known not to list it.
 // A missing report therefore delays a retirement and never causes one. Pure.
@@ -42,12 +43,16 @@ class Listings {
   // `own`: the server lines of this server's file. They outlive this object.
   Listings(NodeId self, std::span<const wire::ServerLine> own) : self_(self), own_(own) {}
 
+  // Replaces `own`. Call observe() before the next query.
+  void set_own(std::span<const wire::ServerLine> own) { own_ = own; }
+
   // The leader calls this several times a second. The other queries answer as of the latest call.
   void observe(const raft::Configuration& current, const std::function<MemberReport(NodeId)>& report_of, MonoTime now);
   // This server no longer leads, or leads a new term: earlier observations do not count.
   void reset();
 
-  // The change that retires one member, voters first; nullopt if none qualifies.
+  // The change that retires one member; nullopt if none qualifies. Unreachable members go first, which never weakens
+  // the quorum, then voters before observers, and the leader last.
   [[nodiscard]] std::optional<Joiners::Step> retire(const raft::Configuration& current) const;
 
   // Of `departed` (Replica::departed), the servers that a reachable member still lists, and that may therefore return.
@@ -66,6 +71,11 @@ class Listings {
   std::set<NodeId> listed_;   // By this server or by a linked member.
   bool is_complete_ = false;  // Every member has reported or is unreachable, and the reports include a majority.
 };
+
+// The lines that a running server uses after its file has changed from `before` to `file`, both ascending by id. Lines
+// come and go, but an edited line stays as it was, because a new address needs a restart.
+[[nodiscard]] std::vector<wire::ServerLine> reloaded_lines(std::span<const wire::ServerLine> before,
+                                                           std::span<const wire::ServerLine> file);
 
 // The ids of these server lines, as a server reports them.
 [[nodiscard]] std::vector<NodeId> listed_ids(std::span<const wire::ServerLine> lines);

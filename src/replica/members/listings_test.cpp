@@ -90,9 +90,29 @@ TEST_F(ListingsOfFive, voters_are_retired_before_observers) {
   }
 }
 
-TEST_F(ListingsOfFive, a_running_member_stays_even_if_nobody_lists_it) {
-  reports[4] = reports[5] = reports[2];
+TEST_F(ListingsOfFive, a_running_member_stays_even_if_only_its_own_file_lists_it) {
+  const std::vector<NodeId> only_five{NodeId{5}};
+  reports[4] = {.is_linked = true, .has_acknowledged = true, .listed = &four};
+  reports[5] = {.is_linked = true, .has_acknowledged = true, .listed = &only_five};
   EXPECT_EQ(retired_within(60'000), 0U);
+}
+
+//
+TEST_F(ListingsOfFive, a_running_member_that_no_file_lists_leaves_after_the_unreachable_ones) {
+  reports[5] = reports[2];
+  EXPECT_EQ(retired_within(2000), 4U);
+  EXPECT_EQ(retired_within(0), 5U);
+  EXPECT_EQ(retired_within(60'000), 0U);
+}
+
+TEST_F(ListingsOfFive, a_leader_that_no_file_lists_leaves_last) {
+  const std::vector<NodeId> two_and_three{NodeId{2}, NodeId{3}};
+  listings.set_own(std::span(lines).subspan(1));
+  reports[2].listed = &two_and_three;
+  reports[3] = reports[4] = reports[5] = reports[2];
+  for (const unsigned expected : {5U, 4U, 1U}) {
+    EXPECT_EQ(retired_within(0), expected);
+  }
 }
 
 TEST_F(ListingsOfFive, a_reachable_member_without_a_report_blocks_every_retirement) {

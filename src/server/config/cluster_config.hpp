@@ -3,6 +3,7 @@
 // How a server takes part in a cluster, as its configuration says (operations 1.2, 1.5).
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -12,6 +13,8 @@
 #include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::server {
+
+class ServerLineWatcher;
 
 struct ClusterConfig {
   // The server lines, ascending by id; empty: this server runs alone. They found a cluster and locate its members
@@ -26,6 +29,8 @@ struct ClusterConfig {
   unsigned priority = 100;           // below 100 this server leaves it to others to lead.
   std::int64_t catch_up_ms = 30'000;
   std::int64_t leader_silence_ms = 15'000;
+  std::string watched_file;                          // Holds the server lines; empty without reloadServerLines.
+  std::shared_ptr<const ServerLineWatcher> watcher;  // Follows that file; not a setting.
 
   [[nodiscard]] bool is_alone() const { return servers.empty(); }
   [[nodiscard]] const wire::ServerLine* find(NodeId id) const;

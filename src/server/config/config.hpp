@@ -162,6 +162,9 @@ struct ConfigReading {
 
 ConfigReading read_config(const ConfigInput& input);
 
+// The content of a configuration file. Errors: it cannot be read, or is larger than 4 MiB.
+Result<std::string> read_config_file(const std::string& path);
+
 // read_config() over the real files. An empty path: no file.
 ConfigReading load_config(const std::string& path, std::vector<FlagValue> flags);
 

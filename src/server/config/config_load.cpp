@@ -1,3 +1,4 @@
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <memory>
@@ -17,14 +18,19 @@ namespace {
 // No configuration is larger; it keeps a mistaken path (a device, a log) from filling memory.
 constexpr std::size_t file_bytes_max = 4U << 20;
 
-Result<std::string> read_file(const std::string& path) {
+}  // namespace
+
+Result<std::string> read_config_file(const std::string& path) {
   const auto close = [](std::FILE* file) { (void)std::fclose(file); };
   const std::unique_ptr<std::FILE, decltype(close)> file(std::fopen(path.c_str(), "rbe"), close);
   if (!file) {
     return failure(ErrorCode::not_found, "cannot be read: " + std::generic_category().message(errno));
   }
-  std::string text(file_bytes_max + 1, '\0');
-  text.resize(std::fread(text.data(), 1, text.size(), file.get()));
+  std::string text;
+  std::array<char, 16384> block{};
+  while (text.size() <= file_bytes_max && std::feof(file.get()) == 0 && std::ferror(file.get()) == 0) {
+    text.append(block.data(), std::fread(block.data(), 1, block.size(), file.get()));
+  }
   if (std::ferror(file.get()) != 0) {
     return failure(ErrorCode::io, "cannot be read: " + std::generic_category().message(errno));
   }
@@ -34,12 +40,11 @@ Result<std::string> read_file(const std::string& path) {
   return text;
 }
 
-}  // namespace
-
 ConfigReading load_config(const std::string& path, std::vector<FlagValue> flags) {
-  ConfigInput input{.file_name = path, .file_text = std::nullopt, .flags = std::move(flags), .read_file = read_file};
+  ConfigInput input{
+      .file_name = path, .file_text = std::nullopt, .flags = std::move(flags), .read_file = read_config_file};
   if (!path.empty()) {
-    Result<std::string> text = read_file(path);
+    Result<std::string> text = read_config_file(path);
     if (!text) {
       ConfigReading reading;
       reading.error(path, text.error().message);

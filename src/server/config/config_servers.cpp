@@ -46,6 +46,7 @@ class ServersReader {
     } else {
       run_together(voters);
     }
+    choose_watched_file();
   }
 
  private:
@@ -60,6 +61,26 @@ class ServersReader {
           name + " has several addresses, but multiAddress.enabled is not set; add multiAddress.enabled=true");
     } else {
       reading_.warn(server.origin, name + " has several addresses: only the first one is used");
+    }
+  }
+
+  void choose_watched_file() {
+    if (!values_.is_true("reloadServerLines") || !reading_.is_usable()) {
+      return;
+    }
+    const std::string origin = values_.origin_of("reloadServerLines");
+    const bool has_dynamic_file = values_.find("dynamicConfigFile") != nullptr;
+    const auto is_flag = [](const auto& server) { return server.second.origin.starts_with("--"); };
+    if (values_.is_true("reconfigEnabled")) {
+      reading_.error(origin, "reloadServerLines cannot be combined with reconfigEnabled; remove one of them");
+    } else if (reading_.config.cluster.is_alone()) {
+      reading_.warn(origin,
+                    "reloadServerLines has no effect on a standalone server; add its server line and "
+                    "standaloneEnabled=false to let it grow");
+    } else if (std::ranges::any_of(servers_, is_flag)) {
+      reading_.error(origin, "reloadServerLines needs all server lines in a file, but some are given by flags");
+    } else {
+      reading_.config.cluster.watched_file = has_dynamic_file ? values_.text("dynamicConfigFile") : input_.file_name;
     }
   }
 

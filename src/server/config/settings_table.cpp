@@ -279,6 +279,8 @@ constexpr std::array table = std::to_array<Setting>({
      "true: clients with write access to /zookeeper/config may change the membership with reconfig.", false, Protection::when_false},
     {"reconfigMovesServers", "", Kind::boolean, "true", 0, 0, "", Effect::active,
      "false: addresses come only from the server lines, and /zookeeper/config follows them; reconfig changes only membership and roles. Must be the same on all servers. Quorate only."},
+    {"reloadServerLines", "", Kind::boolean, "false", 0, 0, "", Effect::active,
+     "true: server lines that are added to the file or removed from it take effect without a restart, and a server whose line is gone from all files leaves the cluster. Needs reconfigEnabled=false. Quorate only."},
     {"connectToLearnerMasterLimit", "", Kind::integer, "0", 0, int_max, "ticks", Effect::ignored,
      "Servers keep trying to connect to each other indefinitely."},
     {"leaderServes", "", Kind::yes_no, "yes", 0, 0, "", Effect::ignored, "The leader always serves clients."},

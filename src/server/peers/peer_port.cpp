@@ -43,6 +43,15 @@ void PeerPort::set_peers(std::vector<Peer> peers, paxos::Seats removed, MonoTime
   table_.set_peers(std::move(peers), std::move(removed));
 }
 
+void PeerPort::set_listed(std::vector<NodeId> ids) {
+  config_.listed = std::move(ids);
+  for (auto& [number, link] : table_.links()) {
+    if (link.stage == Stage::open && link.lane == wire::Lane::control) {
+      table_.report_listed(link);
+    }
+  }
+}
+
 void PeerPort::on_ready(const net::Ready& ready, MonoTime now) {
   clock_.now = now;
   const std::uint32_t number = slot_of(ready.tag);

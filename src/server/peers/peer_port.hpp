@@ -30,6 +30,8 @@ class PeerPort {
   // servers of the cluster may connect as guests (peer_admission.hpp), and become members by a later call.
   void set_peers(std::vector<Peer> peers, paxos::Seats removed, MonoTime now);
   void set_feature_level(std::uint32_t level) { config_.feature_level = level; }
+  // Replaces PeerPortConfig::listed, and reports it on the links that are open.
+  void set_listed(std::vector<NodeId> ids);
   // Sets the removed incarnations whose ids a membership change asks for. Their refusal says so.
   void set_wanted(paxos::Seats seats) { acceptor_.set_wanted(std::move(seats)); }
   // While set, control lanes are also opened to peers that are not members here. A server that was removed while it was

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "replica/members/relocation.hpp"
+#include "server/config/server_line_watcher.hpp"
 #include "server/process/logging.hpp"
 
 namespace quorate::server {
@@ -13,6 +14,9 @@ namespace {
 
 constexpr std::int64_t hurried_tick_ms = 5;
 constexpr std::int64_t difference_patience_ms = 30'000;
+// A server that is to leave fails its readiness probe for this long first, so that load balancers stop routing to it
+// while it still serves.
+constexpr std::int64_t unready_before_leaving_ms = 10'000;
 
 paxos::FoundingState member_of(const paxos::Cluster& cluster) {
   paxos::FoundingState state;
@@ -42,6 +46,7 @@ PeerService::PeerService(const Config& config, storage::DataDirectory& directory
       replica_(replica),
       last_words_(last_words),
       self_(identity_of(directory.identity())),
+      listed_(config.cluster.servers),
       port_(PeerPortConfig{.self = self_,
                            .feature_level = replica::MembershipManager::required_level(replica),
                            .election_ms = config.cluster.election_ms,
@@ -182,7 +187,28 @@ void PeerService::take_founding(MonoTime now) {
   }
 }
 
+void PeerService::follow_server_lines(MonoTime now) {
+  if (config_.cluster.watcher == nullptr) {
+    return;
+  }
+  must_restart_ = replica_.is_forming() && has_new_lines(config_.cluster);
+  std::vector<wire::ServerLine> lines = config_.cluster.watcher->lines();
+  const bool is_listed = replica::find_line(lines, config_.node) != nullptr;
+  unlisted_since_ = is_listed ? std::nullopt : std::optional(unlisted_since_.value_or(now));
+  if (unlisted_since_ && now < after_ms(*unlisted_since_, unready_before_leaving_ms)) {
+    lines = config_.cluster.watcher->lines_for_start();
+  }
+  if (must_restart_ || replica::listed_ids(lines) == replica::listed_ids(listed_)) {
+    return;
+  }
+  listed_ = std::move(lines);
+  membership_.set_listed(listed_);
+  port_.set_listed(replica::listed_ids(listed_));
+  port_.flush();
+}
+
 void PeerService::tick(MonoTime now) {
+  follow_server_lines(now);
   set_peers(membership_.tick(now), now);
   port_.set_feature_level(replica::MembershipManager::required_level(replica_));
   membership_.update_feature_level();
@@ -224,7 +250,7 @@ void PeerService::ask_absent() {
 
 // Servers that are listed join within seconds, if they run.
 void PeerService::tell_difference(MonoTime now) {
-  std::string difference = replica::difference_between(config_.cluster.servers, replica_.core().configuration());
+  std::string difference = replica::difference_between(listed_, replica_.core().configuration());
   if (difference != difference_) {
     difference_ = std::move(difference);
     differs_since_ = now;

@@ -70,6 +70,10 @@ class PeerService {
   [[nodiscard]] NodeId successor(NodeId last) const;
   // See MembershipManager::must_reset().
   [[nodiscard]] bool must_begin_anew() const;
+  // Whether this sole voter waits for other voters by server lines that have changed since.
+  [[nodiscard]] bool must_restart_with_new_lines() const { return must_restart_; }
+  // Whether the file no longer lists this server.
+  [[nodiscard]] bool is_leaving() const { return unlisted_since_.has_value(); }
 
  private:
   class PortLinks final : public replica::PeerLinks {
@@ -83,6 +87,7 @@ class PeerService {
   };
 
   void set_peers(replica::PeerList list, MonoTime now);
+  void follow_server_lines(MonoTime now);
   void write_log_lines();
   [[nodiscard]] bool is_led(MonoTime now) const;
   void take_founding(MonoTime now);
@@ -95,6 +100,9 @@ class PeerService {
   replica::Replica& replica_;
   LastWords& last_words_;
   const wire::PeerIdentity self_;
+  std::vector<wire::ServerLine> listed_;  // The server lines in force.
+  std::optional<MonoTime> unlisted_since_;
+  bool must_restart_ = false;
   PeerPort port_;
   PortLinks links_{port_};
   FoundingDesk founding_;

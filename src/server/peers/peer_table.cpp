@@ -195,16 +195,20 @@ void PeerTable::open(Link& link, std::size_t greeting_bytes, const wire::PeerIde
   }
   if (link.lane == wire::Lane::control) {
     neighbour.version = link.version = wire::common_version(wire::known_versions, versions).value_or(0);
-    // The list is sent on each link, so it always describes the file of the process at this end.
-    if (link.version >= wire::listed_servers_version && !config_.listed.empty()) {
-      wire::encode_listed_servers(link.pipe.outgoing(), config_.listed, link.pipe.counter());
-      want_flush(link);
-    }
+    report_listed(link);
   }
   if (link.lane != wire::Lane::founding) {
     settle_member(neighbour);
     neighbour.is_alive = true;
     update_connected(neighbour);
+  }
+}
+
+// The list is sent on each link, so it always describes the file of the process at this end.
+void PeerTable::report_listed(Link& link) {
+  if (link.version >= wire::listed_servers_version && !config_.listed.empty()) {
+    wire::encode_listed_servers(link.pipe.outgoing(), config_.listed, link.pipe.counter());
+    want_flush(link);
   }
 }
 

@@ -125,6 +125,8 @@ class PeerTable {
 
   // Replaces the known peers, and closes the links of removed incarnations.
   void set_peers(std::vector<Peer> peers, paxos::Seats removed);
+  // Queues the ids of this server's file on an open control lane, if the peer's release knows that frame.
+  void report_listed(Link& link);
   // Drops the neighbours that have no address, no incarnation and no link.
   void forget_unlisted();
   // These return null if there is none. A pointer to a link is valid until the link is closed.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "net/clock.hpp"
+#include "server/config/server_line_watcher.hpp"
 #include "server/peers/founding_desk.hpp"
 #include "server/process/logging.hpp"
 #include "server/startup/founding_lane.hpp"
@@ -82,9 +83,13 @@ Started<paxos::Cluster> find_cluster(const Config& config, storage::DataDirector
   identity.cluster_high = identity.cluster_low = 0;
   FoundingLane lane(config, identity, std::move(listeners), signals, door);
   FoundingDesk desk(config, directory, state);
-  const Started<void> found = speak(desk, lane, [&desk](MonoTime /*now*/) { return desk.cluster() != nullptr; });
+  const Started<void> found =
+      speak(desk, lane, [&](MonoTime /*now*/) { return desk.cluster() != nullptr || has_new_lines(config.cluster); });
   if (!found) {
     return std::unexpected(found.error());
+  }
+  if (desk.cluster() == nullptr) {
+    return std::unexpected(StartFailure{.code = ExitCode::stopped, .message = {}, .sequel = Sequel::new_lines});
   }
   listeners = lane.take_listeners();
   return *desk.cluster();

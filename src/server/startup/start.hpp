@@ -28,6 +28,7 @@ namespace quorate::server {
 struct StartFailure {
   ExitCode code = ExitCode::unexpected;
   std::string message;
+  Sequel sequel = Sequel::none;
 };
 
 inline std::unexpected<StartFailure> start_failure(ExitCode code, std::string message) {

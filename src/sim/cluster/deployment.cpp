@@ -16,9 +16,9 @@ unsigned MachineSet::size() const {
   return static_cast<unsigned>(std::popcount(bits_));
 }
 
-std::optional<MachineSet> draw_listing(const MachineSet& listed, unsigned machines, Prng& prng) {
+std::optional<MachineSet> draw_listing(const MachineSet& listed, unsigned machines, unsigned removals_max, Prng& prng) {
   MachineSet next = listed;
-  std::uint64_t to_remove = prng.below((listed.size() - 1) / 2 + 1);
+  std::uint64_t to_remove = prng.below(removals_max + 1);
   std::uint64_t to_add = prng.below(3);
   const std::uint64_t offset = prng.below(machines);
   for (unsigned step = 0; step < machines; ++step) {

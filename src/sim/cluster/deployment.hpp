@@ -36,11 +36,14 @@ struct Deployment {
   MachineSet listed;  // The server lines of its file.
   MachineSet moved;   // The machines that its file lists at their second host. Its own line says where it listens.
   bool is_old_release = false;  // The binary cannot report its file to the leader.
+  bool is_reloaded = false;     // A running process takes up `listed` too, which may lack its own machine.
 
   friend bool operator==(const Deployment&, const Deployment&) = default;
 };
 
-// Removes a minority of `listed`, adds up to two of the other `machines`, or both. Nullopt if the draw changes nothing.
-[[nodiscard]] std::optional<MachineSet> draw_listing(const MachineSet& listed, unsigned machines, Prng& prng);
+// Removes up to `removals_max` of `listed`, adds up to two of the other `machines`, or both. Nullopt if the draw
+// changes nothing.
+[[nodiscard]] std::optional<MachineSet> draw_listing(const MachineSet& listed, unsigned machines, unsigned removals_max,
+                                                     Prng& prng);
 
 }  // namespace quorate::sim

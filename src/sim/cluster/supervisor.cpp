@@ -18,7 +18,11 @@ bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, st
     return false;
   }
   Prng prng(seed);
-  const std::optional<MachineSet> next = draw_listing(listed_, static_cast<unsigned>(servers_.size()), prng);
+  is_reloading_ = seed % 3 == 0;
+  // Servers that leave while they run keep voting until they are out, so that no majority has to stay.
+  const unsigned removals_max = is_reloading_ ? listed_.size() - 1 : (listed_.size() - 1) / 2;
+  const std::optional<MachineSet> next =
+      draw_listing(listed_, static_cast<unsigned>(servers_.size()), removals_max, prng);
   if (!next) {
     return false;
   }
@@ -28,7 +32,7 @@ bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, st
   std::vector<Step> upgrades;
   for (const auto& server : servers_) {
     if (listed_.contains(server->id()) || next->contains(server->id())) {
-      const bool is_old_release = next->contains(server->id()) && prng.chance(1, 8);
+      const bool is_old_release = !is_reloading_ && next->contains(server->id()) && prng.chance(1, 8);
       insert_somewhere({.server = server->id(), .is_old_release = is_old_release});
       if (is_old_release) {
         upgrades.push_back({.server = server->id()});
@@ -37,7 +41,7 @@ bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, st
   }
   steps_.insert(steps_.begin(), upgrades.begin(), upgrades.end());
   const NodeId mover{1 + static_cast<std::uint32_t>(prng.below(servers_.size()))};
-  if (listed_.contains(mover) && next->contains(mover)) {
+  if (!is_reloading_ && listed_.contains(mover) && next->contains(mover)) {
     moved_.contains(mover) ? moved_.erase(mover) : moved_.insert(mover);
   }
   listed_ = *next;
@@ -58,6 +62,12 @@ void Supervisor::take_step() {
   const Step step = steps_.back();
   steps_.pop_back();
   Server& server = *servers_[raw(step.server) - 1];
+  if (is_reloading_) {
+    around_.trace.event(step.server, "files", "edited without a restart");
+    off_.erase(step.server);
+    server.deploy({.listed = listed_, .moved = moved_, .is_reloaded = true});
+    return;
+  }
   if (listed_.contains(step.server)) {
     around_.trace.event(step.server, "files", step.is_old_release ? "edited, old release" : "edited");
     off_.erase(step.server);

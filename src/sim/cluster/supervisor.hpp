@@ -3,6 +3,7 @@
 // A chart or supervisor that manages a simulated cluster by its configuration files (F-507). It edits the server lines,
 // restarts the servers one at a time, moves some to another host, and switches off the machines that are no longer
 // listed. It never talks to the cluster, so the run converges only if the leader retires those machines by itself.
+// Some edits restart no member and switch nothing off, because the servers reload their lines.
 
 #include <cstdint>
 #include <functional>
@@ -49,7 +50,8 @@ class Supervisor {
   MachineSet listed_;
   MachineSet moved_;
   MachineSet off_;
-  std::vector<Step> steps_;  // The last one is next.
+  bool is_reloading_ = false;  // The edit under way restarts no member.
+  std::vector<Step> steps_;    // The last one is next.
 };
 
 }  // namespace quorate::sim

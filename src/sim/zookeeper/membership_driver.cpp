@@ -84,6 +84,15 @@ paxos::Seats MembershipDriver::strangers() const {
   return seats;
 }
 
+void MembershipDriver::reload(const std::vector<wire::ServerLine>& file) {
+  if (replica::listed_ids(file) != listed_ids_) {
+    reloaded_ = replica::reloaded_lines(settings_.listed, file);
+    settings_.listed = reloaded_;
+    listed_ids_ = replica::listed_ids(reloaded_);
+    manager_.set_listed(reloaded_);
+  }
+}
+
 void MembershipDriver::run_round(MonoTime now) {
   if (auto changed = manager_.follow_log()) {
     peers_ = *std::move(changed);
@@ -157,17 +166,17 @@ void MembershipDriver::check_change(const MembershipChange& change, const raft::
     const auto same = std::ranges::find(change.target, member.id, &raft::Member::id);
     const auto keeps_it = [&](const raft::Member& other) {
       return is_linked(before, other.id) &&
-             (other.id == member.id ||
-              (is_retirement &&
-               replica::find_line(server(other.id).membership().settings_.listed, member.id) != nullptr));
+             (is_retirement ? replica::find_line(server(other.id).membership().settings_.listed, member.id) != nullptr
+                            : other.id == member.id);
     };
     const bool stays = same != change.target.end() && same->incarnation_high == member.incarnation_high;
     if (!stays && std::ranges::any_of(before.members, keeps_it)) {
       around_.judges.violate(
           is_retirement ? "R-420" : "F-702",
           fmt::format("server {} is {}", raw(member.id),
-                      is_retirement ? "retired while it is reachable or listed" : "replaced while it is connected"));
+                      is_retirement ? "retired while a reachable member lists it" : "replaced while it is connected"));
     }
+    counters_.running_members_retired += !stays && change.is_accepted && is_linked(before, member.id) ? 1U : 0U;
   }
 }
 
@@ -228,6 +237,9 @@ std::string MembershipDriver::unfinished_work() const {
     }
     if (misdials(member.id)) {
       return fmt::format("server {} dials a wrong address for server {}", self, raw(member.id));
+    }
+    if (around_.knobs.scenario == Scenario::files && replica::find_line(settings_.listed, member.id) == nullptr) {
+      return fmt::format("server {} does not list server {}, which is still a member", self, raw(member.id));
     }
     supported = std::min(supported, server(member.id).is_serving() ? server(member.id).version() : 0);
   }

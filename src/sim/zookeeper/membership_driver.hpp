@@ -26,6 +26,8 @@ class MembershipDriver final : public replica::PeerLinks {
 
   // Call every MembershipManager::round_ms, with the server's own clock.
   void run_round(MonoTime now);
+  // Takes up the server lines that the file holds now.
+  void reload(const std::vector<wire::ServerLine>& file);
   void update_feature_level() { manager_.update_feature_level(); }
   // What the policy has yet to achieve for this member of a healed cluster; empty if nothing (I-401).
   [[nodiscard]] std::string unfinished_work() const;
@@ -47,8 +49,9 @@ class MembershipDriver final : public replica::PeerLinks {
   [[nodiscard]] bool misdials(NodeId id) const;
   [[nodiscard]] const raft::Configuration& current() const { return replica_.core().configuration(); }
 
-  const replica::MembershipSettings settings_;
-  const std::vector<NodeId> listed_ids_;
+  replica::MembershipSettings settings_;
+  std::vector<wire::ServerLine> reloaded_;  // What `settings_.listed` views after a reload.
+  std::vector<NodeId> listed_ids_;
   const std::string host_;  // Where this process listens.
   const replica::Replica& replica_;
   const std::vector<ReplicaServer*>& servers_;

@@ -58,7 +58,12 @@ ReplicaServer::ReplicaServer(NodeId id, const Surroundings& around, const raft::
 // ---- Its life.
 
 std::unique_ptr<Program> ReplicaServer::boot(Counters& counters) {
-  listed_ = server_lines(around().knobs, all_.size(), deployment());
+  // A server needs its own line to start. If it is to leave, it drops that line in its first round.
+  std::optional<Deployment> installed = deployment();
+  if (installed) {
+    installed->listed.insert(id());
+  }
+  listed_ = server_lines(around().knobs, all_.size(), installed);
   auto program = std::make_unique<ReplicaProgram>(id(), listed_, around(), chronicle_, counters,
                                                   [this](std::size_t loop) { wake(loop); });
   program_ = program.get();
@@ -98,6 +103,9 @@ void ReplicaServer::ended(bool power) {
 void ReplicaServer::look_after_time(Counters& counters) {
   later(clock().world_us(look_us), [this, &counters] { look_after_time(counters); });
   program_->reconnect();
+  if (deployment() && deployment()->is_reloaded) {
+    membership_->reload(server_lines(around().knobs, all_.size(), deployment()));
+  }
   membership_->run_round(now());
   replica::Replica& state = program_->replica();
   state.set_disk_space(is_low_on_space() ? replica::DiskSpace::low : replica::DiskSpace::enough, log_room());

@@ -135,6 +135,7 @@ void ReplicaWorkload::add_to(Report& report) const {
     report.goals["writes refused for memory"] += counters.refused_for_memory;
     report.goals["servers let in, or their former selves removed"] += admissions;
     report.goals["members retired because no file lists them"] += retirements;
+    report.goals["members that left while they ran"] += counters.running_members_retired;
     report.goals["logged addresses updated from the files"] += address_updates;
     report.goals["first voters added in one change"] += first_voters;
     report.goals["removed servers recalled and reset"] += counters.resets;

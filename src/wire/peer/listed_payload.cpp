@@ -18,7 +18,7 @@ Result<std::vector<NodeId>> decode_listed_servers(const Frame& frame) {
   FieldReader reader(frame.payload);
   std::vector<NodeId> ids;
   reader.list(ids, 1, [](FieldReader& from, NodeId& id) { from.server(id); });
-  // A server always lists itself. An empty list would count as a report that nobody is wanted.
+  // A file always lists a voter. An empty list would count as a report that nobody is wanted.
   reader.require(!ids.empty() && std::ranges::adjacent_find(ids, std::greater_equal<>()) == ids.end());
   if (!reader.finished()) {
     return failure(ErrorCode::corrupt, "peer message: the list of configured servers is malformed");

@@ -61,6 +61,7 @@ void LoopLink::report(const LoopView& view) {
                        .is_caught_up = view.replica.is_serving(),
                        .has_leader = has_leader,
                        .is_removed = view.replica.is_removed() || is_refused,
+                       .is_leaving = view.peers != nullptr && view.peers->is_leaving(),
                        .degradation = degradation.level == 0 ? "" : admin::describe(degradation)};
   const auto is_remote = [](const net::Listener& listener) { return !listener.address().is_loopback(); };
   ClientPorts ports{.has_remote_plaintext = std::ranges::any_of(view.clients.door().listeners(), is_remote),

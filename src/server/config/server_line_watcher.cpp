@@ -1,0 +1,125 @@
+#include "server/config/server_line_watcher.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <map>
+#include <optional>
+#include <pthread.h>
+#include <ranges>
+#include <utility>
+
+#include "replica/members/listings.hpp"
+#include "server/config/config.hpp"
+#include "server/config/config_values.hpp"
+#include "server/config/properties.hpp"
+#include "server/process/logging.hpp"
+
+namespace quorate::server {
+
+Result<std::vector<wire::ServerLine>> reload_server_lines(std::string_view text,
+                                                          const std::vector<wire::ServerLine>& before,
+                                                          bool allows_single_voter) {
+  const Result<std::vector<Property>> properties = parse_properties(text);
+  if (!properties) {
+    return std::unexpected(properties.error());
+  }
+  std::map<std::uint64_t, wire::ServerLine> by_id;
+  for (const Property& property : *properties) {
+    if (!is_numbered(property.key, "server")) {
+      continue;
+    }
+    const Result<wire::ServerLine> line = wire::parse_server_line(property.key, property.value);
+    if (!line) {
+      return failure(ErrorCode::invalid, fmt::format("line {}: {}", property.line, line.error().message));
+    }
+    by_id.insert_or_assign(line->id, *line);
+  }
+  const auto in_file = std::views::values(by_id);
+  std::vector<wire::ServerLine> lines =
+      replica::reloaded_lines(before, std::vector<wire::ServerLine>(in_file.begin(), in_file.end()));
+  if (const std::vector<ListFault> faults = faults_of(lines); !faults.empty()) {
+    return failure(ErrorCode::invalid, faults.front().text);
+  }
+  const auto voters = std::ranges::count(lines, false, &wire::ServerLine::observer);
+  if (voters == 0) {
+    return failure(ErrorCode::invalid, "no voter is listed");
+  }
+  if (voters == 1 && !allows_single_voter) {
+    return failure(ErrorCode::invalid, "a cluster with one voter needs standaloneEnabled=false");
+  }
+  return lines;
+}
+
+ServerLineWatcher::ServerLineWatcher(const ClusterConfig& cluster, NodeId self)
+    : path_(cluster.watched_file),
+      allows_single_voter_(cluster.allows_single_voter),
+      own_(*cluster.find(self)),
+      lines_(cluster.servers),
+      thread_(&ServerLineWatcher::watch, this) {}
+
+ServerLineWatcher::~ServerLineWatcher() {
+  {
+    const std::scoped_lock lock(mutex_);
+    is_stopping_ = true;
+  }
+  stop_.notify_one();
+  thread_.join();
+}
+
+std::vector<wire::ServerLine> ServerLineWatcher::lines() const {
+  const std::scoped_lock lock(mutex_);
+  return lines_;
+}
+
+std::vector<wire::ServerLine> ServerLineWatcher::lines_for_start() const {
+  std::vector<wire::ServerLine> all = lines();
+  std::erase_if(all, [this](const wire::ServerLine& line) { return line.id == own_.id; });
+  all.insert(std::ranges::lower_bound(all, own_.id, {}, &wire::ServerLine::id), own_);
+  return all;
+}
+
+void ServerLineWatcher::watch() {
+  (void)::pthread_setname_np(::pthread_self(), "server-lines");
+  const auto waits_on = [this] {
+    std::unique_lock lock(mutex_);
+    return !stop_.wait_for(lock, std::chrono::seconds(1), [this] { return is_stopping_; });
+  };
+  std::optional<std::string> previous;
+  std::optional<std::string> handled;
+  while (waits_on()) {
+    const Result<std::string> text = read_config_file(path_);
+    const std::string present = text ? *text : text.error().message;
+    if (std::exchange(previous, present) == present && std::exchange(handled, present) != present) {
+      reload(text);
+    }
+  }
+}
+
+void ServerLineWatcher::reload(const Result<std::string>& text) {
+  const std::vector<wire::ServerLine> before = lines();
+  Result<std::vector<wire::ServerLine>> after =
+      text ? reload_server_lines(*text, before, allows_single_voter_) : std::unexpected(text.error());
+  if (!after) {
+    log_warning(fmt::format("cannot reload the server lines, so the previous ones stay in force: {}: {}", path_,
+                            after.error().message));
+    return;
+  }
+  if (replica::listed_ids(*after) == replica::listed_ids(before)) {
+    return;
+  }
+  const bool is_leaving = std::ranges::count(*after, own_.id, &wire::ServerLine::id) == 0;
+  log_info(fmt::format("reloaded the server lines of {}: it lists the servers {}{}", path_,
+                       fmt::join(*after | std::views::transform(&wire::ServerLine::id), ", "),
+                       is_leaving ? "; this server leaves the cluster once no member lists it" : ""));
+  const std::scoped_lock lock(mutex_);
+  lines_ = *std::move(after);
+}
+
+bool has_new_lines(const ClusterConfig& cluster) {
+  return cluster.watcher != nullptr &&
+         replica::listed_ids(cluster.watcher->lines_for_start()) != replica::listed_ids(cluster.servers);
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,58 @@
+#pragma once
+
+// Follows the server lines of a configuration file while the server runs (reloadServerLines, R-423). A thread of its
+// own reads the file once a second, so that a slow file system never holds a loop. A change counts once two reads in a
+// row agree, because an editor may write the file in place. A file that cannot be used is logged, and the previous
+// lines stay in force.
+
+#include <condition_variable>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/result.hpp"
+#include "server/config/cluster_config.hpp"
+#include "wire/zookeeper/server_line.hpp"
+
+namespace quorate::server {
+
+// The lines that follow `before` if the file holds `text`; see replica::reloaded_lines(). Errors: the text is
+// malformed, or its lines describe no cluster that the server could be restarted in.
+Result<std::vector<wire::ServerLine>> reload_server_lines(std::string_view text,
+                                                          const std::vector<wire::ServerLine>& before,
+                                                          bool allows_single_voter);
+
+class ServerLineWatcher {
+ public:
+  // Follows `cluster.watched_file`, beginning with `cluster.servers`, which include the line of `self`.
+  ServerLineWatcher(const ClusterConfig& cluster, NodeId self);
+  ServerLineWatcher(const ServerLineWatcher&) = delete;
+  ServerLineWatcher& operator=(const ServerLineWatcher&) = delete;
+  ~ServerLineWatcher();
+
+  // The lines in force, ascending by id. They lack this server's own once it is to leave. Any thread may call these.
+  [[nodiscard]] std::vector<wire::ServerLine> lines() const;
+  // The same, but always with the line that this server was started with, which a restart within the process needs.
+  [[nodiscard]] std::vector<wire::ServerLine> lines_for_start() const;
+
+ private:
+  void watch();
+  void reload(const Result<std::string>& text);
+
+  const std::string path_;
+  const bool allows_single_voter_;
+  const wire::ServerLine own_;
+  mutable std::mutex mutex_;
+  std::condition_variable stop_;
+  std::vector<wire::ServerLine> lines_;
+  bool is_stopping_ = false;
+  std::thread thread_;
+};
+
+// Whether a server that starts with `cluster` would get other lines if it started again.
+[[nodiscard]] bool has_new_lines(const ClusterConfig& cluster);
+
+}  // namespace quorate::server
