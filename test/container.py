@@ -1,15 +1,20 @@
 #!/usr/bin/python3
-"""The image's entry point and the compose file (docs/containers.md), run as processes. No image is built."""
+"""The image's entry point and the compose file (docs/containers.md), run as processes.
+
+No image is built; test/kubernetes.py does that.
+"""
 
 import os
 import pathlib
 import re
+import socket
 import subprocess
 
 import yaml
 
 from harness import cases, containers, servers, waiting
 from harness.cases import check, same
+from harness.certificates import PASSWORD, Authority
 from harness.containers import Container
 from harness.zookeeper_volumes import has_sample, zookeeper_volumes
 
@@ -95,17 +100,103 @@ def existing_files(engine):
 
 
 def refusals(engine):
-    for name, value in (("ZOO_MY_ID", "one"), ("ZOO_SERVERS", "zoo1:2888:3888"), ("ZOO_PORT", "x"),
-                        ("ZOO_TICK_TIME", "1\nskipACL=yes"), ("ZOO_IMPORT_DATA", "no")):
+    for name, value in (("ZOO_MY_ID", "one"), ("ZOO_SERVERS", "zoo1:2888"), ("ZOO_PORT", "x"),
+                        ("ZOO_TICK_TIME", "1\nskipACL=yes"), ("ZOO_IMPORT_DATA", "no"), ("ZOO_SERVER_ID", "-1"),
+                        ("ZOO_ENABLE_KERBEROS", "yes"), ("ZOO_SERVER_PASSWORDS_FILE", "/none")):
         container = Container(engine, environment={name: value})
         same(container.wait(), 2, f"exit code for {name}")
         says(container, f"{name} must")
         same([*(container.root / "conf").iterdir(), *(container.root / "data").iterdir()], [], "files")
     for options, folder in (({"mounts": new_volumes(engine, 0, 0)}, "/data"),
                             ({"mounts": new_volumes(engine), "is_read_only": True}, "/conf")):
-        container = Container(engine, **options)
+        container = Container(engine, user="1000:1000", **options)
         same(container.wait(), 3, "exit code")
         says(container, f"{folder} is not writable")
+
+
+def health_checks(engine):
+    container = Container(engine, environment={"ZOO_CFG_EXTRA": SMALL_LOG}, mounts=new_volumes(engine, 0, 0))
+    container.session()
+    for words, code, phrase in ((["zkServer.sh", "status"], 0, "Mode: standalone"),
+                                (["./bin/zkServer.sh", "--config", "/conf", "status"], 0, "Client port found: 2181"),
+                                (["zkServer.sh", "stop"], 2, "stop and restart the container"),
+                                (["zkCli.sh", "-server", "localhost:2181", "ls", "/"], 0, "[zookeeper]")):
+        done = container.execute(*words)
+        check(done.returncode == code and phrase in done.stdout + done.stderr, f"{words} gives {done}")
+    lines = "server.1=lonely:2888:3888;2999 server.2=absent:2888:3888;2181"
+    lonely = Container(engine, environment={"ZOO_SERVERS": lines}, name="lonely")
+    waiting.until(lambda: "peer port" in lonely.log(), 60, "the server has started")
+    done = lonely.execute("zkServer.sh", "status")
+    check(done.returncode == 1 and "Client port found: 2999" in done.stdout, f"without a quorum: {done}")
+
+
+def bitnami_variables(engine):
+    found, container = effective(engine, {
+        "ALLOW_ANONYMOUS_LOGIN": "yes", "ZOO_SERVER_ID": "7", "ZOO_PORT_NUMBER": "2500", "ZOO_SNAPCOUNT": "77",
+        "ZOO_SERVERS": "a:2888:3888::5, b:2888:3888::6;c:2888:3888:observer::7 d:2888:3888::8",
+        "ZOO_RECONFIG_ENABLED": "YES", "ZOO_ENABLE_PROMETHEUS_METRICS": "true", "ZOO_AUTOPURGE_RETAIN_COUNT": "9",
+        "ZOO_CFG_syncLimit": "3", "ZOO_CFG_admin_serverPort": "9000", "ZOO_HEAP_SIZE": "512", "ZOO_COLOUR": "red",
+        "ZOO_AUTH_SERVICE_HOST": "10.0.0.1"})
+    has_settings(found, {
+        "myid": "7", "clientPort": "2500", "snapCount": "77", "reconfigEnabled": "true", "initLimit": "10",
+        "metricsProvider.httpPort": "7000", "autopurge.snapRetainCount": "9", "syncLimit": "3",
+        "admin.serverPort": "9000", "admin.enableServer": "false"})
+    check("server.7=c:2888:3888:observer;2500" in (container.root / "conf/zoo.cfg").read_text(), "the server lines")
+    same(re.findall(r"entry point: (\w+)", container.log()), ["ZOO_COLOUR"], "the variables that are reported")
+    for environment, phrase in (
+            ({"ALLOW_ANONYMOUS_LOGIN": "no"}, "ZOO_ENABLE_AUTH must be yes"),
+            ({"ZOO_ENABLE_AUTH": "on"}, "must be yes or no"),
+            ({"ZOO_ENABLE_AUTH": "yes", "ZOO_SERVER_USERS": "a,b", "ZOO_SERVER_PASSWORDS": "x"}, "one password for"),
+            ({"ZOO_ENABLE_QUORUM_AUTH": "yes"}, "ZOO_QUORUM_SERVER_USERS must"),
+            ({"ZOO_TLS_CLIENT_ENABLE": "true"}, "ZOO_TLS_CLIENT_KEYSTORE_FILE must"),
+            ({"ZOO_SERVER_ID": "2", "ZOO_MY_ID": "3"}, "must not differ")):
+        refused = Container(engine, environment=environment)
+        same(refused.wait(), 2, f"exit code for {environment}")
+        says(refused, phrase)
+
+
+def bitnami_protections(engine):
+    """They also hold with a mounted zoo.cfg, and no password reaches the command line."""
+    stores, conf = engine.volume(), engine.volume()
+    authority = Authority(stores)
+    certificate = authority.issue("server")
+    (conf / "zoo.cfg").write_text(f"dataDir=/data\nclientPort=2181\n{SMALL_LOG}\n")
+    (stores / "passwords").write_bytes(b'first;se"c\\ond\r\n')
+    container = Container(engine, mounts={"/stores:ro": stores, "/opt/bitnami/zookeeper/conf:ro": conf}, environment={
+        "ZOO_ENABLE_AUTH": "yes", "ZOO_SERVER_USERS": "a,b", "ZOO_SERVER_PASSWORDS_FILE": "/stores/passwords",
+        "ZOO_CLIENT_USER": "b", "ZOO_CLIENT_PASSWORD": 'se"c\\ond', "ZOO_TLS_CLIENT_ENABLE": "true",
+        "ZOO_TLS_CLIENT_KEYSTORE_FILE": "/stores/" + os.path.basename(certificate.key_store("jks")),
+        "ZOO_TLS_CLIENT_TRUSTSTORE_FILE": "/stores/" + os.path.basename(authority.trust_store("jks")),
+        "ZOO_TLS_CLIENT_KEYSTORE_PASSWORD": PASSWORD, "ZOO_TLS_CLIENT_TRUSTSTORE_PASSWORD": PASSWORD})
+    waiting.until(lambda: container.check_running() or "serves ZooKeeper clients" in container.log(), 60, "the start")
+    same(container.execute("zkCli.sh", "create", "/a").returncode, 0, "exit code of a write with a login")
+    check(container.execute("quorate", "get", "/a").returncode != 0, "an anonymous client is served")
+    with socket.create_connection((container.address, 3181), timeout=60) as plain:
+        with authority.client_context(certificate).wrap_socket(plain, server_hostname="localhost") as secure:
+            secure.sendall(b"srvr")
+            check(b"Zookeeper version" in secure.recv(1000), "the TLS port does not answer")
+    check(PASSWORD not in pathlib.Path(f"/proc/{container.pid}/cmdline").read_text(), "a password is an argument")
+
+
+def bitnami_volume(engine):
+    """Bitnami's image keeps snapshots and logs in /bitnami/zookeeper/data, as user 1001."""
+    volumes, volume = zookeeper_volumes(engine, "plain"), engine.volume(1001, 0)
+    volumes["/data"].rename(volume / "data")
+    for log in (volumes["/datalog"] / "version-2").iterdir():
+        log.rename(volume / "data/version-2" / log.name)
+    subprocess.run(["chown", "-R", "1001:0", volume], check=True)
+    misplaced = Container(engine, ["quorate", "check-config"], mounts={"/data": volume})
+    same(misplaced.wait(), 3, "exit code with the volume at /data")
+    says(misplaced, "refusing to start empty", "/data/data has")
+    environment = {"ALLOW_ANONYMOUS_LOGIN": "yes", "ZOO_PRE_ALLOC_SIZE": "1024"}
+    container = Container(engine, environment=environment, mounts={"/bitnami/zookeeper": volume})
+    same(has_sample(container, "plain").create("/after-import").error, 0, "create")
+    same(os.stat(f"/proc/{container.pid}").st_uid, 1001, "the server's user")
+    check((volume / "data/log").is_dir(), "the log is not on the volume")
+    container.kill()
+    misplaced = Container(engine, environment={"ZOO_DATA_DIR": "/data/new"}, mounts={"/data": volume})
+    same(misplaced.wait(), 3, "exit code with another ZOO_DATA_DIR")
+    effective(engine, {"ZOO_DATA_DIR": "/data/other", "ZOO_MY_ID": "2"}, {"/data": volume})  # A shared volume.
 
 
 def other_commands(engine):
@@ -161,7 +252,8 @@ def compose(engine):
     def start(name):
         service = file["services"][name]
         mounts = {target: volumes[source] for source, target in (each.split(":", 1) for each in service["volumes"])}
-        return Container(engine, service.get("command"), service.get("environment"), mounts, name=name)
+        return Container(engine, service.get("command"), service.get("environment"), mounts, name=name,
+                         user=service["user"])
 
     def up():
         same(start("secret").wait(), 0, "exit code of the service that creates the secret")
@@ -185,6 +277,7 @@ def compose(engine):
 def libraries(binary):
     """The Dockerfile installs the package of every library that the binary names."""
     installed = re.search(r"apt-get install .*recommends(.*?)&&", containers.image_stage())[1].split()
+    installed = [name for name in installed if name.startswith(("lib", "zlib"))]
     installed += ["libc6", "libgcc-s1"]  # Every Debian has these.
     headers = subprocess.run(["objdump", "-p", binary], capture_output=True, text=True, check=True).stdout
     needed = re.findall(r"NEEDED +(\S+)", headers)
@@ -206,6 +299,10 @@ def main():
         ("the official image's variables", variables),
         ("existing zoo.cfg, java.env and myid take precedence", existing_files),
         ("invalid variables and unwritable volumes are refused", refusals),
+        ("zkServer.sh and zkCli.sh, on volumes that belong to root", health_checks),
+        ("Bitnami's variables", bitnami_variables),
+        ("Bitnami's logins and TLS", bitnami_protections),
+        ("Bitnami's volume is imported, and a misplaced one is refused", bitnami_volume),
         ("other commands run unchanged", other_commands),
         ("as root and as any user of group 0", other_users),
         ("a standalone ZooKeeper's volumes are imported", standalone_import),

@@ -7,6 +7,7 @@ x-server: &server
   pull_policy: never
   restart: unless-stopped
   stop_grace_period: 30s
+  user: "1000:1000"
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   depends_on:
@@ -22,7 +23,7 @@ x-environment: &environment
     server.1=quorate1:2888:3888;2181
     server.2=quorate2:2888:3888;2181
     server.3=quorate3:2888:3888;2181
-  ZOO_4LW_COMMANDS_WHITELIST: srvr,ruok,mntr
+  ZOO_4LW_COMMANDS_WHITELIST: srvr,ruok,mntr,conf
   ZOO_CFG_EXTRA: clusterSecretFile=/secret/cluster-secret quorumListenOnAllIPs=true
 
 services:
@@ -30,6 +31,7 @@ services:
   secret:
     image: quorate:0.2.0
     build: {context: ../.., dockerfile: packaging/docker/Dockerfile}
+    user: "1000:1000"
     command:
       - sh
       - -c

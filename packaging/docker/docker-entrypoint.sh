@@ -1,15 +1,19 @@
 #!/bin/bash
 # The entry point of the container image (docs/containers.md). For `quorate serve`, `quorate import` and
-# `quorate check-config` it turns the official ZooKeeper image's variables into a configuration. Any other command runs
-# unchanged. Exit codes of its own: 2 for an invalid variable, 3 for a directory that cannot be written.
+# `quorate check-config` it turns the variables of the official ZooKeeper image and of Bitnami's into a configuration.
+# Any other command runs unchanged. Exit codes of its own: 2 for an invalid variable, 3 for an unusable directory.
 set -euo pipefail
+shopt -s inherit_errexit
 set -o noglob  # Values are split at white space, and may contain `*`.
 
-conf_dir=${ZOO_CONF_DIR:-/conf}
-data_dir=${ZOO_DATA_DIR:-/data}
-log_dir=${ZOO_DATA_LOG_DIR:-/datalog}
-config=$conf_dir/zoo.cfg
+# shellcheck source=packaging/docker/lib/files.sh
+. /usr/local/lib/quorate/files.sh
+# shellcheck source=packaging/docker/lib/bitnami.sh
+. /usr/local/lib/quorate/bitnami.sh
+
+server_user=1000 server_group=1000
 flags=()
+declare -A settings=()  # Further lines of a generated zoo.cfg.
 
 # Variable, setting, and the official image's default.
 variables=(
@@ -23,6 +27,8 @@ variables=(
   "ZOO_AUTOPURGE_SNAPRETAINCOUNT autopurge.snapRetainCount 3"
   "ZOO_4LW_COMMANDS_WHITELIST 4lw.commands.whitelist srvr"
 )
+known_names=("${variables[@]%% *}" "${bitnami_names[@]}" ZOO_{CONF,DATA,DATA_LOG,LOG}_DIR ZOO_LOG4J_PROP ZOO_PORT ZOO_MY_ID
+  ZOO_SERVERS ZOO_IMPORT_DATA ZOO_ALLOW_EMPTY_START JVMFLAGS)
 
 say() { printf 'entry point: %s\n' "$1" >&2; }
 fail() {
@@ -30,13 +36,21 @@ fail() {
   exit "$1"
 }
 
-# Started as root, as the official image is: hands the volumes to the image's user and starts again as that user.
+# Started as root, as the official image is: hands the volumes to the server's user, and runs "$@" as that user.
+# $1 is "inspect" if the command changes no data, because a running ZooKeeper may then be using the volumes.
 drop_root() {
-  if [[ $EUID != 0 ]] || ! id quorate &>/dev/null; then return 0; fi
-  mkdir -p -- "$data_dir" "$log_dir"
-  find -H "$data_dir" "$log_dir" ! -user quorate -exec chown --no-dereference quorate: {} + ||
-    say "some files in $data_dir or $log_dir cannot be given to the user quorate"
-  exec setpriv --reuid quorate --regid quorate --init-groups "$0" "$@"
+  local as_user=(setpriv --reuid "$server_user" --regid "$server_group" --clear-groups) scope=(! -user "$server_user")
+  [[ $EUID == 0 ]] || return 0
+  "${as_user[@]}" true 2>/dev/null ||
+    fail 3 "root may not change to user $server_user here; start the container with --user $server_user:$server_group"
+  [[ $1 != inspect ]] || scope=(-maxdepth 0 -user root)
+  mkdir -p -- "$data_dir" "$log_dir" 2>/dev/null || true
+  find -H "$data_dir" "$log_dir" "${scope[@]}" -exec chown --no-dereference "$server_user:$server_group" {} + 2>/dev/null ||
+    say "some files in $data_dir or $log_dir cannot be given to user $server_user"
+  if [[ ! -e $config ]] && mkdir -p -- "$conf_dir" 2>/dev/null; then
+    chown -- "$server_user" "$conf_dir" 2>/dev/null || true
+  fi
+  exec "${as_user[@]}" "${@:2}"
 }
 
 need_writable() {
@@ -45,17 +59,38 @@ need_writable() {
   fi
 }
 
+# A variable that neither image has is probably misspelled.
+check_unknown_variables() {
+  local name
+  for name in "${!ZOO_@}"; do
+    [[ " ${known_names[*]} " != *" $name "* && -n ${!name} && $name != ZOO_CFG_* ]] || continue
+    # Kubernetes and container links describe every service whose name begins with zoo.
+    [[ ! $name =~ _SERVICE_(HOST|PORT)|_PORT_[0-9]|_ENV_|_NAME$ && ${!name} != tcp://* ]] || continue
+    [[ ! $name =~ AUTH|SASL|TLS|SSL|ACL|SECUR|KERBEROS|JAAS|PASSW ]] ||
+      fail 2 "$name must be removed: it seems to ask for protection, but this image does not know it (docs/containers.md)"
+    say "$name is ignored, because this image does not know it"
+  done
+}
+
 check_variables() {
   local row name
-  for row in "${variables[@]}" ZOO_DATA_DIR ZOO_DATA_LOG_DIR; do
-    name=${row%% *}
-    [[ ${!name:-} != *[$'\n\r']* ]] || fail 2 "$name must not contain a line break"
+  for name in "${known_names[@]}" "${!ZOO_CFG_@}"; do
+    [[ $name =~ ^(ZOO_SERVERS|ZOO_CFG_EXTRA|JVMFLAGS)$ || ${!name:-} != *[$'\n\r']* ]] ||
+      fail 2 "$name must not contain a line break"
   done
   # Kubernetes and container links set this for a service that is named zoo.
   [[ ${ZOO_PORT:-} != tcp://* ]] || unset ZOO_PORT
-  [[ ${ZOO_PORT:-0} =~ ^[0-9]{1,5}$ ]] || fail 2 "ZOO_PORT must be a port number"
-  [[ ${ZOO_MY_ID:-1} =~ ^(0|[1-9][0-9]{0,18})$ ]] || fail 2 "ZOO_MY_ID must be a number, the N of a server.N line"
-  [[ ${ZOO_IMPORT_DATA:-true} =~ ^(true|false)$ ]] || fail 2 "ZOO_IMPORT_DATA must be true or false"
+  for name in ZOO_PORT ZOO_PORT_NUMBER; do
+    [[ ${!name:-0} =~ ^[0-9]{1,5}$ ]] || fail 2 "$name must be a port number"
+  done
+  for name in ZOO_MY_ID ZOO_SERVER_ID; do
+    [[ ${!name:-1} =~ ^(0|[1-9][0-9]{0,18})$ ]] || fail 2 "$name must be a number, the N of a server.N line"
+  done
+  for name in ZOO_IMPORT_DATA ZOO_ALLOW_EMPTY_START; do
+    [[ ${!name:-true} =~ ^(true|false)$ ]] || fail 2 "$name must be true or false"
+  done
+  check_unknown_variables
+  translate_bitnami_variables
   for row in ${ZOO_SERVERS:-}; do
     [[ $row =~ ^[^=]+=. ]] || fail 2 "ZOO_SERVERS must hold entries such as server.1=host:2888:3888;2181, not $row"
   done
@@ -67,10 +102,27 @@ choose_id() {
   if [[ -s $data_dir/myid ]]; then
     id=$(head -n 1 -- "$data_dir/myid" | tr -cd 0-9)
     [[ ${ZOO_MY_ID:-$id} == "$id" ]] || say "ZOO_MY_ID=$ZOO_MY_ID is ignored, because $data_dir/myid says $id"
-  else
+  fi
+}
+
+write_id() {
+  if [[ ! -s $data_dir/myid ]]; then
     need_writable "$data_dir"
     echo "$id" >"$data_dir/myid"
   fi
+}
+
+# A volume that is mounted one level off would otherwise start an empty server, and a new cluster if all of them are.
+refuse_misplaced_data() {
+  local own=$data_dir logs=$log_dir found
+  [[ ${ZOO_ALLOW_EMPTY_START:-false} == false ]] || return 0
+  if [[ -f $config && -r $config ]]; then
+    own=$(config_value "$config" dataDir) || return 0
+    logs=$(config_value "$config" dataLogDir) || logs=$own
+  fi
+  found=$(find_data_elsewhere "$id" "$own" "$logs" "$own" "$logs" /data /datalog /bitnami)
+  [[ -z $found ]] || fail 3 "refusing to start empty: the data directory $own has no data, but $found has. Mount that \
+directory as $own, or set ZOO_DATA_DIR. To start empty, move it away or set ZOO_ALLOW_EMPTY_START=true"
 }
 
 print_config() {
@@ -80,15 +132,18 @@ print_config() {
   echo "dataLogDir=$log_dir"
   for row in "${variables[@]}"; do
     read -r name key default <<<"$row"
-    [[ $extra == *[[:space:]]"$key"=* ]] || echo "$key=${!name:-$default}"
+    [[ $extra == *[[:space:]]"$key"=* || -v settings[$key] ]] || echo "$key=${!name:-$default}"
   done
   if [[ -z $servers && ${ZOO_STANDALONE_ENABLED:-true} == false ]]; then
     servers="server.$id=localhost:2888:3888;${ZOO_PORT:-2181}"
   fi
   # Server lines of ZooKeeper 3.4 have no client port. A server with only a TLS port gets no plaintext one.
   if [[ $servers$extra != *server.*\;* && ! $extra =~ [[:space:]](clientPort|secureClientPort|dynamicConfigFile)= ]]; then
-    echo "clientPort=${ZOO_PORT:-2181}"
+    [[ -v settings[clientPort] ]] || echo "clientPort=${ZOO_PORT:-2181}"
   fi
+  for key in "${!settings[@]}"; do
+    [[ $extra == *[[:space:]]"$key"=* ]] || printf '%s=%s\n' "$key" "${settings[$key]}"
+  done | sort
   for row in $servers $extra; do
     printf '%s\n' "$row"
   done
@@ -96,7 +151,7 @@ print_config() {
 
 # As in the official image, an existing zoo.cfg takes precedence over the variables.
 write_config() {
-  local row name ignored=
+  local name ignored=
   if [[ ! -e $config ]]; then
     need_writable "$conf_dir"
     (umask 027 && print_config >"$config.new")  # ZOO_CFG_EXTRA may hold passwords.
@@ -104,30 +159,26 @@ write_config() {
   elif [[ ! -f $config || ! -r $config ]]; then
     fail 2 "$config is not a file that user $EUID can read"
   elif [[ $(tr -d '\0' <"$config") != "$(print_config)" ]]; then
-    for row in "${variables[@]}" ZOO_SERVERS ZOO_CFG_EXTRA; do
-      name=${row%% *}
-      [[ -z ${!name:-} ]] || ignored+=" $name"
+    for name in "${variables[@]%% *}" "${bitnami_settings[@]%% *}" ZOO_SERVERS "${!ZOO_CFG_@}"; do
+      [[ -z $(printenv "$name") ]] || ignored+=" $name"
     done
     [[ -z $ignored ]] || say "$config exists, so these variables are ignored:$ignored"
   fi
 }
 
-# Passes KEY=VALUE to the server unless zoo.cfg sets that key. Without zero bytes and byte order marks, grep can read
-# UTF-16 too.
+# Passes KEY=VALUE to the server unless zoo.cfg sets that key.
 set_default() {
   local key=${1%%=*}
-  key=${key#zookeeper.}
-  grep -qE "^[[:space:]]*${key//[^[:alnum:]]/.}[[:space:]=:]" < <(tr -d '\0\357\273\277\376\377' <"$config") ||
-    flags+=(--set "$1")
+  config_value "$config" "${key#zookeeper.}" >/dev/null || flags+=(--set "$1")
 }
 
 # Some of ZooKeeper's settings exist only as Java system properties, among them those that protect it.
 take_java_properties() {
   local word
-  if [[ -f $conf_dir/java.env ]]; then
+  if [[ -f ${config%/*}/java.env ]]; then
     set +eu
     # shellcheck source=/dev/null
-    . "$conf_dir/java.env"
+    . "${config%/*}/java.env"
     set -eu
   fi
   for word in ${SERVER_JVMFLAGS:-} ${JVMFLAGS:-}; do
@@ -143,25 +194,48 @@ take_java_properties() {
   done
 }
 
-case "${1:-} ${2:-}" in
-  " " | -*) set -- quorate serve "$@" ;;
-  "zkServer.sh start-foreground") set -- quorate serve "${@:3}" ;;
-esac
+[[ ${1:--} != -* ]] || set -- quorate serve "$@"
+# The image's working directory is for health checks. Relative paths in commands refer to the data volume.
+if [[ $1 == quorate && $PWD == /usr/local ]]; then cd /data 2>/dev/null || true; fi
 [[ $1 == quorate && ${2:-} =~ ^(serve|import|check-config)$ ]] || exec "$@"
-[[ ${3:--} == -* ]] || exec "$@"  # It names a configuration file of its own.
+mode=change has_own_config=false
+[[ $2 != check-config ]] || mode=inspect
+[[ ${3:--} == -* ]] || has_own_config=true
 for word in "${@:3}"; do
   case $word in
     --version) exec quorate --version ;;
-    -h | --help | -c | --config | --config=*) exec "$@" ;;
+    -h | --help) exec "$@" ;;
+    -c | --config | --config=*) has_own_config=true ;;
+    --dry-run) mode=inspect ;;
   esac
 done
 
+read_variable_files "${known_names[@]}"
+conf_dir=${ZOO_CONF_DIR:-/conf}
+data_dir=${ZOO_DATA_DIR:-/data}
+log_dir=${ZOO_DATA_LOG_DIR:-/datalog}
+config=$conf_dir/zoo.cfg
+use_bitnami_directories
+drop_root "$mode" "$0" "$@"
+if $has_own_config; then
+  for name in ZOO_ENABLE_{,QUORUM_}AUTH ZOO_TLS_{CLIENT,QUORUM}_ENABLE; do
+    ! is_yes "$name" || fail 2 "$name must be removed, or the command's own configuration file: variables do not apply to it"
+  done
+  exec "$@"
+fi
+
 check_variables
-drop_root "$@"
 choose_id
+refuse_misplaced_data
+write_id
 write_config
 # ZooKeeper's admin server listens on all interfaces, and a published port cannot reach the container's loopback.
 set_default admin.serverAddress=0.0.0.0
 set_default "importZooKeeperData=${ZOO_IMPORT_DATA:-true}"
 take_java_properties
+apply_bitnami_protections
+if [[ $2 == serve && -n ${ZOO_LOG_LEVEL:-} && " $* " != *" --log-level"* ]]; then
+  level=$(log_level_of_bitnami)
+  flags+=(--log-level "$level")
+fi
 exec quorate "$2" --config "$config" "${flags[@]}" "${@:3}"

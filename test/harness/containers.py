@@ -1,7 +1,7 @@
 """Runs commands as the image of packaging/docker would, without a container engine.
 
 Each container has its own mounts, process ids and address on a network that only this process can reach. Its /usr is
-this machine's, read-only. The user, entry point, command and writable directories are read from the Dockerfile.
+this machine's, read-only. The user, variables, entry point, command and directories are read from the Dockerfile.
 """
 
 import atexit
@@ -37,6 +37,10 @@ def instruction(name):
     return re.search(rf"^{name} (.*)", image_stage(), re.M)[1]
 
 
+def image_variables():
+    return {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin", **dict(each.split("=") for each in instruction("ENV").split())}
+
+
 def isolate():
     """Moves this process, which must have no threads yet, to a network of its own. False if that is not permitted."""
     if not shutil.which("ip") or not may_mount() or ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
@@ -61,8 +65,10 @@ class Engine:
         self.hosts.touch()
         self.publish()
         self.programs = self.volume(0, 0, 0o755) / "bin"
-        self.programs.mkdir()
+        shutil.copytree(DOCKER / "bin", self.programs)
+        shutil.copytree(DOCKER / "lib", self.programs.parent / "lib/quorate")
         shutil.copyfile(binary, self.programs / "quorate")
+        subprocess.run(["chmod", "-R", "a+rX", self.programs.parent], check=True)
         (self.programs / "quorate").chmod(0o755)
 
     def volume(self, user=1000, group=1000, mode=0o755):
@@ -95,16 +101,16 @@ class Container:
     """A started container. `mounts` maps a path in it, with ":ro" appended if it is read-only, to a directory."""
 
     def __init__(self, engine, command=None, environment=None, mounts=None, *, name="server", user=None,
-                 entry_point=None, is_read_only=False):
+                 is_read_only=False):
         self.engine, self.name, self.is_shown = engine, name, True
         number = len(engine.containers) + 1
         self.address = f"10.77.0.{number}"
         self.home = engine.volume(0, 0)
         self.root = self.home / "root"
         self._unpack()
-        words = (entry_point or json.loads(instruction("ENTRYPOINT"))) + (
-            json.loads(instruction("CMD")) if command is None else command)
-        variables = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin", **(environment or {})}
+        words = json.loads(instruction("ENTRYPOINT")) + (json.loads(instruction("CMD")) if command is None else command)
+        self.user = user or instruction("USER")
+        self.variables = [f"{key}={value}" for key, value in {**image_variables(), **(environment or {})}.items()]
         outside = f"/proc/{os.getpid()}/ns/net"
         steps = [
             ["ip", "link", "add", "eth0", "type", "veth", "peer", "name", f"veth{number}", "netns", outside],
@@ -113,9 +119,8 @@ class Container:
             ["ip", "link", "set", "eth0", "up"],
             ["ip", "link", "set", "lo", "up"],
             *self._mount_steps(mounts or {}, is_read_only),
-            ["exec", "chroot", f"--userspec={user or instruction('USER')}", self.root,
-             "env", "-i", "-C", instruction("WORKDIR"),
-             *(f"{key}={value}" for key, value in variables.items()), *words],
+            ["exec", "chroot", f"--userspec={self.user}", self.root,
+             "env", "-i", "-C", instruction("WORKDIR"), *self.variables, *words],
         ]
         # /proc is still this machine's, so it has the id by which signals reach the container's first process.
         script = f"read -r pid _ </proc/self/stat; echo $pid >{shlex.quote(str(self.home / 'pid'))}\n"
@@ -135,13 +140,13 @@ class Container:
         (self.root / "tmp").chmod(0o1777)
         for link in ("bin", "sbin", "lib", "lib64"):
             (self.root / link).symlink_to(f"usr/{link}")
-        user, group, mode, folders = re.search(r"install -d -o (\d+) -g (\d+) -m (\d+) (.*)", image_stage()).groups()
+        user, group, mode, folders = re.search(r"install -d -o (\d+) -g (\d+) -m (\d+) ([^&\n]*)", image_stage()).groups()
         for folder in folders.split():
             path = self.root / folder.lstrip("/")
             path.mkdir()
             os.chown(path, int(user), int(group))
             path.chmod(int(mode, 8))
-        files = {"passwd": f"root:x:0:0::/:\nquorate:x:{instruction('USER')}::/data:\n", "hosts": "",
+        files = {"passwd": "root:x:0:0::/:\nquorate:x:1000:1000::/data:\n", "hosts": "",
                  "group": "root:x:0:\nquorate:x:1000:\n", "nsswitch.conf": "hosts: files\n"}
         for name, text in files.items():
             (self.root / "etc" / name).write_text(text)
@@ -192,10 +197,11 @@ class Container:
 
     def execute(self, *words):
         """As `docker exec`. Returns the completed process."""
-        user, group = instruction("USER").split(":")
+        user, group = self.user.split(":")
         return subprocess.run(["nsenter", f"--target={self.pid}", "--net", "--mount", "--pid", "--root", "--wd",
-                               f"--setuid={user}", f"--setgid={group}", "env", "-i", "PATH=/usr/local/bin:/usr/bin",
-                               *words], capture_output=True, text=True, timeout=300, check=False)
+                               f"--setuid={user}", f"--setgid={group}", "env", "-i", "-C", instruction("WORKDIR"),
+                               *self.variables, *words],
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300, check=False)
 
     def get(self, port, path):
         """The status and the text of an HTTP answer; (None, "") if there is none."""
