@@ -40,6 +40,8 @@ PROMETHEUS = CLASSIC[2:] + """uptime quorum_size global_sessions local_sessions 
     revalidate_count process_cpu_seconds_total process_resident_memory_bytes jvm_memory_bytes_used{area="heap"}
     jvm_memory_bytes_max{area="heap"}""".split()
 PROMETHEUS_LEADER = ZABBIX_LEADER + "leader_uptime last_proposal_size max_proposal_size min_proposal_size".split()
+SOLR_CONF = """clientPort secureClientPort dataDir dataLogDir tickTime maxClientCnxns minSessionTimeout
+    maxSessionTimeout serverId electionPort quorumPort peerType electionAlg initLimit syncLimit""".split()
 # Datadog takes the lines after the clients by their position.
 STAT = re.compile(r"Zookeeper version: \d+\.\d+\.\d+.*, built on .*\nClients:\n( /.*\n)*\n"
                   r"Latency min/avg/max: \d+/[\d.]+/\d+\nReceived: \d+\nSent: \d+\nConnections: \d+\nOutstanding: \d+\n"
@@ -107,6 +109,21 @@ def client_addresses(cluster):
              [address if each is member else "" for each in cluster], "in voting_view")
 
 
+def solr_status_page(options):
+    """The rules by which Solr's page "ZK Status" is green. `./check --long systems` asks the real Solr."""
+    cluster = Cluster(options, 5, {"4lw.commands.whitelist": "ruok,mntr,conf"}, observers=(4, 5))
+    with running(cluster):
+        for member in cluster:
+            same(member.four_letter_word("ruok"), b"imok", "ruok")
+            for word, form in (("mntr", r"\w+\t.+"), ("conf", r"[\w.]+=.+|membership: ")):
+                lines = member.four_letter_word(word).decode().splitlines()
+                same([line for line in lines if not re.fullmatch(form, line)], [], f"lines of {word} that Solr rejects")
+            has_all(re.findall(r"^(\w+)=", member.four_letter_word("conf").decode(), re.MULTILINE), SOLR_CONF, "Solr")
+        # Solr counts observers as followers, and wants the leader to report as many.
+        waiting.until(lambda: count(cluster.leader(), "learners") == 4, 60, "all servers are connected to the leader")
+        same(count(cluster.leader(), "followers"), 4, "zk_followers with two observers")
+
+
 def controls_in(text):
     return {each for each in text if unicodedata.category(each) in ("Cc", "Cf") and each not in "\n\t"}
 
@@ -137,6 +154,7 @@ def main():
     with running(cluster):
         for case in (templates, leader_counters, client_addresses):
             report.run(case.__name__, case, cluster, before_failure=cluster.log_tails)
+    report.run("solr_status_page", solr_status_page, options)
     report.run("control_characters", control_characters, options)
     report.finish()
 

@@ -487,9 +487,9 @@ TEST(four_letter_words, mntr_of_a_leader_counts_its_followers) {
   snapshot.server.ensemble = EnsembleStatus{
       .peer_state = "leading - broadcast",
       .quorum_size = 3,
-      .leader = LeaderStatus{.followers = 2,
-                             .synced_followers = 1,
-                             .learners = 2,
+      .leader = LeaderStatus{.synced_followers = 1,
+                             .synced_observers = 1,
+                             .learners = 3,
                              .pending_syncs = 1,
                              .lags = {{.server = NodeId{2}, .entries = 0},
                                       {.server = NodeId{3}, .entries = 700, .match = Index{300}, .next = Index{301}}}}};
@@ -497,10 +497,10 @@ TEST(four_letter_words, mntr_of_a_leader_counts_its_followers) {
   EXPECT_EQ(lines[1].second, "leader");
   EXPECT_EQ(lines[2], std::pair(std::string{"zk_peer_state"}, std::string{"leading - broadcast"}));
   EXPECT_EQ(value_of(snapshot, "zk_quorum_size"), "3");
-  EXPECT_EQ(value_of(snapshot, "zk_followers"), "2");
+  EXPECT_EQ(value_of(snapshot, "zk_followers"), "3");  // With the observer, as Solr expects.
   EXPECT_EQ(value_of(snapshot, "zk_synced_followers"), "1");
   EXPECT_EQ(value_of(snapshot, "zk_pending_syncs"), "1");
-  EXPECT_EQ(value_of(snapshot, "zk_learners"), "2");
+  EXPECT_EQ(value_of(snapshot, "zk_learners"), "3");
   EXPECT_EQ(value_of(snapshot, "zk_member_lag_2"), "0");
   EXPECT_EQ(value_of(snapshot, "zk_member_lag_3"), "700");
   EXPECT_EQ(value_of(snapshot, "zk_member_match_index_3"), "300");

@@ -84,7 +84,8 @@ void list_ensemble(const EnsembleStatus& ensemble, List& list) {
     return;
   }
   const LeaderStatus& leader = *ensemble.leader;
-  list.gauge("followers", leader.followers);  // Gone since 3.6, but still asked for (operations 2.9).
+  // The name of `learners` up to ZooKeeper 3.5 (operations 2.9). Solr's status page needs it to include observers.
+  list.gauge("followers", leader.learners);
   list.gauge("synced_followers", leader.synced_followers);
   list.gauge("synced_non_voting_followers", leader.synced_non_voting_followers);
   list.gauge("synced_observers", leader.synced_observers);

@@ -38,7 +38,6 @@ struct SizeStatus {
 
 // Of a leader only (operations 2.9).
 struct LeaderStatus {
-  std::uint64_t followers = 0;  // Connected voters.
   std::uint64_t synced_followers = 0;
   std::uint64_t synced_non_voting_followers = 0;
   std::uint64_t synced_observers = 0;

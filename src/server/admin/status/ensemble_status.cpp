@@ -53,7 +53,6 @@ admin::LeaderStatus leader_status(const replica::Replica& replica, const PeerSer
     ++status.learners;  // All that learn from this server, as ZooKeeper counts them.
     const bool is_synced = peer.state() == raft::ProgressState::replicate;
     if (member->role == raft::MemberRole::voter) {
-      ++status.followers;
       status.synced_followers += is_synced ? 1U : 0U;
       continue;
     }
