@@ -287,6 +287,28 @@ def d24_quotas_in_a_multi(f):
     same(a.call(14, protocol.multi_body(creates)).body[0][2][1], -125, "the create that passes it")
 
 
+def d25_null_acl_in_multi(f):
+    a = f.open()
+    path = f.top(a)
+    failing = (2, protocol.path_and_number(path + "/none", -1))
+    null = protocol.create_body(path + "/x", acl=None)
+    for opcode in (1, 15, 19):
+        same(a.call(14, protocol.multi_body([failing, (opcode, null)])).error, -5, f"a multi with a null ACL in type {opcode}")
+    same(a.call(1, null).error, -114, "a single create with a null ACL")
+    empty = protocol.create_body(path + "/x", acl=())
+    ttl = protocol.create_body(path + "/x", acl=None, flags=5) + protocol.long(1000)
+    for what, operation in (("an empty ACL", (1, empty)), ("a null ACL in createTTL", (21, ttl))):
+        same(a.call(14, protocol.multi_body([operation])).body[0][0][1], -114, f"the result of {what}")
+
+
+def d26_container_flags_in_multi(f):
+    a = f.open()
+    path = f.top(a) + "/x"
+    reply = a.call(14, protocol.multi_body([(19, protocol.create_body(path, flags=1))]))
+    same(reply.body[0][0], (1, 0, path), "the result")
+    same(a.exists(path).body[0].ephemeral_owner, a.session.id, "the owner")
+
+
 def main():
     parser = servers.arguments(__doc__.splitlines()[0])
     options = parser.parse_args()

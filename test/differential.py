@@ -4,6 +4,7 @@
 After each step (a request, a pipelined burst, an open, a resume, a dropped connection) the test waits for the replies and
 for the events on every connection. A script that shows a difference is shrunk and printed. --self plays ZooKeeper
 against itself, which must agree in everything: that is what each comparison is worth. --zookeeper is the same.
+--against 3.9 takes ZooKeeper 3.9 instead of Debian's 3.8, with more kinds of requests and fewer allowed differences.
 """
 
 import argparse
@@ -13,15 +14,16 @@ import json
 import sys
 import time
 
-from harness import cases, servers
+from harness import cases, java_systems, servers
 from harness.cluster import Cluster
-from randomized import judge, player, script
+from randomized import judge, player, script, script39
 
 STILL_SECONDS = 10  # A third of what sessions are given here, and far more than any step takes.
 SETTINGS = {
     # The cleaner would remove used containers at a moment of its own.
     "znode.container.checkIntervalMs": "86400000",
 }
+RELEASES = {"3.8": (servers.ZooKeeper, script), "3.9": (java_systems.ZooKeeper39, script39)}
 
 
 class Pair:
@@ -41,7 +43,7 @@ class Pair:
         left, right = players = [self.make_player(servers, root) for servers in self.systems]
         for each in players:
             make_root(each.servers[0], root)
-        court = judge.Judge(left, right)
+        court = judge.Judge(left, right, judge.ONLY_AGAINST_38 if isinstance(left.servers[0], java_systems.ZooKeeper39) else ())
         found, enough = None, False
         for number, step in enumerate(steps):
             outcomes, took = zip(*(timed(each, step) for each in players))
@@ -165,7 +167,7 @@ def lies():
     return found
 
 
-def prove(left, right):
+def prove(left, right, generator):
     """Each lie must be seen in every script in which it is told."""
     failed = []
     for number, (name, lie) in enumerate(lies().items()):
@@ -180,7 +182,7 @@ def prove(left, right):
                 liars[-1].lie = lie
                 return liars[-1]
 
-            found = Pair(left, right, liar, 1000 + number * 10 + seed).play(script.Generator(seed, 150).script())
+            found = Pair(left, right, liar, 1000 + number * 10 + seed).play(generator(seed, 150).script())
             told += liars[0].lie is None
             seen += liars[0].lie is None and found is not None
         good = told and seen == told
@@ -230,7 +232,7 @@ def describe(steps, found):
 
 def alone(options):
     given = dict(line.split("=", 1) for line in options.set)
-    left = servers.ZooKeeper({**given, **SETTINGS}, keep=options.keep).launch()
+    left = options.oracle({**given, **SETTINGS}, keep=options.keep).launch()
     right = servers.tested(options, SETTINGS).start()
     left.wait_until_serving()
     return (left,), (right,)
@@ -238,7 +240,7 @@ def alone(options):
 
 def clusters(options):
     """Each with its leader first, so that a script finds the same roles in both."""
-    theirs = argparse.Namespace(zookeeper=True, keep=options.keep, set=[])
+    theirs = argparse.Namespace(zookeeper=True, keep=options.keep, set=[], oracle=options.oracle)
     found = [Cluster(each, options.servers, SETTINGS).start() for each in (theirs, options)]
     return tuple((cluster.leader(), *cluster.followers(cluster.leader())) for cluster in found)
 
@@ -254,11 +256,13 @@ def main():
     parser.add_argument("--servers", type=int, default=1, help="clusters of so many, each connection to one of them")
     parser.add_argument("--prove", action="store_true", help="tell the judge lies, each of which it must see")
     parser.add_argument("--replay", metavar="FILE", help="play a script from a file of JSON steps, one a line")
+    parser.add_argument("--against", choices=RELEASES, default="3.8", help="ZooKeeper's release; 3.9 is installed into build/systems")
     options = parser.parse_args()
+    options.oracle, options.scripts = RELEASES[options.against]
     options.zookeeper = options.zookeeper or options.alone
     pair = Pair(*(clusters(options) if options.servers > 1 else alone(options)))
     if options.prove:
-        prove(*pair.systems)
+        prove(*pair.systems, options.scripts.Generator)
     if options.replay:
         with open(options.replay) as file:
             steps = [json.loads(line) for line in file if line.strip()]
@@ -278,9 +282,9 @@ def run(options, pair):
             break
         if options.steps is None and time.monotonic() - begun >= options.seconds:
             break
-        steps = script.Generator(seed, options.length).script()
+        steps = options.scripts.Generator(seed, options.length).script()
         if options.servers > 1:
-            steps = script.spread(steps, seed, options.servers)
+            steps = options.scripts.spread(steps, seed, options.servers)
         found = pair.play(steps)
         steps_played += len(steps)
         if found:
@@ -290,7 +294,7 @@ def run(options, pair):
                 print(describe(steps[: found[0] + 1], found), *ended, sep="\n", flush=True)
                 break
             shorter, shown = shrink(pair, steps, found, 60)
-            print(f"  shrunk to {len(shorter)} steps (replay: --seed {seed} --length {options.length} --steps 1)")
+            print(f"  shrunk to {len(shorter)} steps (replay: --against {options.against} --seed {seed} --length {options.length} --steps 1)")
             print(describe(shorter, shown), flush=True)
         seed += 1
     for name, count in sorted(pair.allowed.items()):

@@ -257,7 +257,7 @@ def tested(options, settings=None, directory=None):
     """The server under test, not started."""
     settings = {**dict(line.split("=", 1) for line in options.set), **(settings or {})}
     if options.zookeeper:
-        server = ZooKeeper(settings, directory, options.keep, durable=True)
+        server = getattr(options, "oracle", ZooKeeper)(settings, directory, options.keep, durable=True)
     else:
         if not os.access(options.quorate, os.X_OK):
             sys.exit(f"no such binary: {options.quorate} (give it with --quorate)")

@@ -21,6 +21,7 @@ ALLOWED = {
     "event-zxid": "the header of a watch event is the transaction's zxid, as from 3.9 on (protocol 0)",
     "multi-create2": "create2 inside a multi answers path and stat, as from 3.8.2 on (protocol 0)",
     "multi-flags": "bad create flags inside a multi refuse the whole request, as from 3.8.2 on (protocol 0)",
+    "multi-null-acl": "a null ACL inside a multi refuses the whole request, as in 3.9 (protocol 3.14)",
     "multi-null-id": "a null id inside a multi refuses the whole request, whatever fails before it (protocol 3.14)",
     "relative-watch": "a path without a leading '/' has no watch, also while others have recursive ones (protocol 3.11)",
     "auth-order": "the credentials into which auth expands stand in any order (protocol 6.5: they are a set)",
@@ -30,6 +31,8 @@ ALLOWED = {
     "late-server": "a session whose new server does not know it yet, or no more, may be refused without a word (docs/differences.md, In a cluster)",
     "standstill": "a cluster of ZooKeepers did not answer for so long that sessions expire",
 }
+# Here Quorate follows ZooKeeper 3.9, so against that release they are differences.
+ONLY_AGAINST_38 = ("event-zxid", "multi-create2", "multi-flags", "multi-null-acl", "exists-read")
 
 
 class Difference(Exception):
@@ -82,14 +85,20 @@ def members(data):
 
 
 class Judge:
-    def __init__(self, left, right):
-        """`left`, `right`: the players (left is the oracle)."""
+    def __init__(self, left, right, forbidden=()):
+        """`left`, `right`: the players (left is the oracle). `forbidden`: names in ALLOWED that do not apply."""
+        self.forbidden = forbidden
         self.players = (left, right)
         self.zxids = Zxids()
         self.times = ({}, {})
         self.allowed = collections.Counter()
         self.watched = collections.defaultdict(set)  # path: connections that asked for a watch there
         self.compared = 0
+
+    def allow(self, name, left, right):
+        if name in self.forbidden:
+            raise Difference(f"{name}: {left} and {right}")
+        self.allowed[name] += 1
 
     # Steps.
 
@@ -172,10 +181,12 @@ class Judge:
         a, b = (left.type, self.path(0, left.path)), (right.type, self.path(1, right.path))
         if a != b:
             raise Difference(f"events {left} and {right}")
-        if left.zxid != right.zxid:
+        if left.zxid > 0 and right.zxid > 0:
+            self.zxids.same_transaction(left.zxid, right.zxid, f"event zxids of {left} and {right}")
+        elif left.zxid != right.zxid:
             if left.zxid != -1 or (right.zxid not in self.zxids.right and not self.unknown_transaction(right.zxid)):
                 raise Difference(f"event zxids of {left} and {right}")
-            self.allowed["event-zxid"] += 1
+            self.allow("event-zxid", left, right)
 
     def unknown_transaction(self, zxid):
         """The zxid of a transaction without a reply in the script: plausible if it is newer than all that are known."""
@@ -213,6 +224,8 @@ class Judge:
                 reason = "multi-flags"
             elif any(entry[2] is None for o in request["of"] for entry in o.get("acl") or []):
                 reason = "multi-null-id"
+            elif any(o["op"] in ("create", "create2", "createContainer") and o["acl"] is None for o in request["of"]):
+                reason = "multi-null-acl"
         elif op == "checkWatches" and (left.error, right.error) == (0, -121) and self.watched[request["path"]] - {self.connection}:
             reason = "check-watches"
         elif request.get("path") == "" and left.error == 0 and right.error == -101:
@@ -223,7 +236,7 @@ class Judge:
         elif op == "exists" and (left.error, right.error) == (0, -102):
             reason = "exists-read"
         if reason:
-            self.allowed[reason] += 1
+            self.allow(reason, left, right)
         if reason == "exists-read" and request["watch"] or reason == "relative-watch" and right.error == 0:
             raise Enough  # The left server has a watch more.
         return reason is not None
@@ -252,7 +265,7 @@ class Judge:
         aligned = []
         for at, (a, b) in enumerate(zip(left, right)):
             if a[0] == 1 and b[0] == 15 and at < len(request.get("of", ())) and request["of"][at]["op"] == "create2":
-                self.allowed["multi-create2"] += 1
+                self.allow("multi-create2", a, b)
                 aligned.append((1, *b[1:3]))
             elif b[0] == 8 and a[0] == 8:
                 aligned.append((*b[:2], sorted(b[2])))

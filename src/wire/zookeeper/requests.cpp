@@ -21,8 +21,7 @@ constexpr std::size_t string_bytes_min = 4;  // A length.
 constexpr std::size_t acl_entry_bytes_min = 4 + 2 * string_bytes_min;
 
 // Appends to the scratch's entries. The view is good until the next append (multi mends its views at the end).
-tree::AclView read_acl(Reader& reader, DecodeScratch& scratch) {
-  const std::int32_t count = reader.read_count(acl_entry_bytes_min);
+tree::AclView read_acl_entries(Reader& reader, std::int32_t count, DecodeScratch& scratch) {
   const std::size_t start = scratch.acl_entries.size();
   for (std::int32_t i = 0; i < count && reader.ok(); ++i) {
     tree::AclEntry entry;
@@ -34,6 +33,10 @@ tree::AclView read_acl(Reader& reader, DecodeScratch& scratch) {
   return tree::AclView(scratch.acl_entries).subspan(start);
 }
 
+tree::AclView read_acl(Reader& reader, DecodeScratch& scratch) {
+  return read_acl_entries(reader, reader.read_count(acl_entry_bytes_min), scratch);
+}
+
 // Protocol 3.1: flags outside 0 to 6 are never cast (S-109).
 bool is_create_flag(std::int32_t flags) {
   return flags >= std::to_underlying(CreateMode::persistent) &&
@@ -43,13 +46,16 @@ bool is_create_flag(std::int32_t flags) {
 struct WireCreate {
   tree::Create create;  // mode is still to be set.
   std::int32_t flags = 0;
+  bool has_null_acl = false;
 };
 
 WireCreate read_create(Reader& reader, Opcode opcode, DecodeScratch& scratch) {
   WireCreate wire;
   wire.create.path = reader.read_string();
   wire.create.data = reader.read_buffer();
-  wire.create.acl = read_acl(reader, scratch);
+  const std::int32_t acl_count = reader.read_count(acl_entry_bytes_min);
+  wire.has_null_acl = acl_count == Reader::null_vector;
+  wire.create.acl = read_acl_entries(reader, acl_count, scratch);
   wire.flags = reader.read_int();
   wire.create.ttl = opcode == Opcode::create_ttl ? reader.read_long() : -1;
   wire.create.if_absent = opcode == Opcode::create_if_not_exists;
@@ -305,6 +311,10 @@ bool has_null_id(tree::AclView acl) {
 bool add_multi_create(Reader& reader, Opcode opcode, DecodeScratch& scratch) {
   WireCreate wire = read_create(reader, opcode, scratch);
   if (!reader.ok() || !is_create_flag(wire.flags) || is_null(wire.create.path) || has_null_id(wire.create.acl)) {
+    return false;
+  }
+  // Older servers log such a multi, and it fails there too, so replicas of different versions keep the same tree.
+  if (wire.has_null_acl && opcode != Opcode::create_ttl && !wire.create.if_absent) {
     return false;
   }
   auto mode = static_cast<CreateMode>(wire.flags);
