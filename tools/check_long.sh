@@ -7,6 +7,7 @@
 #   ./check --long cluster         50 times each fault of one server or its links, with clients on the others; many at a time; storms, overload
 #   ./check --long soak            an hour of writes: disk and memory of three servers stay bounded
 #   ./check --long differential    500,000 random steps against Debian's ZooKeeper
+#   ./check --long systems         Kafka and SolrCloud through leader kills and a migration; random steps against ZooKeeper 3.9
 #   ./check --long hostile         clients that break the rules, ten times as many
 #   ./check --long fuzz            20 minutes for each fuzz target
 #   ./check --long sanitize        all unit tests with sanitizers, including the searches that the strict tier leaves out
@@ -20,8 +21,8 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-all_parts=(sim explore kill cluster soak differential hostile fuzz sanitize threads crash mutants headers analyze upgrade bench)
-usage() { sed -n '2,19p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
+all_parts=(sim explore kill cluster soak differential systems hostile fuzz sanitize threads crash mutants headers analyze upgrade bench)
+usage() { sed -n '2,20p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
 
 # Names are judged before anything is installed or built.
 parts=("$@")
@@ -83,6 +84,7 @@ long_soak() { /usr/bin/python3 test/soak.py --quorate "$quorate"; }
 long_differential() { /usr/bin/python3 test/differential.py --quorate "$quorate" --steps 500000 --length 200 --seed "$RANDOM" &&
   /usr/bin/python3 test/differential.py --quorate "$quorate" --servers 3 --steps 100000 --seed "$RANDOM" &&
   /usr/bin/python3 test/differential.py --self --prove; }
+long_systems() { /usr/bin/python3 test/systems.py --quorate "$quorate"; }
 long_fuzz() {
   tools/configure.sh asan-ubsan strict || return 1
   ninja -C build/asan-ubsan || return 1

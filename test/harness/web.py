@@ -21,9 +21,9 @@ def with_admin(server):
     return server
 
 
-def get(port, path, headers=None, method="GET", body=None):
+def get(port, path, headers=None, method="GET", body=None, seconds=120):
     """One request on a new connection. The body of the answer is bytes."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=120)
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=seconds)
     try:
         connection.request(method, path, body, headers or {})
         response = connection.getresponse()
