@@ -123,25 +123,40 @@ MemberStatus* find_member_at(ClusterStatus& cluster, const MemberStatus& server,
   return member == cluster.members.end() ? nullptr : &*member;
 }
 
-// The membership lists only plaintext ports. Where every member has a host of its own, the others are likely to serve
-// TLS on the port of the server that was named. A member that does not answer there stays unknown.
-void try_same_port(ClusterStatus& cluster, const std::string& named, const Tls& tls) {
-  const auto parsed = net::parse_host_port(named, default_client_port);
-  const auto host_of = [](const MemberStatus& member) {
-    return member.line ? wire::host_for_clients(*member.line) : std::string();
+// Where to ask a member directly: at the client port of its line or, with TLS, at the port that was named, because the
+// membership lists only plaintext ports. Empty unless the member has a host of its own.
+std::string own_address(const ClusterStatus& cluster, const MemberStatus& member, const MemberStatus& named,
+                        const Tls& tls) {
+  const auto host_of = [](const MemberStatus& each) {
+    return each.line ? wire::host_for_clients(*each.line) : std::string();
   };
-  std::vector<MemberStatus> guesses;
-  for (const MemberStatus& member : cluster.members) {
-    const std::string host = host_of(member);
-    if (parsed && member.address.empty() && !wire::is_wildcard(host) &&
-        std::ranges::count(cluster.members, host, host_of) == 1) {
-      guesses.push_back({.line = member.line, .address = host_and_port(host, parsed->port)});
+  const std::string host = host_of(member);
+  const auto parsed = net::parse_host_port(named.address, default_client_port);
+  if (!member.line || !parsed || wire::is_wildcard(host) || std::ranges::count(cluster.members, host, host_of) > 1 ||
+      (!tls && !member.line->has_client)) {
+    return {};
+  }
+  return host_and_port(host, tls ? parsed->port : member.line->client_port);
+}
+
+// A named address may be a load balancer's, which leads to another member each time. So a member that has no address
+// yet, or one that is not its own, is asked directly. It stays as it was if it does not answer there.
+void ask_directly(ClusterStatus& cluster, const MemberStatus& named, const Tls& tls) {
+  std::vector<MemberStatus> direct;
+  std::vector<MemberStatus*> owners;
+  for (MemberStatus& member : cluster.members) {
+    std::string address = own_address(cluster, member, named, tls);
+    const bool is_loopback = std::ranges::any_of(resolved(member.address), &net::Address::is_loopback);
+    if (!address.empty() && address != member.address && !is_loopback &&
+        resolved(address) != resolved(member.address)) {
+      direct.push_back({.line = member.line, .address = std::move(address)});
+      owners.push_back(&member);
     }
   }
-  ask_servers(guesses, tls);
-  for (MemberStatus& guess : guesses) {
-    if (guess.report.health != Health::down) {
-      *std::ranges::find(cluster.members, host_of(guess), host_of) = std::move(guess);
+  ask_servers(direct, tls);
+  for (std::size_t at = 0; at < direct.size(); ++at) {
+    if (direct[at].report.health != Health::down && direct[at].report.cluster_id == named.report.cluster_id) {
+      *owners[at] = std::move(direct[at]);
     }
   }
 }
@@ -168,8 +183,10 @@ ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberSt
       member = {.line = member.line};
     }
   }
-  if (tls && !named.empty()) {
-    try_same_port(cluster, named.front().address, tls);
+  const auto serving =
+      std::ranges::find(named, Health::healthy, [](const MemberStatus& each) { return each.report.health; });
+  if (serving != named.end() && !is_split) {
+    ask_directly(cluster, *serving, tls);
   }
   // Our own session is a transaction that may still be on its way. A second answer tells that from a real lag.
   for (MemberStatus& member : cluster.members) {
