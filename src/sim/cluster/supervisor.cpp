@@ -65,7 +65,12 @@ void Supervisor::take_step() {
   if (is_reloading_) {
     around_.trace.event(step.server, "files", "edited without a restart");
     off_.erase(step.server);
+    // An edited line needs a restart. A machine that has been outside the cluster may have missed a move.
+    const bool has_edited_line = server.deployment().value_or(Deployment{}).moved != moved_;
     server.deploy({.listed = listed_, .moved = moved_, .is_reloaded = true});
+    if (has_edited_line) {
+      stop_(server);
+    }
     return;
   }
   if (listed_.contains(step.server)) {
