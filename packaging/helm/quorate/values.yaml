@@ -2,8 +2,10 @@
 
 # The number of servers, from 1 to 7. All of them vote, so choose an odd number.
 replicaCount: 3
-# For a scale-down without a pause: the previous replicaCount. The surplus pods keep running and voting until this is 0 again.
+# While this is higher than replicaCount, that many servers run and vote. Scaling does not need it.
 keepReplicas: 0
+# The id of the server in pod 0. It cannot change after the installation.
+minServerId: 1
 
 image:
   # No image is published. Build packaging/docker/Dockerfile and push it to your registry.
@@ -16,6 +18,9 @@ imagePullSecrets: []
 nameOverride: ""
 fullnameOverride: ""
 clusterDomain: cluster.local
+# For every object of the release, and for the pods.
+commonLabels: {}
+commonAnnotations: {}
 
 # Lines of zoo.cfg (docs/settings.md). The chart sets the directories, ports and server lines itself.
 config:
@@ -23,12 +28,28 @@ config:
   initLimit: 10
   syncLimit: 5
   maxClientCnxns: 60
-  4lw.commands.whitelist: srvr,ruok,mntr
+  4lw.commands.whitelist: srvr,ruok,mntr,conf
 
-# A Secret with further lines of zoo.cfg, such as DigestAuthenticationProvider.superDigest.
+# A Secret with further lines of zoo.cfg, such as passwords of key stores.
 secretConfig:
   existingSecret: ""
   key: zoo.cfg
+
+# A Secret with the password of the operator, who logs in as the digest user "super".
+superUser:
+  existingSecret: ""
+  key: password
+
+# Logins with SASL (DIGEST-MD5) for clients.
+sasl:
+  enabled: false
+  # false also admits clients that do not log in.
+  required: true
+  # Commands in the pods log in as the first user.
+  users: []
+  # A Secret with one password for each user, in the same order and separated by commas.
+  existingSecret: ""
+  key: server-password
 
 # Authenticates and encrypts the connections between the servers.
 clusterSecret:
@@ -45,7 +66,7 @@ tls:
   existingSecret: ""
   # Whether clients must present a certificate: need, want or none.
   clientAuth: need
-  # true keeps port 2181 open as well.
+  # true keeps port 2181 open as well. A running release needs that while its clients move to TLS.
   allowPlaintext: false
 
 # The admin server and the web console, on port 8080. `kubectl port-forward` always reaches them.
@@ -55,6 +76,12 @@ admin:
 
 # Kubernetes does not allow these to change after the installation.
 persistence:
+  # false keeps the data only for as long as the pod exists.
+  enabled: true
+  # The claims are named CLAIMNAME-RELEASE-0 and so on.
+  claimName: data
+  # For a single server: a claim to use instead.
+  existingClaim: ""
   size: 8Gi
   # The default is the cluster's default class.
   storageClass: ""
@@ -63,13 +90,52 @@ persistence:
   # A second volume for the log.
   dataLog:
     enabled: false
+    # Bitnami's chart calls it data-log.
+    claimName: datalog
+    existingClaim: ""
     size: 8Gi
     storageClass: ""
+    subPath: ""
+
+# A CronJob that saves backups to a claim of yours. It needs superUser.existingSecret and admin.expose.
+backup:
+  enabled: false
+  schedule: "0 * * * *"
+  existingClaim: ""
+  # How many backups stay.
+  keep: 24
 
 # The service for clients.
 service:
   type: ClusterIP
   annotations: {}
+
+# Only the servers reach each other's peer port, and only the release's own jobs reach the admin port.
+networkPolicy:
+  enabled: false
+  # false admits only clients with the label NAME-client=true, and those of clientsFrom.
+  allowExternal: true
+  # Lists of NetworkPolicy peers. Without metricsFrom, the metrics are open to all.
+  clientsFrom: []
+  adminFrom: []
+  metricsFrom: []
+  extraIngress: []
+
+serviceAccount:
+  create: false
+  # The default is the release's name if the chart creates the account, and otherwise the namespace's default account.
+  name: ""
+  annotations: {}
+  automountServiceAccountToken: false
+
+# The pods that check a change before and after Helm applies it, and that of helm test.
+hooks:
+  enabled: true
+  # How long one waits for the servers. Keep it below the --timeout of helm, so that it can report the cause.
+  timeoutSeconds: 240
+  # For these pods and the backups, such as sidecar.istio.io/inject: "false".
+  podLabels: {}
+  podAnnotations: {}
 
 podDisruptionBudget:
   enabled: true
@@ -94,6 +160,8 @@ readinessProbe:
   timeoutSeconds: 2
   failureThreshold: 2
 minReadySeconds: 15
+# How long a deleted pod keeps serving, so that the service stops routing to it first.
+preStopSeconds: 5
 terminationGracePeriodSeconds: 30
 
 # The tree's memory limit follows the container's.
@@ -130,3 +198,5 @@ podLabels: {}
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
+initContainers: []
+sidecars: []

@@ -1,3 +1,8 @@
+{{/*
+`helm upgrade --reuse-values` passes the defaults of the installed chart, not those of this one. So every value that
+0.1.0 lacks may be missing, and the templates read it with a default of their own.
+*/}}
+
 {{- define "quorate.name" -}}
 {{- .Values.nameOverride | default .Chart.Name | trunc 63 | trimSuffix "-" -}}
 {{- end -}}
@@ -14,11 +19,37 @@ app.kubernetes.io/name: {{ include "quorate.name" . | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
-{{- define "quorate.labels" -}}
-{{ include "quorate.selectorLabels" . }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{/* The pods of hooks and backups have another name, so that no service routes to them. */}}
+{{- define "quorate.jobSelectorLabels" -}}
+app.kubernetes.io/name: {{ printf "%s-jobs" (include "quorate.name" . | trunc 58) | quote }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{/* An object's metadata. It takes `root`, and optionally the name's `suffix`, `labels` and `annotations`. */}}
+{{- define "quorate.metadata" -}}
+{{- $chart := .root.Chart -}}
+{{- $own := dict "app.kubernetes.io/version" $chart.AppVersion "app.kubernetes.io/managed-by" .root.Release.Service "helm.sh/chart" (printf "%s-%s" $chart.Name $chart.Version | replace "+" "_") -}}
+name: {{ include "quorate.fullname" .root }}{{ .suffix | default "" }}
+namespace: {{ quote .root.Release.Namespace }}
+labels:
+  {{- merge (include "quorate.selectorLabels" .root | fromYaml) $own (.labels | default dict) (.root.Values.commonLabels | default dict) | toYaml | nindent 2 }}
+{{- with merge dict (.annotations | default dict) (.root.Values.commonAnnotations | default dict) }}
+annotations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end -}}
+
+{{/* The number of servers. */}}
+{{- define "quorate.size" -}}
+{{- max .Values.replicaCount .Values.keepReplicas -}}
+{{- end -}}
+
+{{- define "quorate.minServerId" -}}
+{{- dig "minServerId" 1 (merge dict .Values) | int -}}
+{{- end -}}
+
+{{- define "quorate.serviceAccount" -}}
+{{- (.Values.serviceAccount).name | default (ternary (include "quorate.fullname" .) "" ((.Values.serviceAccount).create | default false)) -}}
 {{- end -}}
 
 {{/* Not empty if port 2181 is open. */}}
@@ -35,7 +66,8 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 {{- end -}}
 
-{{- define "quorate.zooCfg" -}}
+{{/* zoo.cfg without the server lines. */}}
+{{- define "quorate.settings" -}}
 {{- $name := include "quorate.fullname" . -}}
 dataDir=/data
 {{- if .Values.persistence.dataLog.enabled }}
@@ -43,6 +75,7 @@ dataLogDir=/datalog
 {{- end }}
 standaloneEnabled=false
 reconfigEnabled=false
+reloadServerLines=true
 quorumListenOnAllIPs=true
 metricsProvider.httpPort=7000
 admin.serverAddress={{ ternary "0.0.0.0" "127.0.0.1" .Values.admin.expose }}
@@ -57,7 +90,10 @@ ssl.clientAuth={{ .Values.tls.clientAuth }}
 ssl.trustStore.location=/secrets/tls/ca.crt
 {{- end }}
 {{- end }}
-{{- $own := list "dataDir" "dataLogDir" "myid" "dynamicConfigFile" "clientPort" "secureClientPort" "standaloneEnabled" "reconfigEnabled" "quorumListenOnAllIPs" "clusterSecretFile" "metricsProvider.httpPort" "admin.serverAddress" "admin.serverPort" }}
+{{- if and (.Values.sasl).enabled (not (dig "required" true .Values.sasl)) }}
+sessionRequireClientSASLAuth=false
+{{- end }}
+{{- $own := list "dataDir" "dataLogDir" "myid" "dynamicConfigFile" "clientPort" "secureClientPort" "standaloneEnabled" "reconfigEnabled" "reloadServerLines" "quorumListenOnAllIPs" "clusterSecretFile" "metricsProvider.httpPort" "admin.serverAddress" "admin.serverPort" }}
 {{- $config := deepCopy (.Values.config | default dict) }}
 {{- if .Values.admin.expose }}
 {{- /* The console answers only to host names that it knows. */}}
@@ -79,30 +115,23 @@ ssl.trustStore.location=/secrets/tls/ca.crt
 {{ $key }}={{ toJson $value }}
 {{- end }}
 {{- end }}
-{{- range until (int .Values.replicaCount) }}
-server.{{ add1 . }}={{ $name }}-{{ . }}.{{ $name }}-headless.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}:2888:3888
-{{- if include "quorate.plaintext" $ }};2181{{ end }}
-{{- end }}
 {{- end -}}
 
-{{/* The number of pods. It refuses a step after which the remaining servers could not retire the others. */}}
-{{- define "quorate.replicas" -}}
-{{- $wanted := int .Values.replicaCount -}}
-{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "quorate.fullname" .) | dig "spec" "replicas" 0 -}}
-{{- $before := max $running .Values.keepReplicas -}}
-{{- $majority := add1 (div $before 2) -}}
-{{- if lt $wanted $majority -}}
-{{- fail (printf "replicaCount=%d would leave no majority of the %d servers; the lowest possible in one step is %d" $wanted $before $majority) -}}
-{{- end -}}
-{{- max $wanted .Values.keepReplicas -}}
+{{/* What follows the pod's name in a server line. */}}
+{{- define "quorate.addressSuffix" -}}
+.{{ include "quorate.fullname" . }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:2888:3888
+{{- if include "quorate.plaintext" . }};2181{{ end }}
 {{- end -}}
 
-{{- define "quorate.claim" -}}
-accessModes: [ReadWriteOnce]
-{{- with .storageClass }}
-storageClassName: {{ quote . }}
+{{/* The data of the ConfigMap that pods mount at /chart. */}}
+{{- define "quorate.files" -}}
+zoo.cfg: |
+  {{- include "quorate.settings" . | nindent 2 }}
+  {{- range until (include "quorate.size" . | int) }}
+  server.{{ add . (include "quorate.minServerId" $) }}={{ include "quorate.fullname" $ }}-{{ . }}{{ include "quorate.addressSuffix" $ }}
+  {{- end }}
+{{- range $file := list "start.sh" "check.sh" "backup.sh" }}
+{{ $file }}: |
+  {{- $.Files.Get (print "files/" $file) | trim | nindent 2 }}
 {{- end }}
-resources:
-  requests:
-    storage: {{ quote .size }}
 {{- end -}}

@@ -4,10 +4,7 @@
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ $name }}
-  namespace: {{ quote .Release.Namespace }}
-  labels:
-    {{- include "quorate.labels" . | nindent 4 }}
+  {{- include "quorate.metadata" (dict "root" . "suffix" "-cluster-secret") | nindent 2 }}
 type: Opaque
 data:
   cluster-secret: {{ $present | default (randAlphaNum 44 | b64enc) | quote }}

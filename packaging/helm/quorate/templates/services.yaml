@@ -2,11 +2,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "quorate.fullname" . }}-headless
-  namespace: {{ quote .Release.Namespace }}
-  labels:
-    {{- include "quorate.labels" . | nindent 4 }}
-    app.kubernetes.io/component: peers
+  {{- include "quorate.metadata" (dict "root" . "suffix" "-headless" "labels" (dict "app.kubernetes.io/component" "peers")) | nindent 2 }}
 spec:
   clusterIP: None
   # The servers must find each other before any of them is ready.
@@ -22,15 +18,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "quorate.fullname" . }}
-  namespace: {{ quote .Release.Namespace }}
-  labels:
-    {{- include "quorate.labels" . | nindent 4 }}
-    app.kubernetes.io/component: clients
-  {{- with .Values.service.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "quorate.metadata" (dict "root" . "labels" (dict "app.kubernetes.io/component" "clients") "annotations" .Values.service.annotations) | nindent 2 }}
 spec:
   type: {{ .Values.service.type }}
   selector:

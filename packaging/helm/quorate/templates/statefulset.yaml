@@ -1,13 +1,12 @@
+{{- include "quorate.refusals" . -}}
 {{- $name := include "quorate.fullname" . -}}
+{{- $stores := include "quorate.stores" . | fromJsonArray -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
-  namespace: {{ quote .Release.Namespace }}
-  labels:
-    {{- include "quorate.labels" . | nindent 4 }}
+  {{- include "quorate.metadata" (dict "root" .) | nindent 2 }}
 spec:
-  replicas: {{ include "quorate.replicas" . }}
+  replicas: {{ include "quorate.size" . }}
   serviceName: {{ $name }}-headless
   # After a full outage no server is ready until a majority runs, so no pod may wait for another.
   podManagementPolicy: Parallel
@@ -20,23 +19,23 @@ spec:
   template:
     metadata:
       labels:
-        {{- merge (include "quorate.selectorLabels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+        {{- merge (include "quorate.selectorLabels" . | fromYaml) .Values.podLabels (.Values.commonLabels | default dict) | toYaml | nindent 8 }}
       annotations:
-        {{- /* A server reads its file once, so a change of the file, such as other server lines, must restart the pods. */}}
-        {{- $checksum := print (include "quorate.zooCfg" .) (.Files.Get "files/start.sh") | sha256sum }}
-        {{- merge (dict "checksum/config" $checksum) .Values.podAnnotations | toYaml | nindent 8 }}
+        {{- /* A server reads its settings once, so a change must restart the pods. It follows the number of servers by itself. */}}
+        {{- $checksum := print (include "quorate.settings" .) (include "quorate.addressSuffix" .) (.Files.Get "files/start.sh") | sha256sum }}
+        {{- $own := dict "checksum/config" $checksum "quorate/min-server-id" (include "quorate.minServerId" .) "kubectl.kubernetes.io/default-container" "quorate" }}
+        {{- merge $own .Values.podAnnotations (.Values.commonAnnotations | default dict) | toYaml | nindent 8 }}
     spec:
-      automountServiceAccountToken: false
-      enableServiceLinks: false
+      {{- include "quorate.podBasics" . | nindent 6 }}
+      {{- with include "quorate.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
+      automountServiceAccountToken: {{ (.Values.serviceAccount).automountServiceAccountToken | default false }}
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
-      {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "topologySpreadConstraints" "priorityClassName" }}
+      {{- range $key := list "topologySpreadConstraints" "initContainers" }}
       {{- with get $.Values $key }}
       {{- dict $key . | toYaml | nindent 6 }}
       {{- end }}
-      {{- end }}
-      {{- with .Values.podSecurityContext }}
-      securityContext:
-        {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- $apart := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "quorate.selectorLabels" . | fromYaml)) }}
       {{- if .Values.affinity }}
@@ -55,16 +54,14 @@ spec:
       {{- end }}
       containers:
         - name: quorate
-          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "quorate.containerBasics" . | nindent 10 }}
           command: [/bin/bash, /chart/start.sh]
+          workingDir: /data
           env:
             - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-            {{- with .Values.extraEnv }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
+            {{- include "quorate.env" (dict "root" . "host" "127.0.0.1") | nindent 12 }}
           ports:
             {{- if include "quorate.plaintext" . }}
             - {name: client, containerPort: 2181}
@@ -83,81 +80,67 @@ spec:
           livenessProbe:
             httpGet: {path: /livez, port: metrics}
             {{- toYaml .Values.livenessProbe | nindent 12 }}
-          # A new server is admitted only when the rolling update has reached the leader, and the update waits for it to
-          # be ready. It must therefore count as ready while it waits.
           readinessProbe:
-            httpGet: {path: "/readyz?exclude=membership", port: metrics}
+            httpGet: {path: /readyz, port: metrics}
             {{- toYaml .Values.readinessProbe | nindent 12 }}
-          {{- range $key := list "resources" "securityContext" }}
-          {{- with get $.Values $key }}
-          {{- dict $key . | toYaml | nindent 10 }}
-          {{- end }}
+          {{- /* Half of the grace period is left for the server to hand over and stop. */}}
+          {{- with min (dig "preStopSeconds" 5 (merge dict .Values)) (div .Values.terminationGracePeriodSeconds 2) }}
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, {{ quote . }}]}
           {{- end }}
           volumeMounts:
-            - name: data
-              mountPath: /data
-              {{- with .Values.persistence.subPath }}
+            {{- range $stores }}
+            - name: {{ quote .claimName }}
+              mountPath: {{ .mountPath }}
+              {{- with .subPath }}
               subPath: {{ quote . }}
               {{- end }}
-            {{- if .Values.persistence.dataLog.enabled }}
-            - {name: datalog, mountPath: /datalog}
             {{- end }}
-            - {name: conf, mountPath: /conf}
-            - {name: tmp, mountPath: /var/tmp}
-            - {name: chart, mountPath: /chart, readOnly: true}
-            {{- if .Values.clusterSecret.enabled }}
-            - {name: cluster-secret, mountPath: /secrets/cluster, readOnly: true}
+            {{- if .Values.persistence.subPath }}
+            - {name: {{ quote (first $stores).claimName }}, mountPath: /volumes/data, readOnly: true}
             {{- end }}
-            {{- if .Values.secretConfig.existingSecret }}
-            - {name: secret-config, mountPath: /secrets/config, readOnly: true}
-            {{- end }}
-            {{- if .Values.tls.enabled }}
-            - {name: tls, mountPath: /secrets/tls, readOnly: true}
-            {{- end }}
+            - {name: resize, mountPath: /resize, readOnly: true}
+            {{- include "quorate.volumeMounts" . | nindent 12 }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- with .Values.sidecars }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       volumes:
-        # In memory, because it holds copies of secrets.
-        - name: conf
-          emptyDir: {medium: Memory, sizeLimit: 16Mi}
-        # For Kerberos's replay cache.
-        - name: tmp
+        {{- include "quorate.volumes" (dict "root" . "configMap" $name) | nindent 8 }}
+        # It exists only while a hook waits for surplus servers to leave.
+        - name: resize
+          configMap: {name: {{ $name }}-resize, optional: true}
+        {{- $claims := list }}
+        {{- range $stores }}
+        {{- if eq .kind "template" }}
+        {{- $claims = append $claims . }}
+        {{- else }}
+        - name: {{ quote .claimName }}
+          {{- if eq .kind "existing" }}
+          persistentVolumeClaim: {claimName: {{ quote .existingClaim }}}
+          {{- else }}
           emptyDir: {}
-        - name: chart
-          configMap: {name: {{ $name }}}
-        {{- if .Values.clusterSecret.enabled }}
-        - name: cluster-secret
-          secret:
-            {{- if .Values.clusterSecret.existingSecret }}
-            secretName: {{ quote .Values.clusterSecret.existingSecret }}
-            items: [{key: {{ quote .Values.clusterSecret.key }}, path: cluster-secret}]
-            {{- else }}
-            secretName: {{ $name }}-cluster-secret
-            {{- end }}
+          {{- end }}
         {{- end }}
-        {{- with .Values.secretConfig.existingSecret }}
-        - name: secret-config
-          secret:
-            secretName: {{ quote . }}
-            items: [{key: {{ quote $.Values.secretConfig.key }}, path: zoo.cfg}]
-        {{- end }}
-        {{- if .Values.tls.enabled }}
-        - name: tls
-          secret:
-            secretName: {{ required "tls.enabled needs tls.existingSecret, a Secret with tls.key and tls.crt" .Values.tls.existingSecret | quote }}
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+  {{- with $claims }}
   volumeClaimTemplates:
+    {{- range . }}
     - metadata:
-        name: data
+        name: {{ quote .claimName }}
       spec:
-        {{- include "quorate.claim" .Values.persistence | nindent 8 }}
-    {{- if .Values.persistence.dataLog.enabled }}
-    - metadata:
-        name: datalog
-      spec:
-        {{- include "quorate.claim" .Values.persistence.dataLog | nindent 8 }}
+        accessModes: [ReadWriteOnce]
+        {{- with .storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ quote .size }}
     {{- end }}
+  {{- end }}
