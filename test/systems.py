@@ -88,11 +88,14 @@ def unused_server(application):
 def kill_leader(options, application, choose):
     """Makes the chosen server the leader, kills it under load, and starts it again once the others take writes."""
     cluster = application.cluster
-    if not options.zookeeper:
+
+    def chosen_server_leads():
         chosen = choose(application)
         quorate(options, "members", "--servers", cluster.hosts(), "--auth", "super:secret", "transfer", chosen.number)
-    application.await_progress(metadata=1)
-    leader = cluster.leader()
+        application.await_progress(metadata=1)
+        return role(chosen) == "leader" and chosen  # A busy machine may have caused another election.
+
+    leader = cluster.leader() if options.zookeeper else waiting.until(chosen_server_leads, 300, "the transfer lasts")
     same(expired_sessions(leader), 0, "the leader's count of expired sessions")
     leader.kill()
     application.await_progress()
