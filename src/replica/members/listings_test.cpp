@@ -75,7 +75,8 @@ TEST_F(ListingsOfFive, a_member_that_only_the_leader_lists_stays) {
 
 TEST_F(ListingsOfFive, an_observer_keeps_a_member_listed_but_is_no_part_of_the_majority) {
   current.members.push_back({.id = NodeId{6}, .incarnation_high = 6, .role = raft::MemberRole::learner});
-  reports[6] = {.is_linked = true, .has_acknowledged = true, .listed = &four};
+  const std::vector<NodeId> four_and_itself{NodeId{4}, NodeId{6}};
+  reports[6] = {.is_linked = true, .has_acknowledged = true, .listed = &four_and_itself};
   reports[3].has_acknowledged = false;
   EXPECT_EQ(retired_within(60'000), 0U);
   reports[3].has_acknowledged = true;
