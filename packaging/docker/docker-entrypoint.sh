@@ -13,7 +13,6 @@ set -o noglob  # Values are split at white space, and may contain `*`.
 
 server_user=1000 server_group=1000
 flags=()
-declare -A settings=()  # Further lines of a generated zoo.cfg.
 
 # Variable, setting, and the official image's default.
 variables=(

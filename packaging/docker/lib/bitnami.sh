@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # Translates the variables and directories of Bitnami's ZooKeeper image (docs/containers.md) for the entry point, which
-# sources this file and defines say, fail, settings, flags and set_default.
+# sources this file and defines say, fail and set_default.
+# shellcheck disable=SC2034,SC2154  # The directories, the server's user and `flags` are the entry point's variables.
+
+declare -A settings=()  # Further lines of a generated zoo.cfg.
 
 # Bitnami's variable, and the official image's variable of the same meaning.
 bitnami_aliases=(
