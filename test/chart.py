@@ -93,7 +93,8 @@ def labels_and_policy(helm):
          "the pods behind the service")
 
     def admitted(port):
-        (rule,) = (each for each in objects["NetworkPolicy", NAME]["spec"]["ingress"] if {"port": port} in each["ports"])
+        rules = objects["NetworkPolicy", NAME]["spec"]["ingress"]
+        (rule,) = (each for each in rules if {"port": port} in each["ports"])
         selectors = [each["podSelector"]["matchLabels"] for each in rule["from"] if "podSelector" in each]
         return {name for name in labels if any(selects(selector, labels[name]) for selector in selectors)}
 

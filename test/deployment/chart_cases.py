@@ -95,7 +95,7 @@ class Scaling:
             ("a rollback from three servers to one", self.roll_back),
             ("kubectl scale onto leftover claims routes no client to them", self.kubectl_scale),
             # kubectl scale has taken the field from Helm.
-            ("one server grows to five, two of them on leftover claims", lambda: self.scale(5, {}, "--force-conflicts")),
+            ("one server grows to five, two on leftover claims", lambda: self.scale(5, {}, "--force-conflicts")),
             ("five servers shrink to three in the upgrade that changes the image",
              lambda: self.scale(3, {"image": {"tag": NEXT_TAG}}))]
 

@@ -140,7 +140,8 @@ class Container:
         (self.root / "tmp").chmod(0o1777)
         for link in ("bin", "sbin", "lib", "lib64"):
             (self.root / link).symlink_to(f"usr/{link}")
-        user, group, mode, folders = re.search(r"install -d -o (\d+) -g (\d+) -m (\d+) ([^&\n]*)", image_stage()).groups()
+        install = re.search(r"install -d -o (\d+) -g (\d+) -m (\d+) ([^&\n]*)", image_stage())
+        user, group, mode, folders = install.groups()
         for folder in folders.split():
             path = self.root / folder.lstrip("/")
             path.mkdir()
