@@ -2,6 +2,7 @@
 """Requests that ask for much, on a server with 512 MiB of address space, which must answer or refuse each."""
 
 import contextlib
+import pathlib
 
 from harness import cases, keeper, protocol, servers, waiting
 from harness.cases import check, same
@@ -84,6 +85,17 @@ def long_ephemerals(server):
         watcher.close()
 
 
+def reserved_space(server):
+    """The allocator reserves address space for each thread, which leaves less for the requests above."""
+    create_all(Client(server.port), [f"/busy{number}" for number in range(100)], batch=1)
+    reserved = 0
+    for line in pathlib.Path(f"/proc/{server.process.pid}/maps").read_text().splitlines():
+        addresses, permissions, *_ = line.split()
+        first, end = (int(address, 16) for address in addresses.split("-"))
+        reserved += end - first if permissions == "---p" else 0
+    check(reserved < 128 << 20, f"{reserved >> 20} MiB are reserved and not in use")
+
+
 def main():
     options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
@@ -98,7 +110,7 @@ def main():
         waiting.until(lambda: not server.is_running() or server.answers_handshakes(), 60, "the server answers")
         check(server.is_running(), "the server has ended")
 
-    for case in (recursive_list, repeated_reads, long_requests, long_ephemerals):
+    for case in (recursive_list, repeated_reads, long_requests, long_ephemerals, reserved_space):
         report.run(case.__name__.replace("_", " "), survives, case, before_failure=server.log_tail)
     server.destroy()
     report.finish()

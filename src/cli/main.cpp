@@ -19,6 +19,7 @@
 #include "cli/lab/lab.hpp"
 #include "cli/play/play.hpp"
 #include "server/process/exit_codes.hpp"
+#include "server/process/process_facts.hpp"
 #include "server/process/version.hpp"
 
 namespace {
@@ -97,6 +98,7 @@ int run(int count, char** arguments) {
 }  // namespace
 
 int main(int count, char** arguments) {
+  quorate::server::fit_allocator_to_address_space();
   // The edge: libraries may throw, our code does not.
   try {
     return run(count, arguments);

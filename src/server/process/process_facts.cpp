@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <dirent.h>
 #include <fstream>
+#include <malloc.h>
 #include <memory>
 #include <pwd.h>
 #include <sched.h>
@@ -105,6 +106,15 @@ std::uint64_t usable_memory() {
     }
   }
   return bytes;
+}
+
+void fit_allocator_to_address_space() {
+  rlimit space{};
+  if (::getrlimit(RLIMIT_AS, &space) == 0 && space.rlim_cur != RLIM_INFINITY) {
+    constexpr std::uint64_t arena_bytes = 64U << 20;
+    const auto arenas = std::min<std::uint64_t>(1 + space.rlim_cur / 8 / arena_bytes, 64);
+    (void)::mallopt(M_ARENA_MAX, static_cast<int>(arenas));
+  }
 }
 
 std::uint64_t open_descriptors() {

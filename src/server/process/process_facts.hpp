@@ -14,6 +14,9 @@ namespace quorate::server {
 [[nodiscard]] std::size_t usable_processors();
 // Bytes that this process may take: of the machine, or as many as its control group lets it have.
 [[nodiscard]] std::uint64_t usable_memory();
+// glibc reserves 64 MiB of address space for each thread that allocates. Under `ulimit -v` this keeps those reserves to
+// an eighth of the limit, as usable_memory() assumes. Call it before any thread starts.
+void fit_allocator_to_address_space();
 [[nodiscard]] std::uint64_t open_descriptors();  // Before Linux 6.2 a walk: a microsecond each.
 [[nodiscard]] admin::EnvironmentStatus environment();
 
