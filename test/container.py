@@ -171,11 +171,23 @@ def bitnami_protections(engine):
     waiting.until(lambda: container.check_running() or "serves ZooKeeper clients" in container.log(), 60, "the start")
     same(container.execute("zkCli.sh", "create", "/a").returncode, 0, "exit code of a write with a login")
     check(container.execute("quorate", "get", "/a").returncode != 0, "an anonymous client is served")
+    status = container.execute("quorate", "status")
+    check("cannot check the quorum" in status.stderr, f"status without a login says: {status.stderr}")
     with socket.create_connection((container.address, 3181), timeout=60) as plain:
         with authority.client_context(certificate).wrap_socket(plain, server_hostname="localhost") as secure:
             secure.sendall(b"srvr")
             check(b"Zookeeper version" in secure.recv(1000), "the TLS port does not answer")
     check(PASSWORD not in pathlib.Path(f"/proc/{container.pid}/cmdline").read_text(), "a password is an argument")
+
+
+def java_scripts(engine):
+    """ZooKeeper's start script reads both files, and either may ask for a protection."""
+    wanted = {"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest", "4lw.commands.whitelist": "*"}
+    flags = " ".join(f"-Dzookeeper.{key}={value}" for key, value in wanted.items())
+    for folder, name in (("/conf", "zookeeper-env.sh"), ("/opt/bitnami/zookeeper/conf", "java.env")):
+        conf = engine.volume()
+        (conf / name).write_text(f'export JVMFLAGS="{flags}"')
+        has_settings(effective(engine, {}, {folder: conf})[0], wanted)
 
 
 def bitnami_volume(engine):
@@ -193,6 +205,10 @@ def bitnami_volume(engine):
     same(has_sample(container, "plain").create("/after-import").error, 0, "create")
     same(os.stat(f"/proc/{container.pid}").st_uid, 1001, "the server's user")
     check((volume / "data/log").is_dir(), "the log is not on the volume")
+    container.kill()
+    container = Container(engine, ["/opt/bitnami/scripts/zookeeper/run.sh"], mounts={"/bitnami/zookeeper": volume},
+                          environment={**environment, "ZOO_DATA_DIR": "/bitnami/zookeeper/data"})
+    same(container.session().get("/after-import").error, 0, "a read with Bitnami's ZOO_DATA_DIR and command")
     container.kill()
     misplaced = Container(engine, environment={"ZOO_DATA_DIR": "/data/new"}, mounts={"/data": volume})
     same(misplaced.wait(), 3, "exit code with another ZOO_DATA_DIR")
@@ -302,6 +318,7 @@ def main():
         ("zkServer.sh and zkCli.sh, on volumes that belong to root", health_checks),
         ("Bitnami's variables", bitnami_variables),
         ("Bitnami's logins and TLS", bitnami_protections),
+        ("zookeeper-env.sh and java.env", java_scripts),
         ("Bitnami's volume is imported, and a misplaced one is refused", bitnami_volume),
         ("other commands run unchanged", other_commands),
         ("as root and as any user of group 0", other_users),

@@ -131,6 +131,8 @@ print_config() {
   echo "dataLogDir=$log_dir"
   for row in "${variables[@]}"; do
     read -r name key default <<<"$row"
+    # As in the official image, this key is written only on request, so that a system property can set it.
+    [[ $name != ZOO_4LW_* || -n ${!name:-} ]] || continue
     [[ $extra == *[[:space:]]"$key"=* || -v settings[$key] ]] || echo "$key=${!name:-$default}"
   done
   if [[ -z $servers && ${ZOO_STANDALONE_ENABLED:-true} == false ]]; then
@@ -173,13 +175,15 @@ set_default() {
 
 # Some of ZooKeeper's settings exist only as Java system properties, among them those that protect it.
 take_java_properties() {
-  local word
-  if [[ -f ${config%/*}/java.env ]]; then
+  local word script
+  for script in {"$bitnami_conf_dir","$conf_dir"}/{zookeeper-env.sh,java.env}; do
+    [[ -e $script ]] || continue
+    [[ -f $script && -r $script ]] || fail 2 "$script is not a file that user $EUID can read"
     set +eu
     # shellcheck source=/dev/null
-    . "${config%/*}/java.env"
+    . "$script"
     set -eu
-  fi
+  done
   for word in ${SERVER_JVMFLAGS:-} ${JVMFLAGS:-}; do
     case $word in
       -Dzookeeper.log.* | -Dzookeeper.root.logger=*) ;;
@@ -193,6 +197,7 @@ take_java_properties() {
   done
 }
 
+[[ ${1:-} != /opt/bitnami/scripts/zookeeper/run.sh ]] || shift
 [[ ${1:--} != -* ]] || set -- quorate serve "$@"
 # The image's working directory is for health checks. Relative paths in commands refer to the data volume.
 if [[ $1 == quorate && $PWD == /usr/local ]]; then cd /data 2>/dev/null || true; fi

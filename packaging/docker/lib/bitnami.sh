@@ -3,6 +3,7 @@
 # sources this file and defines say, fail and set_default.
 # shellcheck disable=SC2034,SC2154  # The directories, the server's user and `flags` are the entry point's variables.
 
+bitnami_conf_dir=/opt/bitnami/zookeeper/conf
 declare -A settings=()  # Further lines of a generated zoo.cfg.
 
 # Bitnami's variable, and the official image's variable of the same meaning.
@@ -56,19 +57,21 @@ read_variable_files() {
 
 # A volume at /bitnami holds the data, unless an earlier start has put it into /data.
 has_bitnami_volume() {
+  [[ ${ZOO_DATA_DIR:-} != /bitnami/* ]] || return 0
   [[ -d /bitnami && ${ZOO_DATA_DIR:-/data} == /data && ! -e /data/identity && ! -d /data/version-2 ]]
 }
 
 use_bitnami_directories() {
   if has_bitnami_volume; then
-    data_dir=/bitnami/zookeeper/data
+    [[ $data_dir != /data ]] || data_dir=/bitnami/zookeeper/data
     # Bitnami keeps the log with the snapshots by default, but this image always sets the variable.
     [[ $log_dir != /datalog || -d /datalog/version-2 || -d /datalog/log ]] || log_dir=$data_dir
     # Its files stay with Bitnami's user, so that the way back stays open.
     server_user=1001 server_group=0
   fi
-  if [[ -f /opt/bitnami/zookeeper/conf/zoo.cfg && ! -e $conf_dir/zoo.cfg ]]; then
-    config=/opt/bitnami/zookeeper/conf/zoo.cfg
+  if [[ -f $bitnami_conf_dir/zoo.cfg && ! -e $conf_dir/zoo.cfg ]]; then
+    config=$bitnami_conf_dir/zoo.cfg
+    server_user=1001 server_group=0
   fi
 }
 

@@ -237,7 +237,11 @@ ClusterStatus cluster_status(zk::Options options, const Tls& tls) {
   zk::Result<zk::Client> client = zk::Client::connect(options);
   const zk::Result<std::string> config = client ? read_config(*client) : std::unexpected(client.error());
   if (!config) {
-    return {.members = named, .trouble = zk::to_string(config.error())};
+    const zk::Code code = config.error().code;
+    return {.members = named,
+            .trouble = zk::to_string(config.error()),
+            .is_quorum_unknown =
+                code == zk::Code::auth_required || code == zk::Code::auth_failed || code == zk::Code::no_auth};
   }
   ClusterStatus cluster = survey_cluster(*config, named, tls);
   const std::string ours = client->statistics().server;
