@@ -3,10 +3,12 @@
 import json
 import pathlib
 import socket
+import subprocess
 
 from harness import protocol, servers, waiting
 from harness.cases import check, same
 from harness.certificates import Authority
+from harness.helm import CHART
 
 from .clients import Prober, Writer
 from .cluster import NEXT_TAG
@@ -28,7 +30,8 @@ class Lifecycle:
             ("a rolling upgrade routes no client to a stopping pod", self.rolling_upgrade),
             ("a lost volume", self.lost_volume),
             ("all pods deleted", self.all_pods_deleted),
-            ("an upgrade that would cost the quorum is refused", self.server_down)]
+            ("an upgrade that would cost the quorum is refused", self.server_down),
+            ("an interrupted scale-down ends with all servers voting", self.interrupted_scale_down)]
 
     def wrong_domain(self):
         said = self.release.install({"clusterDomain": "example.test"}, "--wait", code=FAILS)
@@ -81,6 +84,20 @@ class Lifecycle:
         self.release.kubectl("delete", "pvc", "data-zk-quorate-0", "--wait=false")
         self.release.kubectl("delete", "pod", "zk-quorate-0")
         self.release.await_ready(3)
+        return self.release.check_cluster([1, 2, 3], self.writer)
+
+    def interrupted_scale_down(self):
+        command = ["helm", "-n", "lifecycle", "upgrade", "zk", CHART, "--reuse-values", "--set=replicaCount=1"]
+        with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as helm:
+            try:
+                waiting.until(lambda: self.release.objects("pod", "-l", "quorate/resize=1"), 180, "the hook", every=1)
+            finally:
+                helm.kill()
+        self.release.await_ready(1)
+        self.release.kubectl("wait", "--for=condition=Complete", "job/zk-quorate-shrink", "--timeout=240s")
+        self.release.await_ready(3, seconds=400)
+        waiting.until(lambda: self.release.execute(0, "quorate", "get", "/zookeeper/config").count(":participant") == 3,
+                      60, "three voters", every=2)
         return self.release.check_cluster([1, 2, 3], self.writer)
 
 

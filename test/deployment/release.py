@@ -89,13 +89,13 @@ class Release:
     def execute(self, ordinal, *words, **options):
         return self.kubectl("exec", f"{self.name}-{ordinal}", "--", *words, **options)
 
-    def await_ready(self, count):
+    def await_ready(self, count, seconds=240):
         def is_ready():
             pods = self.pods().values()
             return count == sum(condition["type"] == "Ready" and condition["status"] == "True"
                                 for pod in pods for condition in pod["status"].get("conditions", []))
 
-        waiting.until(is_ready, 240, f"{count} pods are ready", every=2)
+        waiting.until(is_ready, seconds, f"{count} pods are ready", every=2)
 
     def service_address(self):
         return self.kubectl("get", "service", self.name, "-o", "jsonpath={.spec.clusterIP}")

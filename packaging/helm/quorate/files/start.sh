@@ -60,12 +60,19 @@ update_key_store() {
 
 # Before Helm deletes pods, a hook announces the new size in /resize, so that the surplus servers leave while they still
 # vote. That size holds a little longer than the announcement, because the chart's own may arrive later.
+# An interrupted Helm leaves its announcement behind, so one counts only while the hook's job runs, and for as long
+# afterwards as the kubelet may take to bring the new chart.
 follow_chart() {
-  local size announced='' held_until=0 applied previous=''
+  local size announced='' held_until=0 applied previous='' confirmed='' confirmed_until=0
+  local domain=${own_line#*="$POD_NAME".*.}
   while sleep 2; do
     update_key_store || true
     applied=$(grep -c '^server\.' /chart/zoo.cfg) || continue
-    if size=$(cat /resize/size 2>/dev/null); then
+    size=$(cat /resize/size 2>/dev/null) || size=
+    if [[ -n $size && $size != "$applied" ]] && getent hosts "${POD_NAME%-*}-resize-$size.${domain%%:*}." >/dev/null; then
+      confirmed=$size confirmed_until=$((SECONDS + 90))
+    fi
+    if [[ -n $size && $size == "$confirmed" ]] && ((SECONDS < confirmed_until)); then
       announced=$size held_until=$((SECONDS + 45))
     elif [[ $applied != "$previous" ]] || ((SECONDS >= held_until)); then
       announced=

@@ -87,7 +87,7 @@ volumes:
   {{- end }}
 {{- end -}}
 
-{{/* It takes what the two above take, and the name's `suffix`. */}}
+{{/* It takes what the two above take, the name's `suffix`, and optionally `podLabels`. */}}
 {{- define "quorate.hookJob" -}}
 apiVersion: batch/v1
 kind: Job
@@ -98,7 +98,7 @@ spec:
   ttlSecondsAfterFinished: 86400
   template:
     metadata:
-      {{- include "quorate.jobPodMetadata" .root | nindent 6 }}
+      {{- merge (dict "labels" (.podLabels | default dict)) (include "quorate.jobPodMetadata" .root | fromYaml) | toYaml | nindent 6 }}
     spec:
       {{- include "quorate.hookPod" . | nindent 6 }}
 {{- end -}}

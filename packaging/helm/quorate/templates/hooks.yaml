@@ -23,7 +23,18 @@ metadata:
 data:
   size: {{ include "quorate.size" . | quote }}
 ---
-{{ include "quorate.hookJob" (dict "root" . "suffix" "-shrink" "events" $changes "weight" 3 "step" "shrink" "configMap" (print $name "-next")) }}
+# Its name resolves while the next job runs. So the servers can tell that an interrupted change is over.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "quorate.metadata" (dict "root" . "suffix" (print "-resize-" (include "quorate.size" .)) "annotations" (include "quorate.hookAnnotations" (dict "events" $changes "weight" 2) | fromYaml)) | nindent 2 }}
+spec:
+  clusterIP: None
+  selector:
+    {{- include "quorate.jobSelectorLabels" . | nindent 4 }}
+    quorate/resize: {{ include "quorate.size" . | quote }}
+---
+{{ include "quorate.hookJob" (dict "root" . "suffix" "-shrink" "events" $changes "weight" 3 "step" "shrink" "podLabels" (dict "quorate/resize" (include "quorate.size" .)) "configMap" (print $name "-next")) }}
 ---
 {{ include "quorate.hookJob" (dict "root" . "suffix" "-wait" "events" "post-install,post-upgrade,post-rollback" "weight" 0 "step" "after" "configMap" $name) }}
 {{- end }}
