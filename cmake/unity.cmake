@@ -13,6 +13,8 @@ set(QUORATE_BATCHES
   "checkers=sim/(kernel|plan|checkers|cluster)/"
   "history=sim/history/"
   "programs=sim/(zookeeper|recipes)/"
+  "journal=sim/journal/"
+  "past=cli/(past|history)/"
   "protocols=lab/(raft|paxos|multi_paxos|zab|consensus|gossip)/"
   "config=server/(config|startup)/"
   "console=server/admin/(console|cluster)/"
@@ -32,7 +34,7 @@ set(QUORATE_ALONE
   raft/election paxos/founding wire/feature_level
   # The installed client library takes them from their modules.
   tree/common/path wire/zookeeper/errors wire/zookeeper/jute wire/zookeeper/opcodes wire/zookeeper/server_line
-  wire/zookeeper/client/lock_line wire/zookeeper/client/replies wire/zookeeper/client/requests
+  wire/zookeeper/client/changes wire/zookeeper/client/lock_line wire/zookeeper/client/replies wire/zookeeper/client/requests
   # It changes with every commit.
   server/process/version
   # They have flags of their own.

@@ -48,6 +48,7 @@ struct CacheStatistics {
   std::uint64_t evictions = 0;  // By the size bounds.
   std::size_t entries = 0;
   std::size_t bytes = 0;
+  std::uint64_t resumes = 0;  // Reconnects after which the history told what to reload, in place of everything.
 };
 
 // It may be used from any thread. A timeout of 0 means Options::call_timeout.

@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <quorate/changes.hpp>
 #include <quorate/error.hpp>
 #include <quorate/options.hpp>
 #include <quorate/types.hpp>
@@ -119,6 +120,16 @@ class Client {
   // Removes all such watches; their watchers get EventType::removed. Errors: no_watcher.
   Result<void> remove_watches(std::string_view path, WatchType type = WatchType::any, CallOptions call = {});
 
+  // Quorate's own calls. The client first asks each server whether it has them, so on ZooKeeper and on an older Quorate
+  // they fail with unimplemented, and the connection stays.
+
+  // One page of the history of `path`, which need not exist. ChangeFeed (feed.hpp) follows it. Errors: unimplemented
+  // (also if the server's history is off), operation_timeout (too many such requests are waiting).
+  Result<ChangePage> changes(std::string_view path, const ChangeQuery& query, CallOptions call = {});
+  // Makes the next sequential child of `path` get at least the number `counter`. It needs the admin permission, and
+  // raises the cluster to feature level 6. Errors: no_node, unimplemented (also if a member lacks that level).
+  Result<void> raise_counter(std::string_view path, std::int32_t counter, CallOptions call = {});
+
   // Cancels every watch of this watcher for good. On return it is not running, unless it is the caller.
   void unwatch(const Watcher& watcher);
 
@@ -156,6 +167,10 @@ class Client {
                                CallOptions call = {});
   Result<void> check_watches_async(std::string_view path, WatchType type, Callback<bool> done, CallOptions call = {});
   Result<void> remove_watches_async(std::string_view path, WatchType type, Callback<void> done, CallOptions call = {});
+  Result<void> changes_async(std::string_view path, const ChangeQuery& query, Callback<ChangePage> done,
+                             CallOptions call = {});
+  Result<void> raise_counter_async(std::string_view path, std::int32_t counter, Callback<void> done,
+                                   CallOptions call = {});
 
   // Waits until the calls made so far have completed and their callbacks, and those of the events received so far,
   // have run. Errors: would_deadlock in a callback, deadline_exceeded.

@@ -106,7 +106,7 @@ struct NodeAcl {
 
 // One operation of a multi, which applies all of its operations or none.
 struct Op {
-  enum class Kind : std::uint8_t { create, remove, set, check };
+  enum class Kind : std::uint8_t { create, remove, set, check, raise_counter };
 
   static Op create(std::string path, std::string data = {}, CreateOptions options = {}) {
     return {.kind = Kind::create, .path = std::move(path), .data = std::move(data), .options = std::move(options)};
@@ -121,12 +121,17 @@ struct Op {
   static Op check(std::string path, std::int32_t version = any_version) {
     return {.kind = Kind::check, .path = std::move(path), .version = version};
   }
+  // As Client::raise_counter().
+  static Op raise_counter(std::string path, std::int32_t counter) {
+    return {.kind = Kind::raise_counter, .path = std::move(path), .counter = counter};
+  }
 
   Kind kind = Kind::check;
   std::string path{};
   std::string data{};
   std::int32_t version = any_version;
   CreateOptions options{};
+  std::int32_t counter = 0;
 };
 
 struct OpResult {

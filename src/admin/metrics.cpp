@@ -192,6 +192,12 @@ void list_own(const ServerStatus& server, const Metrics* metrics, List& list) {
     list.counter("peer_links_broken", metrics->peer_links_broken);
     list.counter("snapshots_failed", metrics->snapshots_failed);
     list.counter("connections_rate_limited", metrics->connections_rate_limited);
+    if (const auto& history = metrics->history) {
+      list.gauge("history_bytes", history->bytes);
+      list.gauge("history_gaps", history->gaps);
+      list.number("history_oldest_zxid", Kind::gauge, history->oldest_zxid);
+      list.number("history_oldest_time_seconds", Kind::gauge, history->oldest_time_ms / 1000);
+    }
     list_certificates(*metrics, list);
     list.histogram("readlatency_us", Kind::quantiles, metrics->read_latency_us, 1);
     list.histogram("updatelatency_us", Kind::quantiles, metrics->update_latency_us, 1);

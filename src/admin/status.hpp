@@ -82,6 +82,13 @@ struct CertificateExpiry {
   std::optional<std::int64_t> trust_store;
 };
 
+struct HistoryStatus {
+  std::uint64_t bytes = 0;
+  std::uint64_t gaps = 0;
+  std::int64_t oldest_zxid = 0;
+  std::int64_t oldest_time_ms = 0;
+};
+
 // Where time goes and what happened since the start; `srst` does not touch them (operations 4.1).
 struct Metrics {
   Histogram read_latency_us;    // From a request's arrival to its answer: reads.
@@ -126,6 +133,7 @@ struct Metrics {
   std::uint64_t watch_bytes = 0;
   std::uint64_t requests_throttled = 0;
   std::uint64_t stale_requests_dropped = 0;
+  std::optional<HistoryStatus> history;         // Unless history.enabled is false.
   bool is_disk_full = false;                    // Writes are refused until there is space again.
   std::uint64_t writes_refused = 0;             // For whatever reason, before the log had them.
   std::uint64_t writes_refused_for_memory = 0;  // Those for the tree's budget.

@@ -11,6 +11,7 @@
 
 #include "cli/commands.hpp"
 #include "cli/connect/flags.hpp"
+#include "cli/history/commands.hpp"
 #include "cli/shell/shell.hpp"
 #include "cli/shell/zkcli_options.hpp"
 #include "cli/status/survey.hpp"
@@ -26,7 +27,8 @@ constexpr const char* client_footer =
 // Declares one of the commands of znodes/commands.hpp, with the flags that they all have.
 class ZnodeCommand {
  public:
-  ZnodeCommand(CLI::App& app, int& exit_code, const char* name, znodes::Command run, const char* description)
+  template <class Run>
+  ZnodeCommand(CLI::App& app, int& exit_code, const char* name, Run run, const char* description)
       : command_(app.add_subcommand(name, description)) {
     command_->footer(client_footer);
     flag("--json", &znodes::Arguments::json, "Print JSON");
@@ -61,6 +63,13 @@ class ZnodeCommand {
   }
   void max_depth(const char* description) {
     number("-d,--max-depth", &znodes::Arguments::max_depth, 0, int_max, description);
+  }
+  CLI::Option* backup(const char* description) {
+    return text("--backup", &znodes::Arguments::backup, "FILE", description);
+  }
+  void past() {
+    text("--at", &znodes::Arguments::at, "POINT", "Read the past: a zxid, a time, an age such as 10m, or now")
+        ->excludes(backup("Read this file of quorate backup instead of a server"));
   }
 
   static constexpr std::int64_t int_max = std::numeric_limits<std::int32_t>::max();
@@ -109,16 +118,20 @@ void add_writing_commands(CLI::App& app, int& exit_code) {
 void add_reading_commands(CLI::App& app, int& exit_code) {
   using znodes::Arguments;
   constexpr const char* start = "Where to start. Default: /";
-  ZnodeCommand(app, exit_code, "get", znodes::run_get, "Print the data of a znode").path()->required();
+  ZnodeCommand get(app, exit_code, "get", znodes::run_get, "Print the data of a znode");
+  get.path()->required();
+  get.past();
   ZnodeCommand(app, exit_code, "stat", znodes::run_stat, "Print the metadata of a znode").path()->required();
 
   ZnodeCommand ls(app, exit_code, "ls", znodes::run_ls, "List the children of a znode");
   ls.path("Path of the znode. Default: /");
   ls.flag("-R,--recursive", &Arguments::recursive, "List the paths of the whole subtree");
+  ls.past();
 
   ZnodeCommand tree(app, exit_code, "tree", znodes::run_tree, "Draw a subtree");
   tree.path(start);
   tree.max_depth("Descend at most this many levels");
+  tree.past();
 
   ZnodeCommand find(app, exit_code, "find", znodes::run_find, "Print the paths that meet all given conditions");
   find.path(start);
@@ -132,10 +145,38 @@ void add_reading_commands(CLI::App& app, int& exit_code) {
   du.path(start);
   du.max_depth("Print subtrees down to this level. Default: 1");
 
-  ZnodeCommand watch(app, exit_code, "watch", znodes::run_watch, "Print the changes of a znode as they happen");
+  ZnodeCommand watch(app, exit_code, "watch", run_follow, "Print the changes of a znode as they happen");
   watch.path("Path of the znode, which need not exist")->required();
   watch.flag("-R,--recursive", &Arguments::recursive, "Watch the whole subtree");
+  watch.text("--from", &Arguments::from, "POINT",
+             "Start after this zxid, time, or age such as 10m, and miss no change");
+  watch.flag("--data", &Arguments::with_data, "Print the new data of each change");
   watch.number("-n,--count", &Arguments::count, 1, ZnodeCommand::int_max, "Exit after this many changes");
+}
+
+void add_history_commands(CLI::App& app, int& exit_code) {
+  using znodes::Arguments;
+  ZnodeCommand list(app, exit_code, "history", run_history, "List who changed a znode or a subtree, newest first");
+  list.path("Path of the znode, which need not exist any more")->required();
+  list.flag("-R,--recursive", &Arguments::recursive, "List the changes of the whole subtree");
+  list.text("--since", &Arguments::from, "POINT", "Only changes after this zxid, time, or age such as 10m");
+  list.text("--session", &Arguments::session, "SESSION", "Only the changes of this session; the id is hexadecimal");
+  list.number("-n,--count", &Arguments::count, 1, ZnodeCommand::int_max, "List at most this many");
+
+  ZnodeCommand diff(app, exit_code, "diff", run_diff, "Compare a subtree at two points, or with a backup");
+  diff.path("Root of the subtree")->required();
+  diff.text("from", &Arguments::from, "POINT", "A zxid, a time, or an age such as 10m");
+  diff.text("to", &Arguments::to, "POINT", "The same. Default: now");
+  diff.backup("Compare this file of quorate backup with the cluster, now or at one point");
+
+  ZnodeCommand undo(app, exit_code, "undo", run_undo,
+                    "Take a subtree back to an earlier point. Without --yes, only show the plan");
+  undo.path("Root of the subtree, which need not exist any more")->required();
+  undo.text("--to", &Arguments::to, "POINT", "A zxid, a time, or an age such as 10m")->required();
+  undo.text("--session", &Arguments::session, "SESSION",
+            "Undo only the changes of this session; the id is hexadecimal");
+  undo.flag("--yes", &Arguments::yes, "Apply the plan");
+  undo.flag("--force", &Arguments::force, "Overwrite what other sessions have changed since");
 }
 
 void add_subtree_and_recipe_commands(CLI::App& app, int& exit_code) {
@@ -143,6 +184,7 @@ void add_subtree_and_recipe_commands(CLI::App& app, int& exit_code) {
   ZnodeCommand dump(app, exit_code, "dump", znodes::run_dump, "Write a subtree to standard output as JSON");
   dump.path("Root of the subtree")->required();
   dump.flag("--no-acl", &Arguments::no_acl, "Leave out the ACLs");
+  dump.past();
 
   ZnodeCommand load(app, exit_code, "load", znodes::run_load, "Create a subtree from the output of dump");
   load.path("Where the root of the dump goes")->required();
@@ -150,6 +192,7 @@ void add_subtree_and_recipe_commands(CLI::App& app, int& exit_code) {
   load.flag("--overwrite", &Arguments::overwrite, "Replace the data and ACLs of existing znodes");
   load.flag("--no-acl", &Arguments::no_acl, "Ignore the ACLs in the dump");
   load.flag("--raw-acl", &Arguments::raw_acl, "Also copy digest entries whose hash cannot be one");
+  load.flag("--no-counters", &Arguments::no_counters, "Do not raise sequence counters, which needs feature level 6");
 
   ZnodeCommand id(app, exit_code, "id", znodes::run_id, "Print a number that is unique in the cluster");
   id.path("The generator's znode, which is created if it is missing")->required();
@@ -212,6 +255,7 @@ void add_client_commands(CLI::App& app, int& exit_code) {
   add_reading_commands(app, exit_code);
   add_writing_commands(app, exit_code);
   add_subtree_and_recipe_commands(app, exit_code);
+  add_history_commands(app, exit_code);
   add_status(app, exit_code);
   add_shell(app, exit_code);
 }

@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 #include <cstdio>
+#include <filesystem>
 #include <fmt/format.h>
 #include <memory>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "cli/connect/flags.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/input/input_file.hpp"
+#include "cli/past/point.hpp"
 #include "net/clock.hpp"
 #include "server/process/exit_codes.hpp"
 #include "server/process/logging.hpp"
@@ -57,7 +59,23 @@ storage::Paths locked_once(storage::Paths paths) {
   return paths;
 }
 
+// Builds the tree as a restore does, so the structure and the digest are checked as well as the checksums.
+int verify_backup_file(const std::string& file) {
+  const Result<replica::Restored> backup = server::read_backup(file);
+  if (!backup) {
+    return fail_command("verify", backup.error());
+  }
+  const tree::Tree& tree = backup->tree;
+  const std::int64_t zxid = raw(backup->zxid_base) + static_cast<std::int64_t>(raw(backup->log.snapshot.index));
+  print_line(fmt::format("OK: {} is an intact backup: {} znodes as of zxid 0x{:x}, {}", file, tree.znode_count(), zxid,
+                         past::time_text(raw(tree.last_time()))));
+  return flush_stdout() ? 0 : static_cast<int>(server::ExitCode::unexpected);
+}
+
 int run_verify(const storage::Paths& paths, bool is_verbose) {
+  if (std::error_code ignored; std::filesystem::is_regular_file(paths.data, ignored)) {
+    return verify_backup_file(paths.data);
+  }
   storage::PosixDisk disk;
   const auto report = storage::verify(disk, locked_once(paths), server::run_in_parallel, is_verbose);
   if (!report) {
@@ -116,6 +134,8 @@ struct RestoreOptions {
   std::string file;
   std::string directory;
   std::optional<std::int64_t> id;
+  std::string journal;
+  std::optional<std::string> point;
 };
 
 int run_backup(const backup::BackupOptions& options) {
@@ -148,10 +168,18 @@ Result<NodeId> restored_server(const RestoreOptions& options) {
 }
 
 int run_restore(const RestoreOptions& options) {
+  std::optional<server::PointInTime> moved;
+  if (options.point) {
+    const zk::Result<past::Point> point = past::parse_point(*options.point);
+    if (!point) {
+      return report_failure("restore", point.error());
+    }
+    moved = server::PointInTime{.journal = options.journal, .zxid = point->zxid, .time_ms = point->time_ms};
+  }
   const Result<NodeId> node = restored_server(options);
   storage::PosixDisk disk;
   const Result<std::string> done =
-      node ? server::restore(disk, options.file, options.directory, *node) : std::unexpected(node.error());
+      node ? server::restore(disk, options.file, options.directory, *node, moved) : std::unexpected(node.error());
   if (!done) {
     std::fprintf(stderr, "quorate restore: %s\n", done.error().message.c_str());
     return node ? exit_code_of(done.error()) : static_cast<int>(server::ExitCode::invalid_config);
@@ -227,16 +255,28 @@ void add_restore(CLI::App& app, int& exit_code) {
   command->add_option("directory", options->directory, "The data directory to write; must be new or empty")->required();
   command->add_option("--myid", options->id, "Id of the server that will use it. Default: its file myid, or 1")
       ->check(CLI::Range(std::int64_t{0}, std::int64_t{INT64_MAX}).description(""));
+  CLI::Option* journal =
+      command->add_option("--history", options->journal, "A server's dataDir/history, or a copy of it")
+          ->type_name("DIR");
+  const auto store_point = [options](const std::string& point) { options->point = point; };
+  journal->needs(command
+                     ->add_option_function<std::string>(
+                         "--to", store_point,
+                         "Restore the znodes of this zxid, time, or age such as 10m; now is the journal's end")
+                     ->type_name("POINT")
+                     ->needs(journal));
   command->callback([options, &exit_code] { exit_code = run_restore(*options); });
 }
 
 void add_verify(CLI::App& app, int& exit_code) {
   CLI::App* command = app.add_subcommand(
       "verify",
-      "Check a stopped server's data directory without changing it. Exit 0: intact; 1: damaged without data loss; 21: "
+      "Check a backup file or a stopped server's data directory without changing it. Exit 0: intact; 1: damaged "
+      "without data loss; 21: "
       "acknowledged writes may be missing; 25: its state diverged from the cluster's; 3: unreadable");
   auto paths = std::make_shared<storage::Paths>();
-  command->add_option("directory", paths->data, "The data directory (dataDir)")->required();
+  command->add_option("directory", paths->data, "The data directory (dataDir), or a file of quorate backup")
+      ->required();
   command->add_option("--log-dir", paths->log, "The log directory, if separate (dataLogDir)");
   auto is_verbose = std::make_shared<bool>(false);
   command->add_flag("--verbose", *is_verbose, "Also show counters that are zero");

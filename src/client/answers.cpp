@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "wire/zookeeper/client/changes.hpp"
 #include "wire/zookeeper/client/replies.hpp"
 #include "wire/zookeeper/errors.hpp"
 
@@ -144,6 +145,24 @@ zk::Result<zk::NodeAcl> acl(const Answer& answer) {
 
 zk::Result<std::int32_t> number(const Answer& answer) {
   return decoded<std::int32_t>(answer, [](const Fields& fields) { return fields.number; });
+}
+
+zk::Result<zk::ChangePage> changes(const Answer& answer) {
+  if (answer.code == zk::Code::unimplemented) {
+    return std::unexpected(answer.request.error(answer.code, "the server keeps no history (history.enabled=false)"));
+  }
+  if (has_failed(answer)) {
+    return error_of(answer);
+  }
+  std::optional<zk::ChangePage> page = wire::decode_change_page(answer.body);
+  if (!page) {
+    return garbled(answer);
+  }
+  for (std::size_t at = 0; answer.request.chroot_bytes > 0 && at < page->changes.size(); ++at) {
+    std::string& path = page->changes[at].path;
+    path = std::string(without_chroot(path, answer.request.chroot_bytes));
+  }
+  return std::move(*page);
 }
 
 zk::Result<std::vector<std::string>> paths(const Answer& answer) {

@@ -22,6 +22,7 @@ zk::Result<zk::Data> data(const Answer& answer);
 zk::Result<zk::Children> children(const Answer& answer);
 zk::Result<zk::NodeAcl> acl(const Answer& answer);
 zk::Result<std::int32_t> number(const Answer& answer);
+zk::Result<zk::ChangePage> changes(const Answer& answer);
 zk::Result<std::vector<std::string>> paths(const Answer& answer);
 zk::Result<std::vector<zk::Identity>> identities(const Answer& answer);
 zk::Result<std::vector<zk::OpResult>> multi(const Answer& answer);

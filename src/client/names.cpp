@@ -27,6 +27,8 @@ std::string_view name_of(Code code) {
       return "BadData";
     case Code::limit_reached:
       return "LimitReached";
+    case Code::history_gap:
+      return "HistoryGap";
     default:
       const std::string_view name = wire::error_name(static_cast<tree::Status>(code));
       return name == "unknown" ? "Unknown" : name;

@@ -5,6 +5,7 @@
 #include "client/answers.hpp"
 #include "client/hosts.hpp"
 #include "tree/common/path.hpp"
+#include "wire/zookeeper/client/changes.hpp"
 #include "wire/zookeeper/client/requests.hpp"
 
 namespace quorate::client {
@@ -129,8 +130,11 @@ Operation<std::vector<zk::OpResult>> Operations::multi(const std::vector<zk::Op>
       const std::string body = create_body(request, operation.path, operation.data, operation.options, false, opcode);
       encoder.add(opcode, body);
     } else if (operation.kind == zk::Op::Kind::set) {
-      encoder.add(Opcode::set_data,
-                  wire::encode_set_data(locate(request, operation.path), operation.data, operation.version));
+      const ByteView data = operation.options.null_data ? null_bytes : ByteView(operation.data);
+      encoder.add(Opcode::set_data, wire::encode_set_data(locate(request, operation.path), data, operation.version));
+    } else if (operation.kind == zk::Op::Kind::raise_counter) {
+      encoder.add(Opcode::raise_counter, wire::encode_delete(locate(request, operation.path), operation.counter));
+      request.is_extension = true;
     } else {
       encoder.add(operation.kind == zk::Op::Kind::remove ? Opcode::remove : Opcode::check,
                   wire::encode_delete(locate(request, operation.path), operation.version));
@@ -189,6 +193,23 @@ Operation<bool> Operations::check_watches(std::string_view path, zk::WatchType t
 Operation<void> Operations::remove_watches(std::string_view path, zk::WatchType type) const {
   const auto encode = [&](std::string_view at) { return wire::encode_watch(at, std::to_underlying(type)); };
   return {on_path(Opcode::remove_watches, path, encode), answers::nothing};
+}
+
+Operation<zk::ChangePage> Operations::changes(std::string_view path, const zk::ChangeQuery& query) const {
+  const auto encode = [&](std::string_view at) { return wire::encode_changes_request(at, query); };
+  Request request = on_path(Opcode::get_changes, path, encode);
+  request.is_extension = true;
+  if (query.max_bytes < 0 || (query.from && (query.from->zxid < 0 || query.from->ordinal < 0))) {
+    request.refuse(zk::Code::bad_arguments, std::string(path) + ": a position and max_bytes cannot be negative");
+  }
+  return {std::move(request), answers::changes};
+}
+
+Operation<void> Operations::raise_counter(std::string_view path, std::int32_t counter) const {
+  Request request =
+      on_path(Opcode::raise_counter, path, [&](std::string_view at) { return wire::encode_delete(at, counter); });
+  request.is_extension = true;
+  return {std::move(request), answers::nothing};
 }
 
 Operation<std::vector<zk::Identity>> Operations::who_am_i() {

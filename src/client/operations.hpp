@@ -43,6 +43,8 @@ class Operations {
   [[nodiscard]] Operation<void> add_watch(std::string_view path, zk::WatchMode mode) const;
   [[nodiscard]] Operation<bool> check_watches(std::string_view path, zk::WatchType type) const;
   [[nodiscard]] Operation<void> remove_watches(std::string_view path, zk::WatchType type) const;
+  [[nodiscard]] Operation<zk::ChangePage> changes(std::string_view path, const zk::ChangeQuery& query) const;
+  [[nodiscard]] Operation<void> raise_counter(std::string_view path, std::int32_t counter) const;
   [[nodiscard]] static Operation<std::vector<zk::Identity>> who_am_i();
   [[nodiscard]] static Operation<void> add_auth(const zk::Credential& credential);
   // The auth requests for the credentials and the read level in the options.

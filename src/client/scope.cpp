@@ -181,6 +181,16 @@ void Scope::ephemerals(std::string_view prefix, zk::Callback<std::vector<std::st
   submit(session_->core().operations().ephemerals(prefix), std::move(done), call);
 }
 
+void Scope::set_acl(std::string_view path, const zk::Acl& acl, std::int32_t version, zk::Callback<zk::Stat> done,
+                    zk::CallOptions call) {
+  submit(session_->core().operations().set_acl(path, acl, version), std::move(done), call);
+}
+
+void Scope::changes(std::string_view path, const zk::ChangeQuery& query, zk::Callback<zk::ChangePage> done,
+                    zk::CallOptions call) {
+  submit(session_->core().operations().changes(path, query), std::move(done), call);
+}
+
 void Scope::ensure_path(std::string_view path, zk::CreateMode mode, zk::Callback<void> done, zk::CallOptions call) {
   std::make_shared<PathMaker>(*this, path, mode, std::move(done), call)->create(std::string(path));
 }

@@ -20,6 +20,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <quorate/changes.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -70,6 +71,10 @@ class Scope {
                   zk::CallOptions call = {});
   void sync(std::string_view path, zk::Callback<Synced> done, zk::CallOptions call = {});
   void ephemerals(std::string_view prefix, zk::Callback<std::vector<std::string>> done, zk::CallOptions call = {});
+  void set_acl(std::string_view path, const zk::Acl& acl, std::int32_t version, zk::Callback<zk::Stat> done,
+               zk::CallOptions call = {});
+  void changes(std::string_view path, const zk::ChangeQuery& query, zk::Callback<zk::ChangePage> done,
+               zk::CallOptions call = {});
   // Creates `path` and its missing ancestors without data, as `persistent` or `container`. Those that exist are fine.
   // It can be repeated after any error.
   void ensure_path(std::string_view path, zk::CreateMode mode, zk::Callback<void> done, zk::CallOptions call = {});

@@ -98,6 +98,7 @@ void ServerLink::drop(MonoTime now, bool by_driver) {
   phase_ = Phase::idle;
   phase_ends_ = after(now, pause_before_next_attempt());
   is_pinging_ = false;
+  extensions_ = Extensions::unknown;
   output_.clear();
   output_sent_ = 0;
 }

@@ -27,6 +27,9 @@ class ServerLink {
     stopped,  // For good.
   };
 
+  // Whether the present connection's server has Quorate's own requests.
+  enum class Extensions : std::uint8_t { unknown, asked, present, absent };
+
   ServerLink(const zk::Options& options, Prng& prng);
 
   // Starts an attempt or sends a ping if one is due. Returns why the connection has to be given up, if it has.
@@ -60,6 +63,8 @@ class ServerLink {
   [[nodiscard]] zk::Duration timeout() const { return timeout_; }
   [[nodiscard]] MonoTime last_heard() const { return last_heard_; }
   [[nodiscard]] std::uint64_t attempts() const { return std::to_underlying(connection_); }
+  [[nodiscard]] Extensions extensions() const { return extensions_; }
+  void set_extensions(Extensions extensions) { extensions_ = extensions; }
   [[nodiscard]] HostList& hosts() { return hosts_; }
   [[nodiscard]] const HostList& hosts() const { return hosts_; }
 
@@ -89,6 +94,7 @@ class ServerLink {
   std::optional<Gap> gap_;
   MonoTime last_heard_{};
   bool is_pinging_ = false;
+  Extensions extensions_ = Extensions::unknown;
 
   std::string output_;
   std::size_t output_sent_ = 0;

@@ -122,6 +122,10 @@ void Session::reconnect(std::string_view reason) {
   core_->request_reconnect(reason);
 }
 
+void Session::move_on() {
+  core_->request_next_server();
+}
+
 void Session::rebalance() {
   core_->request_rebalance();
 }

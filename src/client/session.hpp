@@ -94,6 +94,8 @@ class Session {
   void reconnect(std::string_view reason);
   // Moves to a randomly chosen server once the calls in flight are answered. No call fails.
   void rebalance();
+  // The same, to the next server of its list.
+  void move_on();
   // Sends closeSession behind the pending calls. The state becomes `closed` when that is answered, when the connection
   // breaks, or after two seconds; without a connection, at the next tick().
   void close();

@@ -59,26 +59,6 @@ zk::Statistics SessionCore::statistics() const {
 
 // Registrations.
 
-void SessionCore::add_timer(Registration key, MonoTime when, bool needs_connection, Task task) {
-  timers_.add(key, when, needs_connection, std::move(task));
-}
-
-void SessionCore::add_listener(Registration key, StateHandler on_change) {
-  listeners_.add(key, std::move(on_change));
-}
-
-void SessionCore::cancel(Registration key) {
-  watches_.cancel(key);
-  timers_.cancel(key);
-  listeners_.cancel(key);
-}
-
-void SessionCore::cancel_owner(std::uint64_t owner) {
-  watches_.cancel_owner(owner);
-  timers_.cancel_owner(owner);
-  listeners_.cancel_owner(owner);
-}
-
 void SessionCore::abandon() {
   // The destructor of what a callback has captured may register further callbacks.
   for (bool found = true; found;) {
@@ -151,11 +131,35 @@ void SessionCore::remove_abandoned_watches() {
 
 bool SessionCore::can_send() const {
   return calls_.waiting() > 0 && is_serving() && !is_moving_ && calls_.in_flight() < options_.max_calls_in_flight &&
-         link_.output().size() < unsent_bytes_max;
+         link_.output().size() < unsent_bytes_max && link_.extensions() != ServerLink::Extensions::asked;
+}
+
+// Whether the next request, which only Quorate knows, may be sent. An unknown opcode would cost the connection.
+bool SessionCore::clear_extension() {
+  using enum ServerLink::Extensions;
+  if (link_.extensions() == unknown) {
+    link_.set_extensions(asked);
+    const auto done = [this](const Answer& answer) {
+      if (answer.failure == nullptr) {
+        link_.set_extensions(answer.code == zk::Code::ok          ? present
+                             : answer.code == zk::Code::throttled ? unknown
+                                                                  : absent);
+      }
+    };
+    send_internal(
+        {.opcode = wire::Opcode::get_children, .body = wire::encode_read(wire::extensions_path, false), .done = done});
+  } else if (link_.extensions() == absent) {
+    Request request = calls_.pop_waiting();
+    fail(request, zk::Code::unimplemented, last_change_.server + " is ZooKeeper, or a Quorate release without history");
+  }
+  return link_.extensions() == present;
 }
 
 void SessionCore::send_waiting() {
   while (can_send()) {
+    if (calls_.next_waiting().is_extension && !clear_extension()) {
+      continue;
+    }
     Request request = calls_.pop_waiting();
     std::vector<Request> sequel;
     if (request.has_watch()) {
@@ -527,12 +531,6 @@ void SessionCore::announce(zk::State state, std::string reason, bool is_new_sess
   last_change_.session_timeout = link_.timeout();
   last_change_.reason = std::move(reason);
   listeners_.notify(last_change_);
-}
-
-void SessionCore::request_reconnect(std::string_view reason) {
-  if (is_serving()) {
-    reconnect_reason_ = reason;
-  }
 }
 
 void SessionCore::request_rebalance() {

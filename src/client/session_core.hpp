@@ -34,14 +34,29 @@ class SessionCore : public std::enable_shared_from_this<SessionCore> {
   // Runs `task` when all calls submitted so far have completed.
   void after_pending_calls(Task task) { barriers_.emplace_back(serial_, std::move(task)); }
   [[nodiscard]] std::uint64_t next_serial() { return ++serial_; }
-  void add_timer(Registration key, MonoTime when, bool needs_connection, Task task);
-  void add_listener(Registration key, StateHandler on_change);
-  void cancel(Registration key);
-  void cancel_owner(std::uint64_t owner);
+  void add_timer(Registration key, MonoTime when, bool needs_connection, Task task) {
+    timers_.add(key, when, needs_connection, std::move(task));
+  }
+  void add_listener(Registration key, StateHandler on_change) { listeners_.add(key, std::move(on_change)); }
+  void cancel(Registration key) {
+    watches_.cancel(key);
+    timers_.cancel(key);
+    listeners_.cancel(key);
+  }
+  void cancel_owner(std::uint64_t owner) {
+    watches_.cancel_owner(owner);
+    timers_.cancel_owner(owner);
+    listeners_.cancel_owner(owner);
+  }
   // Destroys every callback without running it.
   void abandon();
 
-  void request_reconnect(std::string_view reason);
+  void request_reconnect(std::string_view reason) {
+    if (is_serving()) {
+      reconnect_reason_ = reason;
+    }
+  }
+  void request_next_server() { is_moving_ = is_serving() && close_by_ == end_of_time; }
   void request_rebalance();
   void request_close();
 
@@ -83,6 +98,7 @@ class SessionCore : public std::enable_shared_from_this<SessionCore> {
   void submit_internal(Request request, MonoTime deadline = end_of_time);
   [[nodiscard]] bool can_send() const;
   void send_waiting();
+  bool clear_extension();
   void send_internal(Request request);
   void send_set_watches(std::vector<Request> requests);
   void remove_abandoned_watches();

@@ -92,6 +92,10 @@ void Replica::attach(std::uint32_t front, Mailbox& mailbox, tree::WatchTable& wa
   machine_->attach(watches);
 }
 
+void Replica::record_changes(tree::ChangeSink& sink) {
+  machine_->record_changes(sink);
+}
+
 bool Replica::submit(std::uint32_t front, const Submission& submission) {
   ensure(front < router_->front_count(), "a submission comes from an attached front");
   if (submission.kind == wire::CommandKind::abandoned) {
@@ -104,6 +108,10 @@ bool Replica::submit(std::uint32_t front, const Submission& submission) {
                 .reads = std::string(submission.reads)};
   if (!admission_->admit(submission, is_serving_, is_halted(), origin.growth)) {
     admission_->transfer_if_full(clock_->now());
+    return false;
+  }
+  if (submission.raises_counter && !reconfig_->require_level(wire::counters_level)) {
+    admission_->refuse(Refusal::unsupported);
     return false;
   }
   std::vector<tree::Identity> with_schemes;

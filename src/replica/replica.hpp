@@ -57,6 +57,9 @@ class Replica {
   // its `watches`. Both must outlive the replica's use of them.
   void attach(std::uint32_t front, Mailbox& mailbox, tree::WatchTable& watches);
 
+  // Tells `sink` what each entry does from now on (H-206). It must outlive the replica's use of it.
+  void record_changes(tree::ChangeSink& sink);
+
   // Gives the write a number in this server's stream. Returns false if it is refused: too many writes are in flight,
   // the disk or the tree's memory is full, or the server is not serving yet. The front then replies with an error.
   [[nodiscard]] bool submit(std::uint32_t front, const Submission& submission);

@@ -1,7 +1,9 @@
 #include "server/loop.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <fmt/format.h>
+#include <future>
 #include <malloc.h>
 #include <utility>
 
@@ -95,6 +97,10 @@ ExitCode Loop::run(LoopLink& link) {
     }
     link.enter(admin::Stage::stopping);
     finish();
+    // The next start would record the same again, but the journal may be read before that, as by restore --to.
+    if (const std::future<void> flushed = storage_.history().flush(); flushed.valid()) {
+      flushed.wait_for(std::chrono::seconds(1));
+    }
   }
   if (divergence_) {
     if (const Result<void> marked = mark_diverged(storage_.directory(), *divergence_); !marked) {
@@ -129,6 +135,7 @@ bool Loop::replay_log() {
   storage_.report_durable();
   MonoTime next_line = after_ms(now_, 1000);
   while (!log.failed() && replica_.apply(entries_a_turn)) {
+    storage_.history().step();
     clients_.discard_mail();
     now_ = net::monotonic_now();
     if (now_ >= next_line) {
@@ -171,6 +178,7 @@ LoopView Loop::view() {
           .degradation = degradation_,
           .snapshotter = storage_.snapshotter(),
           .snapshot_order = storage_.snapshot_order(),
+          .history = storage_.history(),
           .directory = storage_.directory(),
           .peers = peers_.get(),
           .inbox = inbox_,
@@ -251,8 +259,21 @@ void Loop::take_handover(std::uint32_t front, Handover& handover) {
     ask_barrier(front, *handover.barrier);
   }
   transfer_leadership(handover.wanted_leader);
+  ask_history(front, std::move(handover.history_requests));
   for (replica::Front::AdminRequest& request : handover.admin_requests) {
     admin_.take(front, std::move(request));
+  }
+}
+
+void Loop::ask_history(std::uint32_t front, std::vector<replica::HistoryRequest> requests) {
+  for (replica::HistoryRequest& request : requests) {
+    const replica::ConnectionRef connection = request.connection;
+    storage_.history().ask(std::move(request), [this, front, connection](const HistoryService::Outcome& page) {
+      clients_.answer_history(
+          front, connection,
+          {.status = page ? tree::Status::ok : page.error(), .body = page ? wire::encode_change_page(*page) : ""});
+      work_left_ = true;
+    });
   }
 }
 
@@ -369,6 +390,8 @@ bool Loop::apply_entries() {
 }
 
 void Loop::end_turn() {
+  ask_history(0, clients_.front().take_history_requests());
+  work_left_ = storage_.history().step() || work_left_;
   work_left_ = admin_.answer_words(now_) || work_left_;
   transfer_leadership(clients_.front().take_wanted_leader());
   work_left_ = work_left_ || (clients_.loops().has_pending() && !clients_.loops().is_full());
@@ -395,6 +418,7 @@ void Loop::end_turn() {
 void Loop::tick() {
   clients_.tick();
   storage_.log().tick();
+  storage_.history().tick(now_);
   if (peers_) {
     peers_->tick(now_);
     storage_.catch_up()->tick(now_);

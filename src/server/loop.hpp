@@ -64,6 +64,7 @@ class Loop {
   [[nodiscard]] MonoTime deadline() const;
   void dispatch();
   void take_handover(std::uint32_t front, Handover& handover);
+  void ask_history(std::uint32_t front, std::vector<replica::HistoryRequest> requests);
   void transfer_leadership(std::optional<NodeId> leader);
   void pump();
   bool ask_own_barrier();

@@ -15,6 +15,7 @@
 #include "sim/checkers/majority.hpp"
 #include "sim/cluster/nemesis.hpp"
 #include "sim/cluster/place.hpp"
+#include "sim/journal/history_workload.hpp"
 #include "sim/recipes/recipe_workload.hpp"
 #include "sim/registers/register_workload.hpp"
 #include "sim/zookeeper/replica_workload.hpp"
@@ -60,6 +61,9 @@ std::unique_ptr<Workload> make_workload(const Plan& plan, const Surroundings& ar
   }
   if (plan.program == ProgramKind::recipes) {
     return std::make_unique<RecipeWorkload>(around, plan.seed);
+  }
+  if (plan.program == ProgramKind::history) {
+    return std::make_unique<HistoryWorkload>(around, plan.seed);
   }
   return std::make_unique<RegisterWorkload>(around, plan.seed);
 }

@@ -76,7 +76,7 @@ Status Tree::delete_container(const ApplyContext& context, std::string_view path
   }
   const Located parent = state.find(parent_of(path));
   ensure(parent.slot == state.znodes.at(slot).parent, "a path leads to its znode's parent");
-  state.remove_checked(slot, child_key(parent.key, name_of(path)), parent, path, context.zxid);
+  state.remove_checked(slot, child_key(parent.key, name_of(path)), parent, path, context);
   return Status::ok;
 }
 

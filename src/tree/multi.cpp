@@ -80,6 +80,9 @@ void TreeState::undo(Undo& entry) {
       znodes.extra(entry.slot).aversion = entry.counter;
       break;
     }
+    case Undo::Kind::counter:
+      znodes.extra(entry.slot).create_counter = entry.counter;
+      break;
     case Undo::Kind::quota_added:
       remove_quota_root(entry.text);
       break;
@@ -98,6 +101,7 @@ struct RunOne {
   OperationResult operator()(const Delete& operation) const { return state.remove(context, operation); }
   OperationResult operator()(const SetData& operation) const { return state.set_data(context, operation); }
   OperationResult operator()(const SetAcl& operation) const { return state.set_acl(context, operation); }
+  OperationResult operator()(const RaiseCounter& operation) const { return state.raise_counter(context, operation); }
   OperationResult operator()(const Check& operation) const { return state.check(context, operation); }
 };
 
@@ -129,6 +133,9 @@ void Tree::multi(const ApplyContext& context, std::span<const Operation> operati
     const OperationResult result = std::visit(RunOne{state, context}, operation);
     if (result.status != Status::ok) {
       state.roll_back();
+      if (context.changes != nullptr) {
+        context.changes->drop_changes();
+      }
       report_failure(results.size(), result.status, operations.size(), results);
       return;
     }

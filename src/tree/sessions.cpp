@@ -62,7 +62,7 @@ Status Tree::close_session(const ApplyContext& context, SessionId id) {
   const std::span<const DoomedEphemerals::Item> items = doomed.items();
   for (std::size_t i = 0; i < items.size(); ++i) {
     doomed.prefetch_beyond(state, i);
-    state.remove_checked(items[i].slot, items[i].key, items[i].parent, doomed.path(items[i]), context.zxid);
+    state.remove_checked(items[i].slot, items[i].key, items[i].parent, doomed.path(items[i]), context);
   }
   ensure(!state.ephemerals.contains(raw(id)), "no ephemeral outlives its session");
   state.sessions.erase(id);

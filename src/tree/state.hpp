@@ -68,7 +68,7 @@ struct NewZnode {
 
 // What takes one primitive change back.
 struct Undo {
-  enum class Kind : std::uint8_t { created, erased, data, acl, quota_added, quota_removed };
+  enum class Kind : std::uint8_t { created, erased, data, acl, counter, quota_added, quota_removed };
   Kind kind{};
   bool null_data = false;
   SlotNumber slot = no_slot;
@@ -166,6 +166,8 @@ struct TreeState {
   // Data with version, mzxid and mtime.
   void write_data(const Located& znode, ByteView data, std::int32_t version, Zxid zxid, WallTime time);
   void replace_acl(const Located& znode, AclId acl);
+  void set_counter(const Located& znode, std::int32_t counter);
+  [[nodiscard]] ZnodeState state_of(SlotNumber slot) const;
 
   void count_below(SlotNumber parent, std::int32_t znodes_more, std::int64_t bytes_more);
   void exchange_data(SlotNumber slot, ByteView data);
@@ -200,10 +202,14 @@ struct TreeState {
   OperationResult set_data(const ApplyContext& context, const SetData& operation);
   Stat publish_members(const ApplyContext& context, ByteView text);
   OperationResult set_acl(const ApplyContext& context, const SetAcl& operation);
+  OperationResult raise_counter(const ApplyContext& context, const RaiseCounter& operation);
   OperationResult check(const ApplyContext& context, const Check& operation) const;
   [[nodiscard]] Status evaluate(CredentialsView credentials, const Check& operation) const;
   // The effect of a deletion whose checks are done: quota and events included.
-  void remove_checked(SlotNumber slot, std::uint64_t key, const Located& parent, std::string_view path, Zxid zxid);
+  void remove_checked(SlotNumber slot, std::uint64_t key, const Located& parent, std::string_view path,
+                      const ApplyContext& context);
+  // Passes `change`, with the present state of the znode, to the context's sink.
+  void report(const ApplyContext& context, SlotNumber slot, ZnodeChange change) const;
 
   // --- quota_books.cpp
   // The deepest quota root at or above the path; a null view if there is none.

@@ -45,6 +45,30 @@ Stat TreeState::stat_of(SlotNumber slot) const {
   return stat;
 }
 
+ZnodeState TreeState::state_of(SlotNumber slot) const {
+  const Znode& znode = znodes.at(slot);
+  ZnodeState state{.data = znodes.data(slot),
+                   .acl = znode.acl == open_acl ? AclView() : acls.entries(znode.acl),
+                   .czxid = znode.czxid,
+                   .mzxid = znode.mzxid,
+                   .ctime = znode.ctime,
+                   .mtime = znode.mtime,
+                   .version = znode.version};
+  const Extra* extra = znodes.find_extra(slot);
+  if (extra == nullptr) {
+    return state;
+  }
+  state.aversion = extra->aversion;
+  state.counter = extra->create_counter;
+  if (extra->owner == container_owner) {
+    state.kind = ZnodeKind::container;
+  } else if (extra->owner != 0) {
+    state.kind = is_ephemeral(extra->owner) ? ZnodeKind::ephemeral : ZnodeKind::ttl;
+    state.owner_or_ttl = state.kind == ZnodeKind::ttl ? extra->owner & ttl_bits : extra->owner;
+  }
+  return state;
+}
+
 std::int64_t TreeState::owner_of(SlotNumber slot) const {
   const Extra* extra = znodes.find_extra(slot);
   return extra == nullptr ? 0 : extra->owner;
@@ -300,6 +324,17 @@ void TreeState::replace_acl(const Located& located, AclId acl) {
   if (!undoing) {
     acls.release(old);
   }
+}
+
+void TreeState::set_counter(const Located& located, std::int32_t counter) {
+  before_change(located.slot);
+  znode_digest -= stat_term_of(located.slot, located.key);
+  Extra& extra = znodes.extra(located.slot);
+  if (undoing) {
+    undo_log.push_back({.kind = Undo::Kind::counter, .slot = located.slot, .counter = extra.create_counter});
+  }
+  extra.create_counter = counter;
+  znode_digest += stat_term_of(located.slot, located.key);
 }
 
 }  // namespace quorate::tree

@@ -69,11 +69,11 @@ bool SubtreeRemoval::is_permitted(CredentialsView credentials) const {
   });
 }
 
-void SubtreeRemoval::execute(Zxid zxid) {
+void SubtreeRemoval::execute(const ApplyContext& context) {
   for (; !znodes_.empty(); znodes_.pop_back()) {
     const Listed& znode = znodes_.back();
     const Located parent{.slot = state_.znodes.at(znode.slot).parent, .key = znode.parent_key};
-    state_.remove_checked(znode.slot, znode.key, parent, znode.path, zxid);
+    state_.remove_checked(znode.slot, znode.key, parent, znode.path, context);
   }
 }
 

@@ -13,6 +13,7 @@
 namespace quorate::tree {
 
 struct TreeState;
+struct ApplyContext;
 
 // What the recursive deletes of one log entry may remove in total (KE-304). An entry cannot be applied in slices, and
 // its events hold every path in memory. The values decide results, so changing them needs a new feature level.
@@ -33,7 +34,7 @@ class SubtreeRemoval {
   // no_auth if a znode does not grant DELETE.
   [[nodiscard]] Status prepare(std::uint32_t limit, CredentialsView credentials, RemovalBudget& budget);
   // Deletes children before their parents, with the events of single deletes. Only after prepare() returned ok.
-  void execute(Zxid zxid);
+  void execute(const ApplyContext& context);
 
  private:
   struct Listed {

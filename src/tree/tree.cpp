@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "tree/common/path.hpp"
 #include "tree/state.hpp"
 
 namespace quorate::tree {
@@ -25,6 +26,31 @@ void add_founding_znode(TreeState& state, std::string_view parent_path, std::str
   state.link(slot, key, parent.slot);
   state.znode_digest += state.terms_of(slot, key);
   state.data_size += static_cast<std::int64_t>((parent.slot == state.root ? 0 : parent_path.size()) + 1 + name.size());
+}
+
+// Gives an existing znode everything of `wanted` but its ACL.
+void overwrite_znode(TreeState& state, const Located& znode, const ZnodeState& wanted) {
+  state.replace_data(znode, wanted.data);
+  state.znode_digest -= state.stat_term_of(znode.slot, znode.key);
+  if (const std::int64_t owner = state.owner_of(znode.slot); owner != 0) {
+    state.delist(znode.slot, owner);
+  }
+  Extra& extra = state.znodes.extra(znode.slot);
+  extra.owner = wanted.kind == ZnodeKind::container ? container_owner : 0;
+  extra.owner = wanted.kind == ZnodeKind::ttl ? ttl_owner(wanted.owner_or_ttl) : extra.owner;
+  if (extra.owner != 0) {
+    state.enlist(znode.slot, extra.owner);
+  }
+  extra.aversion = wanted.aversion;
+  extra.create_counter = std::max(extra.create_counter, wanted.counter);
+  extra.pzxid = std::max(extra.pzxid, wanted.czxid);
+  Znode& header = state.znodes.at(znode.slot);
+  header.czxid = wanted.czxid;
+  header.mzxid = wanted.mzxid;
+  header.ctime = wanted.ctime;
+  header.mtime = wanted.mtime;
+  header.version = wanted.version;
+  state.znode_digest += state.stat_term_of(znode.slot, znode.key);
 }
 
 }  // namespace
@@ -71,6 +97,61 @@ Stat Tree::publish_members(const ApplyContext& context, ByteView text) {
 
 OperationResult Tree::set_acl(const ApplyContext& context, const SetAcl& operation) {
   return state_->set_acl(context, operation);
+}
+
+OperationResult Tree::raise_counter(const ApplyContext& context, const RaiseCounter& operation) {
+  return state_->raise_counter(context, operation);
+}
+
+Status Tree::put_back(std::string_view path, const ZnodeState& wanted) {
+  TreeState& state = *state_;
+  const bool is_bad_ttl = wanted.kind == ZnodeKind::ttl && (wanted.owner_or_ttl < 1 || wanted.owner_or_ttl > ttl_bits);
+  if (!is_valid_path(path) || wanted.kind == ZnodeKind::ephemeral || is_bad_ttl || wanted.czxid > wanted.mzxid ||
+      wanted.mzxid > state.last_zxid) {
+    return Status::bad_arguments;
+  }
+  const Located parent = state.find(parent_of(path));
+  if (parent.slot == no_slot || state.is_ephemeral(state.owner_of(parent.slot))) {
+    return parent.slot == no_slot ? Status::no_node : Status::no_children_for_ephemerals;
+  }
+  Located znode = state.find(path);
+  if (znode.slot == no_slot) {
+    const std::int32_t counter = state.state_of(parent.slot).counter;
+    znode.key = child_key(parent.key, name_of(path));
+    znode.slot = state.insert({.parent = parent,
+                               .key = znode.key,
+                               .path = path,
+                               .name = name_of(path),
+                               .data = empty_bytes,
+                               .acl = state.take_acl(true),
+                               .zxid = state.last_zxid});
+    state.set_counter(parent, counter);  // The parent's counter has counted this znode when it was first created.
+    state.quota_created(path, 0);
+  }
+  const std::int64_t delta = static_cast<std::int64_t>(wanted.data.size()) - state.znodes.data_length(znode.slot);
+  state.replace_acl(znode, wanted.acl.empty() ? state.take_acl(true) : state.acls.intern(wanted.acl));
+  overwrite_znode(state, znode, wanted);
+  state.quota_changed(path, 0, delta);
+  return Status::ok;
+}
+
+Status Tree::take_out(std::string_view path) {
+  TreeState& state = *state_;
+  if (!is_valid_path(path) || is_protected(path)) {
+    return Status::bad_arguments;
+  }
+  const Located znode = state.find(path);
+  if (znode.slot == no_slot || state.child_count(znode.slot) != 0) {
+    return znode.slot == no_slot ? Status::no_node : Status::not_empty;
+  }
+  state.remove_checked(znode.slot, znode.key, state.find(parent_of(path)), path,
+                       {.zxid = state.last_zxid, .credentials = {}});
+  return Status::ok;
+}
+
+std::optional<ZnodeState> Tree::state_of(std::string_view path) const {
+  const SlotNumber slot = state_->find(path).slot;
+  return slot == no_slot ? std::nullopt : std::optional(state_->state_of(slot));
 }
 
 void Tree::attach(WatchTable& table) {

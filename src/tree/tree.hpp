@@ -19,6 +19,7 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "tree/acl/acl.hpp"
+#include "tree/common/change_sink.hpp"
 #include "tree/common/status.hpp"
 #include "tree/common/types.hpp"
 #include "tree/quota_excess.hpp"
@@ -34,9 +35,10 @@ struct ApplyContext {
   WallTime time{};
   SessionId session{};
   CredentialsView credentials;
+  ChangeSink* changes = nullptr;  // Null: nobody keeps a history.
 };
 
-using Operation = std::variant<Create, Delete, SetData, SetAcl, Check>;
+using Operation = std::variant<Create, Delete, SetData, SetAcl, Check, RaiseCounter>;
 
 // The outcome of one operation. `path` is valid until the next call that changes the tree.
 struct OperationResult {
@@ -91,6 +93,7 @@ class Tree {
   OperationResult remove(const ApplyContext& context, const Delete& operation);
   OperationResult set_data(const ApplyContext& context, const SetData& operation);
   OperationResult set_acl(const ApplyContext& context, const SetAcl& operation);
+  OperationResult raise_counter(const ApplyContext& context, const RaiseCounter& operation);
   // All or nothing (protocol 3.14): results has one entry per operation; on failure the codes of protocol 3.14 and
   // nothing changed, nothing fired. Result paths are valid until the next change.
   void multi(const ApplyContext& context, std::span<const Operation> operations, std::vector<OperationResult>& results);
@@ -99,6 +102,14 @@ class Tree {
 
   // Writes the members' text into members_path (protocol 12.1), whose version stays -1.
   Stat publish_members(const ApplyContext& context, ByteView text);
+
+  // For a restore to another point in time (H-507), on a tree that serves nobody. put_back() creates or overwrites a
+  // znode that is not ephemeral, and never lowers its counter. Errors: no_node (the znode or its parent), not_empty,
+  // no_children_for_ephemerals, bad_arguments.
+  Status put_back(std::string_view path, const ZnodeState& wanted);
+  Status take_out(std::string_view path);
+  // Its views are valid until the next change.
+  [[nodiscard]] std::optional<ZnodeState> state_of(std::string_view path) const;
 
   // Sessions (protocol 8; ).
   // The id is `server` in the top byte and the low 56 bits of context.zxid (design chapter 5); nullopt if it is taken.

@@ -103,6 +103,13 @@ bool TreeState::allows(AclId acl, std::int32_t wanted, CredentialsView credentia
   return switches.skip_acl || acls.allows(acl, wanted, credentials);
 }
 
+void TreeState::report(const ApplyContext& context, SlotNumber slot, ZnodeChange change) const {
+  if (context.changes != nullptr) {
+    change.znode = state_of(slot);
+    context.changes->add(change);
+  }
+}
+
 Status TreeState::judge_acl(AclView acl, CredentialsView credentials, bool& open) {
   open = acl.size() == 1 && acl[0].permissions == permission::all && acl[0].identity.scheme == "world" &&
          acl[0].identity.id == "anyone";
@@ -173,6 +180,8 @@ OperationResult TreeState::create(const ApplyContext& context, const Create& ope
                                   .zxid = context.zxid,
                                   .time = context.time});
   const Stat stat = stat_of(slot);
+  report(context, slot,
+         {.type = ChangeType::created, .path = path, .number = znodes.extra(parent.slot).create_counter});
   quota_created(path, data_bytes);
   announce(EventType::created, path, znodes.at(slot).acl, znodes.at(parent.slot).acl, context.zxid);
   return {.status = Status::ok, .path = path, .stat = stat};
@@ -213,7 +222,7 @@ OperationResult TreeState::remove(const ApplyContext& context, const Delete& ope
   if (child_count(slot) != 0) {
     return not_deleted(operation, Status::not_empty);
   }
-  remove_checked(slot, key, parent, operation.path, context.zxid);
+  remove_checked(slot, key, parent, operation.path, context);
   return refused(Status::ok);
 }
 
@@ -222,13 +231,15 @@ OperationResult TreeState::remove_subtree(const ApplyContext& context, const Del
   SubtreeRemoval removal(*this, top);
   const Status status = removal.prepare(operation.limit, context.credentials, undoing ? multi_removals : alone);
   if (status == Status::ok) {
-    removal.execute(context.zxid);
+    removal.execute(context);
   }
   return refused(status);
 }
 
 void TreeState::remove_checked(SlotNumber slot, std::uint64_t key, const Located& parent, std::string_view path,
-                               Zxid zxid) {
+                               const ApplyContext& context) {
+  const Zxid zxid = context.zxid;
+  report(context, slot, {.type = ChangeType::deleted, .path = path});
   const AclId acl = znodes.at(slot).acl;
   const std::int64_t data_bytes = znodes.data_length(slot);
   erase(slot, key, parent, path, zxid);
@@ -261,7 +272,10 @@ OperationResult TreeState::set_data(const ApplyContext& context, const SetData& 
   if (!version_matches(operation.version, znodes.at(znode.slot).version)) {
     return refused(Status::bad_version);
   }
-  write_data(znode, operation.data, next_version(znodes.at(znode.slot).version), context.zxid, context.time);
+  const std::int32_t version = next_version(znodes.at(znode.slot).version);
+  report(context, znode.slot,
+         {.type = ChangeType::data, .path = operation.path, .data = operation.data, .number = version});
+  write_data(znode, operation.data, version, context.zxid, context.time);
   const Stat stat = stat_of(znode.slot);
   quota_changed(operation.path, 0, delta);
   announce(EventType::data_changed, operation.path, znodes.at(znode.slot).acl, open_acl, context.zxid);
@@ -273,6 +287,8 @@ Stat TreeState::publish_members(const ApplyContext& context, ByteView text) {
   const Located znode = find(members_path);
   ensure(znode.slot != no_slot, "nobody can delete it (protocol 5.2)");
   const std::int64_t delta = static_cast<std::int64_t>(text.size()) - znodes.data_length(znode.slot);
+  report(context, znode.slot,
+         {.type = ChangeType::data, .path = members_path, .data = text, .number = version_for_ever});
   write_data(znode, text, version_for_ever, context.zxid, context.time);
   quota_changed(members_path, 0, delta);
   announce(EventType::data_changed, members_path, znodes.at(znode.slot).acl, open_acl, context.zxid);
@@ -298,11 +314,41 @@ OperationResult TreeState::set_acl(const ApplyContext& context, const SetAcl& op
     return refused(Status::no_auth);
   }
   const Extra* extra = znodes.find_extra(znode.slot);
-  if (!version_matches(operation.version, extra == nullptr ? 0 : extra->aversion)) {
+  const std::int32_t aversion = extra == nullptr ? 0 : extra->aversion;
+  if (!version_matches(operation.version, aversion)) {
     return refused(Status::bad_version);
   }
+  const AclView acl = open ? AclView() : AclView(acl_scratch);
+  report(context, znode.slot,
+         {.type = ChangeType::acl, .path = operation.path, .acl = acl, .number = next_version(aversion)});
   replace_acl(znode, take_acl(open));
   return {.status = Status::ok, .path = {}, .stat = stat_of(znode.slot)};
+}
+
+OperationResult TreeState::raise_counter(const ApplyContext& context, const RaiseCounter& operation) {
+  if (sessions.find(context.session) == nullptr) {
+    return refused(Status::session_expired);
+  }
+  if (!is_valid_path(operation.path) || operation.counter < 0) {
+    return refused(Status::bad_arguments);
+  }
+  const Located znode = find(operation.path);
+  if (znode.slot == no_slot) {
+    return refused(Status::no_node);
+  }
+  if (!allows(znodes.at(znode.slot).acl, permission::admin, context.credentials)) {
+    return refused(Status::no_auth);
+  }
+  const ZnodeState present = state_of(znode.slot);
+  if (present.kind == ZnodeKind::ephemeral) {
+    return refused(Status::no_children_for_ephemerals);
+  }
+  if (present.counter < 0 || present.counter >= operation.counter) {  // A negative one has passed them all.
+    return no_op();
+  }
+  report(context, znode.slot, {.type = ChangeType::counter, .path = operation.path, .number = operation.counter});
+  set_counter(znode, operation.counter);
+  return refused(Status::ok);
 }
 
 OperationResult TreeState::check(const ApplyContext& context, const Check& operation) const {

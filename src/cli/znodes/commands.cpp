@@ -14,6 +14,7 @@
 #include "cli/znodes/notation.hpp"
 #include "cli/znodes/pipeline.hpp"
 #include "cli/znodes/subtree.hpp"
+#include "cli/znodes/tree_source.hpp"
 
 namespace quorate::cli::znodes {
 
@@ -57,9 +58,33 @@ zk::Result<void> show_acl(zk::Client& client, const Arguments& arguments) {
   return {};
 }
 
-}  // namespace
+// Neither the history nor a backup's walk gives the three fields about children.
+zk::Result<void> print_data(const Arguments& arguments, const zk::Data& data, bool is_live) {
+  if (arguments.json) {
+    print_line(
+        znode_json(arguments.path, data.bytes, data.is_null).field("stat", stat_json(data.stat, is_live)).finish());
+    return {};
+  }
+  const bool needs_line_feed = stdout_is_terminal() && !data.bytes.empty() && !data.bytes.ends_with('\n');
+  return write_stdout(for_stdout(data.bytes, Lines::keep) + (needs_line_feed ? "\n" : ""));
+}
 
-int run_command(std::string_view name, Command command, Arguments arguments) {
+// With --data, an event comes with what the znode holds when it is read, which may be newer.
+std::string event_line(zk::Client& client, const Arguments& arguments, const zk::Event& event) {
+  const bool has_data = event.type == zk::EventType::created || event.type == zk::EventType::data_changed;
+  const zk::Result<zk::Data> data =
+      arguments.with_data && has_data ? client.get(event.path) : zk::error(zk::Code::no_node, "");
+  const std::string_view type = zk::name_of(event.type);
+  if (!arguments.json) {
+    return fmt::format("{} {}{}", type, event.path, data ? " " + value_text(data->bytes, data->is_null) : "");
+  }
+  return (data ? znode_json(event.path, data->bytes, data->is_null).field("type", type)
+               : json_line().field("type", type).field("path", event.path))
+      .finish();
+}
+
+template <class Run>
+int run_connected(std::string_view name, Arguments& arguments, const Run& command) {
   if (const zk::Result<void> valid = check_path(arguments.path, arguments.sequential); !valid) {
     return report_failure(name, valid.error());
   }
@@ -77,17 +102,31 @@ int run_command(std::string_view name, Command command, Arguments arguments) {
   return result ? 0 : report_failure(name, result.error());
 }
 
-zk::Result<void> run_get(zk::Client& client, const Arguments& arguments) {
-  const zk::Result<zk::Data> data = client.get(arguments.path);
-  if (!data) {
-    return outcome_of(data);
+}  // namespace
+
+int run_command(std::string_view name, Command command, Arguments arguments) {
+  return run_connected(name, arguments, command);
+}
+
+int run_command(std::string_view name, ReadingCommand command, Arguments arguments) {
+  if (!arguments.backup) {
+    return run_connected(name, arguments, [command](zk::Client& client, const Arguments& found) {
+      return command(TreeSource(&client, found), found);
+    });
   }
-  if (arguments.json) {
-    print_line(znode_json(arguments.path, data->bytes, data->is_null).field("stat", stat_json(data->stat)).finish());
-    return {};
+  zk::Result<void> result = check_path(arguments.path);
+  result = result ? command(TreeSource(nullptr, arguments), arguments) : result;
+  result = result ? flush_stdout() : result;
+  return result ? 0 : report_failure(name, result.error());
+}
+
+zk::Result<void> run_get(const TreeSource& source, const Arguments& arguments) {
+  if (source.live() == nullptr) {
+    return source.walk(arguments.path, {.with_data = true, .max_depth = 0},
+                       [&](const Visited& node) { return print_data(arguments, node.data, false); });
   }
-  const bool needs_line_feed = stdout_is_terminal() && !data->bytes.empty() && !data->bytes.ends_with('\n');
-  return write_stdout(for_stdout(data->bytes, Lines::keep) + (needs_line_feed ? "\n" : ""));
+  const zk::Result<zk::Data> data = source.live()->get(arguments.path);
+  return data ? print_data(arguments, *data, true) : outcome_of(data);
 }
 
 zk::Result<void> run_set(zk::Client& client, const Arguments& arguments) {
@@ -179,9 +218,7 @@ zk::Result<void> run_watch(zk::Client& client, const Arguments& arguments) {
     if (event.type == zk::EventType::removed) {
       result = zk::error(zk::Code::no_watcher, event.path + ": the watch could not be set again after a reconnect");
     } else {
-      const std::string_view type = zk::name_of(event.type);
-      print_line(arguments.json ? json_line().field("type", type).field("path", event.path).finish()
-                                : fmt::format("{} {}", type, event.path));
+      print_line(event_line(client, arguments, event));
       result = flush_stdout();
       changes += event.type == zk::EventType::resync || event.type == zk::EventType::session_expired ? 0 : 1;
     }

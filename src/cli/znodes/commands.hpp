@@ -14,7 +14,7 @@
 namespace quorate::cli::znodes {
 
 // The flags of all these commands. Each command reads those that it declares.
-struct Arguments {
+struct CommandOptions {
   ConnectionOptions connection{};
   ClusterTarget target{};  // Set by run_command().
   std::string path = "/";
@@ -40,15 +40,32 @@ struct Arguments {
   bool no_acl = false;
   bool raw_acl = false;
   bool overwrite = false;
+  bool no_counters = false;
+  // The past. `at`, `from` and `to` are points, as past::parse_point() reads them.
+  std::optional<std::string> at{};
+  std::optional<std::string> backup{};
+  std::optional<std::string> from{};
+  std::optional<std::string> to{};
+  std::optional<std::string> session{};
+  bool with_data = false;
+  bool yes = false;
+  bool force = false;
 };
 
+using Arguments = CommandOptions;
+
+class TreeSource;
+
 using Command = zk::Result<void> (*)(zk::Client&, const Arguments&);
+// One that also reads the past, and with --backup needs no server.
+using ReadingCommand = zk::Result<void> (*)(const TreeSource&, const Arguments&);
 
 // Checks the path, connects, runs the command, reports a failure on standard error, and returns the exit code.
 [[nodiscard]] int run_command(std::string_view name, Command command, Arguments arguments);
+[[nodiscard]] int run_command(std::string_view name, ReadingCommand command, Arguments arguments);
 
 // commands.cpp
-zk::Result<void> run_get(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_get(const TreeSource& source, const Arguments& arguments);
 zk::Result<void> run_set(zk::Client& client, const Arguments& arguments);
 zk::Result<void> run_create(zk::Client& client, const Arguments& arguments);
 zk::Result<void> run_stat(zk::Client& client, const Arguments& arguments);
@@ -59,13 +76,13 @@ zk::Result<void> run_id(zk::Client& client, const Arguments& arguments);
 zk::Result<void> run_resolve(zk::Client& client, const Arguments& arguments);
 
 // listings.cpp
-zk::Result<void> run_ls(zk::Client& client, const Arguments& arguments);
-zk::Result<void> run_tree(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_ls(const TreeSource& source, const Arguments& arguments);
+zk::Result<void> run_tree(const TreeSource& source, const Arguments& arguments);
 zk::Result<void> run_find(zk::Client& client, const Arguments& arguments);
 zk::Result<void> run_du(zk::Client& client, const Arguments& arguments);
 
 // dump.cpp and load.cpp
-zk::Result<void> run_dump(zk::Client& client, const Arguments& arguments);
+zk::Result<void> run_dump(const TreeSource& source, const Arguments& arguments);
 zk::Result<void> run_load(zk::Client& client, const Arguments& arguments);
 
 }  // namespace quorate::cli::znodes

@@ -6,7 +6,7 @@
 #include "cli/connect/terminal.hpp"
 #include "cli/znodes/commands.hpp"
 #include "cli/znodes/dump_format.hpp"
-#include "cli/znodes/walk.hpp"
+#include "cli/znodes/tree_source.hpp"
 
 namespace quorate::cli::znodes {
 
@@ -19,12 +19,12 @@ bool has_hidden_hash(const zk::AclEntry& entry) {
 
 }  // namespace
 
-zk::Result<void> run_dump(zk::Client& client, const Arguments& arguments) {
+zk::Result<void> run_dump(const TreeSource& source, const Arguments& arguments) {
   const WalkOptions options{
       .with_data = true, .with_acl = !arguments.no_acl, .skip = arguments.target.chroot().empty() ? "/zookeeper" : ""};
   const std::size_t prefix = arguments.path == "/" ? 0 : arguments.path.size();
   bool has_discovery = false;
-  zk::Result<void> walked = walk(client, arguments.path, options, [&](const Visited& node) -> zk::Result<void> {
+  zk::Result<void> walked = source.walk(arguments.path, options, [&](const Visited& node) -> zk::Result<void> {
     // A /keeper that no write created describes the server. A copy would announce extensions that another one lacks.
     const bool is_keeper = node.path == "/keeper";
     if (is_keeper && node.depth == 1 && !node.denied && node.stat.czxid == 0) {
@@ -40,11 +40,17 @@ zk::Result<void> run_dump(zk::Client& client, const Arguments& arguments) {
       return zk::error(zk::Code::no_auth,
                        node.path + ": reading the whole ACL needs the admin permission; use --auth or --no-acl");
     }
+    // Unless a child was deleted, a load arrives at the same counter by creating the children.
+    const std::int32_t counter = history::counter_of(node.stat);
+    const std::int32_t listed = node.stat.num_children - (node.path == "/" && !options.skip.empty() ? 1 : 0);
     const DumpedZnode znode{.path = node.depth == 0 ? "/" : node.path.substr(prefix),
                             .data = node.data.bytes,
                             .is_null = node.data.is_null,
                             .acl = node.acl,
-                            .is_ephemeral = node.stat.ephemeral_owner != 0};
+                            .is_ephemeral = node.stat.ephemeral_owner != 0,
+                            .is_container = node.is_container,
+                            .ttl_ms = node.ttl_ms,
+                            .counter = counter > listed ? counter : 0};
     return write_stdout(fmt::format("{}\n{}", node.depth == 0 ? dump_header : ",", dump_record(znode)));
   });
   return walked ? write_stdout(fmt::format("\n{}\n", dump_trailer)) : walked;

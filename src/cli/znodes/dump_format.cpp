@@ -56,6 +56,12 @@ zk::Result<void> read_dumped_member(const std::string& key, nlohmann::json& valu
     znode.data = std::move(*bytes);
   } else if (key == "ephemeral" && value.is_boolean()) {
     znode.is_ephemeral = value.get<bool>();
+  } else if (key == "container" && value.is_boolean()) {
+    znode.is_container = value.get<bool>();
+  } else if (key == "ttl_ms" && value.is_number_unsigned() && value.get<std::uint64_t>() < std::uint64_t{1} << 40) {
+    znode.ttl_ms = value.get<std::int64_t>();
+  } else if (key == "counter" && value.is_number_unsigned() && value.get<std::uint64_t>() <= INT32_MAX) {
+    znode.counter = value.get<std::int32_t>();
   } else if (key == "acl") {
     return read_dumped_acl(value, znode.acl);
   } else {
@@ -81,6 +87,9 @@ zk::Result<DumpedZnode> read_dumped_znode(nlohmann::json& record,
   }
   if (const zk::Result<void> valid = check_path(znode.path); !valid) {
     return std::unexpected(valid.error());
+  }
+  if (znode.is_container && znode.ttl_ms > 0) {
+    return invalid_dump("a container cannot have a TTL");
   }
   if (is_ephemeral.contains(znode.path)) {
     return invalid_dump(excerpt(znode.path) + " is listed twice");
@@ -225,6 +234,15 @@ std::string dump_record(const DumpedZnode& znode) {
   }
   if (znode.is_ephemeral) {
     record.field("ephemeral", true);
+  }
+  if (znode.is_container) {
+    record.field("container", true);
+  }
+  if (znode.ttl_ms > 0) {
+    record.field("ttl_ms", znode.ttl_ms);
+  }
+  if (znode.counter > 0) {
+    record.field("counter", znode.counter);
   }
   return record.finish();
 }

@@ -2,6 +2,7 @@
 
 // The JSON document that `quorate dump` writes and `quorate load` reads (docs/command-line.md).
 
+#include <cstdint>
 #include <functional>
 #include <quorate/error.hpp>
 #include <quorate/types.hpp>
@@ -19,6 +20,9 @@ struct DumpedZnode {
   bool is_null = false;
   zk::Acl acl{};  // Empty: the dump has none.
   bool is_ephemeral = false;
+  bool is_container = false;
+  std::int64_t ttl_ms = 0;
+  std::int32_t counter = 0;  // The number of its next sequential child. 0: the dump has none.
 
   friend bool operator==(const DumpedZnode&, const DumpedZnode&) = default;
 };

@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "base/json_writer.hpp"
-#include "base/text.hpp"
 #include "cli/connect/terminal.hpp"
+#include "cli/past/point.hpp"
 #include "cli/znodes/commands.hpp"
 #include "cli/znodes/notation.hpp"
 #include "cli/znodes/pipeline.hpp"
-#include "cli/znodes/walk.hpp"
+#include "cli/znodes/tree_source.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::cli::znodes {
@@ -22,11 +22,11 @@ namespace quorate::cli::znodes {
 namespace {
 
 // Calls `finish` after the last znode, unless the walk itself failed.
-zk::Result<void> list_subtree(std::string_view command, zk::Client& client, const std::string& root,
+zk::Result<void> list_subtree(std::string_view command, const TreeSource& source, const std::string& root,
                               const WalkOptions& options, const std::function<void(const Visited&)>& visit,
                               const std::function<void()>& finish) {
   std::size_t denied = 0;
-  zk::Result<void> walked = walk(client, root, options, [&](const Visited& node) {
+  zk::Result<void> walked = source.walk(root, options, [&](const Visited& node) {
     if (node.denied) {
       report(command, zk::to_string(*node.denied));
       ++denied;
@@ -59,7 +59,7 @@ void print_sorted(std::vector<std::string>& names, bool json) {
   }
 }
 
-zk::Result<void> print_json_tree(zk::Client& client, const Arguments& arguments) {
+zk::Result<void> print_json_tree(const TreeSource& source, const Arguments& arguments) {
   std::size_t open = 0;  // Objects whose list of children is not closed yet.
   const auto close_to = [&open](std::size_t depth) {
     for (; open > depth; --open) {
@@ -73,7 +73,7 @@ zk::Result<void> print_json_tree(zk::Client& client, const Arguments& arguments)
                                    JsonWriter::format(tree::name_of(node.path)), JsonWriter::format(node.path)));
     ++open;
   };
-  return list_subtree("tree", client, arguments.path, depth_limit(arguments), visit, [&] {
+  return list_subtree("tree", source, arguments.path, depth_limit(arguments), visit, [&] {
     close_to(0);
     print_line("");
   });
@@ -81,9 +81,19 @@ zk::Result<void> print_json_tree(zk::Client& client, const Arguments& arguments)
 
 }  // namespace
 
-zk::Result<void> run_ls(zk::Client& client, const Arguments& arguments) {
+zk::Result<void> run_ls(const TreeSource& source, const Arguments& arguments) {
+  if (!arguments.recursive && source.live() == nullptr) {
+    std::vector<std::string> names;
+    const auto visit = [&names](const Visited& node) {
+      if (node.depth == 1) {
+        names.emplace_back(tree::name_of(node.path));
+      }
+    };
+    return list_subtree("ls", source, arguments.path, {.max_depth = 1}, visit,
+                        [&] { print_sorted(names, arguments.json); });
+  }
   if (!arguments.recursive) {
-    zk::Result<zk::Children> children = client.children(arguments.path);
+    zk::Result<zk::Children> children = source.live()->children(arguments.path);
     if (children) {
       print_sorted(children->names, arguments.json);
     }
@@ -91,13 +101,13 @@ zk::Result<void> run_ls(zk::Client& client, const Arguments& arguments) {
   }
   std::vector<std::string> paths;
   return list_subtree(
-      "ls", client, arguments.path, {}, [&](const Visited& node) { paths.push_back(node.path); },
+      "ls", source, arguments.path, {}, [&](const Visited& node) { paths.push_back(node.path); },
       [&] { print_sorted(paths, arguments.json); });
 }
 
-zk::Result<void> run_tree(zk::Client& client, const Arguments& arguments) {
+zk::Result<void> run_tree(const TreeSource& source, const Arguments& arguments) {
   if (arguments.json) {
-    return print_json_tree(client, arguments);
+    return print_json_tree(source, arguments);
   }
   std::vector<bool> ancestor_is_last;
   const auto visit = [&](const Visited& node) {
@@ -113,24 +123,20 @@ zk::Result<void> run_tree(zk::Client& client, const Arguments& arguments) {
     print_line(fmt::format("{}{}── {}", indent, node.is_last ? "└" : "├", tree::name_of(node.path)));
     ancestor_is_last.push_back(node.is_last);
   };
-  return list_subtree("tree", client, arguments.path, depth_limit(arguments), visit, [] {});
+  return list_subtree("tree", source, arguments.path, depth_limit(arguments), visit, [] {});
 }
 
 zk::Result<void> run_find(zk::Client& client, const Arguments& arguments) {
-  std::optional<std::uint64_t> owner;
-  if (arguments.owner) {
-    const std::string_view text = *arguments.owner;
-    owner = parse_number<std::uint64_t>(text.substr(text.starts_with("0x") ? 2 : 0), 16);
-    if (!owner) {
-      return zk::error(zk::Code::bad_arguments, "--owner takes a session id in hexadecimal, such as 0x100000000000002");
-    }
+  const zk::Result<std::int64_t> owner = past::parse_session("--owner", arguments.owner.value_or("0"));
+  if (!owner) {
+    return outcome_of(owner);
   }
   const auto matches = [&](const Visited& node) {
     const std::string name(tree::name_of(node.path));
     return (!arguments.name || ::fnmatch(arguments.name->c_str(), name.c_str(), 0) == 0) &&
            (!arguments.contains || node.data.bytes.contains(*arguments.contains)) &&
            (!arguments.ephemeral || node.stat.ephemeral_owner != 0) &&
-           (!owner || static_cast<std::uint64_t>(node.stat.ephemeral_owner) == *owner);
+           (!arguments.owner || node.stat.ephemeral_owner == *owner);
   };
   WalkOptions options = depth_limit(arguments);
   options.with_data = arguments.contains.has_value();
@@ -145,7 +151,7 @@ zk::Result<void> run_find(zk::Client& client, const Arguments& arguments) {
       print_line(node.path);
     }
   };
-  return list_subtree("find", client, arguments.path, options, visit, [&] {
+  return list_subtree("find", TreeSource(&client, arguments), arguments.path, options, visit, [&] {
     if (arguments.json) {
       print_line(JsonWriter::format(paths));
     }
@@ -181,7 +187,7 @@ zk::Result<void> run_du(zk::Client& client, const Arguments& arguments) {
       ++usage.znodes;
     }
   };
-  return list_subtree("du", client, arguments.path, {}, visit, [&] {
+  return list_subtree("du", TreeSource(&client, arguments), arguments.path, {}, visit, [&] {
     close_to(0);
     if (arguments.json) {
       print_line(JsonWriter::format(documents));

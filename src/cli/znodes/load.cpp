@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <new>
 #include <string_view>
-#include <unordered_set>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -13,6 +13,7 @@
 #include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/input/input_file.hpp"
+#include "cli/past/history_reader.hpp"
 #include "cli/znodes/commands.hpp"
 #include "cli/znodes/dump_format.hpp"
 #include "cli/znodes/load_access.hpp"
@@ -20,6 +21,7 @@
 #include "cli/znodes/load_writer.hpp"
 #include "cli/znodes/notation.hpp"
 #include "cli/znodes/pipeline.hpp"
+#include "history/net_changes.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::cli::znodes {
@@ -30,7 +32,7 @@ constexpr std::size_t dump_bytes_max = 1U << 30;
 
 // The length of a create request: its header, lengths and mode, and its strings.
 std::size_t create_request_bytes(const DumpedZnode& znode, const std::string& chroot) {
-  std::size_t bytes = 24 + chroot.size() + znode.path.size() + znode.data.size();
+  std::size_t bytes = (znode.ttl_ms > 0 ? 32 : 24) + chroot.size() + znode.path.size() + znode.data.size();
   for (const zk::AclEntry& entry : znode.acl.empty() ? zk::Acl{zk::AclEntry{}} : znode.acl) {
     bytes += 12 + entry.scheme.size() + entry.id.size();
   }
@@ -46,6 +48,7 @@ zk::Result<LoadPlan> plan_load(std::vector<DumpedZnode> dumped, const Arguments&
     if (arguments.no_acl) {
       znode.acl.clear();
     }
+    znode.counter = arguments.no_counters ? 0 : znode.counter;
     znode.path = znode.path == "/" ? arguments.path : child_path(arguments.path, znode.path.substr(1));
     for (const zk::AclEntry& entry : znode.acl) {
       if (const zk::Result<void> valid = check_digest_id(entry); !valid && !arguments.raw_acl) {
@@ -62,15 +65,66 @@ zk::Result<LoadPlan> plan_load(std::vector<DumpedZnode> dumped, const Arguments&
   return steps;
 }
 
+// A counter has counted every child in the dump, the ephemeral ones too. Earlier releases wrote no counters, but the
+// names of sequential children still show how far one had come.
+void derive_counters(std::vector<DumpedZnode>& dumped) {
+  constexpr std::size_t digits = 10;
+  std::unordered_map<std::string_view, std::pair<std::int32_t, std::int32_t>>
+      children;  // Their count, and the next number.
+  for (const DumpedZnode& znode : dumped) {
+    const std::string_view path = znode.path;
+    if (path != "/") {
+      auto& [count, next] = children[tree::parent_of(path)];
+      ++count;
+      if (history::looks_sequential(path)) {
+        next = std::max(next, parse_number<std::int32_t>(path.substr(path.size() - digits)).value_or(0) + 1);
+      }
+    }
+  }
+  for (DumpedZnode& znode : dumped) {
+    if (const auto found = children.find(znode.path); found != children.end()) {
+      znode.counter = std::max({znode.counter, found->second.first, found->second.second});
+    }
+  }
+}
+
 void mark_parents_of_missing(LoadPlan& steps) {
-  std::unordered_set<std::string_view> parents;
+  std::unordered_map<std::string_view, std::int32_t> parents;
   for (const LoadStep& step : steps) {
     if (!step.exists && step.znode.path != "/") {
-      parents.insert(tree::parent_of(step.znode.path));
+      ++parents[tree::parent_of(step.znode.path)];
     }
   }
   for (LoadStep& step : steps) {
-    step.gets_children = parents.contains(step.znode.path);
+    const auto found = parents.find(step.znode.path);
+    step.gets_children = found != parents.end();
+    step.counter = static_cast<std::int32_t>(
+        std::min<std::int64_t>(std::int64_t{step.counter} + (step.gets_children ? found->second : 0), INT32_MAX));
+  }
+}
+
+bool has_low_counter(const LoadStep& step) {
+  return step.counter < step.znode.counter;
+}
+
+zk::Result<void> mark_counters_to_raise(zk::Client& client, LoadPlan& steps) {
+  const std::vector<LoadStep*> low = steps_where(steps, has_low_counter);
+  const zk::Result<bool> can_raise = low.empty() ? zk::Result<bool>(false) : past::can_raise_counters(client);
+  for (LoadStep* step : low) {
+    step->raises_counter = can_raise.value_or(false);
+  }
+  return outcome_of(can_raise);
+}
+
+void warn_of_low_counters(LoadPlan& steps) {
+  const std::vector<LoadStep*> low =
+      steps_where(steps, [](const LoadStep& step) { return has_low_counter(step) && !step.raises_counter; });
+  if (!low.empty()) {
+    report("load",
+           fmt::format("warning: sequence counters that could not be restored: {}. The next sequential child of {} "
+                       "gets the number {} instead of {}, which was used before. Raising a counter needs the admin "
+                       "permission, and a cluster whose members all run a Quorate release with history",
+                       low.size(), excerpt(low.front()->znode.path), low.front()->counter, low.front()->znode.counter));
   }
 }
 
@@ -83,6 +137,7 @@ zk::Result<void> compare_with_existing(zk::Client& client, LoadPlan& steps, bool
       [&](const LoadStep& step, auto done) { return client.get_async(step.znode.path, std::move(done)); },
       [&](LoadStep& step, const zk::Result<zk::Data>& data) {
         step.exists = data.has_value();
+        step.counter = data ? history::counter_of(data->stat) : 0;
         step.sets_data = data && data->bytes != step.znode.data;
         root_is_blank = root_is_blank || (&step == steps.data() && data && data->bytes.empty());
         return !data && data.error().code == zk::Code::no_node ? zk::Result<void>() : outcome_of(data);
@@ -113,6 +168,9 @@ zk::Result<void> compare_with_existing(zk::Client& client, LoadPlan& steps, bool
 
 zk::Result<void> write_steps(zk::Client& client, const zk::Options& options, LoadPlan& steps) {
   mark_parents_of_missing(steps);
+  if (zk::Result<void> marked = mark_counters_to_raise(client, steps); !marked) {
+    return marked;
+  }
   const zk::Result<zk::AclEntry> grant = arrange_access(client, options, steps);
   if (!grant) {
     return outcome_of(grant);
@@ -120,6 +178,8 @@ zk::Result<void> write_steps(zk::Client& client, const zk::Options& options, Loa
   zk::Result<void> written = LoadWriter(client, steps, *grant).run();
   if (!written) {
     report("load", "the subtree may be partly loaded; remove the cause below and load again with --overwrite");
+  } else {
+    warn_of_low_counters(steps);
   }
   return written;
 }
@@ -135,6 +195,7 @@ zk::Result<LoadPlan> read_plan(const Arguments& arguments, std::size_t& skipped)
     if (!dumped) {
       return std::unexpected(dumped.error());
     }
+    derive_counters(*dumped);
     skipped = std::erase_if(*dumped, [](const DumpedZnode& znode) { return znode.is_ephemeral; });
     return plan_load(std::move(*dumped), arguments);
   } catch (const std::bad_alloc&) {

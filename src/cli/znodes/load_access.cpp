@@ -30,6 +30,9 @@ std::vector<zk::Op> acl_trial(const std::string& place, const LoadStep& step) {
   if (step.gets_children) {
     operations.push_back(zk::Op::create(child_path(place, "x")));
   }
+  if (step.raises_counter) {
+    operations.push_back(zk::Op::raise_counter(place, 0));
+  }
   operations.push_back(zk::Op::create(place));
   return operations;
 }
@@ -68,7 +71,7 @@ bool sets_dumped_acl(const LoadStep& step) {
 zk::Result<void> try_acls(zk::Client& client, LoadPlan& plan, const std::string& place) {
   std::map<std::string, std::vector<LoadStep*>> alike;
   for (LoadStep* step : steps_where(plan, sets_dumped_acl)) {
-    std::string key = fmt::format("{} {}", step->sets_data, step->gets_children);
+    std::string key = fmt::format("{} {} {}", step->sets_data, step->gets_children, step->raises_counter);
     for (const zk::AclEntry& entry : step->znode.acl) {
       const std::string text = acl_text(entry);
       key += fmt::format(" {} {}", text.size(), text);

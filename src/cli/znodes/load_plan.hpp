@@ -3,6 +3,7 @@
 // What `quorate load` has to do for each znode of a dump.
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <quorate/client.hpp>
 #include <utility>
@@ -16,10 +17,13 @@ namespace quorate::cli::znodes {
 struct LoadStep {
   DumpedZnode znode{};  // With the path that it is loaded to.
   bool exists = false;
-  bool sets_data = false;      // Of a znode that exists.
-  bool sets_acl = false;       // Of a znode that exists.
-  bool gets_children = false;  // The load creates znodes directly below it.
-  // Its ACL would keep the load from writing its data or its children, so it has one more entry until the load ends.
+  bool sets_data = false;       // Of a znode that exists.
+  bool sets_acl = false;        // Of a znode that exists.
+  bool gets_children = false;   // The load creates znodes directly below it.
+  std::int32_t counter = 0;     // What its counter will be once its children are created.
+  bool raises_counter = false;  // That is less than the dump's, and the cluster can raise it.
+  // Its ACL would keep the load from writing its data, its children or its counter, so it has one more entry until the
+  // load ends.
   bool needs_grant = false;
 };
 

@@ -52,6 +52,13 @@ bool opens_znode(const LoadStep& step) {
   });
 }
 
+zk::CreateMode loaded_mode(const DumpedZnode& znode) {
+  if (znode.is_container) {
+    return zk::CreateMode::container;
+  }
+  return znode.ttl_ms > 0 ? zk::CreateMode::persistent_ttl : zk::CreateMode::persistent;
+}
+
 }  // namespace
 
 zk::Result<void> LoadWriter::run() {
@@ -119,14 +126,37 @@ void LoadWriter::write_all() {
   }
   write_each<zk::Created>(steps_where(plan_, [](const LoadStep& step) { return !step.exists; }),
                           [this](const LoadStep& step, auto done) {
-                            const zk::CreateOptions how{.acl = first_acl(step), .null_data = step.znode.is_null};
+                            const zk::CreateOptions how{.mode = loaded_mode(step.znode),
+                                                        .acl = first_acl(step),
+                                                        .ttl = zk::Duration(step.znode.ttl_ms),
+                                                        .null_data = step.znode.is_null};
                             return client_.create_async(step.znode.path, step.znode.data, how, std::move(done));
                           });
   write_each<zk::Stat>(steps_where(plan_, &LoadStep::sets_data), [this](const LoadStep& step, auto done) {
     return client_.set_async(step.znode.path, step.znode.data, zk::any_version, std::move(done));
   });
+  raise_counters();
   write_each<zk::Stat>(steps_where(plan_, [](const LoadStep& step) { return step.sets_acl && opens_znode(step); }),
                        set_acl);
+}
+
+// A znode that keeps its ACL may deny it. That is only worth a warning, because the load is complete otherwise.
+void LoadWriter::raise_counters() {
+  if (failure_ || deferred_load_signal != 0) {
+    return;
+  }
+  const zk::Result<void> raised = for_steps<void>(
+      steps_where(plan_, &LoadStep::raises_counter),
+      [this](const LoadStep& step, auto done) {
+        return client_.raise_counter_async(step.znode.path, step.znode.counter, std::move(done));
+      },
+      [](LoadStep& step, const zk::Result<void>& result) {
+        step.raises_counter = result.has_value();
+        return !result && result.error().code == zk::Code::no_auth ? zk::Result<void>() : result;
+      });
+  if (!raised) {
+    failure_ = raised.error();
+  }
 }
 
 void LoadWriter::delete_granted_subtrees() {

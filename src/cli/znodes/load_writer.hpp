@@ -27,6 +27,7 @@ class LoadWriter {
   void write_all();
   template <class T, class Call>
   void write_each(const std::vector<LoadStep*>& steps, const Call& call);
+  void raise_counters();
   void delete_granted_subtrees();
   zk::Result<void> take_back_grants();
 

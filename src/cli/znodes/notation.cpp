@@ -135,20 +135,28 @@ std::string stat_text(const zk::Stat& stat) {
       stat.num_children);
 }
 
-JsonWriter stat_json(const zk::Stat& stat) {
+std::string value_text(std::string_view data, bool is_null) {
+  std::string storage;
+  return is_null ? "null" : as_utf8(data, storage) == data ? JsonWriter::format(data) : "base64:" + to_base64(data);
+}
+
+JsonWriter stat_json(const zk::Stat& stat, bool has_children) {
+  const auto if_known = [has_children](std::int64_t number) {
+    return has_children ? std::optional(number) : std::nullopt;
+  };
   // A session id is a string because it uses all 64 bits, and many JSON readers keep only 53.
   return json_line()
       .field("czxid", stat.czxid)
       .field("mzxid", stat.mzxid)
-      .field("pzxid", stat.pzxid)
+      .field("pzxid", if_known(stat.pzxid))
       .field("ctime", stat.ctime)
       .field("mtime", stat.mtime)
       .field("version", stat.version)
-      .field("cversion", stat.cversion)
+      .field("cversion", if_known(stat.cversion))
       .field("aversion", stat.aversion)
       .text_or_null("ephemeral_owner", stat.ephemeral_owner == 0 ? "" : hex_id(stat.ephemeral_owner))
       .field("data_length", stat.data_length)
-      .field("num_children", stat.num_children);
+      .field("num_children", if_known(stat.num_children));
 }
 
 JsonWriter znode_json(std::string_view path, std::string_view data, bool is_null) {

@@ -27,7 +27,10 @@ namespace quorate::cli::znodes {
 
 // The eleven lines that zkCli prints, without the last line feed. Times are local.
 [[nodiscard]] std::string stat_text(const zk::Stat& stat);
-[[nodiscard]] JsonWriter stat_json(const zk::Stat& stat);
+// Without `has_children`, pzxid, cversion and num_children are null.
+[[nodiscard]] JsonWriter stat_json(const zk::Stat& stat, bool has_children = true);
+// Data on one line: null, a JSON string if it is UTF-8, and otherwise "base64:" and its encoding.
+[[nodiscard]] std::string value_text(std::string_view data, bool is_null);
 // An object that begins with "path", and with "data" if the data is UTF-8 or null, or otherwise "data_base64".
 [[nodiscard]] JsonWriter znode_json(std::string_view path, std::string_view data, bool is_null);
 

@@ -3,6 +3,7 @@
 // Reads a subtree with pipelined requests. A walk is not a snapshot: each znode is read at its own moment.
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <limits>
 #include <optional>
@@ -26,6 +27,8 @@ struct Visited {
   zk::Data data{};
   zk::Acl acl{};
   std::optional<zk::Error> denied{};  // It may not be read. Only its place in the tree is known.
+  bool is_container = false;          // Only a backup or the history shows these two.
+  std::int64_t ttl_ms = 0;
 };
 
 using Visitor = std::function<zk::Result<void>(const Visited&)>;

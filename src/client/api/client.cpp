@@ -346,4 +346,22 @@ Result<void> Client::remove_watches_async(std::string_view path, WatchType type,
   return calls_->async(calls_->operations().remove_watches(path, type), std::move(done), call);
 }
 
+Result<ChangePage> Client::changes(std::string_view path, const ChangeQuery& query, CallOptions call) {
+  return calls_->blocking(calls_->operations().changes(path, query), call);
+}
+
+Result<void> Client::changes_async(std::string_view path, const ChangeQuery& query, Callback<ChangePage> done,
+                                   CallOptions call) {
+  return calls_->async(calls_->operations().changes(path, query), std::move(done), call);
+}
+
+Result<void> Client::raise_counter(std::string_view path, std::int32_t counter, CallOptions call) {
+  return calls_->blocking(calls_->operations().raise_counter(path, counter), call);
+}
+
+Result<void> Client::raise_counter_async(std::string_view path, std::int32_t counter, Callback<void> done,
+                                         CallOptions call) {
+  return calls_->async(calls_->operations().raise_counter(path, counter), std::move(done), call);
+}
+
 }  // namespace quorate::zk

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/ensure.hpp"
+#include "history/recorder.hpp"
 #include "replica/testing/harness.hpp"
 #include "tree/common/path.hpp"
 #include "wire/zookeeper/client/replies.hpp"
@@ -275,15 +276,34 @@ const std::vector<Endpoint>& TestClient::attempts() const {
 }
 
 struct Testbed::World {
-  explicit World(std::uint64_t its_seed) : seed(its_seed) {}
+  World(std::uint64_t its_seed, bool has_history)
+      : seed(its_seed),
+        server({.front = {.has_history = has_history}, .switches = {.extended_types = true}}),
+        recorder({}, server.replica.zxid_of(server.replica.applied()), server.wall, std::nullopt) {
+    if (has_history) {
+      server.replica.record_changes(recorder);
+    }
+  }
+
+  // True if there was a request.
+  bool answer_history() {
+    const std::vector<replica::HistoryRequest> requests = server.front.take_history_requests();
+    for (const replica::HistoryRequest& request : requests) {
+      zk::ChangePage page = recorder.find(wire::decode_changes_request(request.body).value());
+      page.cluster_id = std::string(32, '1');
+      server.front.answer_history(request.connection, {.body = wire::encode_change_page(page)});
+    }
+    return !requests.empty();
+  }
 
   std::uint64_t seed;
-  Server server{replica::testing::ServerOptions{.switches = {.extended_types = true}}};
+  Server server;
+  history::Recorder recorder;
   std::vector<std::unique_ptr<TestClient>> clients;
   TestClient* own = nullptr;
 };
 
-Testbed::Testbed(std::uint64_t seed) : world_(std::make_unique<World>(seed)) {
+Testbed::Testbed(std::uint64_t seed, bool has_history) : world_(std::make_unique<World>(seed, has_history)) {
   world_->own = &connect();
 }
 
@@ -307,6 +327,12 @@ TestClient& Testbed::connect(const zk::Options& options) {
   return client;
 }
 
+void Testbed::lose_history() {
+  const replica::Replica& replica = world_->server.replica;
+  world_->recorder =
+      history::Recorder({}, replica.zxid_of(replica.applied()), replica.tree().last_time(), std::nullopt);
+}
+
 MonoTime Testbed::now() const {
   return world_->server.now;
 }
@@ -317,7 +343,7 @@ void Testbed::settle() {
   for (int round = 0; quiet_rounds < 2; ++round) {
     ensure(round < 1'000'000, "the clients come to rest without time passing: nothing retries without a pause");
     world_->server.run();
-    bool moved = false;
+    bool moved = world_->answer_history();
     // A callback may add a client.
     for (std::size_t index = 0; index < world_->clients.size(); ++index) {  // NOLINT(modernize-loop-convert)
       moved = world_->clients[index]->link_->step() || moved;

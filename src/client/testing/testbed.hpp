@@ -73,7 +73,7 @@ class TestClient {
 class Testbed {
  public:
   // The server grants timeouts from 4 to 40 s, allows TTL znodes, and looks for empty containers every 60 s.
-  explicit Testbed(std::uint64_t seed = 1);
+  explicit Testbed(std::uint64_t seed = 1, bool has_history = false);
   ~Testbed();
 
   // A session timeout of 10 s, renew_session on, follow_config off.
@@ -107,6 +107,8 @@ class Testbed {
                      zk::CreateMode mode = zk::CreateMode::persistent);
   void set(std::string_view path, std::string_view data);
   void remove(std::string_view path);
+  // The server forgets all changes up to now.
+  void lose_history();
 
  private:
   struct World;

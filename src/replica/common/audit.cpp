@@ -55,6 +55,9 @@ void audit_operation(const AuditSink& sink, AuditEvent event, const Operations& 
     event.operation = "setAcl";
     event.znode = set_acl->path;
     event.acl = audited_acl(set_acl->acl);
+  } else if (const auto* raise = std::get_if<tree::RaiseCounter>(&operation)) {
+    event.operation = "raiseCounter";
+    event.znode = raise->path;
   } else {
     return;
   }

@@ -14,14 +14,18 @@ namespace quorate::replica {
 
 // Why the replica refused a write. In each case nothing was executed.
 enum class Refusal : std::uint8_t {
-  busy,      // It passes by itself: too much is under way, or the server is not serving yet.
-  lasting,   // It may need an operator: the tree's memory limit, no disk space at all, or replicas that disagree.
-  disk_low,  // Lasting too, but sessions can still be resumed, so the client may move to a server that has space.
+  busy,         // It passes by itself: too much is under way, or the server is not serving yet.
+  lasting,      // It may need an operator: the tree's memory limit, no disk space at all, or replicas that disagree.
+  disk_low,     // Lasting too, but sessions can still be resumed, so the client may move to a server that has space.
+  unsupported,  // A member lacks the feature level that the request needs.
 };
 
 // The error code that the client gets. Curator and ClickHouse take OperationTimeout for a lost connection and give up
 // their sessions if it persists, so it is only for refusals that pass.
 [[nodiscard]] constexpr tree::Status status_of(Refusal refusal) {
+  if (refusal == Refusal::unsupported) {
+    return tree::Status::unimplemented;
+  }
   return refusal == Refusal::busy ? tree::Status::operation_timeout : tree::Status::system_error;
 }
 
@@ -41,6 +45,7 @@ struct Submission {
   ByteView reads = {};
   bool with_read_only_flag = false;  // create_session, resume_session: the reply's form.
   std::uint64_t ordinal = 0;         // How many writes of the connection came before it; for refused().
+  bool raises_counter = false;       // See wire::raises_counter().
 };
 
 }  // namespace quorate::replica

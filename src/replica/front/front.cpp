@@ -7,6 +7,7 @@
 #include "replica/common/prefetch.hpp"
 #include "replica/common/read_answers.hpp"
 #include "replica/front/connections/frames.hpp"
+#include "replica/front/requests/history_reads.hpp"
 #include "replica/front/requests/read_executor.hpp"
 #include "replica/front/requests/reply_delivery.hpp"
 #include "replica/front/requests/request_reader.hpp"
@@ -45,7 +46,8 @@ Front::Front(FrontConfig config, tree::Tree& tree, Prng prng)
       handshake_(std::make_unique<SessionHandshake>(*config_, *stats_, *clock_, tree, *table_, *closer_, *replies_,
                                                     *barriers_, *authenticator_, *submissions_, prng)),
       delivery_(std::make_unique<ReplyDelivery>(*config_, tree, *table_, *flow_, *closer_, *replies_, *barriers_,
-                                                *handshake_)) {}
+                                                *handshake_)),
+      history_(std::make_unique<HistoryReads>(*config_, *table_)) {}
 
 Front::~Front() = default;
 Front::Front(Front&&) noexcept = default;
@@ -165,8 +167,8 @@ bool Front::may_serve(Connection& connection) {
       connection.receiving.is_closed || connection.output.size() > config_->outgoing_bytes_pause) {
     return false;
   }
-  if (connection.auth.awaits_login) {
-    // A setWatches may wait behind the login, so the client must not be shown a newer zxid.
+  if (connection.auth.awaits_login || connection.history.is_waiting) {
+    // A setWatches may wait behind the request, so the client must not be shown a newer zxid.
     reader_->answer_waiting_pings(connection, connection.last_zxid);
     return false;
   }
@@ -271,12 +273,20 @@ bool Front::handle_locally(Connection& connection, std::int32_t xid, const wire:
   } else if (!connection.auth.is_authenticated) {
     replies_->send_header(connection, {.xid = xid, .status = tree::Status::session_closed_require_auth});
     closer_->close(connection, CloseReason::not_authenticated);
-  } else if (opcode != wire::Opcode::ping && !connection.reads.watches_being_set && is_throttled(connection, frame)) {
+  } else if (opcode != wire::Opcode::ping && !connection.reads.watches_being_set && !connection.history.answer &&
+             is_throttled(connection, frame)) {
     ++stats_->operations_throttled;
     answer_status(connection, xid, tree::Status::throttled);
   } else if (info == nullptr || !info->from_client) {
     replies_->send_header(connection, {.xid = xid, .zxid = Zxid{-1}, .status = tree::Status::unimplemented});
     closer_->close_malformed(connection, CloseReason::unknown_operation);
+  } else if (opcode == wire::Opcode::get_changes) {
+    const std::size_t before = connection.output.bytes().size();
+    if (!history_->execute(connection, xid, tree_->last_zxid(), body)) {
+      return false;
+    }
+    connection.last_zxid = tree_->last_zxid();
+    replies_->finish_reply(connection, before);
   } else {
     const std::size_t before = connection.output.bytes().size();
     const bool is_done = reads_->execute(connection, xid, opcode, body);
@@ -517,6 +527,13 @@ std::optional<MonoTime> Front::next_login_turn() const {
 }
 std::optional<NodeId> Front::take_wanted_leader() {
   return authenticator_->take_wanted_leader();
+}
+
+std::vector<HistoryRequest> Front::take_history_requests() {
+  return history_->take_requests();
+}
+void Front::answer_history(ConnectionRef ref, HistoryAnswer answer) {
+  history_->answer(ref, std::move(answer));
 }
 
 std::span<const std::string_view> Front::admin_words() {

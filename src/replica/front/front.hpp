@@ -19,6 +19,7 @@
 #include "replica/front/common/front_config.hpp"
 #include "replica/front/common/front_output.hpp"
 #include "replica/front/common/front_stats.hpp"
+#include "replica/front/common/history_request.hpp"
 #include "replica/front/requests/barriers.hpp"
 #include "tree/tree.hpp"
 #include "wire/zookeeper/opcodes.hpp"
@@ -30,6 +31,7 @@ struct Connection;
 class ConnectionCloser;
 class ConnectionTable;
 class FlowControl;
+class HistoryReads;
 class ReadBarriers;
 class ReadExecutor;
 class ReplyDelivery;
@@ -138,6 +140,10 @@ class Front {
   // The server to which an authorized client has asked to transfer leadership since the last call.
   [[nodiscard]] std::optional<NodeId> take_wanted_leader();
 
+  // The getChanges requests that arrived since the last take. Each gets one answer, which the next serve() sends.
+  [[nodiscard]] std::vector<HistoryRequest> take_history_requests();
+  void answer_history(ConnectionRef connection, HistoryAnswer answer);
+
   // The four-letter words that are recognized (operations 2.2). The shell decides whether one is allowed.
   [[nodiscard]] static std::span<const std::string_view> admin_words();
   void take_admin_requests(std::vector<AdminRequest>& into);
@@ -189,6 +195,7 @@ class Front {
   std::unique_ptr<Authenticator> authenticator_;
   std::unique_ptr<SessionHandshake> handshake_;
   std::unique_ptr<ReplyDelivery> delivery_;
+  std::unique_ptr<HistoryReads> history_;
   Degradation degradation_ = Degradation::normal;
   std::size_t freed_bytes_ = 0;
 };

@@ -46,6 +46,21 @@ bool ReconfigDriver::needs_higher_level(const wire::Command& command) const {
   return change.status == tree::Status::ok && std::ranges::all_of(core_.configuration().members, supports_level);
 }
 
+bool ReconfigDriver::require_level(std::uint32_t level) {
+  if (machine_.feature_level() >= level) {
+    return true;
+  }
+  const bool is_supported = std::ranges::all_of(core_.configuration().members, [&](const raft::Member& member) {
+    const auto heard = member_levels_.find(member.id);
+    return member.id == core_.self() || raft::is_awaited(member) ||
+           (heard != member_levels_.end() && heard->second >= level);
+  });
+  if (is_supported) {
+    propose_level(level);
+  }
+  return is_supported;
+}
+
 void ReconfigDriver::set_member_level(NodeId member, std::uint32_t level) {
   if (level > 0) {
     member_levels_[member] = level;

@@ -28,6 +28,9 @@ class ReconfigDriver {
 
   // Queues a client's reconfig, after a raise of the feature level if it needs one.
   void submit(wire::Command command, const Origin& origin);
+  // Makes sure that `level` is in force when the next write of this server is applied, by queueing a raise if needed.
+  // False: a member is not known to support it.
+  [[nodiscard]] bool require_level(std::uint32_t level);
   // Follows an applied entry, and answers the client if the entry ends its change.
   void on_applied(const Outcome& outcome, const Origin& origin);
   void on_installed();

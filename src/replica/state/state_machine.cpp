@@ -36,6 +36,15 @@ bool adds_unlisted_server(const raft::Configuration& former, const raft::Configu
   });
 }
 
+tree::ChangeCause cause_of(const wire::Command& command) {
+  if (command.kind == wire::CommandKind::client_request) {
+    return command.opcode == wire::Opcode::close_session ? tree::ChangeCause::session_closed
+                                                         : tree::ChangeCause::request;
+  }
+  return command.kind == wire::CommandKind::expire_session ? tree::ChangeCause::session_expired
+                                                           : tree::ChangeCause::cleanup;
+}
+
 }  // namespace
 
 StateMachine::StateMachine(const wire::SnapshotHeader& header, tree::Tree tree, ReplicaStats& stats)
@@ -52,6 +61,9 @@ tree::Tree StateMachine::install(const wire::SnapshotHeader& header, tree::Tree 
   ensure(header.point.index > applied_.index, "a snapshot never takes back what is applied (R-607)");
   ensure(!tree_.snapshot_running(), "a snapshot of the old state is abandoned before that goes");
   load(header);
+  if (context_.changes != nullptr) {
+    context_.changes->skip_to(zxid_of(applied_.index), tree.last_time());
+  }
   return replace_tree(std::move(tree));
 }
 
@@ -98,10 +110,17 @@ const Outcome& StateMachine::apply(const raft::Entry& entry) {
     start_term(entry);  // It may replace the tree, so it precedes advance().
   }
   tree_.advance(context_.zxid, entry.time);
+  if (context_.changes != nullptr) {
+    context_.changes->begin_entry(context_.zxid, tree_.last_time());
+  }
   if (entry.kind == raft::EntryKind::command) {
     outcome_.kind = apply_command(entry);
   } else if (entry.kind == raft::EntryKind::configuration) {
+    set_author({.cause = tree::ChangeCause::membership});
     apply_configuration(entry);
+  }
+  if (context_.changes != nullptr) {
+    context_.changes->end_entry();
   }
   if (raw(context_.zxid) % tree_digest_interval == 0) {
     if (tree_digests_.size() == tree_digests_max) {
@@ -110,6 +129,12 @@ const Outcome& StateMachine::apply(const raft::Entry& entry) {
     tree_digests_.push_back({context_.zxid, tree_.digest()});
   }
   return outcome_;
+}
+
+void StateMachine::set_author(const tree::ChangeAuthor& author) const {
+  if (context_.changes != nullptr) {
+    context_.changes->set_author(author);
+  }
 }
 
 void StateMachine::start_term(const raft::Entry& entry) {
@@ -158,6 +183,10 @@ Outcome::Kind StateMachine::apply_command(const raft::Entry& entry) {
   }
   context_.session = command.session;
   context_.credentials = command.credentials;
+  set_author({.cause = cause_of(command),
+              .session = command.session,
+              .server = command.stream.server,
+              .credentials = command.credentials});
   switch (command.kind) {
     case wire::CommandKind::abandoned:
       break;
@@ -222,6 +251,9 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   if (decoded != tree::Status::ok) {
     return decoded;
   }
+  if (feature_level_ < wire::counters_level && wire::raises_counter(request)) {
+    return tree::Status::operation_timeout;  // The raise before it was abandoned with a leader's term.
+  }
   if (const auto* create = std::get_if<tree::Create>(&request)) {
     outcome_.result = tree_.create(context_, *create);
   } else if (const auto* set_data = std::get_if<tree::SetData>(&request)) {
@@ -231,6 +263,8 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
     outcome_.result = tree_.remove(context_, *remove);
   } else if (const auto* set_acl = std::get_if<tree::SetAcl>(&request)) {
     outcome_.result = tree_.set_acl(context_, *set_acl);
+  } else if (const auto* raise = std::get_if<tree::RaiseCounter>(&request)) {
+    outcome_.result = tree_.raise_counter(context_, *raise);
   } else if (const auto* multi = std::get_if<wire::MultiRequest>(&request)) {
     for (const tree::Operation& operation : multi->operations) {
       if (const auto* inner = std::get_if<tree::Delete>(&operation)) {

@@ -66,6 +66,8 @@ class StateMachine {
 
   // Fires these watches on every change, also after a snapshot has replaced the tree.
   void attach(tree::WatchTable& watches);
+  // Reports every later entry and its changes to `sink`.
+  void record_changes(tree::ChangeSink& sink) { context_.changes = &sink; }
   // Calls `hook` with each closeSession or expiry just before it takes effect, while the ephemerals still exist.
   void before_session_end(std::function<void(const wire::Command&)> hook) { before_session_end_ = std::move(hook); }
 
@@ -98,6 +100,7 @@ class StateMachine {
  private:
   void load(const wire::SnapshotHeader& header);
   tree::Tree replace_tree(tree::Tree&& replacement);
+  void set_author(const tree::ChangeAuthor& author) const;
   void start_term(const raft::Entry& entry);
   void apply_configuration(const raft::Entry& entry);
   Outcome::Kind apply_command(const raft::Entry& entry);

@@ -35,6 +35,11 @@ class WriteAdmission {
   // limit. `is_halted` says that the replicas' states have diverged.
   [[nodiscard]] bool admit(const Submission& write, bool is_serving, bool is_halted, std::size_t& growth);
   // Why admit() last returned false.
+  // Counts a write that was admitted, and that another part has refused.
+  void refuse(Refusal refusal) {
+    ++stats_.refused;
+    last_refusal_ = refusal;
+  }
   [[nodiscard]] Refusal last_refusal() const { return last_refusal_; }
   // Fails if the leader sends an entry that this binary could not apply. It must not be acknowledged (S-301, R-316).
   Result<void> validate(const raft::AppendRequest& append);

@@ -17,11 +17,12 @@ constexpr std::size_t forward_message_bytes = 1U << 20;  // A message ends with 
 constexpr std::int64_t resend_timeout_us_max = 30'000'000;
 constexpr std::int64_t slow_link_bytes_per_us = 10;  // A working link is assumed to be at least this fast.
 
-// The only raise of the feature level that is not a leader's decision is the one that precedes a client's reconfig.
+// The only raises of the feature level that are not a leader's decision precede a client's request that needs them.
 bool may_be_forwarded(const wire::Command& command) {
   const wire::CommandKind kind = command.kind;
   if (kind == wire::CommandKind::raise_level) {
-    return wire::decode_feature_level(command.request).value_or(0) == wire::local_addresses_level;
+    const std::uint32_t level = wire::decode_feature_level(command.request).value_or(0);
+    return level == wire::local_addresses_level || level == wire::counters_level;
   }
   return kind == wire::CommandKind::client_request || kind == wire::CommandKind::create_session ||
          kind == wire::CommandKind::resume_session || kind == wire::CommandKind::abandoned;

@@ -139,6 +139,18 @@ void ClientService::end_barrier(std::uint32_t front, std::uint64_t id, bool has_
   }
 }
 
+void ClientService::answer_history(std::uint32_t front, replica::ConnectionRef connection,
+                                   replica::HistoryAnswer answer) {
+  if (front == 0) {
+    front_.answer_history(connection, std::move(answer));
+    return;
+  }
+  ClientLoop& loop = loops_.at(front);
+  loop.post([&loop, connection, posted = std::move(answer)]() mutable {
+    loop.front().answer_history(connection, std::move(posted));
+  });
+}
+
 bool ClientService::take_news() {
   return has_mail() || std::exchange(has_passed_barrier_, false);
 }

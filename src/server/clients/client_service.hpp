@@ -52,6 +52,7 @@ class ClientService {
   // Gives the replica the writes of front 0.
   void submit();
   void end_barrier(std::uint32_t front, std::uint64_t id, bool has_passed);
+  void answer_history(std::uint32_t front, replica::ConnectionRef connection, replica::HistoryAnswer answer);
   // Whether front 0 has mail from the replica that it has not delivered yet.
   [[nodiscard]] bool has_mail() const { return !mail_.empty(); }
   // Whether front 0 has mail, or one of its read barriers has passed since the last call that found no mail.

@@ -20,6 +20,7 @@ void Handover::take_from(replica::Front& front, const Wanted& wanted) {
     front.take_touches(touches);
   }
   front.take_admin_requests(admin_requests);
+  history_requests = front.take_history_requests();
   wanted_leader = front.take_wanted_leader();
 }
 

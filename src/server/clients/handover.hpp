@@ -22,12 +22,14 @@ struct Handover {
   std::vector<replica::Front::Touch> touches;
   std::optional<replica::ReadBarrier> barrier;
   std::vector<replica::Front::AdminRequest> admin_requests;
+  std::vector<replica::HistoryRequest> history_requests;
 
   std::optional<NodeId> wanted_leader;
   bool has_room = false;  // For mail, after there was too much of it.
 
   [[nodiscard]] bool empty() const {
-    return writes.empty() && touches.empty() && !barrier && admin_requests.empty() && !wanted_leader && !has_room;
+    return writes.empty() && touches.empty() && !barrier && admin_requests.empty() && history_requests.empty() &&
+           !wanted_leader && !has_room;
   }
   // What `front` has for the replica; what is not wanted now it keeps.
   struct Wanted {

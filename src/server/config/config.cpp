@@ -283,6 +283,7 @@ class Reader {
     judge_patience();
     fill_storage_and_tree();
     reading_.config.admin = read_admin_config(values_, reading_.findings);
+    reading_.config.history = read_history_config(values_, reading_.findings);
     fill_access();
   }
 

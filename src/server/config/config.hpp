@@ -17,6 +17,7 @@
 #include "replica/front/common/read_level.hpp"
 #include "server/config/admin_config.hpp"
 #include "server/config/cluster_config.hpp"
+#include "server/config/history_config.hpp"
 #include "server/config/settings.hpp"
 
 namespace quorate::auth {
@@ -50,6 +51,7 @@ struct Config {
   std::shared_ptr<const PeerSecurityConfig> peer_security_config;  // Null if the peer port is not protected.
   std::shared_ptr<const PeerSecurity> peer_security;               // Opened from it by Server::start(); not a setting.
   AdminConfig admin;
+  HistoryConfig history;
   std::int32_t tick_ms = 3000;
   std::int32_t min_session_timeout_ms = 6000;
   std::int32_t max_session_timeout_ms = 60000;

@@ -130,6 +130,7 @@ replica::FrontConfig front_config(const Config& config, std::size_t fronts) {
   made.drops_late_requests = config.drops_late_requests;
   made.checks_acls_early = config.checks_acls_early;
   made.serves_read_only = config.serves_read_only;
+  made.has_history = config.history.is_enabled;
   made.keeper_extensions = config.keeper_extensions;
   made.keeper_zone = config.keeper_zone;
   made.ensemble_names = config.ensemble_names;

@@ -251,6 +251,15 @@ constexpr std::array table = std::to_array<Setting>({
      "true: serve ClickHouse Keeper's protocol extensions, and announce them in read-only znodes under /keeper. Set it on all servers. It raises the cluster to feature level 4, after which a downgrade is not possible. Quorate only."},
     {"keeperAvailabilityZone", "", Kind::text, "", 0, 0, "", Effect::active,
      "The contents of /keeper/availability_zone on this server, by which ClickHouse can prefer a nearby server. It needs keeperExtensions=true. Quorate only."},
+    // History.
+    {"history.enabled", "", Kind::boolean, "true", 0, 0, "", Effect::active,
+     "true: keep a journal of all changes, with old values and authors, in dataDir/history. Deleted data then stays on disk until history.maxAge has passed. Quorate only."},
+    {"history.maxAge", "", Kind::text, "24h", 0, 0, "s, m, h or d", Effect::active,
+     "How long the history is kept. Quorate only."},
+    {"history.maxSize", "", Kind::text, "1GiB", 0, 0, "MiB, GiB or TiB", Effect::active,
+     "The most disk space that the history takes. It also takes no more than a tenth of the free space. Quorate only."},
+    {"history.exclude", "", Kind::text, "", 0, 0, "list", Effect::active,
+     "Subtrees whose changes are not recorded, such as secrets or busy counters, separated by commas. Quorate only."},
     // Among several servers.
     {"myid", "", Kind::integer, "", 0, INT64_MAX, "", Effect::active,
      "This server's id, the N of its server.N line. Default: the contents of the file myid in dataDir."},

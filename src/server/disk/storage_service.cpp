@@ -1,6 +1,8 @@
 #include "server/disk/storage_service.hpp"
 
 #include <algorithm>
+#include <chrono>
+#include <future>
 #include <utility>
 #include <vector>
 
@@ -17,7 +19,8 @@ StorageService::StorageService(const Config& config, std::unique_ptr<storage::Da
       log_({.sync_warning_us = config.sync_warning_us, .may_flush_inline = config.cluster.is_alone()}, *wal_,
            threads_->flusher, threads_->housekeeper, inbox),
       snapshotter_(config, *directory_, replica, readers.lock(), threads_->snapshots, inbox, snapshots),
-      snapshot_order_(replica, snapshotter_, *directory_, std::move(ask_barrier)) {
+      snapshot_order_(replica, snapshotter_, *directory_, std::move(ask_barrier)),
+      history_(config, *directory_, replica, inbox) {
   if (!config.cluster.is_alone()) {
     Worker& worker = threads_->catch_up.emplace("catch-up", Worker::Priority::normal);
     catch_up_ = std::make_unique<CatchUpDesk>(
@@ -29,6 +32,7 @@ void StorageService::stop() {
   if (catch_up_) {
     catch_up_->stop();
   }
+  history_.stop();
   threads_.reset();
   std::vector<Task> dropped;  // They may hold parts of the log, and so must not outlive it.
   inbox_.take_all(dropped);
@@ -46,7 +50,14 @@ bool StorageService::step_snapshot(bool is_wanted, MonoTime now) {
   const Index newest = snapshotter_.newest();
   const bool is_due = snapshot_order_.step(now) || is_wanted || (catch_up_ && catch_up_->wants_snapshot()) ||
                       (replica_.applied() > newest && wal_->crowds_snapshot(newest));
+  const bool was_running = snapshotter_.is_running();
   snapshotter_.consider(is_due, log_.is_disk_full(), wal_->segments(), now);
+  if (std::future<void> flushed = !was_running && snapshotter_.is_running() ? history_.flush() : std::future<void>();
+      flushed.valid()) {
+    // A start replays only the log after the snapshot, so the journal has to have the rest (H-302). The snapshot's
+    // thread waits for that before it writes, but only briefly: a stalled journal costs a gap and nothing more.
+    threads_->snapshots.post([done = std::move(flushed)] { (void)done.wait_for(std::chrono::seconds(1)); });
+  }
   const bool has_work = snapshotter_.step(now);
   if (const std::optional<Index> release = snapshotter_.take_release()) {
     obsolete_before_ = std::max(obsolete_before_, *release);

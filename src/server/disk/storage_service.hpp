@@ -1,7 +1,7 @@
 #pragma once
 
-// Everything that the main loop has on disk: the data directory, the write-ahead log, the snapshots, and the threads
-// that write them. It decides when a snapshot is due and which log segments are released.
+// Everything that the main loop has on disk: the data directory, the write-ahead log, the snapshots, the history, and
+// the threads that write them. It decides when a snapshot is due and which log segments are released.
 //
 // The replica learns that an entry is durable only after the flush has returned, and a segment is released only if no
 // retained snapshot needs it. After failure() has reported an error, the process must stop. Only the main loop may call
@@ -14,6 +14,7 @@
 #include "server/clients/client_loops.hpp"
 #include "server/config/config.hpp"
 #include "server/disk/catch_up_desk.hpp"
+#include "server/disk/history_service.hpp"
 #include "server/disk/log_writer.hpp"
 #include "server/disk/snapshot_order.hpp"
 #include "server/disk/snapshotter.hpp"
@@ -51,6 +52,7 @@ class StorageService {
   [[nodiscard]] LogWriter& log() { return log_; }
   [[nodiscard]] Snapshotter& snapshotter() { return snapshotter_; }
   [[nodiscard]] SnapshotOrder& snapshot_order() { return snapshot_order_; }
+  [[nodiscard]] HistoryService& history() { return history_; }
   // Null on a standalone server.
   [[nodiscard]] CatchUpDesk* catch_up() { return catch_up_.get(); }
 
@@ -70,6 +72,7 @@ class StorageService {
   LogWriter log_;
   Snapshotter snapshotter_;
   SnapshotOrder snapshot_order_;
+  HistoryService history_;
   std::unique_ptr<CatchUpDesk> catch_up_;
   Index obsolete_before_{};  // No retained snapshot needs the entries before this one.
   Index last_when_idle_{};   // The log's last entry in the latest idle turn.

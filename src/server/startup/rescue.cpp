@@ -163,31 +163,6 @@ Result<void> refuse_unless_empty(storage::Disk& disk, const std::string& to) {
   return {};
 }
 
-Result<replica::Restored> read_backup(const std::string& file) {
-  tree::Tree tree = tree::Tree::for_loading();
-  const storage::SnapshotSink sink{.reset = [] {},
-                                   .item = [&tree](const tree::SnapshotItem& item) { return tree.load(item); },
-                                   .finish = [&tree] { return tree.finish_loading(run_in_parallel); }};
-  Result<wire::SnapshotHeader> header = storage::load_backup(file, sink, run_in_parallel);
-  if (!header) {
-    return std::unexpected(header.error());
-  }
-  const WallTime time = tree.last_time();
-  return replica::Restored{.log = {.hard_state = {.term = header->point.term, .vote = NodeId{}},
-                                   .snapshot = header->point,
-                                   .configuration = std::move(header->configuration),
-                                   .configuration_entry = header->configuration_entry,
-                                   .commit_hint = header->point.index,
-                                   .time = time,
-                                   .entries = {}},
-                           .tree = std::move(tree),
-                           .zxid_base = header->zxid_base,
-                           .streams = std::move(header->streams),
-                           .feature_level = header->feature_level,
-                           .cluster_high = header->cluster_high,
-                           .cluster_low = header->cluster_low};
-}
-
 Result<void> refuse_to_overwrite(storage::Disk& disk, const std::string& to) {
   for (const std::string& path : {to, to + ".unfinished"}) {
     const Result<bool> exists = disk.exists(path);
@@ -271,7 +246,33 @@ Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std
   return report;
 }
 
-Result<std::string> restore(storage::Disk& disk, const std::string& file, std::string to, NodeId node) {
+Result<replica::Restored> read_backup(const std::string& file) {
+  tree::Tree tree = tree::Tree::for_loading();
+  const storage::SnapshotSink sink{.reset = [] {},
+                                   .item = [&tree](const tree::SnapshotItem& item) { return tree.load(item); },
+                                   .finish = [&tree] { return tree.finish_loading(run_in_parallel); }};
+  Result<wire::SnapshotHeader> header = storage::load_backup(file, sink, run_in_parallel);
+  if (!header) {
+    return std::unexpected(header.error());
+  }
+  const WallTime time = tree.last_time();
+  return replica::Restored{.log = {.hard_state = {.term = header->point.term, .vote = NodeId{}},
+                                   .snapshot = header->point,
+                                   .configuration = std::move(header->configuration),
+                                   .configuration_entry = header->configuration_entry,
+                                   .commit_hint = header->point.index,
+                                   .time = time,
+                                   .entries = {}},
+                           .tree = std::move(tree),
+                           .zxid_base = header->zxid_base,
+                           .streams = std::move(header->streams),
+                           .feature_level = header->feature_level,
+                           .cluster_high = header->cluster_high,
+                           .cluster_low = header->cluster_low};
+}
+
+Result<std::string> restore(storage::Disk& disk, const std::string& file, std::string to, NodeId node,
+                            const std::optional<PointInTime>& point) {
   while (to.size() > 1 && to.ends_with('/')) {
     to.pop_back();
   }
@@ -285,7 +286,17 @@ Result<std::string> restore(storage::Disk& disk, const std::string& file, std::s
   }
   const std::int64_t zxid = raw(restored->zxid_base) + static_cast<std::int64_t>(raw(restored->log.snapshot.index));
   const WallTime time = restored->log.time;
-  const paxos::Backup backup = identify_backup(*restored);
+  paxos::Backup backup = identify_backup(*restored);
+  std::string state = fmt::format("zxid 0x{:x} of {}", zxid, describe_time(time));
+  if (point) {
+    const Result<std::int64_t> reached = move_to_point(disk, *restored, *point);
+    if (!reached) {
+      return std::unexpected(reached.error());
+    }
+    // Two points of one backup are different states.
+    backup.fingerprint = checksum(fmt::format("{} {}", *reached, raw(restored->zxid_base)), backup.fingerprint);
+    state = fmt::format("zxid 0x{:x}, reached with the journal from the backup's {}", *reached, state);
+  }
   Survivor survivor(std::move(*restored));
   const Result<std::size_t> sessions = survivor.end_sessions();
   if (!sessions) {
@@ -296,9 +307,9 @@ Result<std::string> restore(storage::Disk& disk, const std::string& file, std::s
     return std::unexpected(written.error());
   }
   return fmt::format(
-      "restored: {} znodes, as of zxid 0x{:x} of {}\n"
+      "restored: {} znodes, as of {}\n"
       "closed: {} sessions and their ephemeral znodes; their clients must create new sessions\n{}",
-      survivor.tree().znode_count(), zxid, describe_time(time), *sessions, describe_next(to, node));
+      survivor.tree().znode_count(), state, *sessions, describe_next(to, node));
 }
 
 }  // namespace quorate::server

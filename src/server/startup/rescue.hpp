@@ -3,10 +3,13 @@
 // `quorate rescue`: disaster recovery. When most of a cluster's disks are gone for good, the data of one server
 // that is left becomes the beginning of a new cluster. Offline, on purpose, and without touching what it reads.
 
+#include <optional>
 #include <string>
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
+#include "replica/common/replica_types.hpp"
+#include "server/startup/point_in_time.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/disk.hpp"
 
@@ -30,6 +33,11 @@ Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std
 
 // `quorate restore`: the same from a backup file, for the server `node`. `to` is created, or holds nothing but `myid`
 // and `lost+found`. Returns the text for a person. Errors: those of storage::load_backup(); refused: `to` is in use.
-Result<std::string> restore(storage::Disk& disk, const std::string& file, std::string to, NodeId node);
+// With a `point`, the znodes are those of that point, and the errors of move_to_point() are possible too.
+Result<std::string> restore(storage::Disk& disk, const std::string& file, std::string to, NodeId node,
+                            const std::optional<PointInTime>& point = std::nullopt);
+
+// The whole state in a backup file, with every check. Errors: those of storage::load_backup().
+Result<replica::Restored> read_backup(const std::string& file);
 
 }  // namespace quorate::server

@@ -497,6 +497,8 @@ std::string_view name_of(ProgramKind program) {
       return "founding";
     case ProgramKind::recipes:
       return "recipes";
+    case ProgramKind::history:
+      return "history";
   }
   return "?";
 }
@@ -551,8 +553,8 @@ Plan make_plan(std::uint64_t seed, const PlanOptions& options) {
   if (options.program == ProgramKind::founding) {
     draw_founding(prng, plan);
   } else {
-    // The recipes meet the same servers and faults as the replica's own users.
-    plan.program = options.program == ProgramKind::recipes ? ProgramKind::replica : options.program;
+    // The client library meets the same servers and faults as the replica's own users.
+    plan.program = options.program == ProgramKind::registers ? options.program : ProgramKind::replica;
     draw_cluster(prng, plan);
     draw_membership_scenario(plan);
     plan.program = options.program;

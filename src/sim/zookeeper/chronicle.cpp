@@ -28,6 +28,7 @@ std::int64_t session_id(NodeId server, Zxid zxid) {
 
 Chronicle::Chronicle(Judges& judges) : judges_(judges), written_(1) {
   tree_.credentials[chronicler] = {{0, "super", ""}};
+  tree_.changes.emplace();
   tree_.watches.insert({chronicler, "/", tree::WatchKind::persistent_recursive});
   for (const auto& [path, znode] : tree_.znodes) {
     remember_version(path, Zxid{});
@@ -297,6 +298,7 @@ void Chronicle::expire(const wire::Command& command, const raft::Entry& entry, W
 // ---- The past.
 
 void Chronicle::remember(Zxid zxid) {
+  written_.back().history = std::exchange(*tree_.changes, {});
   for (const tree::testing::ModelEvent& event : std::exchange(tree_.events, {})) {
     written_.back().changes.push_back({.type = event.type, .path = event.path});
     const std::string parent(tree::parent_of(event.path));

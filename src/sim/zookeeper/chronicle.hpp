@@ -61,6 +61,7 @@ struct Written {
   std::uint32_t level = 0;                          // What everybody is to write from now on.
   bool is_extension = false;                        // It has one of ClickHouse Keeper's opcodes.
   std::vector<ZnodeChange> changes;                 // In order; those of a session's end in any (protocol 7.4).
+  std::vector<std::pair<tree::ChangeType, std::string>> history;  // In the same order, with ACLs and counters.
   // Of a write out of turn: how far its server's stream is all the same, if it has one.
   std::optional<wire::StreamPosition> stays;
 
@@ -76,6 +77,7 @@ class Chronicle {
   // In order, each once.
   const Written& committed(const raft::Entry& entry);
   [[nodiscard]] const MembersModel& members() const { return members_; }
+  [[nodiscard]] const tree::testing::TreeModel& tree() const { return tree_; }
 
   // Expiries that came to nothing, for the session had been resumed behind the decision.
   [[nodiscard]] std::uint64_t outlived() const { return outlived_; }

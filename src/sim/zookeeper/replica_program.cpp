@@ -24,13 +24,14 @@ raft::Configuration newest_configuration_of(const Restart& restart) {
 }  // namespace
 
 ReplicaProgram::ReplicaProgram(NodeId id, std::span<const wire::ServerLine> listed, const Surroundings& around,
-                               const Chronicle& chronicle, Counters& counters,
+                               const Chronicle& chronicle, Counters& counters, HistoryHost* history,
                                std::function<void(std::size_t loop)> has_mail)
     : id_(id),
       listed_(listed),
       around_(around),
       chronicle_(chronicle),
       counters_(counters),
+      history_(history),
       has_mail_(std::move(has_mail)),
       loaded_(0) {}
 
@@ -72,10 +73,14 @@ void ReplicaProgram::begin(Restart restart) {
     restored.pending_change = restart.header->pending_change;
   }
   replica_.emplace(config, std::move(restored), Prng(restart.prng.next_u64()));
+  if (history_ != nullptr) {
+    history_->start(*replica_);
+  }
   for (std::uint32_t loop = 0; loop < knobs.client_loops; ++loop) {
     replica::FrontConfig front;
     front.min_session_timeout_ms = 1;
     front.mail_a_call = knobs.mail_a_call;
+    front.has_history = history_ != nullptr;
     front.keeper_extensions = knobs.has_keeper_extensions;
     front.super_digest = replica::digest_id(operator_secret, front.digest_algorithm);
     ClientLoop& made = loops_.emplace_back(std::move(front), replica_->tree(), Prng(restart.prng.next_u64()));

@@ -18,6 +18,7 @@
 #include "sim/cluster/program.hpp"
 #include "sim/cluster/surroundings.hpp"
 #include "sim/zookeeper/chronicle.hpp"
+#include "sim/zookeeper/history_host.hpp"
 
 namespace quorate::sim {
 
@@ -36,9 +37,10 @@ class ReplicaProgram final : public Program {
     std::vector<Barrier> barriers;  // That have ended.
   };
 
-  // `listed`: the server lines of its file. `has_mail`: for the client loop of this number.
+  // `listed`: the server lines of its file. `has_mail`: for the client loop of this number. `history` may be null.
   ReplicaProgram(NodeId id, std::span<const wire::ServerLine> listed, const Surroundings& around,
-                 const Chronicle& chronicle, Counters& counters, std::function<void(std::size_t loop)> has_mail);
+                 const Chronicle& chronicle, Counters& counters, HistoryHost* history,
+                 std::function<void(std::size_t loop)> has_mail);
 
   // Whoever tells it something lets the server turn afterwards.
   [[nodiscard]] replica::Replica& replica() {
@@ -90,6 +92,9 @@ class ReplicaProgram final : public Program {
   [[nodiscard]] bool wants_snapshot(Index newest) const override;
   [[nodiscard]] wire::SnapshotHeader snapshot_header() const override { return replica_->snapshot_header(); }
   void begin_snapshot(std::function<void(const tree::SnapshotItem&)> write) override {
+    if (history_ != nullptr) {
+      history_->flush();
+    }
     replica_->begin_snapshot(std::move(write));
   }
   bool step_snapshot(std::size_t items) override { return replica_->step_snapshot(items); }
@@ -108,6 +113,7 @@ class ReplicaProgram final : public Program {
   Surroundings around_;
   const Chronicle& chronicle_;
   Counters& counters_;
+  HistoryHost* history_;
   std::function<void(std::size_t loop)> has_mail_;
   tree::Tree loaded_;  // What sink() took last.
   std::optional<replica::Replica> replica_;

@@ -64,7 +64,7 @@ std::unique_ptr<Program> ReplicaServer::boot(Counters& counters) {
     installed->listed.insert(id());
   }
   listed_ = server_lines(around().knobs, all_.size(), installed);
-  auto program = std::make_unique<ReplicaProgram>(id(), listed_, around(), chronicle_, counters,
+  auto program = std::make_unique<ReplicaProgram>(id(), listed_, around(), chronicle_, counters, history_,
                                                   [this](std::size_t loop) { wake(loop); });
   program_ = program.get();
   loops_ = std::vector<Loop>(around().knobs.client_loops);
@@ -93,6 +93,9 @@ void ReplicaServer::began(const raft::Configuration& initial, Counters& counters
 // Where the machine stands, its system closes what the process had open; without power there is silence.
 void ReplicaServer::ended(bool power) {
   membership_.reset();
+  if (history_ != nullptr) {
+    history_->end(power);
+  }
   for (const Connection& connection : std::exchange(connections_, {})) {
     if (!power) {
       hang_up_on(connection);
@@ -107,6 +110,9 @@ void ReplicaServer::look_after_time(Counters& counters) {
     membership_->reload(server_lines(around().knobs, all_.size(), deployment()));
   }
   membership_->run_round(now());
+  if (history_ != nullptr) {
+    look_after_history();
+  }
   replica::Replica& state = program_->replica();
   state.set_disk_space(is_low_on_space() ? replica::DiskSpace::low : replica::DiskSpace::enough, log_room());
   is_evicting_ = eviction_.update(is_low_on_space() && state.is_serving(), core().log().last().index,
@@ -115,6 +121,17 @@ void ReplicaServer::look_after_time(Counters& counters) {
   for (std::size_t loop = 0; loop < loops_.size(); ++loop) {
     program_->loops()[loop].front.tick(now());
     wake(loop);
+  }
+}
+
+// The first raiseCounter needs the feature level of each member, which a real server learns in the handshake.
+void ReplicaServer::look_after_history() {
+  history_->tick();
+  for (const ReplicaServer* other : all_) {
+    if (other != this && other->is_serving() && !around().network.is_cut(other->id(), id())) {
+      const bool is_old_release = other->deployment() && other->deployment()->is_old_release;
+      program_->replica().set_member_level(other->id(), is_old_release ? wire::first_feature_level : other->version());
+    }
   }
 }
 
@@ -152,6 +169,12 @@ void ReplicaServer::serve(std::size_t number) {
     later(number == 0 ? 0 : chance_.between(0, around().knobs.loop_lag_us), [this, number, id = *barrier] {
       program_->read_index(number, id, now());
       turn();
+    });
+  }
+  for (const replica::HistoryRequest& request : clients.front.take_history_requests()) {
+    later(chance_.between(0, around().knobs.loop_lag_us), [this, number, request] {
+      program_->loops()[number].front.answer_history(request.connection, history_->answer(request));
+      wake(number);
     });
   }
   clients.front.take_touches(touches_);

@@ -35,6 +35,10 @@ class ReplicaServer final : public Server {
   ReplicaServer(NodeId id, const Surroundings& around, const raft::Configuration& founding, bool is_founder,
                 std::uint64_t seed, const std::vector<ReplicaServer*>& all, const Chronicle& chronicle);
 
+  // Before its first start. `history` outlives the run.
+  void keep_history(HistoryHost& history) { history_ = &history; }
+  [[nodiscard]] bool keeps_history() const { return history_ != nullptr; }
+
   // ---- What clients do. What they send arrives later and in order, or never.
   // 0: refused, no process listens. `client` outlives the run.
   ConnectionId connect(ClientEnd& client);
@@ -89,6 +93,7 @@ class ReplicaServer final : public Server {
   void submit_handed(std::size_t loop);
   void answer(std::size_t loop);
   void look_after_time(Counters& counters);
+  void look_after_history();
   void send(Connection& connection, Arrival&& arrival);
   void schedule_arrival(MonoTime when, ConnectionId id);
   void arrive(ConnectionId id);
@@ -100,6 +105,7 @@ class ReplicaServer final : public Server {
   const std::vector<ReplicaServer*>& all_;  // This one, too; by id.
   const Chronicle& chronicle_;
   Prng chance_;
+  HistoryHost* history_ = nullptr;
   ReplicaProgram* program_ = nullptr;  // Of the process that is up.
   std::vector<wire::ServerLine> listed_;
   std::optional<MembershipDriver> membership_;  // Of that process, too.

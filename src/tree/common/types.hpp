@@ -141,6 +141,10 @@ struct SetAcl {
   AclView acl;
   std::int32_t version = -1;
 };
+struct RaiseCounter {  // H-506
+  std::string_view path;
+  std::int32_t counter = 0;
+};
 struct Check {
   std::string_view path;
   std::int32_t version = -1;

@@ -52,6 +52,8 @@ class TreeModel {
   std::set<ModelWatch> watches;
   std::map<std::uint32_t, ModelAcl> credentials;  // By watcher; permissions unused.
   std::vector<ModelEvent> events;
+  // What the history has to show, in order. Nothing is listed while it is nullopt.
+  std::optional<std::vector<std::pair<ChangeType, std::string>>> changes;
 
   [[nodiscard]] std::vector<std::string> children(const std::string& path) const {
     std::vector<std::string> names;
@@ -114,6 +116,7 @@ class TreeModel {
     const std::int64_t before = static_cast<std::int64_t>(znode.data.value_or("").size());
     znode.data = text;
     znode.version = -1;
+    note(ChangeType::data, path);
     znode.mzxid = context.zxid;
     znode.mtime = context.time;
     count_quota(path, 0, static_cast<std::int64_t>(text.size()) - before);
@@ -176,6 +179,12 @@ class TreeModel {
   }
 
  private:
+  void note(ChangeType type, const std::string& path) {
+    if (changes) {
+      changes->emplace_back(type, path);
+    }
+  }
+
   static std::string parent(std::string_view path) { return std::string(parent_of(path)); }
 
   [[nodiscard]] static bool permits(const ModelAcl& acl, std::int32_t wanted, const ModelAcl& credentials) {
@@ -299,6 +308,7 @@ class TreeModel {
     above.creates += 1;
     above.pzxid = context.zxid;
     znodes[path] = fresh;
+    note(ChangeType::created, path);
     const ModelResult result{.status = Status::ok, .path = path, .stat = stat(path)};
     if (name_of(path) == quota_stats_name) {
       count_subtree(path);
@@ -377,6 +387,7 @@ class TreeModel {
   void erase(const ApplyContext& context, const std::string& path) {
     const ModelZnode gone = znodes.at(path);
     znodes.erase(path);
+    note(ChangeType::deleted, path);
     znodes.at(parent(path)).pzxid = context.zxid;
     count_quota(path, -1, -static_cast<std::int64_t>(gone.data.value_or("").size()));
     const std::set<std::uint32_t> told = step(EventType::deleted, path, gone.acl, true, {}, context.zxid);
@@ -409,6 +420,7 @@ class TreeModel {
     }
     znode.data = is_null(operation.data) ? std::nullopt : std::optional<std::string>(operation.data);
     znode.version = next_version(znode.version);
+    note(ChangeType::data, path);
     znode.mzxid = context.zxid;
     znode.mtime = context.time;
     const ModelResult result{.status = Status::ok, .path = {}, .stat = stat(path)};
@@ -441,7 +453,29 @@ class TreeModel {
     }
     znode.acl = model_acl(entries);
     znode.aversion = next_version(znode.aversion);
+    note(ChangeType::acl, path);
     return {.status = Status::ok, .path = {}, .stat = stat(path)};
+  }
+
+  ModelResult run(const ApplyContext& context, const RaiseCounter& operation) {
+    const ModelZnode* znode = lookup(operation.path);
+    if (!sessions.contains(raw(context.session))) {
+      return {.status = Status::session_expired};
+    }
+    if (!is_valid_path(operation.path) || operation.counter < 0) {
+      return {.status = Status::bad_arguments};
+    }
+    if (znode == nullptr || !allowed(znode->acl, 16, context.credentials)) {
+      return {.status = znode == nullptr ? Status::no_node : Status::no_auth};
+    }
+    if (znode->kind == ModelZnode::Kind::ephemeral) {
+      return {.status = Status::no_children_for_ephemerals};
+    }
+    if (znode->creates < operation.counter) {
+      znodes.at(std::string(operation.path)).creates = operation.counter;
+      note(ChangeType::counter, std::string(operation.path));
+    }
+    return {};
   }
 
   ModelResult run(const ApplyContext& context, const Check& operation) {

@@ -77,6 +77,9 @@ inline std::string text_of(const tree::Create& create) {
   }
   return text;
 }
+inline std::string text_of(const tree::RaiseCounter& raise) {
+  return "path=" + quoted(raise.path) + " counter=" + std::to_string(raise.counter);
+}
 inline std::string text_of(const tree::Delete& remove) {
   return "path=" + quoted(remove.path) + " version=" + std::to_string(remove.version);
 }

@@ -58,6 +58,11 @@ constexpr auto keeper_opcodes = std::to_array<OpcodeInfo>({
     {Opcode::list_recursive, "listRecursive", "GETC", OpClass::read, true},
 });
 
+constexpr auto quorate_opcodes = std::to_array<OpcodeInfo>({
+    {Opcode::get_changes, "getChanges", "GETCH", OpClass::read, true},
+    {Opcode::raise_counter, "raiseCounter", "RAIS", OpClass::write, true},
+});
+
 constexpr std::int32_t lowest = -11;
 constexpr std::int32_t highest = 107;
 
@@ -77,9 +82,14 @@ std::span<const OpcodeInfo> opcode_table() {
   return opcodes;
 }
 
+std::span<const OpcodeInfo> quorate_opcode_table() {
+  return quorate_opcodes;
+}
+
 const OpcodeInfo* find_opcode(std::int32_t number) {
   if (number < lowest || number > highest) {
-    return nullptr;
+    const auto own = std::ranges::find(quorate_opcodes, Opcode{number}, &OpcodeInfo::opcode);
+    return own == quorate_opcodes.end() ? nullptr : &*own;
   }
   const std::uint8_t position = positions[static_cast<std::size_t>(number - lowest)];
   return position == 0 ? nullptr : &opcodes[position - std::size_t{1}];

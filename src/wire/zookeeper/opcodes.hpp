@@ -47,6 +47,9 @@ enum class Opcode : std::int32_t {
   try_remove = 505,
   list_with_data = 506,
   list_recursive = 507,
+  // Quorate's own (H-401, H-506).
+  get_changes = 7001,
+  raise_counter = 7002,
   create_session = -10,
   close_session = -11,
   error = -1,
@@ -71,8 +74,14 @@ struct OpcodeInfo {
 };
 
 [[nodiscard]] std::span<const OpcodeInfo> opcode_table();
-// Null for a number that is not in the table.
+// The requests that only Quorate has.
+[[nodiscard]] std::span<const OpcodeInfo> quorate_opcode_table();
+// Null for a number that is in neither table.
 [[nodiscard]] const OpcodeInfo* find_opcode(std::int32_t number);
+
+// getChildren of this path returns the names in quorate_opcode_table(). No znode can have the path, so ZooKeeper and
+// earlier releases answer NoNode, where an unknown opcode would cost the client its connection (H-407).
+inline constexpr std::string_view extensions_path = "/zookeeper/./quorate";
 
 // Which operations are understood: ZooKeeper's alone, or ClickHouse Keeper's as well (spec/keeper-extensions.md).
 enum class Dialect : std::uint8_t { zookeeper, keeper };

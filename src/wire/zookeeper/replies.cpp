@@ -122,7 +122,8 @@ void write_multi_result(Writer& writer, Opcode opcode, const tree::OperationResu
       write_stat(writer, result.stat);
       return;
     default:
-      ensure(opcode == Opcode::remove || opcode == Opcode::check || is_keeper_opcode(opcode),
+      ensure(opcode == Opcode::remove || opcode == Opcode::check || opcode == Opcode::raise_counter ||
+                 is_keeper_opcode(opcode),
              "a multi holds creates, deletes, setData and checks");
       write_multi_header(writer, std::to_underlying(opcode), false, no_error);
   }

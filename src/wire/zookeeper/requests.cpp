@@ -122,6 +122,10 @@ tree::Check read_check(Reader& reader) {
   return operation;
 }
 
+tree::RaiseCounter read_raise_counter(Reader& reader) {
+  return {.path = reader.read_string(), .counter = reader.read_int()};
+}
+
 Status verdict(const Reader& reader) {
   return reader.ok() ? Status::ok : Status::marshalling_error;
 }
@@ -363,6 +367,8 @@ bool add_multi_element(Reader& reader, std::int32_t type, DecodeScratch& scratch
       return add_multi_operation(reader, opcode, read_set_data(reader), scratch);
     case Opcode::check:
       return add_multi_operation(reader, opcode, read_check(reader), scratch);
+    case Opcode::raise_counter:
+      return add_multi_operation(reader, opcode, read_raise_counter(reader), scratch);
     default:
       return false;
   }
@@ -483,6 +489,9 @@ tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch
     case Opcode::set_acl:
       into = read_set_acl(reader, scratch);
       return verdict(reader);
+    case Opcode::raise_counter:
+      into = read_raise_counter(reader);
+      return verdict(reader);
     case Opcode::multi:
       return decode_multi(reader, dialect, scratch, into);
     case Opcode::multi_read:
@@ -520,6 +529,12 @@ tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch
   }
   const bool is_added = dialect == Dialect::keeper && (opcode == Opcode::check || is_keeper_opcode(opcode));
   return is_added ? decode_keeper_request(reader, opcode, scratch, into) : Status::unimplemented;
+}
+
+bool raises_counter(const Request& request) {
+  const auto* multi = std::get_if<MultiRequest>(&request);
+  return multi != nullptr ? std::ranges::find(multi->opcodes, Opcode::raise_counter) != multi->opcodes.end()
+                          : std::holds_alternative<tree::RaiseCounter>(request);
 }
 
 }  // namespace quorate::wire

@@ -96,9 +96,10 @@ struct ReconfigRequest {
 };
 struct EmptyRequest {};  // ping, closeSession, whoAmI
 
-using Request = std::variant<EmptyRequest, tree::Create, tree::Delete, tree::SetData, tree::SetAcl, PathRequest,
-                             PathWatchRequest, WatcherRequest, AddWatchRequest, SetWatchesRequest, AuthRequest,
-                             SaslRequest, MultiRequest, MultiReadRequest, ReconfigRequest, tree::Check, ReadOperation>;
+using Request =
+    std::variant<EmptyRequest, tree::Create, tree::Delete, tree::SetData, tree::SetAcl, PathRequest, PathWatchRequest,
+                 WatcherRequest, AddWatchRequest, SetWatchesRequest, AuthRequest, SaslRequest, MultiRequest,
+                 MultiReadRequest, ReconfigRequest, tree::Check, ReadOperation, tree::RaiseCounter>;
 
 // Backing for what does not fit into a view (ACL lists, multi operations, path lists). Owned by the caller and reused;
 // a decoded request is valid until the next decode with the same scratch.
@@ -134,5 +135,8 @@ struct DecodeScratch {
 // Keeper's dialect adds operations, and decodes every write that ZooKeeper's accepts to the same result.
 [[nodiscard]] tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch, Request& into,
                                           Dialect dialect = Dialect::zookeeper);
+
+// Whether it is a raiseCounter or a multi that holds one, and so needs wire::counters_level.
+[[nodiscard]] bool raises_counter(const Request& request);
 
 }  // namespace quorate::wire

@@ -1,5 +1,6 @@
 #include "client/recipes/cache/cache_store.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "tree/common/path.hpp"
@@ -100,6 +101,18 @@ void CacheStore::mark_all_unverified(MonoTime since) {
   for (auto& [path, slot] : slots_) {
     slot.entry.unverified_since = slot.entry.unverified_since.value_or(since);
   }
+}
+
+void CacheStore::verify_all_but(const std::set<std::string>& paths) {
+  for (auto& [path, slot] : slots_) {
+    if (!slot.entry.changed_at && !paths.contains(path)) {
+      slot.entry.unverified_since.reset();
+    }
+  }
+}
+
+bool CacheStore::has_unverified() const {
+  return std::ranges::any_of(slots_, [](const auto& slot) { return slot.second.entry.unverified_since.has_value(); });
 }
 
 std::vector<std::string> CacheStore::unverified_paths() const {

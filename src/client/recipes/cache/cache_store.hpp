@@ -46,6 +46,9 @@ class CacheStore {
 
   void apply(const zk::Event& event, MonoTime now);
   void mark_all_unverified(MonoTime since);
+  // No event was missed, except for these paths. An entry that an event has outdated stays unverified too.
+  void verify_all_but(const std::set<std::string>& paths);
+  [[nodiscard]] bool has_unverified() const;
   [[nodiscard]] std::vector<std::string> unverified_paths() const;
 
   [[nodiscard]] std::size_t size() const { return slots_.size(); }

@@ -12,6 +12,7 @@ TreeCache::TreeCache(Session& session, std::string root, const zk::CacheOptions&
     : root_(std::move(root)),
       options_(options),
       store_(options.max_entries, options.max_bytes),
+      cursor_(session, root_, [this] { return !store_.has_unverified(); }),
       life_(session),
       loading_(session) {
   if (options.max_entries == 0 || options.max_background_loads == 0 || options.reload_jitter.count() < 0) {
@@ -44,15 +45,11 @@ void TreeCache::on_event(const zk::Event& event) {
   if (event.type == zk::EventType::resync) {
     store_.mark_all_unverified(now);
     is_watching_ = true;
-    for (const std::string& path : store_.unverified_paths()) {
-      schedule(path);
+    if (readiness_.is_ready()) {
+      cursor_.resume(options_.max_entries, [this](const auto& changed) { reload(changed); });
+    } else {
+      cursor_.resume(0, [this](const auto& /*changed*/) { reload(std::nullopt); });
     }
-    if (options_.warm && readiness_.is_ready()) {
-      schedule(root_);
-    } else if (options_.warm) {
-      queued_.insert(root_);
-    }
-    load_queued();
   } else if (event.type == zk::EventType::removed || event.type == zk::EventType::session_expired) {
     suspend(now);
     if (event.type == zk::EventType::removed || life_.session().has_ended()) {
@@ -67,8 +64,32 @@ void TreeCache::on_event(const zk::Event& event) {
   }
 }
 
+// The history only says what to read again. Applying its changes would race with the watch's events.
+void TreeCache::reload(const std::optional<CacheCursor::Paths>& changed) {
+  CacheCursor::Paths paths = std::exchange(interrupted_, {});
+  if (changed) {
+    ++counts_.resumes;
+    paths.insert(changed->begin(), changed->end());
+    store_.verify_all_but(paths);
+  }
+  for (const std::string& path : store_.unverified_paths()) {
+    schedule(path);
+  }
+  if (options_.warm && changed) {
+    std::ranges::for_each(paths, [this](const std::string& path) { schedule(path); });
+  } else if (options_.warm && readiness_.is_ready()) {
+    schedule(root_);
+  } else if (options_.warm) {
+    queued_.insert(root_);
+  }
+  load_queued();
+}
+
 void TreeCache::suspend(MonoTime since) {
   is_watching_ = false;
+  cursor_.suspend();
+  interrupted_.merge(delayed_);
+  interrupted_.merge(queued_);
   store_.mark_all_unverified(since);
   loading_.reset();
   delayed_.clear();
@@ -78,6 +99,7 @@ void TreeCache::suspend(MonoTime since) {
     listings_.push_back(take_load(std::string(loads_.begin()->first)));
   }
   for (Load& load : std::exchange(listings_, {})) {
+    interrupted_.insert(load.path);
     for (Reader& reader : load.readers) {
       read(load.path, reader.with_children, std::move(reader.done));
     }

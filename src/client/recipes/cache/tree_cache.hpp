@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "client/recipes/cache/cache_cursor.hpp"
 #include "client/recipes/cache/cache_store.hpp"
 #include "client/recipes/common/readiness.hpp"
 #include "client/recipes/common/retrying.hpp"
@@ -18,7 +19,8 @@ namespace quorate::client::recipes {
 
 // The machine behind zk::TreeCache: it decides when the store may answer, and loads what it may not. Reads go out only
 // while the recursive watch is in force, so everything in the store, absence included, is covered by it (T-25). The
-// watch misses events without a connection, so every entry is compared again after each reconnect.
+// watch misses events without a connection, so after each reconnect the history says which entries to read again. If it
+// cannot, all are.
 class TreeCache {
  public:
   struct Answer {
@@ -46,6 +48,7 @@ class TreeCache {
 
   void watch();
   void on_event(const zk::Event& event);
+  void reload(const std::optional<CacheCursor::Paths>& changed);
   void suspend(MonoTime since);
   void fail(const zk::Error& error);
 
@@ -72,6 +75,8 @@ class TreeCache {
   std::list<Load> listings_;                          // Those that have their data and wait for the list of children.
   bool has_failed_load_ = false;  // One is among the delayed ones, so the first load is not complete.
   zk::CacheStatistics counts_;
+  CacheCursor cursor_;
+  CacheCursor::Paths interrupted_;  // Loads that a lost connection has cut short.
   Retrying life_;
   Scope loading_;
 };

@@ -73,6 +73,7 @@ struct FrontConfig {
   // session's timeout.
   std::int32_t sync_limit_ms = 10000;
   bool serves_read_only = false;   // readonlymode.enabled (protocol 8.7).
+  bool has_history = false;        // The shell answers take_history_requests(). Otherwise getChanges gets -6.
   bool keeper_extensions = false;  // keeperExtensions
   std::string keeper_zone = {};    // keeperAvailabilityZone; empty: none.
   SizeLimits sizes = {};

@@ -17,6 +17,7 @@
 #include "replica/common/submission.hpp"
 #include "replica/front/common/close_reason.hpp"
 #include "replica/front/common/front_stats.hpp"
+#include "replica/front/common/history_request.hpp"
 #include "replica/front/common/read_level.hpp"
 #include "replica/front/connections/wide_xids.hpp"
 #include "tree/common/types.hpp"
@@ -218,6 +219,10 @@ struct Connection {
     bool has_discovered_keeper = false;  // The client has read which of Keeper's extensions it may use (KE-402).
     std::unique_ptr<WatchesBeingSet> watches_being_set;
   };
+  struct History {            // HistoryReads
+    bool is_waiting = false;  // The shell has its first request; only pings are answered meanwhile.
+    std::unique_ptr<HistoryAnswer> answer;
+  };
   struct Stats {  // For `cons`.
     Traffic traffic;
     std::string_view last_operation = "NA";
@@ -254,6 +259,7 @@ struct Connection {
   Barrier barrier;
   Writes writes;
   Reads reads;
+  History history;
   Stats stats;
 };
 

@@ -144,6 +144,14 @@ tree::Status ReadExecutor::get_children(Connection& connection, const wire::Repl
   const auto& wanted = std::get<wire::PathWatchRequest>(decoder_.request());
   const std::string_view path = named(wanted.path);
   const auto znode = tree_.find(path);
+  if (!znode && !with_stat && path == wire::extensions_path) {
+    wire::ListReply names(connection.output.bytes(), header);
+    for (const wire::OpcodeInfo& info : wire::quorate_opcode_table()) {
+      names.add(info.name);
+    }
+    names.finish();
+    return tree::Status::ok;
+  }
   if (const tree::Status status = read_access(connection, znode); status != tree::Status::ok) {
     return status;
   }

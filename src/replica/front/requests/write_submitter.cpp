@@ -33,7 +33,8 @@ bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire
                           .xid = xid,
                           .opcode = info.opcode,
                           .request = body,
-                          .ordinal = ordinal});
+                          .ordinal = ordinal,
+                          .raises_counter = wire::raises_counter(request)});
   const Unanswered write{.received = connection.receiving.received,
                          .xid = xid,
                          .bytes = static_cast<std::uint32_t>(body.size() + connection.auth.credentials_bytes),

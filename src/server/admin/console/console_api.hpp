@@ -66,5 +66,7 @@ void add_znode_reads(ConsoleApi& api);
 void add_znode_changes(ConsoleApi& api);
 // GET locks.
 void add_lock_routes(ConsoleApi& api);
+// GET changes, history and undo/plan, and POST undo.
+void add_history_routes(ConsoleApi& api);
 
 }  // namespace quorate::server

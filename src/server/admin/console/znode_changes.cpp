@@ -1,40 +1,28 @@
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <memory>
 #include <utility>
 
 #include "base/text.hpp"
-#include "net/clock.hpp"
+#include "server/admin/console/call_queue.hpp"
 #include "server/admin/console/console_api.hpp"
 #include "server/admin/console/znode_json.hpp"
 #include "server/admin/console/znode_writer.hpp"
-#include "server/process/worker.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::server {
 namespace {
 
-// Runs the console's changes one after the other, on a thread that starts with the first of them.
+// Runs the console's changes one after the other.
 class ChangeQueue {
  public:
   explicit ChangeQueue(ConsoleApi& api) : api_(api) {}
 
   void add(const ApiCall& call, std::string_view operation, const std::string& path,
            std::function<void(ZnodeWriter&)> change) {
-    if (waiting_ >= waiting_max) {
-      call.fail(503, "Busy", "Too many changes are waiting. Try again.");
-      return;
-    }
-    if (!worker_) {
-      worker_ = std::make_unique<Worker>("console", Worker::Priority::normal);
-    }
-    ++waiting_;
-    const MonoTime too_late = after_ms(net::monotonic_now(), LocalSession::timeout_ms);
-    worker_->post([this, call, operation, path, too_late, run = std::move(change)] {
-      --waiting_;
+    calls_.add(call, [this, call, operation, path, run = std::move(change)](MonoTime too_late) {
       if (ZnodeWriter writer(api_, call, operation, path); writer.open(too_late)) {
         run(writer);
       }
@@ -42,11 +30,8 @@ class ChangeQueue {
   }
 
  private:
-  static constexpr std::size_t waiting_max = 16;
-
   ConsoleApi& api_;
-  std::atomic<std::size_t> waiting_{0};
-  std::unique_ptr<Worker> worker_;  // Last: its tasks use the rest.
+  CallQueue calls_{"console"};  // Last: its tasks use the rest.
 };
 
 // Like ApiCall's own, these two refuse the call if they return nullopt.

@@ -1,8 +1,11 @@
 #include "server/admin/console/znode_json.hpp"
 
+#include <algorithm>
+#include <array>
 #include <fmt/format.h>
 
 #include "base/text.hpp"
+#include "base/utf8.hpp"
 #include "server/admin/status/ensemble_status.hpp"
 #include "wire/zookeeper/errors.hpp"
 
@@ -52,6 +55,38 @@ void write_stat(JsonWriter& json, const tree::Stat& stat) {
   json.field("data_length", stat.data_length);
   json.field("num_children", stat.num_children);
   json.end();
+}
+
+void write_permissions(JsonWriter& json, std::string_view key, std::int32_t bits) {
+  constexpr auto names = std::to_array<std::string_view>({"read", "write", "create", "delete", "admin"});
+  json.key(key).begin_array();
+  for (std::size_t bit = 0; bit < names.size(); ++bit) {
+    if ((bits & (1 << bit)) != 0) {
+      json.value(names[bit]);
+    }
+  }
+  json.end();
+}
+
+void write_acl(JsonWriter& json, tree::AclView acl) {
+  constexpr std::size_t shown_acl_entries_max = 1000;
+  json.key("acl").begin_array();
+  for (const tree::AclEntry& entry : acl.first(std::min(acl.size(), shown_acl_entries_max))) {
+    json.begin_object();
+    json.field("scheme", entry.identity.scheme);
+    json.field("id", public_id(entry.identity));
+    write_permissions(json, "permissions", entry.permissions);
+    json.end();
+  }
+  json.end();
+  json.field("acl_entries", acl.size());
+}
+
+void write_data(JsonWriter& json, const std::optional<std::string>& data) {
+  std::string storage;
+  const bool is_text = data && as_utf8(*data, storage) == *data;
+  is_text ? json.field("data", *data) : json.field("data", nullptr);
+  data && !is_text ? json.field("data_hex", bytes_to_hex(*data)) : json.field("data_hex", nullptr);
 }
 
 bool is_stale(const LoopView& loop) {

@@ -2,6 +2,9 @@
 
 // What the routes about znodes share in their answers.
 
+#include <cstdint>
+#include <optional>
+#include <string>
 #include <string_view>
 
 #include "base/json_writer.hpp"
@@ -17,6 +20,13 @@ void fail_with(const ApiCall& call, tree::Status status, std::string_view path, 
 
 // The key "stat".
 void write_stat(JsonWriter& json, const tree::Stat& stat);
+
+// An array of names such as "read".
+void write_permissions(JsonWriter& json, std::string_view key, std::int32_t bits);
+// The keys "acl", without password hashes, and "acl_entries".
+void write_acl(JsonWriter& json, tree::AclView acl);
+// The keys "data", if it is UTF-8, and "data_hex", if it is not. Both are null without data.
+void write_data(JsonWriter& json, const std::optional<std::string>& data);
 
 // This server has no leader or has not caught up, so what it reads may be out of date.
 [[nodiscard]] bool is_stale(const LoopView& loop);

@@ -1,9 +1,7 @@
-#include <array>
 #include <memory>
 #include <utility>
 
 #include "base/text.hpp"
-#include "base/utf8.hpp"
 #include "server/admin/console/console_api.hpp"
 #include "server/admin/console/walks.hpp"
 #include "server/admin/console/znode_json.hpp"
@@ -13,47 +11,15 @@ namespace quorate::server {
 namespace {
 
 constexpr std::size_t shown_data_bytes_max = 1U << 20;
-constexpr std::size_t shown_acl_entries_max = 1000;
 constexpr std::size_t search_text_bytes_max = 256;
 constexpr std::int64_t rows_max = 1000;
 constexpr std::int64_t rows_default = 100;
-
-void write_permissions(JsonWriter& json, std::string_view key, std::int32_t bits) {
-  constexpr auto names = std::to_array<std::string_view>({"read", "write", "create", "delete", "admin"});
-  json.key(key).begin_array();
-  for (std::size_t bit = 0; bit < names.size(); ++bit) {
-    if ((bits & (1 << bit)) != 0) {
-      json.value(names[bit]);
-    }
-  }
-  json.end();
-}
-
-void write_acl(JsonWriter& json, tree::AclView acl) {
-  json.key("acl").begin_array();
-  for (const tree::AclEntry& entry : acl.first(std::min(acl.size(), shown_acl_entries_max))) {
-    json.begin_object();
-    json.field("scheme", entry.identity.scheme);
-    json.field("id", public_id(entry.identity));
-    write_permissions(json, "permissions", entry.permissions);
-    json.end();
-  }
-  json.end();
-  json.field("acl_entries", acl.size());
-}
 
 std::string_view kind_of(const tree::Stat& stat, const tree::Expiry& expiry) {
   if (stat.ephemeral_owner != 0) {
     return "ephemeral";
   }
   return expiry.is_container ? "container" : expiry.ttl_ms > 0 ? "ttl" : "persistent";
-}
-
-void write_data(JsonWriter& json, const std::optional<std::string>& data) {
-  std::string storage;
-  const bool is_text = data && as_utf8(*data, storage) == *data;
-  is_text ? json.field("data", *data) : json.field("data", nullptr);
-  data && !is_text ? json.field("data_hex", bytes_to_hex(*data)) : json.field("data_hex", nullptr);
 }
 
 // As getACL, it needs the permission to read or to administer; the data needs the first.

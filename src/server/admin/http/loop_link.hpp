@@ -22,6 +22,7 @@
 namespace quorate::server {
 
 class ClusterDesk;
+class HistoryService;
 
 // How clients can reach a running server.
 struct ClientPorts {
@@ -39,6 +40,7 @@ struct LoopView {
   DegradationControl& degradation;
   Snapshotter& snapshotter;
   SnapshotOrder& snapshot_order;
+  HistoryService& history;
   storage::DataDirectory& directory;
   PeerService* peers;  // Null on a standalone server.
   Inbox& inbox;

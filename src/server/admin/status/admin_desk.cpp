@@ -335,6 +335,7 @@ std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontSt
   metrics->response_bytes = front.bytes_sent;
   metrics->watch_bytes = front.event_bytes;
   metrics->stale_requests_dropped = front.late_requests_dropped;
+  metrics->history = sources_.storage.history().status();
   metrics->is_disk_full = sources_.storage.log().is_disk_full();
   metrics->writes_refused = replica.refused;
   metrics->writes_refused_for_memory = replica.refused_for_memory;

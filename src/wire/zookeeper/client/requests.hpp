@@ -32,7 +32,7 @@ void append_request_frame(std::string& out, std::int32_t xid, Opcode opcode, Byt
 // createContainer or createTTL where the mode needs it, otherwise create or create2, as `stat_in_reply` says.
 [[nodiscard]] Opcode create_opcode(const tree::Create& create);
 [[nodiscard]] std::string encode_create(const tree::Create& create);
-[[nodiscard]] std::string encode_delete(std::string_view path, std::int32_t version);  // Also check.
+[[nodiscard]] std::string encode_delete(std::string_view path, std::int32_t version);  // Also check, raiseCounter.
 [[nodiscard]] std::string encode_set_data(std::string_view path, ByteView data, std::int32_t version);
 [[nodiscard]] std::string encode_set_acl(std::string_view path, tree::AclView acl, std::int32_t version);
 // exists, getData, getChildren and getChildren2. The last byte is the watch flag.

@@ -1,0 +1,128 @@
+#pragma once
+
+// The values of Quorate's history (docs/history.md): what Client::changes() and ChangeFeed return.
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <quorate/types.hpp>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::zk {
+
+// A place in the history, which means the same on every server of a cluster. As a border it lies just before the change
+// that has it, so {zxid + 1, 0} follows everything up to `zxid`.
+struct Position {
+  std::int64_t zxid = 0;
+  std::int32_t ordinal = 0;  // Counts the changes of one transaction from 0.
+
+  friend auto operator<=>(const Position&, const Position&) = default;
+};
+
+enum class ChangeType : std::uint8_t {
+  created = 1,
+  deleted = 2,
+  data_changed = 3,
+  acl_changed = 4,
+  counter_raised = 5
+};
+
+enum class ChangeCause : std::uint8_t {
+  request = 0,
+  session_closed = 1,
+  session_expired = 2,
+  cleanup = 3,     // The server deleted an empty container, or a znode whose TTL was over.
+  membership = 4,  // The server wrote /zookeeper/config.
+};
+
+enum class ZnodeKind : std::uint8_t { persistent = 0, ephemeral = 1, container = 2, ttl = 3 };
+
+// A znode as it was just before or just after a change.
+struct ZnodeImage {
+  std::string data{};
+  bool has_data = false;  // False: the data was not asked for, or the caller may not read it.
+  bool is_null = false;
+  std::int32_t data_length = 0;  // Also without `has_data`, unless the caller may not read the data.
+  Acl acl{};                     // Without the admin permission, the hash of a digest id is "x".
+  std::int32_t granted = 0;      // The permissions that `acl` gives to the caller.
+  ZnodeKind kind = ZnodeKind::persistent;
+  std::int64_t ttl_ms = 0;
+  std::int64_t ephemeral_owner = 0;
+  std::int64_t czxid = 0;  // These are as in Stat.
+  std::int64_t mzxid = 0;
+  std::int64_t ctime = 0;
+  std::int64_t mtime = 0;
+  std::int32_t version = 0;
+  std::int32_t aversion = 0;
+  std::int32_t counter = 0;  // The number that its next sequential child gets.
+
+  friend bool operator==(const ZnodeImage&, const ZnodeImage&) = default;
+};
+
+struct Author {
+  std::int64_t session_id = 0;         // 0: the server acted on its own.
+  std::int64_t server_id = 0;          // The server that took the request, or that decided.
+  std::string address{};               // The client's IP address. Empty if there was no request.
+  std::vector<Identity> identities{};  // Its logins. Of a digest id, only the user name is kept.
+
+  friend bool operator==(const Author&, const Author&) = default;
+};
+
+// What one transaction did to one znode.
+struct Change {
+  Position position{};
+  std::int64_t time_ms = 0;  // Since 1970, by the leader's clock.
+  ChangeType type = ChangeType::created;
+  ChangeCause cause = ChangeCause::request;
+  std::string path{};
+  std::optional<Author> author{};      // Empty unless the caller has the admin permission.
+  std::optional<ZnodeImage> before{};  // Empty for `created`.
+  std::optional<ZnodeImage> after{};   // Empty for `deleted`.
+  std::int32_t parent_counter = 0;     // For `created`: the parent's counter afterwards.
+
+  friend bool operator==(const Change&, const Change&) = default;
+};
+
+// As ChangeQuery::time_ms: after everything that the server has applied.
+inline constexpr std::int64_t end_of_history = INT64_MAX;
+
+struct ChangeQuery {
+  bool recursive = false;  // The changes of the whole subtree.
+  bool backwards = false;  // Newest first.
+  bool with_data = false;
+  std::optional<Position> from{};         // Empty: just after the last transaction at or before `time_ms`.
+  std::int64_t time_ms = end_of_history;  // Since 1970.
+  // The reply ends with the change that reaches this size, and the server allows 1 MiB at most. With 0 it has no
+  // changes, and only finds the start.
+  std::int32_t max_bytes = 1 << 20;
+};
+
+// All matching changes between `start` and `next`. It may have none and still advance.
+struct ChangePage {
+  enum class State : std::uint8_t {
+    more = 0,
+    at_end = 1,    // Forwards, the server has applied nothing further. Backwards, the cluster began here.
+    not_kept = 2,  // The start lies in a gap of this server, which ends at `next`. Another server may have the changes.
+  };
+
+  std::string cluster_id{};  // 32 hexadecimal digits. Positions of one cluster mean nothing in another.
+  Position start{};
+  Position next{};  // Where to go on. With an ordinal other than 0, it lies within a transaction.
+  State state = State::at_end;
+  // A change or its data is withheld by an ACL, or history.exclude covers some of the znodes.
+  bool is_incomplete = false;
+  std::int64_t oldest_zxid = 0;     // This server has no change before it.
+  std::int64_t oldest_time_ms = 0;  // The earliest time that it can find.
+  std::vector<Change> changes{};
+
+  friend bool operator==(const ChangePage&, const ChangePage&) = default;
+};
+
+// The enumerator's name, such as "data_changed".
+[[nodiscard]] std::string_view name_of(ChangeType type);
+[[nodiscard]] std::string_view name_of(ChangeCause cause);
+[[nodiscard]] std::string_view name_of(ZnodeKind kind);
+
+}  // namespace quorate::zk

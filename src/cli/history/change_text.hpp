@@ -1,0 +1,28 @@
+#pragma once
+
+// Changes as text and as JSON. The text may contain any bytes of a path, so it is printed with print_line().
+
+#include <cstddef>
+#include <optional>
+#include <quorate/changes.hpp>
+#include <string>
+#include <string_view>
+
+#include "base/json_writer.hpp"
+
+namespace quorate::cli {
+
+// "1 znode", "43 znodes".
+[[nodiscard]] std::string counted_znodes(std::size_t count);
+// The data on one line, cut off if it is long.
+[[nodiscard]] std::string short_value(const zk::ZnodeImage& image);
+// What differs between two images of an existing znode, such as `"a" -> "b"` or `ACL world:anyone:r -> ...`.
+[[nodiscard]] std::string difference_text(const zk::ZnodeImage& before, const zk::ZnodeImage& after);
+// `word` as a POSIX shell reads it back.
+[[nodiscard]] std::string shell_word(std::string_view word);
+
+// Null for no znode.
+[[nodiscard]] std::optional<JsonWriter> image_json(std::string_view path, const zk::ZnodeImage* image);
+[[nodiscard]] JsonWriter change_json(const zk::Change& change);
+
+}  // namespace quorate::cli

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <quorate/client.hpp>
+#include <string>
+#include <vector>
+
+#include "cli/connect/cluster_target.hpp"
+#include "cli/past/point.hpp"
+#include "history/net_changes.hpp"
+
+namespace quorate::cli::past {
+
+// Reads a cluster's history for a command. What the client's server lacks, it looks for on the other servers that the
+// user has named (H-402), and it repeats a request that fails for a passing reason.
+//
+// Errors of all calls: unimplemented (no server keeps history), history_gap (the cluster was replaced meanwhile), and
+// those of the client.
+class HistoryReader {
+ public:
+  HistoryReader(zk::Client& client, const ClusterTarget& target) : client_(client), target_(target) {}
+
+  // The page is not_kept only if it is so on all servers, and then it names the nearest end of the gap.
+  [[nodiscard]] zk::Result<zk::ChangePage> page(const std::string& path, const zk::ChangeQuery& query);
+  // The zxid of the point. `now` includes all that was acknowledged before the call. Errors: history_gap for a time
+  // that is not kept, bad_arguments for a zxid that the cluster has not reached.
+  [[nodiscard]] zk::Result<std::int64_t> zxid_of(const Point& point);
+  // The same for a point as a user has written it.
+  [[nodiscard]] zk::Result<std::int64_t> find_point(const std::string& text) {
+    const zk::Result<Point> point = parse_point(text);
+    return point ? zxid_of(*point) : std::unexpected(point.error());
+  }
+  // Adds the changes after `from`, up to and including `to`. Of `how`, it uses `recursive` and `with_data`. Errors:
+  // history_gap, no_auth (some are withheld), limit_reached (they take more than 2 GiB of memory).
+  [[nodiscard]] zk::Result<void> read(const std::string& path, zk::ChangeQuery how, std::int64_t from, std::int64_t to,
+                                      history::NetChanges& into);
+
+ private:
+  [[nodiscard]] zk::Result<zk::ChangePage> ask(zk::Client& client, const std::string& path,
+                                               const zk::ChangeQuery& query);
+  void connect_to_others();
+
+  zk::Client& client_;
+  const ClusterTarget& target_;
+  std::optional<std::vector<zk::Client>> others_;  // Opened when they are first needed.
+  std::string cluster_id_;
+};
+
+// Whether all members of the cluster can raise a sequence counter. If so, asking raises the cluster's feature level.
+[[nodiscard]] zk::Result<bool> can_raise_counters(zk::Client& client);
+
+}  // namespace quorate::cli::past

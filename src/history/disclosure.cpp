@@ -1,0 +1,155 @@
+#include "history/disclosure.hpp"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "history/paths.hpp"
+#include "tree/common/path.hpp"
+
+namespace quorate::history {
+namespace {
+
+namespace may = tree::permission;
+
+// The permissions of one caller, with a memory of the answers that many changes share.
+class Viewer {
+ public:
+  Viewer(const wire::ChangesRequest& request, tree::CredentialsView credentials, const tree::Tree& tree,
+         const Recorder& recorder)
+      : request_(request),
+        credentials_(credentials),
+        tree_(tree),
+        recorder_(recorder),
+        sees_all_(tree.switches().skip_acl ||
+                  std::ranges::any_of(credentials, [](const auto& each) { return each.scheme == "super"; })) {}
+
+  [[nodiscard]] std::int32_t granted_by(const zk::Acl& acl) const {
+    std::int32_t granted = sees_all_ ? may::all : 0;
+    for (const zk::AclEntry& entry : acl) {
+      const auto is_named = [&entry](const tree::Identity& own) {
+        return tree::matches({entry.scheme, entry.id}, own);
+      };
+      if ((entry.scheme == "world" && entry.id == "anyone") || std::ranges::any_of(credentials_, is_named)) {
+        granted |= entry.permissions;
+      }
+    }
+    return granted & may::all;
+  }
+
+  // H-411. The caller has named the request's path, so the znodes above that hide nothing from it.
+  [[nodiscard]] bool may_know_of(std::string_view path) {
+    const auto covers = [path](const std::string& top) { return is_within(path, top); };
+    if (std::ranges::any_of(recorder_.excluded(), covers)) {
+      return false;
+    }
+    if (sees_all_ || path.size() == request_.path.size()) {
+      return true;
+    }
+    const auto [known, is_new] = listable_.try_emplace(std::string(tree::parent_of(path)), true);
+    for (std::size_t end = request_.path.size(); is_new && known->second && end != std::string_view::npos;) {
+      const std::optional<tree::ZnodeView> above = tree_.find(path.substr(0, end));
+      known->second = !above || (granted_now(above->acl) & may::read) != 0;
+      end = above ? path.find('/', end + 1) : std::string_view::npos;
+    }
+    return known->second;
+  }
+
+  // H-412: what the ACLs that came after the change allow. nullopt: one of them is unknown.
+  [[nodiscard]] std::optional<std::int32_t> granted_later(const zk::Change& change) {
+    if (sees_all_) {
+      return may::all;
+    }
+    const std::optional<tree::ZnodeView> present = tree_.find(change.path);
+    const std::int32_t granted = present ? granted_now(present->acl) : may::all;
+    if (!change.after || (present && raw(present->stat.czxid) == change.after->czxid)) {
+      return granted;
+    }
+    if (const zk::Acl* last = recorder_.final_acls().find(change.path, change.after->czxid)) {
+      const auto [known, is_new] = by_final_acl_.try_emplace(last, 0);
+      known->second = is_new ? granted_by(*last) : known->second;
+      return granted & known->second;
+    }
+    return change.position.zxid <= recorder_.final_acls().unknown_through() ? std::nullopt : std::optional(granted);
+  }
+
+ private:
+  std::int32_t granted_now(tree::AclId acl) {
+    const auto [known, is_new] = by_present_acl_.try_emplace(acl, 0);
+    for (const std::int32_t permission : {may::read, may::admin}) {
+      known->second |= is_new && tree_.allows(acl, permission, credentials_) ? permission : 0;
+    }
+    return known->second;
+  }
+
+  const wire::ChangesRequest& request_;
+  tree::CredentialsView credentials_;
+  const tree::Tree& tree_;
+  const Recorder& recorder_;
+  bool sees_all_;
+  std::map<std::string, bool> listable_;
+  std::map<tree::AclId, std::int32_t> by_present_acl_;
+  std::map<const zk::Acl*, std::int32_t> by_final_acl_;
+};
+
+// Returns whether the caller may read the data of all images.
+bool withhold_from(zk::Change& change, std::int32_t granted_later) {
+  std::int32_t by_all = may::all;
+  for (std::optional<zk::ZnodeImage>* side : {&change.before, &change.after}) {
+    if (!*side) {
+      continue;
+    }
+    zk::ZnodeImage& image = **side;
+    const std::int32_t granted = image.granted & granted_later;
+    by_all &= granted;
+    if ((granted & may::read) == 0) {
+      image.data.clear();
+      image.has_data = image.is_null = false;
+      image.data_length = 0;
+    }
+    for (zk::AclEntry& entry : image.acl) {
+      if ((granted & may::admin) == 0 && entry.scheme == "digest") {
+        entry.id = entry.id.substr(0, entry.id.find(':')) + ":x";
+      }
+    }
+  }
+  if ((by_all & may::admin) == 0) {
+    change.author.reset();
+  }
+  return (by_all & may::read) != 0;
+}
+
+}  // namespace
+
+void disclose(zk::ChangePage& page, const wire::ChangesRequest& request, tree::CredentialsView credentials,
+              const tree::Tree& tree, const Recorder& recorder) {
+  const zk::ChangeQuery& query = request.query;
+  for (const std::string& top : recorder.excluded()) {
+    page.is_incomplete = page.is_incomplete || overlaps(request.path, query.recursive, top);
+  }
+  Viewer viewer(request, credentials, tree, recorder);
+  for (zk::Change& change : std::exchange(page.changes, {})) {
+    std::int32_t granted_then = 0;
+    for (std::optional<zk::ZnodeImage>* side : {&change.before, &change.after}) {
+      if (*side) {
+        granted_then |= (*side)->granted = viewer.granted_by((*side)->acl);
+      }
+    }
+    if ((granted_then & may::read) == 0 || !viewer.may_know_of(change.path)) {
+      page.is_incomplete = true;
+      continue;
+    }
+    const std::optional<std::int32_t> later = viewer.granted_later(change);
+    if (!later && query.with_data && !query.backwards) {
+      const bool is_first = change.position == page.start;
+      page.state = is_first ? zk::ChangePage::State::not_kept : zk::ChangePage::State::more;
+      page.next = is_first ? zk::Position{recorder.final_acls().unknown_through() + 1} : change.position;
+      return;
+    }
+    page.is_incomplete = (!withhold_from(change, later.value_or(0)) && query.with_data) || page.is_incomplete;
+    page.changes.push_back(std::move(change));
+  }
+}
+
+}  // namespace quorate::history

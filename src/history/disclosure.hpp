@@ -1,0 +1,20 @@
+#pragma once
+
+// What of the history a caller may see (H-411 to H-414).
+
+#include <quorate/changes.hpp>
+
+#include "history/recorder.hpp"
+#include "tree/tree.hpp"
+
+namespace quorate::history {
+
+// Removes from a page of search() the changes, data, authors and password hashes that the credentials do not allow, and
+// marks it as incomplete if a change or requested data is missing. `tree` is the present state.
+//
+// If a znode may have been deleted within a gap, its last ACL is unknown. A forward page with data then ends before its
+// change, and the next one is not_kept, so that a feed tries another server.
+void disclose(zk::ChangePage& page, const wire::ChangesRequest& request, tree::CredentialsView credentials,
+              const tree::Tree& tree, const Recorder& recorder);
+
+}  // namespace quorate::history

@@ -1,0 +1,40 @@
+#pragma once
+
+// Relations between valid znode paths.
+
+#include <algorithm>
+#include <string_view>
+
+namespace quorate::history {
+
+// Whether `path` is `top` or lies below it.
+[[nodiscard]] inline bool is_within(std::string_view path, std::string_view top) {
+  return path.starts_with(top) && (path.size() == top.size() || top.size() == 1 || path[top.size()] == '/');
+}
+
+// Whether a request for `path`, or for its subtree, concerns a znode at or below `top`.
+[[nodiscard]] inline bool overlaps(std::string_view path, bool is_recursive, std::string_view top) {
+  return is_within(path, top) || (is_recursive && is_within(top, path));
+}
+
+// Whether the name ends as that of a sequential znode does. Ten digits that do not begin with 0 are more likely a time.
+[[nodiscard]] inline bool looks_sequential(std::string_view path) {
+  constexpr std::size_t digits = 10;
+  return path.size() > digits && path[path.size() - digits] == '0' &&
+         path.find_first_not_of("0123456789", path.size() - digits) == std::string_view::npos;
+}
+
+// The order of a depth-first walk: a znode is followed by its whole subtree, and siblings are in bytewise order.
+struct PathOrder {
+  using is_transparent = void;  // NOLINT(readability-identifier-naming)
+
+  bool operator()(std::string_view a, std::string_view b) const {
+    const auto [in_a, in_b] = std::ranges::mismatch(a, b);
+    if (in_a == a.end() || in_b == b.end()) {
+      return in_b != b.end();
+    }
+    return *in_b != '/' && (*in_a == '/' || static_cast<unsigned char>(*in_a) < static_cast<unsigned char>(*in_b));
+  }
+};
+
+}  // namespace quorate::history

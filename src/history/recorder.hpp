@@ -1,0 +1,104 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "history/final_acls.hpp"
+#include "history/search.hpp"
+#include "tree/common/change_sink.hpp"
+
+namespace quorate::history {
+
+struct Block {
+  wire::JournalSpan span{};
+  std::string body{};
+  bool has_final_acls = false;
+};
+
+struct RecorderConfig {
+  std::vector<std::string> excluded{};  // Subtrees whose changes only use up ordinals (H-306).
+  std::size_t block_bytes = 256U << 10;
+  std::size_t memory_bytes = 4U << 20;  // Of the newest blocks, which stay in memory after they are written.
+  // Beyond it, blocks are dropped. It is also the most that one entry's changes may take.
+  std::size_t unwritten_bytes_max = 32U << 20;
+};
+
+// Turns what the state machine does into journal blocks, and keeps the newest ones in memory (H-301 to H-304).
+//
+// It never makes applying wait or fail. What it cannot keep is left out of every block's span, so it shows as a gap.
+// A block holds whole entries.
+class Recorder final : public tree::ChangeSink, private BlockSource {
+ public:
+  // The state is that of `applied`, whose time is `time`. `stored` is the span of the last block on disk: the entries
+  // up to its end are not recorded again when the log is replayed.
+  Recorder(RecorderConfig config, Zxid applied, WallTime time, const std::optional<wire::JournalSpan>& stored);
+
+  void begin_entry(Zxid zxid, WallTime time) override;
+  void set_author(const tree::ChangeAuthor& author) override { author_ = author; }
+  void add(const tree::ZnodeChange& change) override;
+  void drop_changes() override;
+  void end_entry() override;
+  void skip_to(Zxid zxid, WallTime time) override;
+
+  // Ends the open block, if it covers an entry.
+  void seal();
+  [[nodiscard]] bool has_blocks() const { return taken_ < sealed_; }
+  // The sealed blocks that have not been taken yet, for the shell to write in this order.
+  [[nodiscard]] std::vector<std::shared_ptr<const Block>> take_blocks();
+  // So many of all blocks that were taken have been written, or have failed to be.
+  void set_written(std::uint64_t blocks);
+  // Forgets the written blocks that may hold a change before this time.
+  void forget_before(std::int64_t time_ms);
+
+  // Whether find() can answer the query. Otherwise it starts before the blocks in memory, and the files are searched
+  // within file_bounds().
+  [[nodiscard]] bool holds(const zk::ChangeQuery& query) const;
+  [[nodiscard]] zk::ChangePage find(const wire::ChangesRequest& request);
+  [[nodiscard]] SearchBounds file_bounds() const { return {.applied = applied_, .resumes = oldest().first}; }
+
+  [[nodiscard]] const wire::JournalSpan& oldest() const { return span_of(0); }
+  [[nodiscard]] const std::vector<std::string>& excluded() const { return config_.excluded; }
+  [[nodiscard]] FinalAcls& final_acls() { return final_acls_; }
+  [[nodiscard]] const FinalAcls& final_acls() const { return final_acls_; }
+  // How often it has had to drop a block or an entry.
+  [[nodiscard]] std::uint64_t overflows() const { return overflows_; }
+
+ private:
+  // The entry that is being applied.
+  struct Entry {
+    std::int64_t time = 0;
+    std::size_t start = 0;  // In the open block.
+    std::int32_t changes = 0;
+    bool is_stored = false;  // The disk has it already.
+    bool is_too_large = false;
+    bool has_final_acls = false;
+  };
+
+  [[nodiscard]] std::size_t block_count() const override { return blocks_.size() + 1; }
+  [[nodiscard]] const wire::JournalSpan& span_of(std::size_t block) const override;
+  [[nodiscard]] std::optional<ByteView> body_of(std::size_t block) override;
+  void open_block_after(std::int64_t zxid, std::int64_t time);
+  void forget_oldest();
+  [[nodiscard]] std::size_t unwritten_blocks() const { return sealed_ - written_; }
+
+  RecorderConfig config_;
+  std::int64_t applied_;
+  Entry entry_;
+  tree::ChangeAuthor author_;
+  Block open_;
+  std::deque<std::shared_ptr<const Block>> blocks_;  // The unwritten ones are at its end.
+  std::uint64_t sealed_ = 0;                         // These three count blocks since the start.
+  std::uint64_t taken_ = 0;
+  std::uint64_t written_ = 0;
+  std::size_t bytes_ = 0;  // Of `blocks_`.
+  std::size_t unwritten_bytes_ = 0;
+  std::uint64_t overflows_ = 0;
+  FinalAcls final_acls_;
+};
+
+}  // namespace quorate::history

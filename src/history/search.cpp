@@ -1,0 +1,216 @@
+#include "history/search.hpp"
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "history/paths.hpp"
+
+namespace quorate::history {
+namespace {
+
+using State = zk::ChangePage::State;
+
+class BlockSearch {
+ public:
+  BlockSearch(BlockSource& blocks, const wire::ChangesRequest& request, const SearchBounds& bounds)
+      : blocks_(blocks), path_(request.path), query_(request.query), bounds_(bounds) {}
+
+  zk::ChangePage run() {
+    page_.start = std::max(query_.from ? *query_.from : position_of_time(), zk::Position{.zxid = 1});
+    if (query_.backwards) {
+      page_.start = std::min(page_.start, end());
+    }
+    page_.next = page_.start;
+    page_.state = State::more;
+    while (query_.backwards ? step_back() : step_forward()) {
+    }
+    if (page_.state == State::more &&
+        (query_.backwards ? page_.next <= zk::Position{.zxid = 1} : page_.next >= end())) {
+      page_.state = State::at_end;
+    }
+    return std::move(page_);
+  }
+
+ private:
+  struct Match {
+    wire::JournalEntry entry;  // Its `changes` are those that follow this one.
+    wire::JournalChange change;
+  };
+
+  [[nodiscard]] zk::Position end() const { return {.zxid = bounds_.applied + 1}; }
+
+  // The first block for which `is_before` is false.
+  template <class Predicate>
+  [[nodiscard]] std::size_t first_block_without(Predicate is_before) const {
+    const auto numbers = std::views::iota(std::size_t{0}, blocks_.block_count());
+    const auto found =
+        std::ranges::partition_point(numbers, [&](std::size_t block) { return is_before(blocks_.span_of(block)); });
+    return static_cast<std::size_t>(found - numbers.begin());
+  }
+
+  // If the time may lie in a gap, the result makes the search run into that gap at once.
+  zk::Position position_of_time() {
+    const std::int64_t time = std::max<std::int64_t>(query_.time_ms, 0);
+    const auto in_gap_before = [this](std::int64_t zxid) { return zk::Position{query_.backwards ? zxid : zxid - 1}; };
+    const std::size_t block = first_block_without([time](const auto& span) { return span.last_time <= time; });
+    if (block == blocks_.block_count()) {
+      const bool reaches_end = block > 0 && blocks_.span_of(block - 1).last + 1 >= bounds_.resumes;
+      return reaches_end ? std::min(zk::Position{.zxid = bounds_.resumes}, end()) : in_gap_before(bounds_.resumes);
+    }
+    const wire::JournalSpan span = blocks_.span_of(block);
+    if (span.time_before > time) {
+      return in_gap_before(span.first);
+    }
+    zk::Position found{.zxid = span.last + 1};
+    const std::optional<ByteView> body = blocks_.body_of(block);
+    const bool is_read = body && for_each_change(*body, excluded_, [&](const auto& entry, const auto& /*change*/) {
+                           found.zxid = entry.time > time ? entry.zxid : found.zxid;
+                           return entry.time <= time;
+                         });
+    return is_read ? std::min(found, end()) : in_gap_before(span.last + 1);
+  }
+
+  // These two read one block, and return whether to go on.
+
+  bool step_forward() {
+    if (page_.next >= end()) {
+      return false;
+    }
+    const std::int64_t zxid = page_.next.zxid;
+    const std::size_t block = first_block_without([zxid](const auto& span) { return span.last < zxid; });
+    if (block == blocks_.block_count()) {
+      return stop_at_gap(bounds_.resumes);
+    }
+    const wire::JournalSpan span = blocks_.span_of(block);
+    if (span.first > zxid) {
+      return stop_at_gap(span.first);
+    }
+    if (!collect(block, page_.next, end())) {
+      return stop_at_gap(span.last + 1);
+    }
+    if (query_.max_bytes == 0) {
+      return false;
+    }
+    for (const Match& match : matches_) {
+      if (!add(match)) {
+        return stop_at_gap(span.last + 1);
+      }
+      page_.next = match.entry.changes.empty() ? zk::Position{match.entry.zxid + 1}
+                                               : zk::Position{match.entry.zxid, match.change.ordinal + 1};
+      if (is_full()) {
+        return false;
+      }
+    }
+    page_.next = std::min(zk::Position{.zxid = span.last + 1}, end());
+    return may_go_on();
+  }
+
+  bool step_back() {
+    const std::int64_t zxid = zxid_before(page_.next, bounds_.applied);
+    if (zxid < 1) {
+      return false;
+    }
+    const std::size_t after = first_block_without([zxid](const auto& span) { return span.first <= zxid; });
+    if (after == 0) {
+      return stop_at_gap(0);
+    }
+    const wire::JournalSpan span = blocks_.span_of(after - 1);
+    if (span.last < zxid) {
+      return stop_at_gap(span.last + 1);
+    }
+    if (!collect(after - 1, {}, page_.next)) {
+      return stop_at_gap(span.first);
+    }
+    if (query_.max_bytes == 0) {
+      return false;
+    }
+    for (const Match& match : std::views::reverse(matches_)) {
+      if (!add(match)) {
+        return stop_at_gap(span.first);
+      }
+      page_.next = page_.changes.back().position;
+      if (is_full()) {
+        return false;
+      }
+    }
+    page_.next = {.zxid = span.first};
+    return may_go_on();
+  }
+
+  // The gap is reported to the request that starts in it (H-402).
+  bool stop_at_gap(std::int64_t other_end) {
+    if (page_.next == page_.start) {
+      page_.state = State::not_kept;
+      page_.next = std::min(zk::Position{.zxid = other_end}, end());
+    }
+    return false;
+  }
+
+  // Lists the block's matching changes from `from` up to but not including `to`. False: the block is damaged.
+  bool collect(std::size_t block, zk::Position from, zk::Position to) {
+    matches_.clear();
+    const std::optional<ByteView> body = blocks_.body_of(block);
+    const wire::JournalSpan span = blocks_.span_of(block);
+    zk::Position earliest{.zxid = span.first};
+    bool is_ordered = true;
+    const auto visit = [&](const wire::JournalEntry& entry, const wire::JournalChange& change) {
+      const zk::Position position{entry.zxid, change.ordinal};
+      is_ordered = position >= earliest && entry.zxid <= span.last;
+      earliest = {entry.zxid, change.ordinal + 1};
+      if (position >= from && position < to &&
+          (query_.recursive ? is_within(change.path, path_) : change.path == path_)) {
+        matches_.push_back({entry, change});
+      }
+      return is_ordered && position < to;
+    };
+    if (!body || !for_each_change(*body, excluded_, visit) || !is_ordered) {
+      return false;
+    }
+    read_bytes_ += std::max(body->size(), block_cost_bytes_min);
+    for (const std::string_view top : excluded_) {
+      page_.is_incomplete = page_.is_incomplete || overlaps(path_, query_.recursive, top);
+    }
+    return true;
+  }
+
+  bool add(const Match& match) {
+    std::optional<zk::Change> change = wire::decode_journal_change(match.entry, match.change, query_.with_data);
+    if (change) {
+      page_bytes_ += wire::reply_bytes_of(*change);
+      page_.changes.push_back(std::move(*change));
+    }
+    return change.has_value();
+  }
+
+  [[nodiscard]] bool is_full() const {
+    return page_bytes_ >= std::min(static_cast<std::size_t>(query_.max_bytes), page_bytes_max);
+  }
+  [[nodiscard]] bool may_go_on() const {
+    return read_bytes_ < bounds_.read_bytes_max && !(bounds_.is_late && bounds_.is_late());
+  }
+
+  static constexpr std::size_t block_cost_bytes_min = 4096;
+
+  BlockSource& blocks_;
+  const std::string_view path_;
+  const zk::ChangeQuery& query_;
+  const SearchBounds& bounds_;
+  zk::ChangePage page_;
+  std::vector<Match> matches_;
+  std::vector<std::string_view> excluded_;
+  std::size_t read_bytes_ = 0;
+  std::size_t page_bytes_ = 0;
+};
+
+}  // namespace
+
+zk::ChangePage search(BlockSource& blocks, const wire::ChangesRequest& request, const SearchBounds& bounds) {
+  return BlockSearch(blocks, request, bounds).run();
+}
+
+std::int64_t zxid_before(const zk::Position& from, std::int64_t applied) {
+  return std::min(from.ordinal > 0 ? from.zxid : from.zxid - 1, applied);
+}
+
+}  // namespace quorate::history

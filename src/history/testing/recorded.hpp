@@ -1,0 +1,22 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "history/recorder.hpp"
+
+namespace quorate::history::testing {
+
+// Records an entry that sets `path` to `data`. The entry's time is a second for each zxid.
+inline void record_set(Recorder& recorder, std::int64_t zxid, std::string_view path, std::string_view data = "new") {
+  recorder.begin_entry(Zxid{zxid}, WallTime{zxid * 1000});
+  recorder.set_author({.session = SessionId{7}, .server = NodeId{1}});
+  recorder.add({.type = tree::ChangeType::data, .path = path, .znode = {.data = "old"}, .data = data, .number = 1});
+  recorder.end_entry();
+}
+
+inline wire::ChangesRequest all_from(std::int64_t zxid) {
+  return {.path = "/", .query = {.recursive = true, .with_data = true, .from = zk::Position{zxid}}};
+}
+
+}  // namespace quorate::history::testing

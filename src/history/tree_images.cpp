@@ -1,0 +1,105 @@
+#include "history/tree_images.hpp"
+
+#include <algorithm>
+#include <ranges>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/text.hpp"
+
+namespace quorate::history {
+namespace {
+
+zk::ZnodeImage image_of_state(const tree::ZnodeState& state) {
+  zk::ZnodeImage image{.data = std::string(state.data),
+                       .has_data = true,
+                       .is_null = is_null(state.data),
+                       .data_length = static_cast<std::int32_t>(state.data.size()),
+                       .kind = static_cast<zk::ZnodeKind>(state.kind),
+                       .ttl_ms = state.kind == tree::ZnodeKind::ttl ? state.owner_or_ttl : 0,
+                       .ephemeral_owner = state.kind == tree::ZnodeKind::ephemeral ? state.owner_or_ttl : 0,
+                       .czxid = raw(state.czxid),
+                       .mzxid = raw(state.mzxid),
+                       .ctime = raw(state.ctime),
+                       .mtime = raw(state.mtime),
+                       .version = state.version,
+                       .aversion = state.aversion,
+                       .counter = state.counter};
+  for (const tree::AclEntry& entry : state.acl) {
+    image.acl.push_back({entry.permissions, std::string(entry.identity.scheme), std::string(entry.identity.id)});
+  }
+  if (image.acl.empty()) {
+    image.acl.emplace_back();
+  }
+  return image;
+}
+
+tree::Status put_image(tree::Tree& tree, std::string_view path, const zk::ZnodeImage& image, std::int32_t counter) {
+  std::vector<tree::AclEntry> acl;
+  acl.reserve(image.acl.size());
+  for (const zk::AclEntry& entry : image.acl) {
+    acl.push_back({.permissions = entry.permissions, .identity = {.scheme = entry.scheme, .id = entry.id}});
+  }
+  return tree.put_back(path, {.data = image.is_null ? null_bytes : ByteView(image.data),
+                              .acl = acl,
+                              .kind = static_cast<tree::ZnodeKind>(image.kind),
+                              .owner_or_ttl = image.ttl_ms,
+                              .czxid = Zxid{image.czxid},
+                              .mzxid = Zxid{image.mzxid},
+                              .ctime = WallTime{image.ctime},
+                              .mtime = WallTime{image.mtime},
+                              .version = image.version,
+                              .aversion = image.aversion,
+                              .counter = counter});
+}
+
+std::unexpected<Error> misfit(std::string_view path) {
+  return failure(ErrorCode::corrupt, "the journal does not fit the backup at " + std::string(path));
+}
+
+}  // namespace
+
+Subtree subtree_of(const tree::Tree& tree, std::string_view top) {
+  Subtree subtree;
+  for (std::vector<std::string> pending{std::string(top)}; !pending.empty();) {
+    const std::string path = std::move(pending.back());
+    pending.pop_back();
+    if (const std::optional<tree::ZnodeState> state = tree.state_of(path)) {
+      subtree.emplace(path, image_of_state(*state));
+      tree.for_each_child(path, [&](std::string_view name) { pending.push_back(child_path(path, name)); });
+    }
+  }
+  return subtree;
+}
+
+Result<void> move_tree(tree::Tree& tree, const NetChanges& changes, Direction direction) {
+  const auto target_of = [direction](const NetChange& net) {
+    const std::optional<zk::ZnodeImage>& image = direction == Direction::back ? net.before : net.after;
+    return image && image->kind != zk::ZnodeKind::ephemeral ? &*image : nullptr;
+  };
+  for (const auto& [path, net] : std::views::reverse(changes.paths())) {
+    const bool exists = (direction == Direction::back ? net.after : net.before).has_value();
+    if (exists != tree.find(path).has_value() ||
+        (exists && target_of(net) == nullptr && tree.take_out(path) != tree::Status::ok)) {
+      return misfit(path);
+    }
+  }
+  for (const auto& [path, net] : changes.paths()) {
+    const zk::ZnodeImage* target = target_of(net);
+    if (target != nullptr && path != tree::members_path &&
+        put_image(tree, path, *target, net.highest_counter) != tree::Status::ok) {
+      return misfit(path);
+    }
+  }
+  for (const auto& [path, counters] : changes.counters()) {
+    const std::optional<tree::ZnodeState> state = tree.state_of(path);
+    if (state && state->counter < counters.after &&
+        put_image(tree, path, image_of_state(*state), counters.after) != tree::Status::ok) {
+      return misfit(path);
+    }
+  }
+  return {};
+}
+
+}  // namespace quorate::history

@@ -1,0 +1,40 @@
+#pragma once
+
+// A getChanges on its way from a front to its shell, which has the journal, and back.
+
+#include <string>
+#include <vector>
+
+#include "replica/common/mailbox.hpp"
+#include "tree/common/status.hpp"
+#include "tree/common/types.hpp"
+
+namespace quorate::replica {
+
+struct HistoryRequest {
+  struct Login {
+    std::string scheme;
+    std::string id;
+  };
+
+  ConnectionRef connection{};
+  std::string body{};  // As received.
+  std::vector<Login> logins{};
+
+  // The result views `logins`.
+  [[nodiscard]] std::vector<tree::Identity> credentials() const {
+    std::vector<tree::Identity> views;
+    views.reserve(logins.size());
+    for (const Login& login : logins) {
+      views.push_back({.scheme = login.scheme, .id = login.id});
+    }
+    return views;
+  }
+};
+
+struct HistoryAnswer {
+  tree::Status status = tree::Status::ok;
+  std::string body{};
+};
+
+}  // namespace quorate::replica

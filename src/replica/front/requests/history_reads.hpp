@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "replica/front/common/front_config.hpp"
+#include "replica/front/connections/connection_table.hpp"
+
+namespace quorate::replica {
+
+// Passes getChanges requests to the shell, and their answers to the clients (H-401).
+//
+// A request stays first in its connection's input until its answer has come, so the session's order holds and each
+// connection has at most one. The reply is written in a later serve(), after the events of the changes that it shows.
+class HistoryReads {
+ public:
+  HistoryReads(const FrontConfig& config, ConnectionTable& table) : config_(config), table_(table) {}
+
+  // Appends the reply to the connection's output. False: the answer has not come, and the caller passes the same
+  // request again when the connection is ready.
+  [[nodiscard]] bool execute(Connection& connection, std::int32_t xid, Zxid zxid, ByteView body);
+  [[nodiscard]] std::vector<HistoryRequest> take_requests() { return std::exchange(requests_, {}); }
+  void answer(ConnectionRef ref, HistoryAnswer answer);
+
+ private:
+  const FrontConfig& config_;
+  ConnectionTable& table_;
+  std::vector<HistoryRequest> requests_;
+};
+
+}  // namespace quorate::replica

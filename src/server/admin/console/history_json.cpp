@@ -1,0 +1,100 @@
+#include "server/admin/console/history_json.hpp"
+
+#include <chrono>
+#include <future>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/text.hpp"
+#include "server/admin/console/local_session.hpp"
+#include "server/admin/console/znode_json.hpp"
+#include "server/disk/history_service.hpp"
+
+namespace quorate::server {
+
+void ask_for_changes(ConsoleApi& api, const ApiCall& call, const wire::ChangesRequest& request,
+                     std::move_only_function<void(zk::ChangePage)> then) {
+  replica::HistoryRequest asked{.body = wire::encode_changes_request(request.path, request.query)};
+  for (const auto& [scheme, id] : call.caller().credentials()) {
+    asked.logins.push_back({.scheme = std::string(scheme), .id = std::string(id)});
+  }
+  HistoryService::Receiver receive = [call, then = std::move(then)](HistoryService::Outcome page) mutable {
+    if (page) {
+      then(std::move(*page));
+    } else if (page.error() == tree::Status::unimplemented) {
+      call.fail(501, "HistoryOff", "This server keeps no history, because history.enabled is false.");
+    } else {
+      call.fail(503, "Busy", "Too many requests for history are waiting, or its disk is slow. Try again.");
+    }
+  };
+  if (!api.router().loop().post([asked = std::move(asked), receive = std::move(receive)](LoopView& loop) mutable {
+        loop.history.ask(std::move(asked), std::move(receive));
+      })) {
+    call.fail(LoopScans::no_loop.status, LoopScans::no_loop.code, LoopScans::no_loop.message);
+  }
+}
+
+std::optional<zk::ChangePage> await_changes(ConsoleApi& api, const ApiCall& call, const wire::ChangesRequest& request) {
+  // A callback that is destroyed without running breaks the promise, which ends the wait too.
+  std::promise<void> promise;
+  const std::future<void> ended = promise.get_future();
+  const auto page = std::make_shared<std::optional<zk::ChangePage>>();
+  ask_for_changes(api, call, request, [page, done = std::move(promise)](zk::ChangePage found) mutable {
+    *page = std::move(found);
+    done.set_value();
+  });
+  if (ended.wait_for(std::chrono::milliseconds(LocalSession::timeout_ms)) != std::future_status::ready || !*page) {
+    call.fail(503, "Unavailable", "This server does not answer requests for history now.");
+    return std::nullopt;
+  }
+  return std::move(*page);
+}
+
+void write_image(JsonWriter& json, std::string_view key, const zk::ZnodeImage* image, std::size_t data_bytes_max) {
+  if (image == nullptr) {
+    json.field(key, nullptr);
+    return;
+  }
+  json.key(key).begin_object();
+  write_data(json, image->has_data ? std::optional(image->data.substr(0, data_bytes_max)) : std::nullopt);
+  json.field("data_truncated", image->data.size() > data_bytes_max);
+  json.field("data_length", image->data_length);
+  std::vector<tree::AclEntry> acl;
+  acl.reserve(image->acl.size());
+  for (const zk::AclEntry& entry : image->acl) {
+    acl.push_back({.permissions = entry.permissions, .identity = {.scheme = entry.scheme, .id = entry.id}});
+  }
+  write_acl(json, acl);
+  json.field("kind", zk::name_of(image->kind));
+  json.field("ttl_ms", image->ttl_ms > 0 ? std::optional(image->ttl_ms) : std::nullopt);
+  json.text_or_null("ephemeral_owner", image->ephemeral_owner == 0 ? "" : hex_id(image->ephemeral_owner));
+  json.field("czxid", hex_id(image->czxid)).field("mzxid", hex_id(image->mzxid));
+  json.field("ctime_ms", image->ctime).field("mtime_ms", image->mtime);
+  json.field("version", image->version).field("aversion", image->aversion).field("counter", image->counter);
+  json.end();
+}
+
+void write_change(JsonWriter& json, const zk::Change& change, std::size_t data_bytes_max) {
+  json.field("zxid", hex_id(change.position.zxid)).field("ordinal", change.position.ordinal);
+  json.field("time_ms", change.time_ms).field("type", zk::name_of(change.type));
+  json.field("cause", zk::name_of(change.cause)).field("path", change.path);
+  if (change.author) {
+    json.key("author").begin_object();
+    json.text_or_null("session", change.author->session_id == 0 ? "" : hex_id(change.author->session_id));
+    json.field("server", change.author->server_id).text_or_null("address", change.author->address);
+    json.key("identities").begin_array();
+    for (const zk::Identity& identity : change.author->identities) {
+      json.value(identity.scheme + ":" + identity.id);
+    }
+    json.end();
+    json.end();
+  } else {
+    json.field("author", nullptr);
+  }
+  write_image(json, "before", change.before ? &*change.before : nullptr, data_bytes_max);
+  write_image(json, "after", change.after ? &*change.after : nullptr, data_bytes_max);
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <future>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+#include "server/process/worker.hpp"
+#include "storage/journal/journal.hpp"
+
+namespace quorate::server {
+
+// The journal's files on a thread of their own. Its calls only queue work, which is done in order. A failure is logged,
+// at most once a minute, and costs history but nothing else (H-304). Only the main loop may call it.
+class HistoryFiles {
+ public:
+  // Recovers the end of the journal before it returns; see storage::Journal::recover(). Results are posted to `inbox`.
+  HistoryFiles(storage::Disk& disk, storage::JournalConfig config, std::int64_t log_end, Inbox& inbox);
+
+  // The last block that the start has found.
+  [[nodiscard]] const std::optional<wire::JournalSpan>& recovered() const { return recovered_; }
+  // The first call. `done` runs on the main loop, before the results of later calls.
+  void load_index(std::move_only_function<void(const history::FinalAcls&)> done);
+  // Appends the blocks, if there are any, and applies the limits on age and size.
+  void write(std::vector<std::shared_ptr<const history::Block>> blocks);
+  // The future is ready when all earlier blocks are durable, or have failed to become so.
+  [[nodiscard]] std::future<void> sync();
+  void find(wire::ChangesRequest request, history::SearchBounds bounds,
+            std::move_only_function<void(zk::ChangePage)> done);
+  void drop_before(std::int64_t time_ms, std::move_only_function<void(const Result<void>&)> done);
+
+  // How many blocks write() has finished with.
+  [[nodiscard]] std::uint64_t blocks_done() const { return blocks_done_; }
+  [[nodiscard]] storage::JournalSummary summary() const;
+
+ private:
+  // These two run on the thread.
+  void note(const Result<void>& outcome);
+  void publish();
+
+  Inbox& inbox_;
+  storage::Journal journal_;
+  bool is_usable_ = true;
+  std::optional<wire::JournalSpan> recovered_;
+  MonoTime next_warning_{};
+  std::atomic<std::uint64_t> blocks_done_{0};
+  mutable std::mutex mutex_;  // For `summary_`.
+  storage::JournalSummary summary_;
+  Worker worker_{"history", Worker::Priority::normal};  // Last: its tasks use the rest.
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,27 @@
+#pragma once
+
+// What a simulated client does with the history. A role lives as long as its process.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <quorate/changes.hpp>
+
+#include "sim/journal/history_stage.hpp"
+#include "sim/recipes/roles.hpp"
+
+namespace quorate::sim {
+
+enum class HistoryRoleKind : std::uint8_t {
+  writer,       // Makes changes of every kind below /shared.
+  follower,     // Reads /shared through a feed.
+  past_reader,  // Reads /shared as it was.
+  undoer,       // Changes /own, and takes it back.
+};
+
+// `bookmark` outlives the process: a follower stores its position there, and resumes from it.
+[[nodiscard]] std::unique_ptr<Role> make_history_role(HistoryRoleKind kind, HistoryStage& stage,
+                                                      client::Session& session, std::optional<zk::Position>& bookmark,
+                                                      Prng prng);
+
+}  // namespace quorate::sim

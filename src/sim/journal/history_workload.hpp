@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "sim/cluster/workload.hpp"
+#include "sim/journal/history_roles.hpp"
+#include "sim/journal/journal_host.hpp"
+#include "sim/zookeeper/visitor.hpp"
+
+namespace quorate::sim {
+
+// The whole replica with a journal on each server. Clients of the real library write, follow a feed, read the past and
+// undo, while they pause, crash and lose replies. A run ends when every feed has reached the last change.
+class HistoryWorkload final : public Workload {
+ public:
+  HistoryWorkload(const Surroundings& around, std::uint64_t seed);
+  ~HistoryWorkload() override;
+
+  std::unique_ptr<Server> make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
+                                      std::uint64_t seed) override;
+  void begin() override;
+  void stop() override;
+  [[nodiscard]] std::string what_waits() const override;
+  [[nodiscard]] bool changes_members() const override { return chronicle_.members().is_changing(); }
+  [[nodiscard]] bool admits_members() const override { return true; }
+  void ask_all(NodeId leader, const std::vector<NodeId>& members) override;
+  [[nodiscard]] std::vector<std::string> unanswered() const override { return unanswered_of(visitors_); }
+  [[nodiscard]] std::int64_t answer_lag_us() const override { return 10 * stage_.around.knobs.loop_lag_us; }
+  void judge() override {}  // The checker has seen everything as it happened.
+  void add_to(Report& report) const override;
+
+ private:
+  struct Client;
+
+  void start(Client& client);
+  void strike(Client& client);
+  void close_when_done();
+  [[nodiscard]] std::string unfinished_work() const;
+
+  Prng prng_;
+  Chronicle chronicle_;
+  HistoryChecker checker_;
+  HistoryStage stage_;
+  std::vector<ReplicaServer*> servers_;
+  std::vector<std::unique_ptr<JournalHost>> hosts_;
+  std::vector<std::unique_ptr<Client>> clients_;
+  std::vector<std::unique_ptr<Visitor>> visitors_;
+  bool is_closing_ = false;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,161 @@
+#include "sim/journal/journal_host.hpp"
+
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+
+#include "history/disclosure.hpp"
+#include "replica/front/auth/digest.hpp"
+
+namespace quorate::sim {
+
+JournalHost::JournalHost(HistoryStage& stage, Prng prng) : stage_(stage), prng_(prng) {
+  journal_config_ = {.directory = "/history", .cluster_high = 1, .cluster_low = 2, .reserved_bytes = 0};
+  journal_config_.age_ms_max = prng_.chance(1, 2) ? prng_.between(2'000, 30'000) : journal_config_.age_ms_max;
+  journal_config_.bytes_max = static_cast<std::uint64_t>(prng_.between(20'000, 400'000));
+  recorder_config_.block_bytes = static_cast<std::size_t>(prng_.between(1, 2000));
+  recorder_config_.memory_bytes = static_cast<std::size_t>(prng_.between(0, 4000));
+  recorder_config_.unwritten_bytes_max = prng_.chance(1, 8) ? 6000 : recorder_config_.unwritten_bytes_max;
+  fault_odds_ = prng_.chance(1, 3) ? 50 + prng_.below(400) : 0;
+}
+
+void JournalHost::start(replica::Replica& replica) {
+  replica_ = &replica;
+  const std::int64_t log_end = raw(replica.zxid_of(replica.core().log().last().index));
+  const Result<std::optional<wire::JournalSpan>> stored = journal_.emplace(disk_, journal_config_).recover(log_end);
+  const std::int64_t reached = stored && *stored ? (*stored)->last : 0;
+  if (stored && !is_damaged_ && reached < durable_ && durable_ <= log_end) {
+    stage_.around.judges.violate(
+        "H-302", fmt::format("a journal was synced up to zxid {}, and ends at {} after a restart", durable_, reached));
+  }
+  durable_ = std::min(durable_, reached);
+  recorder_.emplace(recorder_config_, Zxid{applied()}, replica.tree().last_time(), stored.value_or(std::nullopt));
+  blocks_written_ = 0;
+  replica.record_changes(*recorder_);
+  if (stored) {
+    recorder_->final_acls().merge(journal_->load_index(raw(replica.tree().last_time())));
+  } else {
+    journal_.reset();
+    recorder_->final_acls().merge({});
+  }
+}
+
+void JournalHost::end(bool loses_power) {
+  journal_.reset();
+  replica_ = nullptr;
+  if (loses_power) {
+    disk_.lose_power(prng_.next_u64());
+  } else {
+    disk_.restart();
+  }
+}
+
+void JournalHost::tick() {
+  if (fault_odds_ != 0 && !stage_.is_over && prng_.chance(1, fault_odds_)) {
+    strike_disk();
+  }
+  if (prng_.chance(1, 8)) {
+    recorder_->seal();
+  }
+  if (prng_.chance(1, 4)) {
+    write_blocks();
+  }
+  if (prng_.chance(1, 6)) {
+    audit();
+  }
+}
+
+// No error of the journal stops a server.
+void JournalHost::write_blocks() {
+  for (const auto& block : recorder_->take_blocks()) {
+    std::ignore = journal_ ? journal_->append(*block) : Result<void>();
+    ++blocks_written_;
+  }
+  recorder_->set_written(blocks_written_);
+  if (journal_) {
+    std::ignore = journal_->expire(raw(replica_->tree().last_time()));
+    recorder_->final_acls().forget_before(journal_->summary().oldest.value_or(wire::JournalSpan()).first);
+  }
+}
+
+void JournalHost::flush() {
+  recorder_->seal();
+  write_blocks();
+  if (journal_ && journal_->sync() && journal_->end()) {
+    durable_ = journal_->end()->last;
+  }
+}
+
+void JournalHost::strike_disk() {
+  stage_.count(HistoryGoal::disk_fault);
+  is_damaged_ = true;
+  const std::vector<std::string> names = disk_.list(journal_config_.directory).value_or(std::vector<std::string>());
+  const std::uint64_t choice = prng_.below(4);
+  if (choice == 0) {
+    const std::uint64_t operation = 1 + prng_.below(6);
+    disk_.fail_at(operation, prng_.chance(1, 2) ? ErrorCode::io : ErrorCode::no_space);
+  } else if (choice == 1) {
+    disk_.set_capacity(disk_.used_bytes() + prng_.below(2000));
+    stage_.around.scheduler.after(prng_.between(0, 3'000'000), [this] { disk_.set_capacity(UINT64_MAX); });
+  } else if (choice == 2 && journal_) {
+    std::ignore = journal_->drop_before(raw(replica_->tree().last_time()) - prng_.between(0, 10'000));
+  } else if (!names.empty()) {
+    const std::string path = journal_config_.directory + "/" + names[prng_.below(names.size())];
+    if (const std::size_t size = disk_.contents(path).size(); size > 0) {
+      const std::uint64_t offset = prng_.below(size);
+      disk_.corrupt(path, offset, static_cast<std::uint8_t>(1U << prng_.below(8)));
+    }
+  }
+}
+
+void JournalHost::audit() {
+  static const std::string tenant = replica::digest_id(tenant_secret, "SHA1");
+  const std::array<tree::Identity, 2> logins{{{.scheme = "super", .id = ""}, {.scheme = "digest", .id = tenant}}};
+  const std::int64_t oldest = journal_ ? journal_->summary().oldest.value_or(wire::JournalSpan()).first : 0;
+  const std::array near{oldest, recorder_->oldest().first, border_.zxid, applied(), prng_.between(0, applied())};
+  const std::int64_t border = near.at(prng_.below(near.size()));
+  const std::int64_t zxid = std::max<std::int64_t>(border + prng_.between(-1, 1), 1);
+  wire::ChangesRequest request{.path = std::array{"/", "/", "/shared", "/shared/a"}.at(prng_.below(4))};
+  zk::ChangeQuery& query = request.query;
+  query.recursive = !prng_.chance(1, 5);
+  query.backwards = prng_.chance(1, 3);
+  query.with_data = !prng_.chance(1, 4);
+  query.max_bytes = static_cast<std::int32_t>(prng_.between(0, 2000));
+  if (const std::uint64_t choice = prng_.below(4); choice == 0) {
+    query.time_ms = stage_.checker.time_of(std::min(zxid, applied())) + prng_.between(0, 1);
+  } else if (choice == 1 && border_.zxid > 0) {
+    query.from = border_;
+  } else {
+    query.from = zk::Position{zxid, prng_.chance(1, 4) ? 1 : 0};
+  }
+  const std::size_t login = prng_.below(logins.size() + 1);
+  border_ = find(request, std::span(logins).subspan(login, login < logins.size() ? 1 : 0)).next;
+}
+
+zk::ChangePage JournalHost::find(const wire::ChangesRequest& request, tree::CredentialsView credentials) {
+  const bool is_in_files = !recorder_->holds(request.query);
+  storage::Journal unusable(disk_, journal_config_);
+  zk::ChangePage page = is_in_files ? (journal_ ? *journal_ : unusable).find(request, recorder_->file_bounds())
+                                    : recorder_->find(request);
+  page.cluster_id = std::string(32, '1');
+  history::disclose(page, request, credentials, replica_->tree(), *recorder_);
+  stage_.checker.check_page(request, page, credentials, applied());
+  if (page.state == zk::ChangePage::State::not_kept) {
+    stage_.count(HistoryGoal::in_gap);
+  } else if (page.is_incomplete) {
+    stage_.count(HistoryGoal::withheld);
+  } else if (is_in_files) {
+    stage_.count(HistoryGoal::from_files);
+  }
+  return page;
+}
+
+replica::HistoryAnswer JournalHost::answer(const replica::HistoryRequest& request) {
+  const std::optional<wire::ChangesRequest> decoded = wire::decode_changes_request(request.body);
+  if (!decoded) {
+    return {.status = tree::Status::bad_arguments};
+  }
+  return {.body = wire::encode_change_page(find(*decoded, request.credentials()))};
+}
+
+}  // namespace quorate::sim

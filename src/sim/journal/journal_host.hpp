@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "history/recorder.hpp"
+#include "sim/journal/history_stage.hpp"
+#include "sim/kernel/disk.hpp"
+#include "sim/zookeeper/history_host.hpp"
+#include "storage/journal/journal.hpp"
+
+namespace quorate::sim {
+
+// The real recorder and journal of one machine, on a disk of their own that fills up, fails and is damaged. Blocks,
+// files and limits are small, so that a short run has many borders and its oldest files go. It also asks for pages at
+// those borders itself (H-702), and has every page checked.
+class JournalHost final : public HistoryHost {
+ public:
+  JournalHost(HistoryStage& stage, Prng prng);
+
+  void start(replica::Replica& replica) override;
+  void end(bool loses_power) override;
+  void tick() override;
+  void flush() override;
+  [[nodiscard]] replica::HistoryAnswer answer(const replica::HistoryRequest& request) override;
+
+ private:
+  void write_blocks();
+  void strike_disk();
+  void audit();
+  [[nodiscard]] zk::ChangePage find(const wire::ChangesRequest& request, tree::CredentialsView credentials);
+  [[nodiscard]] std::int64_t applied() const { return raw(replica_->zxid_of(replica_->applied())); }
+
+  HistoryStage& stage_;
+  Prng prng_;
+  Disk disk_;
+  storage::JournalConfig journal_config_;
+  history::RecorderConfig recorder_config_;
+  std::uint64_t fault_odds_ = 0;  // One tick in so many strikes the disk. 0: none does.
+  bool is_damaged_ = false;       // What was durable may be gone.
+  std::int64_t durable_ = 0;      // The journal reached this zxid when it was last synced.
+
+  const replica::Replica* replica_ = nullptr;  // These are of the process that is up.
+  std::optional<storage::Journal> journal_;    // Empty if it could not be opened.
+  std::optional<history::Recorder> recorder_;
+  std::uint64_t blocks_written_ = 0;
+  zk::Position border_{};  // Where the last page of an audit ended.
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,107 @@
+#include "storage/journal/journal.hpp"
+
+#include <algorithm>
+#include <gtest/gtest.h>
+
+#include "history/testing/recorded.hpp"
+#include "sim/kernel/disk.hpp"
+
+namespace quorate::sim {
+namespace {
+
+class StorageJournal : public ::testing::Test {
+ protected:
+  // The zxid at which the journal ends.
+  std::int64_t open(std::int64_t log_end = 1000) {
+    const auto end = journal.emplace(disk, config).recover(log_end).value();
+    std::ignore = journal->load_index(0);
+    return end ? end->last : 0;
+  }
+  // One block for each entry.
+  bool append(std::int64_t first, std::int64_t last) {
+    history::Recorder recorder({.block_bytes = 1}, Zxid{first - 1}, WallTime{(first - 1) * 1000}, std::nullopt);
+    for (std::int64_t zxid = first; zxid <= last; ++zxid) {
+      history::testing::record_set(recorder, zxid, "/a", "value" + std::to_string(zxid));
+    }
+    return std::ranges::all_of(recorder.take_blocks(),
+                               [&](const auto& block) { return journal->append(*block).has_value(); });
+  }
+  zk::ChangePage from(std::int64_t zxid, std::int64_t applied) {
+    return journal->find(history::testing::all_from(zxid), {.applied = applied, .resumes = applied + 1});
+  }
+
+  Disk disk;
+  storage::JournalConfig config{.directory = "/history", .cluster_high = 1, .age_ms_max = 40'000, .reserved_bytes = 0};
+  std::optional<storage::Journal> journal;
+};
+
+// H-703: whichever operation is the last, what was synced before a snapshot stays, and what follows it has no hole.
+TEST_F(StorageJournal, a_power_loss_at_any_operation_keeps_what_was_synced) {
+  for (std::uint64_t operation = 1; operation < 60; ++operation) {
+    disk.replace();
+    open();
+    ASSERT_TRUE(append(1, 10) && journal->sync());
+    disk.crash_at(operation, operation % 2 == 0);
+    std::ignore = append(11, 30);
+    journal.reset();
+    disk.fail_no_more();
+    disk.lose_power(operation);
+    const std::int64_t end = open();
+    ASSERT_GE(end, 10);
+    ASSERT_TRUE(append(end + 1, 31));
+    EXPECT_EQ(from(1, 31).changes.size(), 31U) << operation;
+  }
+}
+
+TEST_F(StorageJournal, blocks_beyond_the_log_are_cut_off) {
+  open();
+  ASSERT_TRUE(append(1, 30) && journal->sync());
+  EXPECT_EQ(open(12), 12);
+  EXPECT_EQ(from(13, 30).state, zk::ChangePage::State::not_kept);
+}
+
+TEST_F(StorageJournal, the_files_of_another_cluster_are_never_shown) {
+  open();
+  ASSERT_TRUE(append(1, 5));
+  config.cluster_high = 2;
+  EXPECT_EQ(open(), 0);
+  EXPECT_EQ(from(1, 5).state, zk::ChangePage::State::not_kept);
+  EXPECT_EQ(journal->summary().other_files, 1U);
+}
+
+// H-702: a position at the border is either answered in full or refused.
+TEST_F(StorageJournal, the_oldest_position_is_whole_after_each_expiry) {
+  open();
+  ASSERT_TRUE(append(1, 30));
+  for (std::int64_t now = 47'000; now < 70'000; now += 1000) {
+    ASSERT_TRUE(journal->expire(now));
+    const std::int64_t oldest = journal->summary().oldest.value().first;
+    ASSERT_GT(oldest, 1);
+    EXPECT_EQ(std::ssize(from(oldest, 30).changes), 31 - oldest);
+    EXPECT_EQ(from(oldest - 1, 30).state, zk::ChangePage::State::not_kept);
+  }
+}
+
+TEST_F(StorageJournal, what_was_dropped_stays_gone_after_a_restart) {
+  open();
+  ASSERT_TRUE(append(1, 30) && journal->drop_before(9500));
+  EXPECT_EQ(open(), 30);
+  EXPECT_EQ(journal->summary().oldest.value().first, 10);
+  ASSERT_TRUE(journal->drop_before(INT64_MAX));
+  EXPECT_EQ(open(), 30);  // So a replay of the log does not record them again.
+  EXPECT_FALSE(journal->summary().oldest);
+}
+
+TEST_F(StorageJournal, a_full_disk_leaves_a_gap) {
+  open();
+  ASSERT_TRUE(append(1, 3));
+  disk.set_capacity(disk.used_bytes());
+  EXPECT_FALSE(append(4, 100));
+  disk.set_capacity(UINT64_MAX);
+  ASSERT_TRUE(append(101, 102));
+  EXPECT_EQ(journal->summary().gaps, 1U);
+  EXPECT_EQ(from(100, 102).next, zk::Position{101});
+}
+
+}  // namespace
+}  // namespace quorate::sim

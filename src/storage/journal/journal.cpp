@@ -1,0 +1,414 @@
+#include "storage/journal/journal.hpp"
+
+#include <algorithm>
+#include <array>
+#include <ranges>
+#include <span>
+
+#include "base/checksum.hpp"
+#include "base/text.hpp"
+#include "storage/whole_file.hpp"
+
+namespace quorate::storage {
+namespace {
+
+using wire::JournalHeader;
+using wire::JournalSpan;
+
+constexpr std::string_view journal_suffix = ".journal";
+constexpr std::size_t journal_name_bytes = 16 + 1 + 16 + journal_suffix.size();
+constexpr std::uint64_t journal_file_bytes_max = 16U << 20;
+// Files are deleted whole, so one covers at most this fraction of the limits on size and age.
+constexpr std::int64_t journal_files_min = 8;
+// One sync of much more would hold up the log's, which may share the device.
+constexpr std::uint64_t journal_unsynced_bytes_max = 8U << 20;
+// A block counts as at least this large, so that the size limit also bounds the index in memory.
+constexpr std::uint64_t journal_block_weight_min = 512;
+
+std::uint64_t stored_bytes(const JournalHeader& header) {
+  return JournalHeader::bytes + header.body_bytes;
+}
+
+}  // namespace
+
+std::string Journal::name_for(std::int64_t first) const {
+  return hex_digits(config_.cluster_high) + "-" + hex_digits(static_cast<std::uint64_t>(first)) +
+         std::string(journal_suffix);
+}
+
+bool Journal::is_own(const std::string& name) const {
+  return name.starts_with(hex_digits(config_.cluster_high));
+}
+
+Result<std::vector<std::string>> Journal::list_files() {
+  const Result<bool> exists = disk_.exists(config_.directory);
+  if (!exists) {
+    return std::unexpected(exists.error());
+  }
+  Result<std::vector<std::string>> names = *exists ? disk_.list(config_.directory) : std::vector<std::string>();
+  if (names) {
+    std::erase_if(*names, [](const std::string& name) {
+      return name.size() != journal_name_bytes || !name.ends_with(journal_suffix);
+    });
+  }
+  return names;
+}
+
+// Fails unless a whole block of this cluster stands at `offset` in a file of `size` bytes.
+Result<JournalHeader> Journal::read_header(File& file, std::uint64_t offset, std::uint64_t size) const {
+  std::array<char, JournalHeader::bytes> bytes{};
+  const Result<std::size_t> read = file.read(offset, bytes);
+  Result<JournalHeader> header = wire::decode_journal_header(ByteView(bytes.data(), read.value_or(0)));
+  if (header && (offset + stored_bytes(*header) > size || header->cluster_high != config_.cluster_high ||
+                 header->cluster_low != config_.cluster_low)) {
+    return failure(ErrorCode::corrupt, "a journal block is cut short, or is another cluster's");
+  }
+  return header;
+}
+
+bool Journal::read_body(File& file, const JournalHeader& header, std::uint64_t offset) {
+  if (buffer_.size() < header.body_bytes) {
+    buffer_.resize(header.body_bytes);
+  }
+  const std::span<char> body(buffer_.data(), header.body_bytes);
+  return file.read(offset + JournalHeader::bytes, body).value_or(0) == body.size() &&
+         checksum(ByteView(body.data(), body.size())) == header.body_checksum;
+}
+
+// ---- Starting.
+
+Result<std::optional<JournalSpan>> Journal::recover(std::int64_t log_end) {
+  const Result<std::vector<std::string>> names = list_files();
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  Result<std::optional<JournalSpan>> end = std::optional<JournalSpan>();
+  for (const std::string& name : std::views::reverse(*names)) {
+    if (end && !*end && is_own(name)) {
+      end = recover_file(name, log_end);
+    }
+  }
+  if (end && !names->empty()) {
+    if (const Result<void> synced = disk_.sync_directory(config_.directory); !synced) {
+      return std::unexpected(synced.error());
+    }
+  }
+  return end;
+}
+
+Result<std::optional<JournalSpan>> Journal::recover_file(const std::string& name, std::int64_t log_end) {
+  Result<std::unique_ptr<File>> file = disk_.open(path_of(name), Disk::Open::existing);
+  const Result<std::uint64_t> size = file ? (*file)->size() : std::unexpected(file.error());
+  if (!size) {
+    return std::unexpected(size.error());
+  }
+  std::optional<JournalSpan> end;
+  std::uint64_t offset = 0;
+  while (offset < *size) {
+    const Result<JournalHeader> header = read_header(**file, offset, *size);
+    if (!header && header.error().code == ErrorCode::unsupported && offset == 0) {
+      return end;  // A newer release has written it, and may want it back.
+    }
+    if (!header || header->span.last > log_end || !read_body(**file, *header, offset)) {
+      break;
+    }
+    end = header->span;
+    offset += stored_bytes(*header);
+  }
+  // What an earlier process has left unsynced is relied on from now on.
+  Result<void> done = end && offset < *size ? (*file)->truncate(offset) : Result<void>();
+  done = !done ? done : end ? (*file)->sync() : disk_.remove(path_of(name));
+  if (!done) {
+    return std::unexpected(done.error());
+  }
+  return end;
+}
+
+history::FinalAcls Journal::load_index(std::int64_t now) {
+  for (const std::string& name : list_files().value_or(std::vector<std::string>())) {
+    index_file(name, now);
+  }
+  history::FinalAcls acls;
+  for (std::size_t block = 0; block < blocks_.size(); ++block) {
+    if (blocks_[block].header.has_final_acls) {
+      acls.add_block(body_of(block).value_or(empty_bytes));
+    }
+  }
+  reading_.reset();
+  acls.note_gap(summary().last_gap_end);
+  return acls;
+}
+
+// A file is read up to its first bad header. Looking for a later one could take a client's data for it.
+void Journal::index_file(const std::string& name, std::int64_t now) {
+  const Result<std::unique_ptr<File>> file = disk_.open(path_of(name), Disk::Open::existing);
+  const std::uint64_t size = file ? (*file)->size().value_or(0) : 0;
+  Result<JournalHeader> header = file ? read_header(**file, 0, size) : std::unexpected(file.error());
+  if (!header || !is_own(name)) {
+    other_files_.push_back({.name = name, .bytes = size, .last_time = now});
+    return;
+  }
+  files_.push_back({.name = name, .bytes = size});
+  for (std::uint64_t offset = 0; header; header = read_header(**file, offset, size)) {
+    if (!end_ || header->span.first > end_->last) {  // A crash in drop_before() leaves blocks twice.
+      add_to_index(*header, offset);
+    }
+    offset += stored_bytes(*header);
+  }
+}
+
+void Journal::add_to_index(const JournalHeader& header, std::uint64_t offset) {
+  if (!end_ || header.span.first != end_->last + 1) {
+    gaps_.reset();
+  }
+  end_ = header.span;
+  JournalFile& file = files_.back();
+  file.last_time = header.span.last_time;
+  if (header.span.first <= header.span.last) {
+    file.first_time = file.blocks++ == 0 ? header.span.last_time : file.first_time;
+    blocks_.push_back({.header = header, .file = &file, .offset = offset});
+  }
+}
+
+// ---- Writing.
+
+Result<void> Journal::append(const history::Block& block) {
+  if (JournalHeader::bytes + block.body.size() > bytes_allowed_) {
+    return failure(ErrorCode::no_space, "the journal may take no more space in " + config_.directory);
+  }
+  if (writing_ && files_.back().blocks > 0 &&
+      (files_.back().bytes >= std::min(journal_file_bytes_max, bytes_allowed_ / journal_files_min) ||
+       block.span.last_time - files_.back().first_time > config_.age_ms_max / journal_files_min)) {
+    if (Result<void> closed = close_file(); !closed) {
+      return closed;
+    }
+  }
+  Result<void> written = write(block);
+  if (written && unsynced_bytes_ >= journal_unsynced_bytes_max) {
+    unsynced_bytes_ = 0;
+    if (written = writing_->sync(); !written) {
+      writing_.reset();
+    }
+  }
+  return written;
+}
+
+Result<void> Journal::write(const history::Block& block) {
+  if (Result<void> begun = writing_ ? Result<void>() : begin_file(block.span.first); !begun) {
+    return begun;
+  }
+  const JournalHeader header{.cluster_high = config_.cluster_high,
+                             .cluster_low = config_.cluster_low,
+                             .span = block.span,
+                             .body_bytes = static_cast<std::uint32_t>(block.body.size()),
+                             .has_final_acls = block.has_final_acls,
+                             .body_checksum = checksum(block.body)};
+  std::string bytes;
+  wire::encode_journal_header(bytes, header);
+  const std::uint64_t offset = files_.back().bytes;
+  Result<void> written = writing_->write(offset, bytes);
+  if (written = written ? writing_->write(offset + bytes.size(), block.body) : written; !written) {
+    (void)writing_->truncate(offset);
+    (void)close_file();
+    if (offset == 0 && disk_.remove(path_of(files_.back().name))) {
+      files_.pop_back();
+    }
+    return written;
+  }
+  files_.back().bytes += stored_bytes(header);
+  unsynced_bytes_ += stored_bytes(header);
+  add_to_index(header, offset);
+  return {};
+}
+
+Result<void> Journal::begin_file(std::int64_t first) {
+  const std::string name = name_for(first);
+  // The file that only marks the end of the journal has the name that the next block needs.
+  const bool is_known = !files_.empty() && files_.back().name == name;
+  if (Result<void> made = disk_.make_directory(config_.directory); !made) {
+    return made;
+  }
+  Result<std::unique_ptr<File>> file =
+      disk_.open(path_of(name), is_known ? Disk::Open::existing : Disk::Open::create_new);
+  if (!file) {
+    return std::unexpected(file.error());
+  }
+  if (!is_known) {
+    files_.push_back({.name = name});
+  }
+  Result<void> named = disk_.sync_directory(config_.directory);
+  writing_ = named ? std::move(*file) : nullptr;
+  return named;
+}
+
+// A later block would share a sector with the last one, and a power loss during its write could destroy both.
+Result<void> Journal::sync() {
+  return close_file();
+}
+
+Result<void> Journal::close_file() {
+  const std::unique_ptr<File> file = std::move(writing_);
+  return file && std::exchange(unsynced_bytes_, 0) > 0 ? file->sync() : Result<void>();
+}
+
+// ---- Deleting.
+
+std::uint64_t Journal::file_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const JournalFile& file : files_) {
+    bytes += file.bytes;
+  }
+  for (const JournalFile& file : other_files_) {
+    bytes += file.bytes;
+  }
+  return bytes;
+}
+
+std::uint64_t Journal::weight() const {
+  return std::max(file_bytes(), blocks_.size() * journal_block_weight_min);
+}
+
+Result<void> Journal::expire(std::int64_t now) {
+  constexpr std::uint64_t share_of_free_space = 10;
+  const std::string& directory = config_.directory;
+  const Result<std::uint64_t> free =
+      disk_.free_bytes(files_.empty() ? directory.substr(0, directory.rfind('/')) : directory);
+  const std::uint64_t space = free ? std::min(*free, UINT64_MAX / 2) + file_bytes() : UINT64_MAX;
+  bytes_allowed_ = std::min(config_.bytes_max, (space - std::min(space, config_.reserved_bytes)) / share_of_free_space);
+  const std::int64_t before = now - config_.age_ms_max;
+  remove_other_files(weight() > bytes_allowed_ ? INT64_MAX : before);
+  Result<void> done;
+  while (done && !blocks_.empty() && (weight() > bytes_allowed_ || files_.front().last_time < before)) {
+    done = remove_oldest_file();
+  }
+  return done;
+}
+
+// A file that cannot be deleted is tried again, and does not keep the journal's own files from going.
+void Journal::remove_other_files(std::int64_t before) {
+  std::erase_if(other_files_, [&](const JournalFile& file) {
+    return file.last_time < before &&
+           (disk_.remove(path_of(file.name)) || !disk_.exists(path_of(file.name)).value_or(true));
+  });
+}
+
+// When the last file goes, a block without entries marks the end. Otherwise a replay of the log would record again what
+// has just been deleted.
+Result<void> Journal::remove_oldest_file() {
+  if (files_.size() == 1) {
+    writing_.reset();
+  }
+  if (Result<void> removed = disk_.remove(path_of(files_.front().name));
+      !removed && removed.error().code != ErrorCode::not_found) {
+    return removed;
+  }
+  blocks_.erase(blocks_.begin(), blocks_.begin() + static_cast<std::ptrdiff_t>(files_.front().blocks));
+  files_.pop_front();
+  gaps_.reset();
+  if (!files_.empty() || !end_) {
+    return {};
+  }
+  const std::int64_t time = end_->last_time;
+  const Result<void> marked =
+      write({.span = {.first = end_->last + 1, .last = end_->last, .time_before = time, .last_time = time}});
+  return marked ? close_file() : marked;
+}
+
+Result<void> Journal::drop_before(std::int64_t time) {
+  const auto is_old = [time](const Stored& block) { return block.header.span.last_time < time; };
+  auto doomed = static_cast<std::size_t>(std::ranges::partition_point(blocks_, is_old) - blocks_.begin());
+  if (doomed < blocks_.size()) {
+    std::vector<std::string_view> excluded;
+    bool has_older = false;
+    const bool is_read = history::for_each_change(body_of(doomed).value_or(empty_bytes), excluded,
+                                                  [&](const wire::JournalEntry& first, const auto& /*change*/) {
+                                                    has_older = first.time < time;
+                                                    return false;
+                                                  });
+    doomed += has_older || !is_read ? 1U : 0U;
+    reading_.reset();
+  }
+  remove_other_files(INT64_MAX);
+  Result<void> done = other_files_.empty()
+                          ? Result<void>()
+                          : failure(ErrorCode::io, "cannot delete " + path_of(other_files_.front().name));
+  while (done && doomed > 0) {
+    const std::size_t blocks = std::min(doomed, files_.front().blocks);
+    done = blocks == files_.front().blocks ? remove_oldest_file() : cut_oldest_file(blocks);
+    doomed -= blocks;
+  }
+  return done && !files_.empty() ? disk_.sync_directory(config_.directory) : done;
+}
+
+// Replaces the oldest file by a copy without its first blocks.
+Result<void> Journal::cut_oldest_file(std::size_t blocks) {
+  JournalFile& file = files_.front();
+  if (files_.size() == 1) {
+    writing_.reset();
+  }
+  const std::uint64_t offset = blocks_[blocks].offset;
+  const std::string name = name_for(span_of(blocks).first);
+  std::string rest(file.bytes - offset, '\0');
+  const Result<std::unique_ptr<File>> old = disk_.open(path_of(file.name), Disk::Open::existing);
+  const Result<std::size_t> read = old ? (*old)->read(offset, rest) : std::unexpected(old.error());
+  const auto copy = read ? write_whole_file(disk_, config_.directory, name, rest) : std::unexpected(read.error());
+  if (Result<void> removed = copy ? disk_.remove(path_of(file.name)) : std::unexpected(copy.error()); !removed) {
+    return removed;
+  }
+  blocks_.erase(blocks_.begin(), blocks_.begin() + static_cast<std::ptrdiff_t>(blocks));
+  file.name = name;
+  file.bytes -= offset;
+  file.blocks -= blocks;
+  for (Stored& block : blocks_ | std::views::take(file.blocks)) {
+    block.offset -= offset;
+  }
+  gaps_.reset();
+  return {};
+}
+
+// ---- Reading.
+
+std::optional<ByteView> Journal::body_of(std::size_t block) {
+  Stored& stored = blocks_[block];
+  if (!reading_ || read_file_ != stored.file) {
+    reading_ = disk_.open(path_of(stored.file->name), Disk::Open::existing).value_or(nullptr);
+    read_file_ = stored.file;
+  }
+  const bool is_damaged = !reading_ || !read_body(*reading_, stored.header, stored.offset);
+  if (std::exchange(stored.is_damaged, is_damaged) != is_damaged) {
+    gaps_.reset();
+  }
+  return is_damaged ? std::nullopt : std::optional(ByteView(buffer_.data(), stored.header.body_bytes));
+}
+
+zk::ChangePage Journal::find(const wire::ChangesRequest& request, const history::SearchBounds& bounds) {
+  constexpr std::size_t buffer_bytes_kept = 4U << 20;
+  zk::ChangePage page = history::search(*this, request, bounds);
+  reading_.reset();
+  if (buffer_.size() > buffer_bytes_kept) {
+    std::string().swap(buffer_);
+  }
+  return page;
+}
+
+JournalSummary Journal::summary() {
+  if (!gaps_) {
+    gaps_.emplace();
+    std::int64_t next = blocks_.empty() ? 0 : span_of(0).first;
+    for (const Stored& block : blocks_) {
+      const JournalSpan& span = block.header.span;
+      if (block.is_damaged || span.first != next) {
+        ++gaps_->gaps;
+        gaps_->last_gap_end = block.is_damaged ? span.last : span.first - 1;
+      }
+      next = span.last + 1;
+    }
+  }
+  JournalSummary summary = *gaps_;
+  summary.oldest = blocks_.empty() ? std::nullopt : std::optional(span_of(0));
+  summary.bytes = file_bytes();
+  summary.other_files = other_files_.size();
+  return summary;
+}
+
+}  // namespace quorate::storage

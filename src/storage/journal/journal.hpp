@@ -1,0 +1,117 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "history/recorder.hpp"
+#include "storage/disk.hpp"
+
+namespace quorate::storage {
+
+struct JournalConfig {
+  std::string directory{};
+  std::uint64_t cluster_high = 0;
+  std::uint64_t cluster_low = 0;
+  std::int64_t age_ms_max = 86'400'000;
+  std::uint64_t bytes_max = 1U << 30;
+  std::uint64_t reserved_bytes = 256U << 20;  // Of the free space. The journal takes a tenth of the rest at most.
+};
+
+struct JournalSummary {
+  std::optional<wire::JournalSpan> oldest{};  // The first block.
+  std::uint64_t bytes = 0;
+  std::uint64_t gaps = 0;
+  std::int64_t last_gap_end = 0;  // The last zxid of the newest gap.
+  std::size_t other_files = 0;    // Another cluster's, a newer version's, or unreadable.
+};
+
+// The files of the history (docs/internals/formats/journal.md), and an index of their blocks in memory.
+//
+// No error is final: a block that cannot be written or read is a gap. But a block is never shown unless it is what this
+// cluster has committed. One thread at a time may use it. Times are milliseconds since 1970.
+class Journal final : private history::BlockSource {
+ public:
+  Journal(Disk& disk, JournalConfig config) : disk_(disk), config_(std::move(config)) {}
+
+  // For a server, before it applies an entry. Cuts off a torn tail, and the blocks beyond `log_end`, which is the last
+  // zxid of the log: a log that has lost entries gives their zxids to others. Returns the span of the last block, if
+  // any. It reads only the newest file. After an error the journal must not be used.
+  Result<std::optional<wire::JournalSpan>> recover(std::int64_t log_end);
+  // Reads the headers of all blocks, and changes nothing. It precedes all calls below.
+  history::FinalAcls load_index(std::int64_t now);
+
+  // Blocks come in ascending order. Errors: no_space, and those of the disk.
+  Result<void> append(const history::Block& block);
+  // Makes all that was appended durable (H-302).
+  Result<void> sync();
+  // Deletes the oldest files beyond the limits on age and size (H-305).
+  Result<void> expire(std::int64_t now);
+  // Deletes every change before `time`, and those of up to a second after it that share a block with one.
+  Result<void> drop_before(std::int64_t time);
+
+  [[nodiscard]] zk::ChangePage find(const wire::ChangesRequest& request, const history::SearchBounds& bounds);
+  [[nodiscard]] JournalSummary summary();
+  // The span of the last block, which may have been deleted since.
+  [[nodiscard]] const std::optional<wire::JournalSpan>& end() const { return end_; }
+
+ private:
+  struct JournalFile {
+    std::string name{};
+    std::uint64_t bytes = 0;
+    std::size_t blocks = 0;
+    std::int64_t first_time = 0;
+    std::int64_t last_time = 0;
+  };
+  struct Stored {
+    wire::JournalHeader header{};
+    const JournalFile* file = nullptr;
+    std::uint64_t offset = 0;  // Of its header.
+    bool is_damaged = false;
+  };
+
+  [[nodiscard]] std::size_t block_count() const override { return blocks_.size(); }
+  [[nodiscard]] const wire::JournalSpan& span_of(std::size_t block) const override {
+    return blocks_[block].header.span;
+  }
+  [[nodiscard]] std::optional<ByteView> body_of(std::size_t block) override;
+
+  [[nodiscard]] std::string path_of(const std::string& name) const { return config_.directory + "/" + name; }
+  [[nodiscard]] std::string name_for(std::int64_t first) const;
+  [[nodiscard]] bool is_own(const std::string& name) const;
+  [[nodiscard]] Result<std::vector<std::string>> list_files();
+  [[nodiscard]] Result<wire::JournalHeader> read_header(File& file, std::uint64_t offset, std::uint64_t size) const;
+  [[nodiscard]] bool read_body(File& file, const wire::JournalHeader& header, std::uint64_t offset);
+  Result<std::optional<wire::JournalSpan>> recover_file(const std::string& name, std::int64_t log_end);
+  void index_file(const std::string& name, std::int64_t now);
+  void add_to_index(const wire::JournalHeader& header, std::uint64_t offset);
+  Result<void> write(const history::Block& block);
+  Result<void> begin_file(std::int64_t first);
+  Result<void> close_file();
+  Result<void> remove_oldest_file();
+  void remove_other_files(std::int64_t before);
+  Result<void> cut_oldest_file(std::size_t blocks);
+  [[nodiscard]] std::uint64_t weight() const;
+  [[nodiscard]] std::uint64_t file_bytes() const;
+
+  Disk& disk_;
+  JournalConfig config_;
+  std::deque<JournalFile> files_;  // Oldest first.
+  std::vector<JournalFile> other_files_;
+  std::deque<Stored> blocks_;
+  std::optional<wire::JournalSpan> end_;
+  std::unique_ptr<File> writing_;  // The last of `files_`, or null.
+  std::uint64_t unsynced_bytes_ = 0;
+  std::uint64_t bytes_allowed_ = UINT64_MAX;  // As of the last expire().
+  std::unique_ptr<File> reading_;             // Of `read_file_`, within one call.
+  const JournalFile* read_file_ = nullptr;
+  std::string buffer_;
+  std::optional<JournalSummary> gaps_;  // Only the figures about gaps. Empty if they have to be counted again.
+};
+
+}  // namespace quorate::storage

@@ -1,0 +1,67 @@
+#pragma once
+
+// How the tree reports what it does to znodes, for the history (H-206). Views are valid during the call.
+
+#include <cstdint>
+#include <string_view>
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "tree/common/types.hpp"
+
+namespace quorate::tree {
+
+// The numbers of these three are stored in the journal and sent to clients.
+enum class ChangeType : std::uint8_t { created = 1, deleted = 2, data = 3, acl = 4, counter = 5 };
+enum class ChangeCause : std::uint8_t { request, session_closed, session_expired, cleanup, membership };
+enum class ZnodeKind : std::uint8_t { persistent, ephemeral, container, ttl };
+
+// Everything that a znode holds apart from its children.
+struct ZnodeState {
+  ByteView data{};
+  AclView acl{};  // Empty: world:anyone with all permissions.
+  ZnodeKind kind = ZnodeKind::persistent;
+  std::int64_t owner_or_ttl = 0;  // The session of an ephemeral znode, or the TTL in milliseconds.
+  Zxid czxid{};
+  Zxid mzxid{};
+  WallTime ctime{};
+  WallTime mtime{};
+  std::int32_t version = 0;
+  std::int32_t aversion = 0;
+  std::int32_t counter = 0;
+};
+
+struct ZnodeChange {
+  ChangeType type{};
+  std::string_view path{};
+  ZnodeState znode{};  // After a create, and before any other change.
+  ByteView data{};     // The new data.
+  AclView acl{};       // The new ACL, as in ZnodeState.
+  // By type: the parent's new counter, nothing, the new version, the new aversion, or the new counter.
+  std::int32_t number = 0;
+};
+
+struct ChangeAuthor {
+  ChangeCause cause = ChangeCause::request;
+  SessionId session{};
+  NodeId server{};
+  CredentialsView credentials{};
+};
+
+// Hears of every applied entry, in order. No outcome may depend on it (H-201).
+class ChangeSink {
+ public:
+  virtual ~ChangeSink() = default;
+
+  virtual void begin_entry(Zxid zxid, WallTime time) = 0;
+  // It precedes the entry's changes. The views stay valid until end_entry().
+  virtual void set_author(const ChangeAuthor& author) = 0;
+  virtual void add(const ZnodeChange& change) = 0;
+  // A multi has failed, so the entry has changed nothing.
+  virtual void drop_changes() = 0;
+  virtual void end_entry() = 0;
+  // A snapshot has replaced the state with that of a later entry.
+  virtual void skip_to(Zxid zxid, WallTime time) = 0;
+};
+
+}  // namespace quorate::tree

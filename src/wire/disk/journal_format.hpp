@@ -1,0 +1,81 @@
+#pragma once
+
+// The blocks of the history journal (docs/internals/formats/journal.md). A block is a header and a body, and can be
+// read without any other. The body lists the excluded subtrees, and then the entries that changed something.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <quorate/changes.hpp>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/result.hpp"
+#include "tree/common/change_sink.hpp"
+
+namespace quorate::wire {
+
+// The entries that a block covers, with or without changes. It covers none if `first` is `last` + 1.
+struct JournalSpan {
+  std::int64_t first = 0;  // Zxids.
+  std::int64_t last = 0;
+  std::int64_t time_before = 0;  // Of the entry before `first`, in milliseconds since 1970.
+  std::int64_t last_time = 0;
+
+  friend bool operator==(const JournalSpan&, const JournalSpan&) = default;
+};
+
+struct JournalHeader {
+  static constexpr std::size_t bytes = 80;
+  static constexpr std::size_t body_bytes_max = 64U << 20;
+
+  std::uint64_t cluster_high = 0;
+  std::uint64_t cluster_low = 0;
+  JournalSpan span{};
+  std::uint32_t body_bytes = 0;
+  bool has_final_acls = false;  // It holds the deletion of a znode whose ACL had been changed (H-412).
+  std::uint64_t body_checksum = 0;
+
+  friend bool operator==(const JournalHeader&, const JournalHeader&) = default;
+};
+
+void encode_journal_header(std::string& out, const JournalHeader& header);
+// Errors: corrupt, and unsupported for a newer version.
+Result<JournalHeader> decode_journal_header(ByteView bytes);
+
+// ---- Writing a body. Each function appends to it.
+
+void encode_journal_exclusions(std::string& body, std::span<const std::string> subtrees);
+// Of the credentials it keeps the address and at most eight logins, without password hashes.
+void begin_journal_entry(std::string& body, std::int64_t zxid, std::int64_t time, const tree::ChangeAuthor& author);
+void encode_journal_change(std::string& body, std::int32_t ordinal, const tree::ZnodeChange& change);
+// `start` is the size that the body had before begin_journal_entry().
+void end_journal_entry(std::string& body, std::size_t start);
+
+// ---- Reading a body. The views point into it. False and nullopt mean that the bytes do not decode.
+
+struct JournalEntry {
+  std::int64_t zxid = 0;
+  std::int64_t time = 0;
+  ByteView author{};
+  ByteView changes{};
+};
+
+// A change of which only so much is decoded as a search needs.
+struct JournalChange {
+  std::int32_t ordinal = 0;
+  std::string_view path{};
+  ByteView details{};
+};
+
+// These three remove what they decode from the front of `rest`.
+[[nodiscard]] bool take_journal_exclusions(ByteView& rest, std::vector<std::string_view>& subtrees);
+[[nodiscard]] bool take_journal_entry(ByteView& rest, JournalEntry& entry);
+[[nodiscard]] bool take_journal_change(ByteView& rest, JournalChange& change);
+[[nodiscard]] std::optional<zk::Change> decode_journal_change(const JournalEntry& entry, const JournalChange& change,
+                                                              bool with_data);
+
+}  // namespace quorate::wire

@@ -1,0 +1,30 @@
+#pragma once
+
+// The bodies of getChanges and of its reply (H-401), in both directions. They use the client library's public values,
+// which the server's history uses too.
+
+#include <cstddef>
+#include <optional>
+#include <quorate/changes.hpp>
+#include <string>
+#include <string_view>
+
+#include "base/bytes.hpp"
+
+namespace quorate::wire {
+
+struct ChangesRequest {
+  std::string path{};
+  zk::ChangeQuery query{};
+};
+
+[[nodiscard]] std::string encode_changes_request(std::string_view path, const zk::ChangeQuery& query);
+// nullopt: the bytes do not decode, a flag is unknown, or a number is negative. The path is not validated.
+[[nodiscard]] std::optional<ChangesRequest> decode_changes_request(ByteView body);
+
+[[nodiscard]] std::string encode_change_page(const zk::ChangePage& page);
+[[nodiscard]] std::optional<zk::ChangePage> decode_change_page(ByteView body);
+// No less than what the change takes in a reply.
+[[nodiscard]] std::size_t reply_bytes_of(const zk::Change& change);
+
+}  // namespace quorate::wire
