@@ -103,6 +103,31 @@ test("a long list is paged, works by keyboard, and is deleted after a confirmati
   await assert.rejects(read("/long"), /NoNode/);
 });
 
+test("the history shows the diff of a change, and a delete is undone after its plan was shown", async () => {
+  await create("/shop");
+  await create("/shop/config", "one");
+  await create("/shop/config/db", "<b>old</b>");
+  await client("set", "/shop/config/db", "new");
+  await visit("/shop/config/db");
+  await button("History").click();
+  await button("Diff").first().click();
+  await page.locator(".diff").first().getByText("<b>old</b>").waitFor();
+
+  await client("rm", "-r", "/shop/config");
+  await page.goto(`${cluster.url()}/#/data?path=/shop&tab=history`);
+  await heading("/shop").waitFor();
+  await button("Deletions").click();
+  await page.getByText("deleted /shop/config and 1 znode below it").waitFor();
+  await button("Undo").click();
+  await page.getByRole("list", { name: "Plan" }).getByText("/shop/config/db").waitFor();
+  await screenshot(page, "undo");
+  await assert.rejects(read("/shop/config"), /NoNode/);
+  await button("Apply this plan").click();
+  await page.getByText("Took 2 znodes back to").waitFor();
+  assert.deepEqual([(await read("/shop/config")).data, (await read("/shop/config/db")).data], ["one", "new"]);
+  await button("Details").click();
+});
+
 test("an edit that the ACL forbids is refused", async () => {
   await client("create", "--auth", "ann:secret", "--acl", "auth::r", "/readonly", "old");
   await button("Log out").click();

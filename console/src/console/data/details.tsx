@@ -104,6 +104,8 @@ function who({ scheme, id }: AclEntry): string {
 
 const letters = (permissions: Permission[]): string => [..."cdrwa"].filter((letter) => permissions.some((each) => each.startsWith(letter))).join("");
 
+export const aclText = (entry: AclEntry): string => `${entry.scheme}:${entry.id}:${letters(entry.permissions)}`;
+
 export function Acl({ znode }: { znode: Znode }): JSX.Element {
   return (
     <section class="card stack" aria-label="Access">
@@ -115,7 +117,7 @@ export function Acl({ znode }: { znode: Znode }): JSX.Element {
         {znode.acl.map((entry) => (
           <li>
             <strong>{who(entry)}</strong> may {allowed(entry.permissions)}.
-            <div class="mono muted">{`${entry.scheme}:${entry.id}:${letters(entry.permissions)}`}</div>
+            <div class="mono muted">{aclText(entry)}</div>
           </li>
         ))}
         {znode.acl_entries > znode.acl.length && <li class="muted">{count(znode.acl_entries - znode.acl.length)} more entries are not shown.</li>}

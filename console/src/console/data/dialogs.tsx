@@ -19,7 +19,7 @@ export interface ChangeProps {
 }
 
 /** Posts a change. If the login has ended, it asks for a new one and keeps the dialog's input. */
-function useChange(): typeof post {
+export function useChange(): typeof post {
   const { askForLogin } = useLogin();
   return (route, body) =>
     post<never>(route, body).catch((error) => {
@@ -135,7 +135,7 @@ export function DeleteDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
       onClose={onClose}
     >
       <p>
-        This deletes the znode{descendants > 0 && <strong> and its {counted(descendants, "descendant")}</strong>}, and cannot be undone.
+        This deletes the znode{descendants > 0 && <strong> and its {counted(descendants, "descendant")}</strong>}. It can be undone only while the history keeps it.
         {stat.ephemeral_owner !== null && " It is ephemeral, so its session may be using it to hold a lock."}
       </p>
       {descendants > 0 && (

@@ -15,7 +15,7 @@ export function fromHex(text: string): Uint8Array | undefined {
 
 export const fromText = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-export const bytesOf = (znode: Znode): Uint8Array => fromHex(znode.data_hex ?? "-") ?? fromText(znode.data ?? "");
+export const bytesOf = (znode: Pick<Znode, "data" | "data_hex">): Uint8Array => fromHex(znode.data_hex ?? "-") ?? fromText(znode.data ?? "");
 
 /** Undefined unless it is UTF-8 without control characters other than tabs and line ends. */
 export function toText(bytes: Uint8Array): string | undefined {

@@ -5,12 +5,14 @@ import { useState } from "preact/hooks";
 import { type ApiError, usePoll } from "../shell/api";
 import { useLogin } from "../shell/login";
 import { link, navigate, useRoute } from "../shell/route";
-import { ErrorNotice, StaleNotice } from "../shell/widgets";
+import { ErrorNotice, Segments, StaleNotice } from "../shell/widgets";
 import "./data.css";
 import { Acl, Stat, Value } from "./details";
 import { type ChangeProps, CreateDialog, DeleteDialog, EditDialog } from "./dialogs";
 import { Finder, type Search, SearchResults } from "./finder";
+import { History } from "./history";
 import { Tree } from "./tree";
+import { UndoDialog, type UndoTarget } from "./undo";
 import { type Child, lineage, nameOf, type Znode } from "./znode";
 
 type ChangeDialog = (props: ChangeProps) => JSX.Element;
@@ -50,7 +52,7 @@ function Actions({ znode, onOpen }: { znode: Znode; onOpen: (dialog: ChangeDialo
 
 function Unreadable({ error }: { error: ApiError }): JSX.Element {
   const { login, askForLogin } = useLogin();
-  if (error.code === "NoNode") return <p class="card empty">This znode does not exist.</p>;
+  if (error.code === "NoNode") return <p class="card empty">This znode does not exist. If it was deleted, its History tab can bring it back.</p>;
   if (error.code !== "NoAuth") return <ErrorNotice error={error} />;
   return (
     <div class="card empty">
@@ -66,13 +68,16 @@ function asChild(path: string, znode?: Znode, error?: ApiError): Child | undefin
 }
 
 export function DataPage(): JSX.Element {
-  const path = useRoute().parameters.get("path") ?? "/";
+  const { parameters } = useRoute();
+  const path = parameters.get("path") ?? "/";
+  const tab = parameters.get("tab") === "history" ? "history" : undefined;
   const { withLogin } = useLogin();
   // A large value is read less often: 1 MiB every 12 s.
   const { data: znode, error, reload } = usePoll<Znode>("znode", { path }, ({ stat }) => 2000 + Math.min(stat.data_length, 2 ** 20) / 100);
   const [search, setSearch] = useState<Search>();
   const [revision, setRevision] = useState(0);
   const [change, setChange] = useState<{ Dialog: ChangeDialog; znode: Znode }>();
+  const [undo, setUndo] = useState<UndoTarget>();
   const [outcome, setOutcome] = useState<{ message: string; path: string }>();
   const open = (Dialog: ChangeDialog): void => {
     setOutcome(undefined);
@@ -81,6 +86,7 @@ export function DataPage(): JSX.Element {
   // A dialog that is cancelled may have changed something too.
   const close = (): void => {
     setChange(undefined);
+    setUndo(undefined);
     setRevision((old) => old + 1);
     reload();
   };
@@ -96,7 +102,7 @@ export function DataPage(): JSX.Element {
         {search ? (
           <SearchResults search={search} selected={path} onSearch={setSearch} />
         ) : (
-          <Tree selected={path} selectedChild={asChild(path, znode, error)} revision={revision} onSelect={(next) => navigate("data", { path: next })} />
+          <Tree selected={path} selectedChild={asChild(path, znode, error)} revision={revision} onSelect={(next) => navigate("data", { path: next, tab })} />
         )}
       </div>
       <div class="stack">
@@ -111,10 +117,14 @@ export function DataPage(): JSX.Element {
             {outcome.message}
           </p>
         )}
-        {error && <Unreadable error={error} />}
+        <div class="row">
+          <Segments label="View" options={["Details", "History"]} value={tab ? "History" : "Details"} onChange={(next) => navigate("data", { path, tab: next === "History" ? "history" : undefined })} />
+        </div>
+        {error && !tab && <Unreadable error={error} />}
         {znode?.stale && <StaleNotice />}
-        {znode && <Value key={path} znode={znode} />}
-        {znode && (
+        {tab && (znode || error) && <History key={path} path={path} exists={error?.code !== "NoNode"} revision={revision} onUndo={(target) => withLogin(() => setUndo(target))} />}
+        {znode && !tab && <Value key={path} znode={znode} />}
+        {znode && !tab && (
           <div class="pair">
             <Stat znode={znode} />
             <Acl znode={znode} />
@@ -122,6 +132,7 @@ export function DataPage(): JSX.Element {
         )}
       </div>
       {change && <change.Dialog znode={change.znode} onDone={done} onClose={close} />}
+      {undo && <UndoDialog target={undo} onDone={done} onClose={close} />}
     </div>
   );
 }
