@@ -6,6 +6,7 @@ cluster of three <name>-1.tar.gz and <name>-2.tar.gz, which are enough to go on.
     python3 test/landings.py --make NAME --servers 3   the same of a cluster
     python3 test/landings.py --make NAME --keeper      with ClickHouse Keeper's writes, at feature level 4
     python3 test/landings.py --make NAME --servers 3 --loopback   with a reconfig that needs feature level 5
+    python3 test/landings.py --make NAME --counters    with a raised sequence counter, at feature level 6
 """
 
 import base64
@@ -19,7 +20,7 @@ import tempfile
 from harness import cases, cluster, protocol, servers, waiting
 
 HERE = pathlib.Path(__file__).resolve().parent / "landings"
-SETTINGS = {"preAllocSize": "1024", "snapCount": "60", "autopurge.snapRetainCount": "3"}
+SETTINGS = {"preAllocSize": "1024", "snapCount": "60", "autopurge.snapRetainCount": "3", "history.maxAge": "36500d"}
 SUPER = ("digest", "super:secret")
 TIMEOUT = 40000
 
@@ -92,6 +93,20 @@ def fill_loopback(server):
     cases.same(as_super(server.port).call(16, body).error, 0, "the reconfig")
 
 
+def fill_counters(options, server):
+    dump = '{"format":"quorate-dump","version":1,"znodes":[{"path":"/","counter":1000}]}'
+    subprocess.run([options.quorate, "load", "/counted", "--server", f"127.0.0.1:{server.port}"], input=dump, text=True, check=True)
+
+
+def history_of(options, server, last_zxid):
+    """Position, type, path, and old and new data of each change up to `last_zxid`."""
+    listed = subprocess.run([options.quorate, "history", "-R", "/", "--json", "--auth", SUPER[1], "--server", f"127.0.0.1:{server.port}"],
+                            capture_output=True, text=True, check=True)
+    return [f"{each['zxid']}.{each['ordinal']} {each['type']} {each['path']} "
+            + " ".join(str((each[side] or {}).get("data")) for side in ("before", "after"))
+            for each in map(json.loads, listed.stdout.splitlines()) if each["zxid"] <= last_zxid]
+
+
 def begin(options, count, directories=()):
     """One server, or of a cluster of three the first `count`, started with these directories or with empty ones."""
     if count == 1:
@@ -117,11 +132,14 @@ def make(options, name):
         fill_keeper(owner)
     if options.loopback:
         fill_loopback(server)
+    if options.counters:
+        fill_counters(options, server)
     reader = as_super(server.port)
     session = {"id": owner.session.id, "password": owner.session.password.hex()}
     expected = {"znodes": walk(reader), "session": session, "last_zxid": reader.ping().zxid}
     # A sample is opened with the extensions off, and the discovery znodes are not stored.
     expected["znodes"] = {path: znode for path, znode in expected["znodes"].items() if not path.startswith("/keeper")}
+    expected["history"] = history_of(options, server, expected["last_zxid"])
     for member in members:
         member.kill()
     HERE.mkdir(exist_ok=True)
@@ -152,6 +170,8 @@ def opens(options, name):
         for path, znode in expected["znodes"].items():
             wanted = {**znode, "acl": [tuple(entry) for entry in znode["acl"]]}
             cases.same(found[path], wanted, path)
+        if "history" in expected:
+            cases.same(history_of(options, server, expected["last_zxid"]), expected["history"], "the history")
         session = expected["session"]
         resumed = protocol.opened(server.port, TIMEOUT, session=session["id"], password=bytes.fromhex(session["password"]))
         cases.same(resumed.session.id, session["id"], "the session resumed")
@@ -171,6 +191,7 @@ def main():
     parser.add_argument("--servers", type=int, choices=(1, 3), default=1, help="with --make: so many")
     parser.add_argument("--keeper", action="store_true", help="with --make: use ClickHouse Keeper's writes too")
     parser.add_argument("--loopback", action="store_true", help="with --make and --servers 3: use feature level 5 too")
+    parser.add_argument("--counters", action="store_true", help="with --make: use feature level 6 too")
     options = parser.parse_args()
     if options.make:
         make(options, options.make)

@@ -21,6 +21,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 BLOCK = 4096  # Of the log (docs/internals/formats/log.md).
 RECORD_HEADER = 72
 BATCH_HEADER = 44
+JOURNAL_HEADER = 80
 SNAPSHOT_FOOTER = 48
 SNAPSHOT_BLOCK_HEADER = 24
 
@@ -319,7 +320,20 @@ def status_frames() -> Iterator[bytes]:
     yield bytes([1, 0, 1]) + sized(1, member, 1, client, 1, end, traffic)
 
 
+def journal_blocks() -> Iterator[bytes]:
+    """Each block of the samples' journals, with its header."""
+    for archive in sorted((ROOT / "test/landings").glob("*.tar.gz")):
+        with tarfile.open(archive) as tar:
+            files = [tar.extractfile(name) for name in tar.getnames() if name.endswith(".journal")]
+            for rest in (file.read() for file in files if file):
+                while rest:
+                    size = JOURNAL_HEADER + int.from_bytes(rest[56:60], "little")
+                    yield rest[:size]
+                    rest = rest[size:]
+
+
 SEEDS = {
+    "history_block_fuzz": journal_blocks,
     "migrate_reader_fuzz": zookeeper_files,
     "auth_jks_fuzz": java_stores,
     "wire_request_fuzz": requests,

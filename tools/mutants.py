@@ -37,12 +37,14 @@ TESTS = {
     "tree": ("tree_test", {"tables": "*"}),
     "storage": ("sim_test", {"tables": "Storage*"}),
     "paxos": ("paxos_test", {"tables": "*"}),
-    "client": ("client_test", {"tables": "LockTest.*:SemaphoreTest.*:QueueTest.*"}),
+    "history": ("history_test", {"tables": "*"}),
+    "client": ("client_test", {"tables": "LockTest.*:SemaphoreTest.*:QueueTest.*:FeedTest.*"}),
 }
 # Which program of the simulator meets a mutant: the first of these whose files are all that it breaks, else the whole replica.
 PROGRAMS = [
     (re.compile(r"src/(raft/|replica/pump\.)"), []),  # The registers need no more.
     (re.compile(r"src/paxos/"), ["--program", "founding"]),
+    (re.compile(r"src/(history/|storage/journal/|client/recipes/cache/change_feed)"), ["--program", "history", "--seconds", "20"]),
     (re.compile(r"src/client/"), ["--program", "recipes"]),
     (re.compile(r""), ["--program", "replica", "--seconds", "20"]),
 ]
