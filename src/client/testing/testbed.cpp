@@ -276,9 +276,15 @@ const std::vector<Endpoint>& TestClient::attempts() const {
 }
 
 struct Testbed::World {
+  static replica::FrontConfig front_config(bool has_history) {
+    replica::FrontConfig config;
+    config.has_history = has_history;
+    return config;
+  }
+
   World(std::uint64_t its_seed, bool has_history)
       : seed(its_seed),
-        server({.front = {.has_history = has_history}, .switches = {.extended_types = true}}),
+        server({.front = front_config(has_history), .switches = {.extended_types = true}}),
         recorder({}, server.replica.zxid_of(server.replica.applied()), server.wall, std::nullopt) {
     if (has_history) {
       server.replica.record_changes(recorder);
