@@ -21,7 +21,8 @@ def quorate(options, *arguments, fails=False, text=None):
     environment = {name: value for name, value in os.environ.items() if not name.startswith("QUORATE_")}
     done = subprocess.run([options.quorate, *map(str, arguments)], capture_output=True, text=True, timeout=200,
                           env=environment, input=text)
-    same(done.returncode != 0, fails, f"whether {' '.join(map(str, arguments))} fails: {done.stdout[-999:]}{done.stderr}")
+    same(done.returncode != 0, fails,
+         f"whether {' '.join(map(str, arguments))} fails: {done.stdout[-999:]}{done.stderr}")
     return done
 
 
@@ -79,7 +80,8 @@ def a_mistake(options):
         at.create("/app")
         at.create("/app/config", b"one")
         at.queue("/app/config/queue", 30, 2)
-        same(at.client.call(CREATE_CONTAINER, protocol.create_body("/app/config/box", flags=CONTAINER)).error, 0, "create")
+        same(at.client.call(CREATE_CONTAINER, protocol.create_body("/app/config/box", flags=CONTAINER)).error, 0,
+             "create")
         first = at.create("/app/config/box/db", b"old")
         good = at.client.set("/app/config/box/db", b"new").zxid
         dump = at("dump", "/app").stdout
@@ -91,7 +93,8 @@ def a_mistake(options):
         same(at("ls", "/app/config", "--at", good).stdout.split(), ["box", "queue"], "the children before the delete")
         check("db" in at("tree", "/app", "--at", good).stdout, "the tree before the delete")
         past = at("dump", "/app", "--at", good).stdout  # Only the history shows that a znode was a container.
-        same((past.count(',"container":true'), past.replace(',"container":true', "")), (1, dump), "the dump of the past")
+        same((past.count(',"container":true'), past.replace(',"container":true', "")), (1, dump),
+             "the dump of the past")
         at("get", "/app/config/box/db", "--at", first - 1, fails=True)
         same([(each["type"], each["path"]) for each in lines(at("diff", "/app", first, good, "--json"))],
              [("changed", "/app/config/box/db")], "the difference")
@@ -147,10 +150,12 @@ def permissions(options):
         for _ in ("from memory", "from files"):
             seen = at("history", "-R", "/p", "--json")
             check("secret" not in seen.stdout and "public" in seen.stdout and "hidden" in seen.stderr, seen.stdout)
-            check("secret" not in json.dumps(Api(at.server).get("changes", path="/p", recursive="true", zxid=1, data="true")),
+            check("secret" not in json.dumps(Api(at.server).get("changes", path="/p", recursive="true", zxid=1,
+                                                                data="true")),
                   "HTTP shows a secret")
             own = lines(at("history", "-R", "/p", "--json", "--auth", "owner:password"))
-            same(sum(each["type"] == "created" and each["after"]["data"] == "secret" for each in own), 4, "the owner's view")
+            same(sum(each["type"] == "created" and each["after"]["data"] == "secret" for each in own), 4,
+                 "the owner's view")
             at("undo", "/p", "--to", 1, "--yes", fails=True)
             at.restart()
         check(all(b"excluded" not in file.read_bytes() for file in at.journal()), "an excluded value is in the journal")
@@ -166,7 +171,8 @@ def over_http(options):
         resume = {"path": "/h", "recursive": "true", "zxid": page["next_zxid"], "cluster": page["cluster"]}
         same(api.get("changes", **resume, wait_ms=100)["changes"], [], "changes of a quiet subtree")
         at.client.delete("/h/a")
-        same([each["type"] for each in api.get("changes", **resume, wait_ms=30000)["changes"]], ["deleted"], "the next changes")
+        same([each["type"] for each in api.get("changes", **resume, wait_ms=30000)["changes"]], ["deleted"],
+             "the next changes")
         refused(api.get("changes", **{**resume, "cluster": "0" * 32}), 410, "HistoryGap")
         same(api.get("changes", path="no path")["status"], 400, "the status for a bad path")
 
@@ -174,12 +180,14 @@ def over_http(options):
         stale = api.get("undo/plan", path="/h", to=to)["plan"]
         at.client.set("/h", b"later")
         same(api.post("undo", path="/h", to=to, plan=stale)["status"], 409, "the status for a plan that has changed")
-        same(api.post("undo", path="/h", to=to, plan=api.get("undo/plan", path="/h", to=to)["plan"])["status"], 200, "undo")
+        same(api.post("undo", path="/h", to=to, plan=api.get("undo/plan", path="/h", to=to)["plan"])["status"], 200,
+             "undo")
         same([at.client.get(path).body[0] for path in ("/h", "/h/a")], [b"v", b"<b>"], "the values")
 
         dropped = web.get(at.server.admin_port, f"/commands/drop_history?before_ms={2**50}", web.SUPER, "POST")
         same(dropped.status, 200, f"drop_history: {dropped.body}")
-        check(all(b"later" not in file.read_bytes() for file in at.journal()), "a dropped value is still in the journal")
+        check(all(b"later" not in file.read_bytes() for file in at.journal()),
+              "a dropped value is still in the journal")
         at("get", "/h", "--at", start, fails=True)
 
 
@@ -204,7 +212,8 @@ def backups(options):
         restored = servers.tested(options, {"forceSync": "no"})
         try:
             quorate(options, "restore", file, restored.data, "--history", at.server.data / "history", "--to", point)
-            same(sorted(protocol.opened(restored.start().port).children("/b").body[0]), ["new", "queue"], "restored children")
+            same(sorted(protocol.opened(restored.start().port).children("/b").body[0]), ["new", "queue"],
+                 "restored children")
             same(protocol.opened(restored.port).get("/b").body[0], b"two", "the restored value")
         finally:
             restored.destroy()
@@ -225,7 +234,8 @@ def counters(options):
         dump = at("dump", "/from").stdout
         for path, text, number in (("/copy", dump, 20), ("/old", OLD_DUMP, 42), ("/new", DUMP, 100)):
             warned = "sequence counters" in at("load", path, text=text).stderr
-            same((warned, at.next_number(path) == number), (options.zookeeper, not options.zookeeper), f"the load to {path}")
+            same((warned, at.next_number(path) == number), (options.zookeeper, not options.zookeeper),
+                 f"the load to {path}")
 
 
 def check_fallback(at):
@@ -234,9 +244,11 @@ def check_fallback(at):
         said = at(*command, fails=True).stderr
         check("history" in said, said)
     with subprocess.Popen([at.options.quorate, "watch", "/f", "--from", "1m", "--count", "1", "--server",
-                           f"127.0.0.1:{at.server.port}"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as watch:
+                           f"127.0.0.1:{at.server.port}"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
+                          text=True) as watch:
         try:
-            waiting.until(lambda: at.client.set("/f", b"x") and watch.poll() is not None, 60, "a plain watch fires", every=0.1)
+            waiting.until(lambda: at.client.set("/f", b"x") and watch.poll() is not None, 60, "a plain watch fires",
+                          every=0.1)
         finally:
             watch.kill()
         same(watch.stdout.readline(), "resync /f\n", "the first line")
@@ -278,7 +290,8 @@ def gaps_and_limits(options):
         check("gap" in listed.stderr and "value0" in listed.stdout and "VALUE1" not in listed.stdout, listed.stderr)
         at("undo", "/g", "--to", start, "--yes", fails=True)
         same(at("get", "/g", "--at", last - 1).stdout.strip(), "value2", "the past after the gap")
-        check("resync /g" in at("watch", "/g", "--from", start, "--count", 601).stdout, "watch says where changes are missing")
+        check("resync /g" in at("watch", "/g", "--from", start, "--count", 601).stdout,
+              "watch says where changes are missing")
         check(int(figures(at.server)["history_gaps"]) > 0, "the gap is counted")
 
         at.restart(**{"history.maxSize": "1MiB"})

@@ -119,7 +119,8 @@ def feed_through_kills(options):
                                      "--server", cluster.hosts()], stdout=file, stderr=subprocess.DEVNULL)
         try:
             for _ in range(20):
-                host = waiting.until(lambda: next((each for each in cluster if int(figures(each).get("watch_count", 0))), None),
+                host = waiting.until(lambda: next((each for each in cluster
+                                                   if int(figures(each).get("watch_count", 0))), None),
                                      60, "the feed has a server")
                 host.kill()
                 load.go_on()

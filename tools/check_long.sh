@@ -40,7 +40,7 @@ tools/setup.sh check || exit 1
 tools/configure.sh release strict && ninja -C build/release quorate sim_test || exit 1
 quorate=build/release/quorate
 
-# Rounds of all four programs until the time is over. A round is large enough for the simulator to judge its goals (I-505).
+# Rounds of all programs until the time is over. A round is large enough for the simulator to judge its goals (I-505).
 # Before them, once for each program that has a canary, the binary that has to fail.
 long_sim() {
   local end=$((SECONDS + ${QUORATE_SIM_MINUTES:-120} * 60)) first=$((RANDOM * 1000000 + 1)) program status=0
@@ -52,7 +52,7 @@ long_sim() {
   # I-403: a million ticks without a fault, and without another leader.
   "$quorate" sim --profile calm --seeds "$first..$((first + 3))" --seconds 10000 --jobs "$(nproc)" || status=1
   while [ "$SECONDS" -lt "$end" ]; do
-    for program in registers "replica --seconds 20" founding recipes; do
+    for program in registers "replica --seconds 20" founding recipes "history --seconds 20"; do
       # shellcheck disable=SC2086  # An option of its own may follow the name.
       "$quorate" sim --seeds "$first..$((first + 1999))" --jobs "$(nproc)" --program $program || status=1
     done
@@ -130,9 +130,10 @@ long_upgrade() {
       echo "from $("$tree/build/release/quorate" --version), with the $leader version leading"
       /usr/bin/python3 test/upgrade.py --quorate "$tree/build/release/quorate" --next "$quorate" --same-level --leader "$leader" || return 1
     done
+    /usr/bin/python3 test/history.py --quorate "$quorate" --older "$tree/build/release/quorate" --only older || return 1
   done
 }
-long_bench() { bench/compare && bench/compare --servers 3; }
+long_bench() { bench/compare && bench/compare --servers 3 && bench/history; }
 
 status=0
 for name in "${parts[@]}"; do
