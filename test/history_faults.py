@@ -51,7 +51,8 @@ class Load(threading.Thread):
 
 
 def child(parent, number):
-    path, data, acl = f"{parent}/c{number}-", None if number % 50 == 0 else f"{parent}:{number}".encode(), ACLS[number % 3]
+    path, acl = f"{parent}/c{number}-", ACLS[number % 3]
+    data = None if number % 50 == 0 else f"{parent}:{number}".encode()
     if number % 5 == 3:
         return CREATE_TTL, protocol.create_ttl_body(path, data, acl, 5 + number % 2, 3_600_000 + number)
     if number % 5 == 4:
@@ -159,7 +160,8 @@ def full_disk(options):
             waiting.until(lambda: "history may have a gap" in at.server.log_tail(), 60, "the server warns")
             at("undo", "/d", "--to", start, fails=True)
             disk.free()
-            waiting.until(lambda: at.client.set("/d", b"again") and any(b"again" in file.read_bytes() for file in at.journal()),
+            waiting.until(lambda: at.client.set("/d", b"again")
+                          and any(b"again" in file.read_bytes() for file in at.journal()),
                           60, "the journal is written again", every=0.2)
             same(lines(at("history", "/d", "--json", "-n", 1))[0]["after"]["data"], "again", "the newest change")
     finally:

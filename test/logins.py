@@ -113,8 +113,8 @@ def withholds(site, settings, refused, admitted):
         client = fill(site, server)
         showing = COMMANDS + [f"/api/v1/{route}" for route in (
             f"znode?path=/{SECRET}", "children?path=/", "search?path=/&text=with&data=true", "locks",
-                                                               "history?path=/&recursive=true",
-            "changes?path=/&recursive=true&zxid=1", f"session?id={client.session.id:#x}")]
+            "history?path=/&recursive=true", "changes?path=/&recursive=true&zxid=1",
+            f"session?id={client.session.id:#x}")]
         guarded = showing + [f"/api/v1/{route}" for route in ("sessions", "sessions/ended", "traffic")]
         for headers, tls in admitted:
             client.ping()
