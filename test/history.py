@@ -107,7 +107,8 @@ def a_mistake(options):
         check("6 to create" in at(*undo).stdout, "the plan")
         same(at.client.children("/app").body[0], [], "children after the plan alone")
         at(*undo, "--yes")
-        same(at("dump", "/app", "--at", "now").stdout, dump, "the dump after the undo")
+        # The undo's create counts for /app, as any create does (H-505).
+        same(at("dump", "/app", "--at", "now").stdout.replace(',"counter":2}', "}"), dump, "the dump after the undo")
         check("nothing to undo" in at(*undo, "--yes").stdout, "a second undo")
         same(at.next_number("/app/config/queue"), 30, "the next number")
         for point in ("yesterday", "0x7fffffff", "25:00"):
