@@ -295,7 +295,8 @@ class Commands:
         same(self.lines("ls", "/copies/1"), ["text"], "after a refused load")
         (self.home / "d.json").write_bytes(dump)
         loaded = self.json("load", "--overwrite", "/copies/1", "d.json")
-        same((loaded["created"], loaded["updated"], self.run("dump", "/copies/1")), (1, 1, dump), "--overwrite")
+        again = self.run("dump", "/copies/1").replace(b',"counter":3}', b"}")  # The root has had one more child.
+        same((loaded["created"], loaded["updated"], again), (1, 1, dump), "--overwrite")
         too_large = dump.replace(b"null,", b'"%s",' % (b"x" * (1 << 20)))
         bad_path = dump.replace(b"/binary", b"/..")
         for cause, text in (("not JSON", dump[:-3]), ("invalid path", bad_path), ("does not fit", too_large)):

@@ -17,6 +17,7 @@ from harness.cases import check, same
 CONNECTING = {
     "create": "@ -p /t/a x", "set": "@ /t/a y", "get": "@ /t/a", "stat": "@ /t/a", "acl": "@ /t/a", "ls": "@ /t",
     "tree": "@ /t", "find": "@ /t", "du": "@ /t", "dump": "@ /t", "load": "@ /t/b dump.json", "id": "@ /t/id",
+    "history": "@ /t/a", "diff": "@ /t now", "undo": "@ /t --to now",
     "watch": "@ /t/a", "status": "@", "shell": "@ get /t/a", "lock": "@ /t/lock -- true", "elect": "@ /t/elect -- true",
     "queue put": "@ /t/queue x", "queue take": "@ /t/queue -- true", "register": "@ /t/service h:1 -- true",
     "resolve": "@ /t/service", "bench": "@ --root /t/bench --keys 1 --connections 1 --operations 1", "rm": "@ -r /t",

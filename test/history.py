@@ -2,8 +2,10 @@
 """The history as its users meet it: commands, HTTP, backups, dumps, limits, and servers that have none."""
 
 import contextlib
+import fcntl
 import json
 import os
+import pathlib
 import re
 import subprocess
 
@@ -111,7 +113,7 @@ def a_mistake(options):
         same(at("dump", "/app", "--at", "now").stdout.replace(',"counter":2}', "}"), dump, "the dump after the undo")
         check("nothing to undo" in at(*undo, "--yes").stdout, "a second undo")
         same(at.next_number("/app/config/queue"), 30, "the next number")
-        for point in ("yesterday", "0x7fffffff", "25:00"):
+        for point in ("yesterday", "0x7fffffff", "25:00", "2999-01-01T00:00:00Z"):
             check(at("get", "/app", "--at", point, fails=True).stderr, "a bad point is explained")
 
 
@@ -132,6 +134,27 @@ def one_session(options):
         same(at.client.get("/s/b").body[0], b"wanted", "the value after --force")
 
 
+def created_again(options):
+    """The command waits at a full pipe between its plan and its writes."""
+    with site(options) as at:
+        start = at.create("/r", b"good")
+        at.client.delete("/r")
+        at.create("/r", b"bad")
+        reading, writing = os.pipe()
+        os.write(writing, b"." * fcntl.fcntl(writing, fcntl.F_GETPIPE_SZ))
+        command = [options.quorate, "undo", "/r", "--to", str(start), "--yes", f"--server=127.0.0.1:{at.server.port}"]
+        with subprocess.Popen(command, stdout=writing, stderr=subprocess.PIPE, text=True) as undo:
+            os.close(writing)
+            with os.fdopen(reading) as output:
+                waiting.until(lambda: "pipe_write" in pathlib.Path(f"/proc/{undo.pid}/wchan").read_text(), 60, "a plan")
+                at.client.delete("/r")
+                at.create("/r", b"precious")
+                output.read()
+            said = undo.stderr.read()
+        check(undo.returncode != 0 and "deleted and created again" in said, said)
+        same(at.client.get("/r").body[0], b"precious", "the value")
+
+
 def permissions(options):
     """H-703. Each znode held its secret while anyone could read it, or while nobody else could."""
     with site(options, {"history.exclude": "/p/vault"}) as at:
@@ -147,6 +170,10 @@ def permissions(options):
         at.create("/p/loosened", b"secret", acl=closed)
         at.client.set("/p/loosened", b"public")
         at.client.call(SET_ACL, protocol.set_acl_body("/p/loosened", opened))
+        at.create("/p/private", acl=closed)
+        at.create("/p/private/secret-name")
+        at.client.delete("/p/private/secret-name")
+        at.client.delete("/p/private")
         at.create("/p/vault", b"excluded")
         for _ in ("from memory", "from files"):
             seen = at("history", "-R", "/p", "--json")
@@ -199,11 +226,13 @@ def backups(options):
         file = at.server.home / "backup"
         quorate(options, "backup", file, "--admin", f"127.0.0.1:{at.server.admin_port}", *SUPER)
         at.create("/b/new")
+        quorate(options, "shell", "--server", f"127.0.0.1:{at.server.port}", "setquota", "-n", 9, "/b")
         point = at.client.set("/b", b"two").zxid
         at("rm", "-r", "/b")
 
         quorate(options, "verify", file)
         same(quorate(options, "get", "/b", "--backup", file).stdout.strip(), "one", "the value in the backup")
+        quorate(options, "diff", "/", "--backup", file, "--server", f"127.0.0.1:{at.server.port}/b", fails=True)
         same(len(lines(at("diff", "/b", "--backup", file, "--json"))), 3, "differences from the backup")
         at("load", "/b", text=quorate(options, "dump", "/b", "--backup", file).stdout)
         same(at("diff", "/b", "--backup", file).stdout, "", "differences after the load")
@@ -212,10 +241,15 @@ def backups(options):
         at.server.stop()
         restored = servers.tested(options, {"forceSync": "no"})
         try:
-            quorate(options, "restore", file, restored.data, "--history", at.server.data / "history", "--to", point)
+            restore = ("restore", file, restored.data, "--history", at.server.data / "history", "--to")
+            check("the journal ends" in quorate(options, *restore, "2999-01-01 00:00", fails=True).stderr,
+                  "a late point")
+            quorate(options, *restore, point)
             same(sorted(protocol.opened(restored.start().port).children("/b").body[0]), ["new", "queue"],
                  "restored children")
             same(protocol.opened(restored.port).get("/b").body[0], b"two", "the restored value")
+            statistics = protocol.opened(restored.port).get("/zookeeper/quota/b/zookeeper_stats").body[0]
+            check(statistics.startswith(b"count=4,bytes=3"), f"the quota's statistics: {statistics}")
         finally:
             restored.destroy()
         damaged = bytearray(file.read_bytes())
@@ -314,6 +348,7 @@ def main():
     if not options.zookeeper:
         report.run("a mistake is found and undone", a_mistake, options)
         report.run("the changes of one session", one_session, options)
+        report.run("a znode is created again during the undo", created_again, options)
         report.run("permissions", permissions, options)
         report.run("over HTTP", over_http, options)
         report.run("backups", backups, options)

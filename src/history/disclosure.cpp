@@ -56,6 +56,27 @@ class Viewer {
     return known->second;
   }
 
+  // H-411 for the znodes above the change that have been deleted since. nullopt: the last ACL of one is unknown.
+  [[nodiscard]] std::optional<bool> might_list(const zk::Change& change) {
+    const std::int64_t zxid = change.position.zxid;
+    const FinalAcls& acls = recorder_.final_acls();
+    for (std::string_view above = change.path; !sees_all_ && above.size() > request_.path.size();) {
+      above = tree::parent_of(above);
+      if (const std::optional<tree::ZnodeView> present = tree_.find(above);
+          present && raw(present->stat.czxid) <= zxid) {
+        break;  // It has existed ever since, and so have the znodes above it.
+      }
+      const zk::Acl* last = acls.find_at(above, zxid);
+      if (last == nullptr && zxid <= acls.unknown_through()) {
+        return std::nullopt;
+      }
+      if (last != nullptr && (granted_finally(*last) & may::read) == 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   // H-412: what the ACLs that came after the change allow. nullopt: one of them is unknown.
   [[nodiscard]] std::optional<std::int32_t> granted_later(const zk::Change& change) {
     if (sees_all_) {
@@ -67,14 +88,18 @@ class Viewer {
       return granted;
     }
     if (const zk::Acl* last = recorder_.final_acls().find(change.path, change.after->czxid)) {
-      const auto [known, is_new] = by_final_acl_.try_emplace(last, 0);
-      known->second = is_new ? granted_by(*last) : known->second;
-      return granted & known->second;
+      return granted & granted_finally(*last);
     }
     return change.position.zxid <= recorder_.final_acls().unknown_through() ? std::nullopt : std::optional(granted);
   }
 
  private:
+  std::int32_t granted_finally(const zk::Acl& last) {
+    const auto [known, is_new] = by_final_acl_.try_emplace(&last, 0);
+    known->second = is_new ? granted_by(last) : known->second;
+    return known->second;
+  }
+
   std::int32_t granted_now(tree::AclId acl) {
     const auto [known, is_new] = by_present_acl_.try_emplace(acl, 0);
     for (const std::int32_t permission : {may::read, may::admin}) {
@@ -141,11 +166,16 @@ void disclose(zk::ChangePage& page, const wire::ChangesRequest& request, tree::C
       continue;
     }
     const std::optional<std::int32_t> later = viewer.granted_later(change);
-    if (!later && query.with_data && !query.backwards) {
+    const std::optional<bool> is_listed = viewer.might_list(change);
+    if (((!later && query.with_data) || !is_listed) && !query.backwards) {
       const bool is_first = change.position == page.start;
       page.state = is_first ? zk::ChangePage::State::not_kept : zk::ChangePage::State::more;
       page.next = is_first ? zk::Position{recorder.final_acls().unknown_through() + 1} : change.position;
       return;
+    }
+    if (!is_listed.value_or(false)) {
+      page.is_incomplete = true;
+      continue;
     }
     page.is_incomplete = (!withhold_from(change, later.value_or(0)) && query.with_data) || page.is_incomplete;
     page.changes.push_back(std::move(change));

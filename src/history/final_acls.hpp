@@ -13,9 +13,9 @@
 
 namespace quorate::history {
 
-// The last ACL of each deleted znode whose ACL was changed during its life, and was not open to everybody in the end.
-// Its earlier changes are shown only to those whom that ACL allows (H-412), and looking for the deletion at each
-// request would mean reading the rest of the journal. All other deleted znodes need no entry.
+// The last ACL of each deleted znode that has had children or another ACL, and was not open to everybody in the end.
+// Its earlier changes and those below it are shown only to those whom that ACL allows (H-411, H-412), and looking for
+// the deletion at each request would mean reading the rest of the journal. All other deleted znodes need no entry.
 //
 // It holds about 32 MiB at most. What it has had to forget, or has never seen, is covered by unknown_through().
 class FinalAcls {
@@ -31,12 +31,15 @@ class FinalAcls {
 
   // Null if there is no entry.
   [[nodiscard]] const zk::Acl* find(std::string_view path, std::int64_t czxid) const;
+  // The same for the znode that had the path at `zxid`.
+  [[nodiscard]] const zk::Acl* find_at(std::string_view path, std::int64_t zxid) const;
   [[nodiscard]] std::int64_t unknown_through() const { return unknown_through_; }
 
  private:
-  using Key = std::pair<std::int64_t, std::string>;  // The czxid and the path.
+  using Key = std::pair<std::string, std::int64_t>;  // The path and the czxid.
   struct Entry {
     std::shared_ptr<const zk::Acl> acl;  // The znodes of a subtree mostly share one.
+    std::int64_t deleted = 0;
     std::size_t bytes = 0;
   };
   using Entries = std::map<Key, Entry>;

@@ -57,7 +57,8 @@ void Recorder::add(const tree::ZnodeChange& change) {
     wire::begin_journal_entry(open_.body, applied_, entry_.time, author_);
   }
   wire::encode_journal_change(open_.body, ordinal, change);
-  if (change.type == tree::ChangeType::deleted && change.znode.aversion != 0 && !change.znode.acl.empty()) {
+  if (change.type == tree::ChangeType::deleted && !change.znode.acl.empty() &&
+      (change.znode.aversion != 0 || change.znode.counter != 0)) {
     entry_.has_final_acls = true;
   }
 }

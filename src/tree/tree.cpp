@@ -115,7 +115,8 @@ Status Tree::put_back(std::string_view path, const ZnodeState& wanted) {
     return parent.slot == no_slot ? Status::no_node : Status::no_children_for_ephemerals;
   }
   Located znode = state.find(path);
-  if (znode.slot == no_slot) {
+  const bool is_new = znode.slot == no_slot;
+  if (is_new) {
     const std::int32_t counter = state.state_of(parent.slot).counter;
     znode.key = child_key(parent.key, name_of(path));
     znode.slot = state.insert({.parent = parent,
@@ -126,12 +127,15 @@ Status Tree::put_back(std::string_view path, const ZnodeState& wanted) {
                                .acl = state.take_acl(true),
                                .zxid = state.last_zxid});
     state.set_counter(parent, counter);  // The parent's counter has counted this znode when it was first created.
-    state.quota_created(path, 0);
   }
   const std::int64_t delta = static_cast<std::int64_t>(wanted.data.size()) - state.znodes.data_length(znode.slot);
   state.replace_acl(znode, wanted.acl.empty() ? state.take_acl(true) : state.acls.intern(wanted.acl));
   overwrite_znode(state, znode, wanted);
-  state.quota_changed(path, 0, delta);
+  if (is_new) {
+    state.quota_created(path, delta);  // It comes last, because it replaces the data of a quota's statistics.
+  } else {
+    state.quota_changed(path, 0, delta);
+  }
   return Status::ok;
 }
 

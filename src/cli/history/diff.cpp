@@ -42,7 +42,7 @@ zk::Result<void> diff_with_backup(zk::Client& client, const znodes::Arguments& a
   const std::string chroot = arguments.target.chroot();
   const std::string root = chroot.empty() ? arguments.path : chroot + (arguments.path == "/" ? "" : arguments.path);
   const znodes::WalkOptions options{.with_data = true, .with_acl = true};
-  zk::Result<history::Subtree> old = znodes::read_backup_subtree(*arguments.backup, root);
+  zk::Result<history::Subtree> old = znodes::read_backup_subtree(arguments, root);
   zk::Result<history::Subtree> present =
       !old             ? std::unexpected(old.error())
       : arguments.from ? znodes::read_past_subtree(client, arguments.target, arguments.path, options, *arguments.from)

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <map>
+#include <optional>
 #include <span>
 #include <utility>
 #include <vector>
@@ -109,11 +111,61 @@ zk::Result<void> write_multi(zk::Client& client, const std::vector<zk::Op>& oper
   return znodes::outcome_of(client.multi(operations));
 }
 
+// Tells whether the znodes that a plan changes are still those that it saw. Their versions cannot, because a znode that
+// is deleted and created again starts at version 0.
+class IdentityCheck {
+ public:
+  IdentityCheck(const UndoPlan& plan, bool is_forced) {
+    for (const auto& [actions, seen] : {std::pair(&plan.removals, &removed_), std::pair(&plan.writes, &written_)}) {
+      for (const UndoAction& action : *actions) {
+        if (action.present != nullptr && !is_forced) {
+          seen->emplace(action.path, action.present->czxid);
+        }
+      }
+    }
+  }
+
+  // Errors: bad_version, and those of the client.
+  [[nodiscard]] zk::Result<void> before(zk::Client& client, std::span<const UndoStep> steps) const {
+    std::vector<Seen::value_type> checked;
+    const auto add = [&checked](const Seen& seen, std::string_view path) {
+      if (const auto found = seen.find(path); found != seen.end()) {
+        checked.emplace_back(*found);
+      }
+    };
+    for (const UndoStep& step : steps) {
+      add(written_, step.path);
+      for (const zk::Op& operation : step.operations) {
+        add(operation.kind == zk::Op::Kind::remove ? removed_ : written_, operation.path);
+      }
+    }
+    return znodes::pipeline<std::optional<zk::Stat>>(
+        checked.size(), znodes::pipeline_depth,
+        [&](std::size_t at, auto done) { return client.exists_async(checked[at].first, std::move(done)); },
+        [&](std::size_t at, const zk::Result<std::optional<zk::Stat>>& stat) -> zk::Result<void> {
+          if (stat && *stat && (*stat)->czxid != checked[at].second) {
+            return zk::error(zk::Code::bad_version,
+                             fmt::format("{}: it was deleted and created again", checked[at].first));
+          }
+          // An earlier step may have taken the permission to read it.
+          return stat || stat.error().code == zk::Code::no_auth ? zk::Result<void>() : znodes::outcome_of(stat);
+        });
+  }
+
+ private:
+  using Seen = std::map<std::string_view, std::int64_t>;  // The czxid of each path.
+  Seen removed_;
+  Seen written_;
+};
+
 // A multi waits for the one before it, on which it may depend. The setACL requests in a row do not.
-zk::Result<void> write_undo_steps(zk::Client& client, std::span<const UndoStep> steps) {
+zk::Result<void> write_undo_steps(zk::Client& client, std::span<const UndoStep> steps, const IdentityCheck& check) {
   while (!steps.empty()) {
     const auto multi = std::ranges::find_if(steps, [](const UndoStep& step) { return !step.operations.empty(); });
     const auto acls = static_cast<std::size_t>(multi - steps.begin());
+    if (zk::Result<void> same = check.before(client, steps.first(std::max<std::size_t>(acls, 1))); !same) {
+      return same;
+    }
     zk::Result<void> written =
         acls == 0
             ? write_multi(client, steps.front().operations)
@@ -159,7 +211,7 @@ zk::Result<void> apply_plan(zk::Client& client, const UndoPlan& plan, history::U
            "warning: sequence counters are not restored, so sequential znodes may get numbers that were used "
            "before. Run the command again when all members are up and run a release with history");
   }
-  zk::Result<void> written = write_undo_steps(client, steps);
+  zk::Result<void> written = write_undo_steps(client, steps, IdentityCheck(plan, options.is_forced));
   if (!written) {
     written.error().message +=
         fmt::format("; {}{}", steps.size() > 1 ? "the undo may be partly done: " : "", remedy_for(written.error()));

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "base/text.hpp"
+#include "cli/connect/terminal.hpp"
+#include "net/clock.hpp"
 
 namespace quorate::cli::past {
 namespace {
@@ -105,6 +107,24 @@ zk::Result<std::int64_t> HistoryReader::zxid_of(const Point& point) {
                      fmt::format("the cluster has not reached {}; it is at {}", hex_id(*point.zxid), hex_id(zxid)));
   }
   return point.zxid.value_or(zxid);
+}
+
+zk::Result<std::int64_t> HistoryReader::find_point(const std::string& text) {
+  constexpr std::int64_t clock_difference_ms = 60'000;
+  const zk::Result<Point> point = parse_point(text);
+  if (!point) {
+    return std::unexpected(point.error());
+  }
+  if (!point->zxid && point->time_ms != zk::end_of_history) {
+    if (point->time_ms > raw(net::wall_now()) + clock_difference_ms) {
+      return zk::error(zk::Code::bad_arguments, fmt::format("{} is in the future", time_text(point->time_ms)));
+    }
+    // The user's clock may be in another zone than the one that they have in mind.
+    if (const std::string meant = time_text(point->time_ms); text.find(':') == 2 && meant.contains(' ')) {
+      report("history", fmt::format("{} is still to come today, so it means {}", text, meant));
+    }
+  }
+  return zxid_of(*point);
 }
 
 zk::Result<void> HistoryReader::read(const std::string& path, zk::ChangeQuery how, std::int64_t from, std::int64_t to,

@@ -26,11 +26,8 @@ class HistoryReader {
   // The zxid of the point. `now` includes all that was acknowledged before the call. Errors: history_gap for a time
   // that is not kept, bad_arguments for a zxid that the cluster has not reached.
   [[nodiscard]] zk::Result<std::int64_t> zxid_of(const Point& point);
-  // The same for a point as a user has written it.
-  [[nodiscard]] zk::Result<std::int64_t> find_point(const std::string& text) {
-    const zk::Result<Point> point = parse_point(text);
-    return point ? zxid_of(*point) : std::unexpected(point.error());
-  }
+  // The same for a point as a user has written it. A time in the future is bad_arguments too.
+  [[nodiscard]] zk::Result<std::int64_t> find_point(const std::string& text);
   // Adds the changes after `from`, up to and including `to`. Of `how`, it uses `recursive` and `with_data`. Errors:
   // history_gap, no_auth (some are withheld), limit_reached (they take more than 2 GiB of memory).
   [[nodiscard]] zk::Result<void> read(const std::string& path, zk::ChangeQuery how, std::int64_t from, std::int64_t to,

@@ -78,7 +78,7 @@ zk::Result<void> TreeSource::walk(const std::string& root, const WalkOptions& op
     return znodes::walk(*client_, root, options, visit);
   }
   zk::Result<history::Subtree> subtree =
-      arguments_.backup ? read_backup_subtree(*arguments_.backup, root)
+      arguments_.backup ? read_backup_subtree(arguments_, root)
                         : read_past_subtree(*client_, arguments_.target, root, options, *arguments_.at);
   if (!subtree) {
     return std::unexpected(subtree.error());
@@ -125,8 +125,12 @@ zk::Result<history::Subtree> read_past_subtree(zk::Client& client, const Cluster
   return subtree;
 }
 
-zk::Result<history::Subtree> read_backup_subtree(const std::string& file, const std::string& root) {
-  const Result<replica::Restored> backup = server::read_backup(file);
+zk::Result<history::Subtree> read_backup_subtree(const Arguments& arguments, const std::string& root) {
+  if (!arguments.target.chroot().empty()) {
+    return zk::error(zk::Code::bad_arguments,
+                     "a backup has no chroot; leave it out of the server's address, and give the whole path");
+  }
+  const Result<replica::Restored> backup = server::read_backup(arguments.backup.value_or(""));
   if (!backup) {
     return zk::error(zk::Code::system_error, backup.error().message);
   }

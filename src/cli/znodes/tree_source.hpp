@@ -35,6 +35,6 @@ class TreeSource {
                                                              const std::string& root, const WalkOptions& options,
                                                              const std::string& point);
 // Errors: system_error if the file cannot be read or is damaged.
-[[nodiscard]] zk::Result<history::Subtree> read_backup_subtree(const std::string& file, const std::string& root);
+[[nodiscard]] zk::Result<history::Subtree> read_backup_subtree(const Arguments& arguments, const std::string& root);
 
 }  // namespace quorate::cli::znodes

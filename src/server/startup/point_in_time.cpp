@@ -57,6 +57,12 @@ Result<std::int64_t> move_to_point(storage::Disk& disk, replica::Restored& backu
   const std::int64_t own = raw(backup.zxid_base) + static_cast<std::int64_t>(raw(backup.log.snapshot.index));
   const std::int64_t highest = std::max(own, end.last);
   std::int64_t wanted = point.zxid.value_or(0);
+  if (!point.zxid && point.time_ms > end.last_time && point.time_ms != zk::end_of_history) {
+    return failure(ErrorCode::refused,
+                   fmt::format("the journal ends {} s before the point, so it may lack changes; to restore all that it "
+                               "has, pass --to 0x{:x}",
+                               (point.time_ms - end.last_time + 999) / 1000, end.last));
+  }
   if (!point.zxid) {
     const zk::ChangePage found = journal.find({.path = "/", .query = {.time_ms = point.time_ms, .max_bytes = 0}},
                                               {.applied = end.last, .resumes = end.last + 1});

@@ -29,6 +29,10 @@ std::uint64_t stored_bytes(const JournalHeader& header) {
   return JournalHeader::bytes + header.body_bytes;
 }
 
+std::string data_directory_of(const JournalConfig& config) {
+  return config.directory.substr(0, std::max<std::size_t>(config.directory.rfind('/'), 1));
+}
+
 }  // namespace
 
 std::string Journal::name_for(std::int64_t first) const {
@@ -225,6 +229,10 @@ Result<void> Journal::begin_file(std::int64_t first) {
   const std::string name = name_for(first);
   // The file that only marks the end of the journal has the name that the next block needs.
   const bool is_known = !files_.empty() && files_.back().name == name;
+  // A data directory that has been moved away or unmounted must not come back empty.
+  if (!disk_.exists(data_directory_of(config_)).value_or(false)) {
+    return failure(ErrorCode::not_found, data_directory_of(config_) + " is gone");
+  }
   if (Result<void> made = disk_.make_directory(config_.directory); !made) {
     return made;
   }
@@ -270,9 +278,7 @@ std::uint64_t Journal::weight() const {
 
 Result<void> Journal::expire(std::int64_t now) {
   constexpr std::uint64_t share_of_free_space = 10;
-  const std::string& directory = config_.directory;
-  const Result<std::uint64_t> free =
-      disk_.free_bytes(files_.empty() ? directory.substr(0, directory.rfind('/')) : directory);
+  const Result<std::uint64_t> free = disk_.free_bytes(files_.empty() ? data_directory_of(config_) : config_.directory);
   const std::uint64_t space = free ? std::min(*free, UINT64_MAX / 2) + file_bytes() : UINT64_MAX;
   bytes_allowed_ = std::min(config_.bytes_max, (space - std::min(space, config_.reserved_bytes)) / share_of_free_space);
   const std::int64_t before = now - config_.age_ms_max;
