@@ -24,6 +24,9 @@ class File {
   virtual Result<std::size_t> read(std::uint64_t offset, std::span<char> into) = 0;
   // All of it or an error; interruptions and short writes are completed inside.
   virtual Result<void> write(std::uint64_t offset, ByteView bytes) = 0;
+  // As write(), for bytes that nobody will read soon. It bypasses the page cache where the file system can, which needs
+  // the offset, the length and the address of the bytes to be multiples of the page size.
+  virtual Result<void> write_uncached(std::uint64_t offset, ByteView bytes) { return write(offset, bytes); }
   // Contents and size are on stable storage when it returns. An error is final.
   virtual Result<void> sync() = 0;
   // Contents alone: enough where the size did not change since the last sync().

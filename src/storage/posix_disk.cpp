@@ -109,6 +109,21 @@ class PosixFile final : public File {
     return {};
   }
 
+  // Whatever direct I/O cannot write, for any reason, goes through the cache, which also reports the error.
+  Result<void> write_uncached(std::uint64_t offset, ByteView bytes) override {
+    const int file = descriptor_.value();
+    const int flags = ::fcntl(file, F_GETFL);
+    if (flags < 0 || ::fcntl(file, F_SETFL, flags | O_DIRECT) != 0) {
+      return write(offset, bytes);
+    }
+    const ssize_t put = ::pwrite(file, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+    if (::fcntl(file, F_SETFL, flags) != 0) {
+      return system_failure("write", path_);
+    }
+    const auto done = static_cast<std::size_t>(std::max<ssize_t>(put, 0));
+    return write(offset + done, bytes.substr(done));
+  }
+
   Result<void> sync() override { return synced(::fsync(descriptor_.value())); }
   Result<void> sync_data() override { return synced(::fdatasync(descriptor_.value())); }
 

@@ -79,6 +79,21 @@ SnapshotSink no_items() {
   return {.reset = [] {}, .item = [](const tree::SnapshotItem&) -> Result<void> { return {}; }};
 }
 
+TEST_F(PosixDiskTest, uncached_writes_mix_with_others_whether_or_not_they_are_aligned) {
+  constexpr std::size_t page = 4096;
+  alignas(page) std::array<char, 2 * page> pages{};
+  pages.fill('p');
+  auto file = disk_.open(path("file"), Disk::Open::create_new);
+  ASSERT_TRUE(file) << file.error().message;
+  ASSERT_TRUE((*file)->write(0, std::string(page, 'a')));
+  ASSERT_TRUE((*file)->write_uncached(page, ByteView(pages.data(), pages.size())));
+  ASSERT_TRUE((*file)->write_uncached(3 * page, "odd"));
+  ASSERT_TRUE((*file)->write(3 * page + 3, "end"));
+  std::string read(4 * page, '\0');
+  read.resize((*file)->read(0, read).value());
+  EXPECT_TRUE(read == std::string(page, 'a') + std::string(2 * page, 'p') + "oddend");
+}
+
 TEST_F(PosixDiskTest, bytes_are_read_back_where_they_were_written) {
   auto file = disk_.open(path("file"), Disk::Open::create_new);
   ASSERT_TRUE(file) << file.error().message;

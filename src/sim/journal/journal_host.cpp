@@ -14,6 +14,7 @@ JournalHost::JournalHost(HistoryStage& stage, Prng prng) : stage_(stage), prng_(
   journal_config_.age_ms_max = prng_.chance(1, 2) ? prng_.between(2'000, 30'000) : journal_config_.age_ms_max;
   journal_config_.bytes_max = static_cast<std::uint64_t>(prng_.between(20'000, 400'000));
   recorder_config_.block_bytes = static_cast<std::size_t>(prng_.between(1, 2000));
+  journal_config_.page_bytes = 16;  // So that some of these blocks are padded.
   recorder_config_.memory_bytes = static_cast<std::size_t>(prng_.between(0, 4000));
   recorder_config_.unwritten_bytes_max = prng_.chance(1, 8) ? 6000 : recorder_config_.unwritten_bytes_max;
   fault_odds_ = prng_.chance(1, 3) ? 50 + prng_.below(400) : 0;

@@ -53,6 +53,21 @@ TEST_F(StorageJournal, a_power_loss_at_any_operation_keeps_what_was_synced) {
   }
 }
 
+TEST_F(StorageJournal, large_blocks_end_at_a_page_border) {
+  config.page_bytes = 16;
+  open();
+  ASSERT_TRUE(append(1, 2));
+  history::Recorder recorder({.block_bytes = 1}, Zxid{2}, WallTime{2000}, std::nullopt);
+  for (std::int64_t zxid = 3; zxid <= 20; ++zxid) {
+    history::testing::record_set(recorder, zxid, "/a", std::string(600 + static_cast<std::size_t>(zxid), 'v'));
+    ASSERT_TRUE(journal->append(*recorder.take_blocks().at(0)));
+    EXPECT_EQ(journal->summary().bytes % 16, 0U);
+  }
+  ASSERT_TRUE(append(21, 22) && journal->drop_before(2000) && journal->sync());
+  EXPECT_EQ(open(), 22);
+  EXPECT_EQ(from(2, 22).changes.size(), 21U);
+}
+
 TEST_F(StorageJournal, blocks_beyond_the_log_are_cut_off) {
   open();
   ASSERT_TRUE(append(1, 30) && journal->sync());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
 #include <ranges>
 #include <span>
 
@@ -25,8 +26,12 @@ constexpr std::uint64_t journal_unsynced_bytes_max = 8U << 20;
 // A block counts as at least this large, so that the size limit also bounds the index in memory.
 constexpr std::uint64_t journal_block_weight_min = 512;
 
+// A busy server's blocks have this many pages, and bypass the page cache. Filling it costs a fifth of the throughput.
+constexpr std::uint64_t journal_uncached_pages_min = 32;
+constexpr std::size_t journal_buffer_bytes_kept = 4U << 20;
+
 std::uint64_t stored_bytes(const JournalHeader& header) {
-  return JournalHeader::bytes + header.body_bytes;
+  return JournalHeader::bytes + header.body_bytes + header.padding_bytes;
 }
 
 std::string data_directory_of(const JournalConfig& config) {
@@ -201,17 +206,18 @@ Result<void> Journal::write(const history::Block& block) {
   if (Result<void> begun = writing_ ? Result<void>() : begin_file(block.span.first); !begun) {
     return begun;
   }
+  const std::uint64_t offset = files_.back().bytes;
+  const std::uint64_t page = config_.page_bytes;
+  const std::uint64_t end = offset + JournalHeader::bytes + block.body.size();
+  const bool is_large = block.body.size() >= journal_uncached_pages_min * page;
   const JournalHeader header{.cluster_high = config_.cluster_high,
                              .cluster_low = config_.cluster_low,
                              .span = block.span,
                              .body_bytes = static_cast<std::uint32_t>(block.body.size()),
                              .has_final_acls = block.has_final_acls,
+                             .padding_bytes = static_cast<std::uint16_t>(is_large ? (page - end % page) % page : 0),
                              .body_checksum = checksum(block.body)};
-  std::string bytes;
-  wire::encode_journal_header(bytes, header);
-  const std::uint64_t offset = files_.back().bytes;
-  Result<void> written = writing_->write(offset, bytes);
-  if (written = written ? writing_->write(offset + bytes.size(), block.body) : written; !written) {
+  if (Result<void> written = write_block(header, block.body, offset); !written) {
     (void)writing_->truncate(offset);
     (void)close_file();
     if (offset == 0 && disk_.remove(path_of(files_.back().name))) {
@@ -223,6 +229,34 @@ Result<void> Journal::write(const history::Block& block) {
   unsynced_bytes_ += stored_bytes(header);
   add_to_index(header, offset);
   return {};
+}
+
+Result<void> Journal::write_block(const JournalHeader& header, ByteView body, std::uint64_t offset) {
+  const std::size_t page = config_.page_bytes;
+  const std::size_t bytes = stored_bytes(header);
+  if (buffer_.size() < bytes + page) {
+    buffer_.resize(bytes + page);
+  }
+  void* start = buffer_.data();
+  std::size_t space = buffer_.size();
+  const std::span block(static_cast<char*>(std::align(page, bytes, start, space)), bytes);
+  std::string encoded;
+  wire::encode_journal_header(encoded, header);
+  std::ranges::copy(encoded, block.data());
+  std::ranges::copy(body, block.data() + encoded.size());
+  std::ranges::fill(block.last(header.padding_bytes), '\0');
+
+  const ByteView view(block.data(), bytes);
+  const bool fills_pages = offset % page == 0 && bytes % page == 0;
+  Result<void> written = fills_pages ? writing_->write_uncached(offset, view) : writing_->write(offset, view);
+  trim_buffer();
+  return written;
+}
+
+void Journal::trim_buffer() {
+  if (buffer_.size() > journal_buffer_bytes_kept) {
+    std::string().swap(buffer_);
+  }
 }
 
 Result<void> Journal::begin_file(std::int64_t first) {
@@ -388,12 +422,9 @@ std::optional<ByteView> Journal::body_of(std::size_t block) {
 }
 
 zk::ChangePage Journal::find(const wire::ChangesRequest& request, const history::SearchBounds& bounds) {
-  constexpr std::size_t buffer_bytes_kept = 4U << 20;
   zk::ChangePage page = history::search(*this, request, bounds);
   reading_.reset();
-  if (buffer_.size() > buffer_bytes_kept) {
-    std::string().swap(buffer_);
-  }
+  trim_buffer();
   return page;
 }
 

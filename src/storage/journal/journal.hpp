@@ -21,6 +21,7 @@ struct JournalConfig {
   std::int64_t age_ms_max = 86'400'000;
   std::uint64_t bytes_max = 1U << 30;
   std::uint64_t reserved_bytes = 256U << 20;  // Of the free space. The journal takes a tenth of the rest at most.
+  std::uint16_t page_bytes = 4096;            // A power of two. Large blocks end at a multiple of it.
 };
 
 struct JournalSummary {
@@ -91,6 +92,8 @@ class Journal final : private history::BlockSource {
   void index_file(const std::string& name, std::int64_t now);
   void add_to_index(const wire::JournalHeader& header, std::uint64_t offset);
   Result<void> write(const history::Block& block);
+  Result<void> write_block(const wire::JournalHeader& header, ByteView body, std::uint64_t offset);
+  void trim_buffer();
   Result<void> begin_file(std::int64_t first);
   Result<void> close_file();
   Result<void> remove_oldest_file();

@@ -163,7 +163,7 @@ void encode_journal_header(std::string& out, const JournalHeader& header) {
     packer.write_fixed64(static_cast<std::uint64_t>(number));
   }
   packer.write_fixed32(header.body_bytes);
-  packer.write_fixed32(header.has_final_acls ? 1 : 0);
+  packer.write_fixed32((header.has_final_acls ? 1U : 0U) | std::uint32_t{header.padding_bytes} << 16U);
   packer.write_fixed64(header.body_checksum);
   packer.write_fixed64(checksum(ByteView(out).substr(start)));
 }
@@ -184,7 +184,9 @@ Result<JournalHeader> decode_journal_header(ByteView bytes) {
     *number = static_cast<std::int64_t>(unpacker.read_fixed64());
   }
   header.body_bytes = unpacker.read_fixed32();
-  const std::uint32_t flags = unpacker.read_fixed32();
+  const std::uint32_t flags_and_padding = unpacker.read_fixed32();
+  const auto flags = static_cast<std::uint16_t>(flags_and_padding);
+  header.padding_bytes = static_cast<std::uint16_t>(flags_and_padding >> 16U);
   header.has_final_acls = flags == 1;
   header.body_checksum = unpacker.read_fixed64();
   if (flags > 1 || span.first < 1 || span.last < span.first - 1 || span.last == INT64_MAX ||

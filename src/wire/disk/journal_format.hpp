@@ -36,7 +36,8 @@ struct JournalHeader {
   std::uint64_t cluster_low = 0;
   JournalSpan span{};
   std::uint32_t body_bytes = 0;
-  bool has_final_acls = false;  // It holds the deletion of a znode whose ACL had been changed (H-412).
+  bool has_final_acls = false;      // It holds the deletion of a znode whose ACL had been changed (H-412).
+  std::uint16_t padding_bytes = 0;  // Zeros between the body and the next block.
   std::uint64_t body_checksum = 0;
 
   friend bool operator==(const JournalHeader&, const JournalHeader&) = default;
