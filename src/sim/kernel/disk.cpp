@@ -458,7 +458,7 @@ Result<bool> Disk::exists(const std::string& path) {
   if (crashed_) {
     return void_error();
   }
-  return names_.contains(path);
+  return path == "/" || names_.contains(path);
 }
 
 bool Disk::is_shared(const std::string& path) {
