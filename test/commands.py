@@ -306,7 +306,8 @@ class Commands:
         self.zk.create("/d/ephemeral", ephemeral=True)
         self.run("create", "/copies/3")
         same(self.json("load", "/copies/3", stdin=self.run("dump", "/d"))["skipped_ephemerals"], 1, "ephemerals")
-        same(self.run("dump", "/copies/3"), dump, "loaded into an empty znode")
+        again = self.run("dump", "/copies/3").replace(b',"counter":3}', b"}")  # It has counted the ephemeral child.
+        same(again, dump, "loaded into an empty znode")
 
     def ids_and_services(self):
         ids = [int(self.run("id", "/ids/a")), *map(int, self.lines("id", "-n", "3", "/ids/a"))]
