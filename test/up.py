@@ -174,6 +174,19 @@ def crash(options, home):
             up.end()
 
 
+def a_replaced_disk(options, home):
+    """A server whose directory is gone starts with an empty one, and resyncs from the leader."""
+    with Up(options.quorate, home, 3) as up:
+        up.await_serving()
+        same(protocol.opened(up.port).create("/kept", b"x").error, 0, "a create")
+        up.order("stop", "3")
+        shutil.rmtree(up.data / "server3")
+        up.order("start", "3")
+        up.await_state(3, "(leader|follower)", 60)
+        waiting.until(lambda: protocol.opened(up.port + 2).exists("/kept").error == 0, 60, "it has the data")
+        up.end()
+
+
 def data_of_one_server(options, home):
     """What `quorate serve` left in ./data goes on as server 1, and back."""
     alone = servers.Quorate(options.quorate, directory=home / "data")
@@ -344,7 +357,8 @@ def main():
     parser.add_argument("--sizes", type=int, nargs="+", default=[2, 4], help="with how many servers it is tried how many may fail")
     options = parser.parse_args()
     report = cases.Report(options.only)
-    for case in (orders, crash, data_of_one_server, members, on_a_terminal, refusals, without_figures, killed, how_many_may_fail):
+    for case in (orders, crash, a_replaced_disk, data_of_one_server, members, on_a_terminal, refusals, without_figures, killed,
+                 how_many_may_fail):
         home = pathlib.Path(tempfile.mkdtemp(prefix="quorate-test-up-"))
         try:
             report.run(case.__name__.replace("_", " "), case, options, home)

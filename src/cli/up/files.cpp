@@ -140,4 +140,9 @@ Result<void> write_files(const Layout& layout) {
   return {};
 }
 
+Result<void> restore_files(const Layout& layout, const Place& place) {
+  const bool is_whole = says_something(place.directory + "/zoo.cfg") && says_something(place.directory + "/myid");
+  return is_whole ? Result<void>() : write_files_of(layout, place);
+}
+
 }  // namespace quorate::cli::up

@@ -21,4 +21,7 @@ Result<void> provide_secret(Layout& layout, const std::string& base);
 // Makes the directories, and writes each server's zoo.cfg and myid. Neither replaces what somebody else wrote.
 Result<void> write_files(const Layout& layout);
 
+// The same for one server, if either file is missing, as after its disk was replaced. Edits by hand stay otherwise.
+Result<void> restore_files(const Layout& layout, const Place& place);
+
 }  // namespace quorate::cli::up

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "cli/up/files.hpp"
 #include "server/process/exit_codes.hpp"
 
 namespace quorate::cli::up {
@@ -35,14 +36,18 @@ std::string last_words(const std::string& log_path) {
 
 }  // namespace
 
-Member::Member(Place place, Tags tags, net::Poller& poller)
-    : place_(std::move(place)),
+Member::Member(const Layout& layout, Place place, Tags tags, net::Poller& poller)
+    : layout_(&layout),
+      place_(std::move(place)),
       tags_(tags),
       poller_(&poller),
       address_(net::resolve("127.0.0.1", place_.client_port).value().front()) {}
 
 Result<void> Member::start() {
   failure_code_ = static_cast<int>(server::ExitCode::unexpected);  // Unless all goes well.
+  if (Result<void> restored = restore_files(*layout_, place_); !restored) {
+    return restored;
+  }
   Result<Child> child = Child::start(place_.directory + "/zoo.cfg", place_.directory + "/server.log");
   if (!child) {
     return std::unexpected(child.error());

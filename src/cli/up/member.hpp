@@ -28,7 +28,8 @@ class Member {
     net::Tag process;
     net::Tag probe;
   };
-  Member(Place place, Tags tags, net::Poller& poller);
+  // `layout` outlives it.
+  Member(const Layout& layout, Place place, Tags tags, net::Poller& poller);
 
   Result<void> start();
   Outcome obey(Verb verb, MonoTime now);
@@ -58,6 +59,7 @@ class Member {
   [[nodiscard]] bool serves() const;  // By its newest answer.
   [[nodiscard]] std::string state_in_words() const;
 
+  const Layout* layout_;
   Place place_;
   Tags tags_;
   net::Poller* poller_;

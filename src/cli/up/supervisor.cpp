@@ -38,7 +38,7 @@ Supervisor::Supervisor(const Layout& layout, server::Signals& signals, ControlPo
   for (const Place& place : layout.servers) {
     const Member::Tags tags{.process = net::Tag{process_tags + members_.size()},
                             .probe = net::Tag{probe_tags + members_.size()}};
-    members_.emplace_back(place, tags, poller_);
+    members_.emplace_back(layout, place, tags, poller_);
   }
   told_states_.resize(members_.size());
 }

@@ -18,7 +18,7 @@ namespace quorate::cli::up {
 
 class Supervisor {
  public:
-  // `signals` and `control` outlive it.
+  // All three outlive it.
   Supervisor(const Layout& layout, server::Signals& signals, ControlPort& control);
 
   // Starts all servers, and returns when all were stopped together: 0; or have failed: the code of the first one.
