@@ -162,6 +162,15 @@ def values_and_versions(server, client):
     same(api.get("znode", path="/values/mine")["stat"]["ephemeral_owner"], hex(client.session.id), "the owner")
 
 
+def the_log_names_the_path(server, _client):
+    path = root(server).post("znode/create", path="/logged-", mode="sequential")["path"]
+    root(server).post("znode/set", path=path, data="x", version=0)
+    root(server).post("znode/delete", path=path, version=1)
+    for operation in ("create", "setData", "delete"):
+        line = f"console request {operation} by super from 127.0.0.1: {path}"
+        waiting.until(lambda: line in server.log_tail(200), 60, f"the log has {line!r}")
+
+
 def pages_and_deletes(server, client):
     api = root(server)
     names = [f"n{number * 7919 % 2500}" for number in range(2500)]
@@ -320,7 +329,8 @@ def main():
             report.skip("the page and its licenses", "this binary was built without the pages")
         else:
             report.run("the page and its licenses", pages, server)
-        for case in (guards, logins_and_acls, values_and_versions, pages_and_deletes, real_locks, lock_layouts):
+        for case in (guards, logins_and_acls, values_and_versions, the_log_names_the_path,
+                         pages_and_deletes, real_locks, lock_layouts):
             with contextlib.closing(protocol.opened(server.port, 40000)) as client:
                 report.run(case.__name__.replace("_", " "), case, server, client, before_failure=server.log_tail)
     with tempfile.TemporaryDirectory(prefix="quorate-test-") as home:

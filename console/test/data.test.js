@@ -156,5 +156,7 @@ test("a lock shows its holder and its waiter", async (context) => {
   const lock = page.getByRole("region", { name: "/jobs/nightly" });
   await lock.getByRole("row").filter({ hasText: "Holds" }).getByText(contenders[0].session).waitFor();
   await lock.getByRole("row").filter({ hasText: "#1 waits" }).getByText(contenders[1].session).waitFor();
+  const fence = (await client("lock", "/jobs/nightly", "--status")).split("\t")[2];
+  await lock.getByRole("row").filter({ hasText: "Holds" }).getByRole("cell", { name: fence, exact: true }).waitFor();
   await screenshot(page, "locks");
 });

@@ -38,7 +38,7 @@ const KIND_NAMES = { lock: "Lock or election", read_write_lock: "Read-write lock
 const LIBRARY_NAMES = { quorate: "Quorate", curator: "Curator", kazoo: "kazoo", other: "Unknown" };
 
 function ContenderRow({ lock, contender, place }: { lock: Lock; contender: Contender; place: number }): JSX.Element {
-  const { session, identifier, age_ms: age } = contender;
+  const { session, identifier, fence, age_ms: age } = contender;
   const wish = lock.kind === "read_write_lock" ? (contender.shared ? " to read" : " to write") : "";
   return (
     <tr>
@@ -60,7 +60,10 @@ function ContenderRow({ lock, contender, place }: { lock: Lock; contender: Conte
         {session === null && <span class="badge warn">persistent znode</span>}
       </td>
       <td class="minor">{LIBRARY_NAMES[contender.library]}</td>
-      <td class="minor mono">{contender.fence}</td>
+      <td class="minor mono" title={fence && `czxid ${fence}`}>
+        {/* In decimal, as QUORATE_FENCE and the commands have it. */}
+        {fence && BigInt(fence).toString()}
+      </td>
       <td class="number">{age !== undefined && duration(age)}</td>
     </tr>
   );

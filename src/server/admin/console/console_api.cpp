@@ -182,7 +182,8 @@ void ConsoleApi::audit(const Caller& caller, std::string_view operation, bool is
                        std::string_view znode) const {
   const std::string user = caller.user();
   if (is_success) {
-    log_info(fmt::format("console request {} by {} from {}", operation, user, caller.ip));
+    log_info(fmt::format("console request {} by {} from {}{}{}", operation, user, caller.ip, znode.empty() ? "" : ": ",
+                         znode));
   }
   if (router_.config().audit) {
     router_.config().audit->write({.user = user,

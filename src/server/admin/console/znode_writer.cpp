@@ -50,8 +50,9 @@ void ZnodeWriter::create(const std::string& data, tree::CreateMode mode, NewAcl 
   }
   const wire::Opcode opcode = tree::is_container(mode) ? wire::Opcode::create_container : wire::Opcode::create;
   if (const std::optional<std::string> reply = write(opcode, *request)) {
+    path_ = wire::decode_reply(opcode, *reply).value_or(wire::ReplyFields{}).path;
     JsonWriter json;
-    json.field("path", wire::decode_reply(opcode, *reply).value_or(wire::ReplyFields{}).path);
+    json.field("path", path_);
     succeed(json);
   }
 }

@@ -46,7 +46,7 @@ class ZnodeWriter {
   ConsoleApi& api_;
   const ApiCall call_;
   const std::string_view operation_;
-  const std::string path_;
+  std::string path_;  // After a create, with its sequence number.
   LocalSession session_;
   std::int64_t deleted_ = 0;
 };
