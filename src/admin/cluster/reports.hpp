@@ -153,11 +153,36 @@ struct EndReport {
   std::string closer_identities = {};
   std::uint64_t ephemeral_count = 0;
   std::vector<std::string> ephemerals = {};
+  std::uint64_t seen_ms = 0;  // When this member applied it. 0: it was catching up then, so that means nothing.
 
   static void fields(auto& it, auto& pass) {
     pass(it.session, it.cause, it.time_ms, it.zxid, it.owner, it.ended_on, it.timeout_ms, it.heard_ms, it.closer_ip,
-         it.closer_identities, it.ephemeral_count, it.ephemerals);
+         it.closer_identities, it.ephemeral_count, it.ephemerals, it.seen_ms);
   }
+};
+
+// Why a server could not serve its clients. The last two are what another member saw of it.
+enum class OutageCause : std::uint8_t {
+  starting,  // It was down before, for an unknown time.
+  no_leader,
+  unconfirmed,  // It heard the leader, but was behind it or was not heard.
+  paused,
+  stalled_disk,
+  full_disk,
+  removed,
+  drained,
+  no_connections,
+  unreachable,
+  process_ended,
+};
+
+struct Outage {
+  NodeId server{};
+  OutageCause cause = OutageCause::starting;
+  std::uint64_t began_ms = 0;
+  std::uint64_t ended_ms = 0;  // 0: it lasts.
+
+  static void fields(auto& it, auto& pass) { pass(it.server, it.cause, it.began_ms, it.ended_ms); }
 };
 
 // Estimated sums over the window of the traffic sample.
@@ -226,8 +251,12 @@ struct Report {
   std::vector<EndReport> ends = {};
   TrafficReport traffic = {};
   std::string transfer_refusal = {};
+  std::uint64_t time_ms = 0;         // 0: its release has neither this nor the following.
+  std::vector<Outage> outages = {};  // With details, and with ends.
 
-  static void fields(auto& it, auto& pass) { pass(it.member, it.clients, it.ends, it.traffic, it.transfer_refusal); }
+  static void fields(auto& it, auto& pass) {
+    pass(it.member, it.clients, it.ends, it.traffic, it.transfer_refusal, it.time_ms, it.outages);
+  }
 };
 
 // The payload of a status frame.

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "admin/cluster/leader_history.hpp"
+#include "admin/cluster/outage_view.hpp"
 #include "base/json_writer.hpp"
 #include "base/text.hpp"
 
@@ -53,7 +54,11 @@ void write_paths(JsonWriter& json, const std::vector<std::string>& paths, const 
   json.end();
 }
 
-std::string explain_live(const LiveSession& session, const ClientReport* client) {
+std::string explain_live(const Survey& survey, const LiveSession& session, const ClientReport* client) {
+  const bool is_connected = client != nullptr && client->closed_ms == 0;
+  if (const std::string outage = is_connected ? "" : present_outage(survey); !outage.empty()) {
+    return outage + " No session expires without a quorum, and its timeout starts again when there is one.";
+  }
   if (client == nullptr) {
     return fmt::format("Its client was last connected to server {}, which has reported no connection for it.",
                        raw(session.owner));
@@ -93,7 +98,9 @@ void write_end(JsonWriter& json, const Survey& survey, const EndReport& end, con
                 viewer);
   json.field("timeout_ms", end.timeout_ms);
   json.field("cause", causes.at(std::min<std::size_t>(std::to_underlying(end.cause), causes.size() - 1)));
-  json.field("reason", explain(end, client, viewer.sees_identities));
+  const std::optional<ServerFault> fault = fault_behind(survey, end, client);
+  json.field("reason", fault ? fault->reason : explain(end, client, viewer.sees_identities));
+  json.text_or_null("fault", fault ? fault->kind : "");
   json.field("ended_ms", end.time_ms);
   json.field("zxid", hex_id(raw(end.zxid)));
   time_field(json, "last_heard_ms", client != nullptr ? client->heard_ms : end.heard_ms);
@@ -187,7 +194,7 @@ std::optional<JsonWriter> session_json(const Survey& survey, SessionId id, const
   }
   const ClientReport* client = present_client(survey, *live);
   write_live(json, *live, client, viewer);
-  json.field("reason", explain_live(*live, client));
+  json.field("reason", explain_live(survey, *live, client));
   write_paths(json, live->ephemerals, viewer);
   json.key("watches").begin_array();
   for (std::size_t i = 0; client != nullptr && i < client->watches.size(); ++i) {

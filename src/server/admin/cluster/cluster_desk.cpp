@@ -38,7 +38,8 @@ ClusterDesk::ClusterDesk(const Config& config, const MemberReporter::Sources& so
       log_(sources.log),
       peers_(peers),
       leaders_(config.node, config.cluster.election_ms),
-      reporter_(config, sources, leaders_),
+      outages_(config, sources.replica, sources.log, sources.degradation),
+      reporter_(config, sources, leaders_, outages_.history()),
       last_number_(true_random() >> 32U) {}
 
 // This server is listed even if it is no member yet, or any more.
@@ -217,9 +218,11 @@ void ClusterDesk::watch_leader(MonoTime now) {
 }
 
 void ClusterDesk::turn(MonoTime now) {
+  outages_.turn(peers_.get(), now);
   if (peers_) {
     for (const NodeId server : peers_->take_ended_processes()) {
       leaders_.note_process_ended(server, now);
+      outages_.note_process_ended(server, now);
     }
     for (const auto& [from, payload] : peers_->take_status()) {
       take_message(from, payload.view(), now);

@@ -16,14 +16,15 @@
 #include "base/ids.hpp"
 #include "replica/replica.hpp"
 #include "server/admin/cluster/member_reporter.hpp"
+#include "server/admin/cluster/outage_watch.hpp"
 #include "server/config/config.hpp"
 #include "server/peers/peer_service.hpp"
 
 namespace quorate::server {
 
 // Lets one server speak for the whole cluster: it asks the other members for their reports over the peer connections,
-// answers theirs, and keeps the history of leader changes. Nothing in consensus depends on it: a message that is lost
-// or malformed only leaves a gap in an answer. Main loop only.
+// answers theirs, and keeps the history of leader changes and outages. Nothing in consensus depends on it: a message
+// that is lost or malformed only leaves a gap in an answer. Main loop only.
 class ClusterDesk {
  public:
   static constexpr std::int64_t answer_ms_max = 750;  // A member that takes longer is reported as not answering.
@@ -69,6 +70,7 @@ class ClusterDesk {
   const LogWriter& log_;
   const std::unique_ptr<PeerService>& peers_;
   admin::LeaderHistory leaders_;
+  OutageWatch outages_;
   MemberReporter reporter_;
   std::map<std::uint64_t, Pending> surveys_;  // By the number of their inquiry.
   std::uint64_t last_number_;

@@ -54,7 +54,8 @@ admin::EndReport end_report(const replica::EndedSession& ended) {
 // A report on its way from front to front. Only one loop has it at a time.
 class FrontTour {
  public:
-  FrontTour(admin::Inquiry inquiry, NodeId self, const replica::EndedSessions& ended)
+  FrontTour(admin::Inquiry inquiry, NodeId self, const replica::EndedSessions& ended,
+            const admin::OutageHistory& outages)
       : inquiry_(std::move(inquiry)), self_(self) {
     inquiry_.sessions.resize(std::min(inquiry_.sessions.size(), inquiry_.wants_details ? 1 : admin::report_rows_max));
     if (inquiry_.wants_details && !inquiry_.sessions.empty()) {
@@ -69,6 +70,13 @@ class FrontTour {
       }
     }
     std::ranges::sort(inquiry_.sessions);
+    report_.time_ms = unsigned_ms(wall_);
+    for (admin::EndReport& end : report_.ends) {
+      end.seen_ms = outages.seen_ms(end.zxid, now_, report_.time_ms);
+    }
+    if (inquiry_.wants_details || inquiry_.ended > 0) {
+      report_.outages = outages.outages(now_, report_.time_ms);
+    }
   }
 
   void visit(replica::Front& front) {
@@ -195,11 +203,12 @@ struct MemberReporter::Point {
   std::atomic<bool> is_complete = false;
 };
 
-MemberReporter::MemberReporter(const Config& config, const Sources& sources, const admin::LeaderHistory& leaders)
-    : config_(config), sources_(sources), leaders_(leaders), started_(net::monotonic_now()) {}
+MemberReporter::MemberReporter(const Config& config, const Sources& sources, const admin::LeaderHistory& leaders,
+                               const admin::OutageHistory& outages)
+    : config_(config), sources_(sources), leaders_(leaders), outages_(outages), started_(net::monotonic_now()) {}
 
 void MemberReporter::report(const admin::Inquiry& inquiry, Receiver receiver) {
-  auto tour = std::make_shared<FrontTour>(inquiry, config_.node, sources_.replica.ended_sessions());
+  auto tour = std::make_shared<FrontTour>(inquiry, config_.node, sources_.replica.ended_sessions(), outages_);
   Task finish = [this, tour, then = std::move(receiver)]() mutable {
     const admin::Inquiry& asked = tour->inquiry();
     then(tour->finish(asked.wants_member ? std::optional(describe_member(asked.load_seconds)) : std::nullopt));

@@ -6,6 +6,7 @@
 
 #include "admin/cluster/leader_history.hpp"
 #include "admin/cluster/load_history.hpp"
+#include "admin/cluster/outage_history.hpp"
 #include "admin/cluster/reports.hpp"
 #include "base/ids.hpp"
 #include "replica/replica.hpp"
@@ -29,7 +30,8 @@ class MemberReporter {
   };
   using Receiver = std::move_only_function<void(admin::Report)>;
 
-  MemberReporter(const Config& config, const Sources& sources, const admin::LeaderHistory& leaders);
+  MemberReporter(const Config& config, const Sources& sources, const admin::LeaderHistory& leaders,
+                 const admin::OutageHistory& outages);
 
   // Calls `receiver` in a later turn.
   void report(const admin::Inquiry& inquiry, Receiver receiver);
@@ -43,6 +45,7 @@ class MemberReporter {
   const Config& config_;
   Sources sources_;
   const admin::LeaderHistory& leaders_;
+  const admin::OutageHistory& outages_;
   MonoTime started_;
   admin::LoadHistory load_;
   MonoTime next_point_{};

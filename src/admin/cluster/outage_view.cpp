@@ -1,0 +1,257 @@
+#include "admin/cluster/outage_view.hpp"
+
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+#include <utility>
+#include <vector>
+
+#include "admin/cluster/leader_history.hpp"
+#include "base/text.hpp"
+
+namespace quorate::admin {
+namespace {
+
+// An expiry comes later than the timeout, by up to a tick and the delay of the members' reports.
+constexpr std::int64_t expiry_delay_ms_min = 4000;
+// Members notice an event at different moments, and their reports are not made at the same instant.
+constexpr std::int64_t notice_ms = 1000;
+constexpr std::int64_t long_ago = INT64_MIN / 4;
+
+// Milliseconds after the survey, so all are negative or 0.
+struct Interval {
+  std::int64_t from = long_ago;
+  std::int64_t to = 0;
+
+  [[nodiscard]] Interval within(const Interval& other) const {
+    return {std::max(from, other.from), std::min(to, other.to)};
+  }
+  [[nodiscard]] bool overlaps(const Interval& other) const { return from <= other.to && other.from <= to; }
+  [[nodiscard]] std::string length() const { return duration_text(static_cast<std::uint64_t>(to - from)); }
+};
+
+std::int64_t before_survey(std::uint64_t time_ms, std::uint64_t now_ms) {
+  return time_ms >= now_ms ? 0 : -static_cast<std::int64_t>(std::min<std::uint64_t>(now_ms - time_ms, -long_ago));
+}
+
+Interval interval_of(const Outage& outage, const Report& report) {
+  return {.from = outage.cause == OutageCause::starting ? long_ago : before_survey(outage.began_ms, report.time_ms),
+          .to = outage.ended_ms == 0 ? 0 : before_survey(outage.ended_ms, report.time_ms)};
+}
+
+// It continues "server 2".
+std::string_view outage_words(OutageCause cause) {
+  constexpr auto words = std::to_array<std::string_view>(
+      {"was down", "was cut off from the other servers", "was behind the leader or was not heard by it",
+       "was paused or got no CPU time", "waited for a stalled log flush", "had a full disk",
+       "was removed from the cluster", "was drained by an operator", "was at its limit of connections",
+       "was down or cut off", "was down"});
+  return std::to_underlying(cause) < words.size() ? words.at(std::to_underlying(cause)) : "could not serve clients";
+}
+
+// The outage of `server` in `witness`'s report that has most in common with `interval`. Any says more than a start.
+const Outage* outage_during(const MemberAnswer& witness, NodeId server, const Interval& interval) {
+  const Outage* longest = nullptr;
+  std::int64_t longest_ms = -1;
+  for (const Outage& outage : witness.report.outages) {
+    const Interval common = interval_of(outage, witness.report).within(interval);
+    const bool replaces_start =
+        longest != nullptr && longest->cause == OutageCause::starting && common.from <= common.to;
+    if (outage.server == server && (replaces_start || common.to - common.from > longest_ms)) {
+      longest = &outage;
+      longest_ms = common.to - common.from;
+    }
+  }
+  return longest;
+}
+
+// The longest time in which no reporting voter served, among those that ended within `ending`. It proves that the
+// whole cluster was out if those voters are a majority.
+std::optional<Interval> common_outage(const Survey& survey, const Interval& ending, bool needs_majority) {
+  std::vector<Interval> common{Interval{}};
+  std::ptrdiff_t witnesses = 0;
+  for (const MemberAnswer& answer : survey.members) {
+    if (!answer.is_voter || answer.report.time_ms == 0) {
+      continue;
+    }
+    ++witnesses;
+    std::vector<Interval> narrowed;
+    for (const Outage& outage : answer.report.outages) {
+      for (const Interval& earlier : common) {
+        const Interval own = interval_of(outage, answer.report);
+        if (outage.server == answer.server && own.overlaps(earlier) && own.within(earlier).to >= ending.from &&
+            narrowed.size() < report_rows_max) {
+          narrowed.push_back(own.within(earlier));
+        }
+      }
+    }
+    common = std::move(narrowed);
+  }
+  std::erase_if(common, [&](const Interval& each) { return each.to > ending.to; });
+  const std::ptrdiff_t voters = std::ranges::count(survey.members, true, &MemberAnswer::is_voter);
+  if (common.empty() || witnesses == 0 || (needs_majority && 2 * witnesses <= voters)) {
+    return std::nullopt;
+  }
+  return std::ranges::max(common, {}, [](const Interval& each) { return each.to - each.from; });
+}
+
+// "The cluster had no quorum for 33 s: server 1 was down, and server 2 was down."
+std::string describe_common(const Survey& survey, const Interval& outage) {
+  if (outage.from == long_ago) {
+    return survey.members.size() == 1 ? "The server was down."
+                                      : "The cluster had no quorum, because all of its servers were down.";
+  }
+  std::string causes;
+  for (const MemberAnswer& answer : survey.members) {
+    const Outage* own = answer.is_voter ? outage_during(answer, answer.server, outage) : nullptr;
+    if (own != nullptr && own->cause != OutageCause::no_leader && own->cause != OutageCause::unconfirmed) {
+      append_item(causes, fmt::format("server {} {}", raw(answer.server), outage_words(own->cause)));
+    } else if (answer.is_voter && own == nullptr && answer.reach != MemberAnswer::Reach::older_release &&
+               answer.reach != MemberAnswer::Reach::up) {
+      append_item(causes, fmt::format("server {} is still down or cut off", raw(answer.server)));
+    }
+  }
+  return fmt::format("{} for {}: {}.",
+                     survey.members.size() == 1 ? "No client was served" : "The cluster had no quorum", outage.length(),
+                     causes.empty() ? "the servers could not reach each other" : causes);
+}
+
+// The part of a session's last timeout in which an outage can have taken its client away. What the client did on its
+// own, such as a ping or the close of its connection, shows that earlier outages were not the cause.
+struct Suspicion {
+  Interval window;
+  std::int64_t client_left = 0;  // When it closed its connection itself; an outage that began later is innocent.
+  bool stayed_connected = false;
+};
+
+Suspicion suspicion_of(const Survey& survey, const EndReport& end, const ClientReport* client) {
+  const std::int64_t ended = -age_ms_of(survey, end);
+  const auto timeout = static_cast<std::int64_t>(std::min<std::uint64_t>(end.timeout_ms, INT32_MAX));
+  Suspicion suspicion{.window = {ended - timeout - std::max(expiry_delay_ms_min, timeout / 2), ended}};
+  const auto owner = std::ranges::find(survey.members, end.owner, &MemberAnswer::server);
+  if (client == nullptr || owner == survey.members.end()) {
+    return suspicion;
+  }
+  const std::uint64_t now_ms = owner->report.time_ms;
+  // A server that was paused reads the last pings when it is too late.
+  if (const std::int64_t heard = before_survey(client->heard_ms, now_ms); heard < ended - (timeout / 2)) {
+    suspicion.window.from = std::clamp(heard + notice_ms, suspicion.window.from, ended);
+  }
+  suspicion.stayed_connected = client->closed_ms == 0 || client->outlasted_session;
+  if (!suspicion.stayed_connected && client->close_reason.empty()) {
+    suspicion.client_left = before_survey(client->closed_ms, now_ms);
+  }
+  return suspicion;
+}
+
+// What was wrong with the server that a session's client was connected to.
+struct OwnerOutage {
+  std::string words;  // They continue "Server 2".
+  Interval time;
+};
+
+std::optional<OwnerOutage> own_account(const Outage& own, const Report& report, const Suspicion& suspicion) {
+  using enum OutageCause;
+  const Interval outage = interval_of(own, report);
+  const bool still_hears_pings = own.cause == stalled_disk || own.cause == full_disk || own.cause == no_connections;
+  if ((still_hears_pings && suspicion.stayed_connected) ||
+      (own.cause != no_connections && outage.from > suspicion.client_left)) {
+    return std::nullopt;
+  }
+  return OwnerOutage{fmt::format("{} for {}", outage_words(own.cause), outage.length()), outage};
+}
+
+std::optional<OwnerOutage> witness_account(const Survey& survey, NodeId owner, const Interval& window) {
+  std::optional<OwnerOutage> seen;
+  for (const MemberAnswer& witness : survey.members) {
+    const Outage* outage = witness.server == owner ? nullptr : outage_during(witness, owner, window);
+    if (outage != nullptr && outage->cause == OutageCause::process_ended) {
+      return OwnerOutage{"was stopped or had crashed", interval_of(*outage, witness.report)};
+    }
+    // A witness that was cut off or starting saw every other member as unreachable.
+    const Interval last{window.to - notice_ms, window.to};
+    if (outage != nullptr && interval_of(*outage, witness.report).overlaps(last) &&
+        outage_during(witness, witness.server, last) == nullptr) {
+      seen = {std::string(outage_words(outage->cause)), interval_of(*outage, witness.report)};
+    }
+  }
+  return seen;
+}
+
+std::optional<OwnerOutage> outage_of_owner(const Survey& survey, NodeId owner, const Suspicion& suspicion,
+                                           bool has_client) {
+  const Interval& window = suspicion.window;
+  const auto answer = std::ranges::find(survey.members, owner, &MemberAnswer::server);
+  if (answer == survey.members.end()) {
+    return witness_account(survey, owner, window)
+        .value_or(OwnerOutage{"has been removed from the cluster", {.from = window.to}});
+  }
+  const Outage* own = outage_during(*answer, owner, window);
+  if (own != nullptr && own->cause != OutageCause::starting) {
+    return own_account(*own, answer->report, suspicion);
+  }
+  if (std::optional<OwnerOutage> seen = has_client ? std::nullopt : witness_account(survey, owner, window);
+      seen || has_client) {
+    return seen;
+  }
+  if (const std::int64_t started = own != nullptr ? before_survey(own->began_ms, answer->report.time_ms) : 0;
+      started < window.to) {
+    return OwnerOutage{"was restarted", {started, interval_of(*own, answer->report).to}};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::int64_t age_ms_of(const Survey& survey, const EndReport& end) {
+  std::optional<std::int64_t> earliest;
+  for (const MemberAnswer& answer : survey.members) {
+    const auto own = std::ranges::find(answer.report.ends, end.zxid, &EndReport::zxid);
+    if (own != answer.report.ends.end() && own->seen_ms != 0) {
+      earliest = std::min(earliest.value_or(0), before_survey(own->seen_ms, answer.report.time_ms));
+    }
+  }
+  return -earliest.value_or(before_survey(end.time_ms, survey.time_ms));
+}
+
+std::optional<ServerFault> fault_behind(const Survey& survey, const EndReport& end, const ClientReport* client) {
+  if (end.cause != SessionCause::expired) {
+    return std::nullopt;
+  }
+  const Suspicion suspicion = suspicion_of(survey, end, client);
+  const std::string timeout = duration_text(end.timeout_ms);
+  const std::optional<Interval> common = common_outage(survey, suspicion.window, /*needs_majority=*/true);
+  const std::optional<OwnerOutage> owner = outage_of_owner(survey, end.owner, suspicion, client != nullptr);
+  // An outage that was over before that server failed is no cause, and a short one that the failure outlasted is only
+  // the election that followed it.
+  const bool is_beside_the_point = common && owner &&
+                                   (common->to < owner->time.from || (common->to - common->from < expiry_delay_ms_min &&
+                                                                      owner->time.to > common->to + notice_ms));
+  if (common && common->from <= suspicion.client_left && !is_beside_the_point) {
+    return ServerFault{.kind = "no_quorum",
+                       .reason = fmt::format(
+                           "{} Its client could not be served then, and did not return within its timeout of {} "
+                           "afterwards. Many clients give up a session in an outage that is longer than its timeout.",
+                           describe_common(survey, *common), timeout)};
+  }
+  if (!owner) {
+    return std::nullopt;
+  }
+  return ServerFault{
+      .kind = "server",
+      .reason = fmt::format(
+          "Server {}, to which its client was connected, {}. The client did not reach {} within its timeout of {}.{}",
+          raw(end.owner), owner->words, survey.members.size() == 1 ? "it again" : "another server", timeout,
+          survey.members.size() == 1 ? "" : " Check that its connect string names all servers.")};
+}
+
+std::string present_outage(const Survey& survey) {
+  const std::optional<Interval> common = common_outage(survey, {.from = 0, .to = 0}, /*needs_majority=*/false);
+  if (!common) {
+    return {};
+  }
+  return fmt::format("No member that server {} can reach has been able to serve clients {}.", raw(survey.self),
+                     common->from == long_ago ? "since it started" : "for " + common->length());
+}
+
+}  // namespace quorate::admin

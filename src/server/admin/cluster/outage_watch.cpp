@@ -1,0 +1,71 @@
+#include "server/admin/cluster/outage_watch.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "net/clock.hpp"
+
+namespace quorate::server {
+
+OutageWatch::OutageWatch(const Config& config, const replica::Replica& replica, const LogWriter& log,
+                         const DegradationControl& degradation)
+    : config_(config),
+      replica_(replica),
+      log_(log),
+      degradation_(degradation),
+      history_(config.node, net::monotonic_now()) {}
+
+void OutageWatch::turn(const PeerService* peers, MonoTime now) {
+  constexpr std::int64_t look_interval_ms = 50;
+  history_.keep_time(now);
+  // The end of an outage is seen at once, so that it cannot swallow the next one.
+  if (now < next_look_ && !history_.is_out()) {
+    return;
+  }
+  next_look_ = after_ms(now, look_interval_ms);
+  for (const replica::EndedSession* newest : replica_.ended_sessions().newest(1, /*with_closed=*/false)) {
+    history_.note_ends(newest->zxid, now);
+  }
+  look_at_self(now);
+  for (const raft::Member& member : replica_.core().configuration().members) {
+    if (peers != nullptr && member.id != config_.node) {
+      peers->port().is_connected(member.id) ? history_.note_service(member.id, now)
+                                            : history_.note_outage(member.id, admin::OutageCause::unreachable, now);
+    }
+  }
+}
+
+void OutageWatch::look_at_self(MonoTime now) {
+  using enum admin::OutageCause;
+  // After this long, the clients with the shortest timeout are disconnected, or the server is not ready.
+  const std::int64_t patience_us =
+      1000 * std::min<std::int64_t>({2 * config_.cluster.election_ms, config_.min_session_timeout_ms / 2,
+                                     config_.cluster.leader_silence_ms});
+  const raft::Core& core = replica_.core();
+  const bool is_alone = config_.cluster.is_alone();
+  const std::int64_t silence_us = is_alone ? 0 : elapsed_us(core.contact(), now);
+  const std::int64_t unconfirmed_us = is_alone ? 0 : elapsed_us(replica_.leader_contact(), now);
+  const std::int64_t flush_us = core.flush_wait_us();
+  const admin::DegradationStatus degradation = degradation_.status(now);
+  const auto note = [&](admin::OutageCause cause, std::int64_t for_us) {
+    history_.note_outage(config_.node, cause, after_us(now, -for_us));
+  };
+  if (replica_.is_removed()) {
+    note(removed, 0);
+  } else if (log_.space() != replica::DiskSpace::enough) {
+    note(full_disk, 0);
+  } else if (flush_us > patience_us || (unconfirmed_us > patience_us && flush_us > patience_us / 2)) {
+    note(stalled_disk, flush_us);  // Before the others, because a leader whose disk has stalled steps down.
+  } else if (unconfirmed_us > patience_us || !replica_.is_serving()) {
+    note(silence_us > patience_us / 2 ? no_leader : unconfirmed, std::min(unconfirmed_us, 2 * patience_us));
+  } else if (degradation.forced_name == describe(replica::Degradation::drained)) {
+    note(drained, 0);
+  } else if (degradation.level == std::to_underlying(replica::Degradation::no_new_sessions) &&
+             degradation.forced_name != degradation.name) {
+    note(no_connections, 0);
+  } else {
+    history_.note_service(config_.node, now);
+  }
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,36 @@
+#pragma once
+
+#include "admin/cluster/outage_history.hpp"
+#include "base/ids.hpp"
+#include "replica/replica.hpp"
+#include "server/admin/status/degradation_control.hpp"
+#include "server/config/config.hpp"
+#include "server/disk/log_writer.hpp"
+#include "server/peers/peer_service.hpp"
+
+namespace quorate::server {
+
+// Looks at this server and its links many times a second, and keeps the OutageHistory. Main loop only.
+class OutageWatch {
+ public:
+  OutageWatch(const Config& config, const replica::Replica& replica, const LogWriter& log,
+              const DegradationControl& degradation);
+
+  // In every turn. `peers` is null on a standalone server.
+  void turn(const PeerService* peers, MonoTime now);
+  void note_process_ended(NodeId server, MonoTime now) { history_.note_process_ended(server, now); }
+
+  [[nodiscard]] const admin::OutageHistory& history() const { return history_; }
+
+ private:
+  void look_at_self(MonoTime now);
+
+  const Config& config_;
+  const replica::Replica& replica_;
+  const LogWriter& log_;
+  const DegradationControl& degradation_;
+  admin::OutageHistory history_;
+  MonoTime next_look_{};
+};
+
+}  // namespace quorate::server
