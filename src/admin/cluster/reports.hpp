@@ -223,6 +223,56 @@ struct TrafficReport {
   static void fields(auto& it, auto& pass) { pass(it.total, it.samples, it.paths, it.sessions); }
 };
 
+// A file system that holds the log, the snapshots, or both.
+struct DiskReport {
+  std::string setting = {};  // "dataDir" or "dataLogDir".
+  std::string device = {};   // Unique on its host.
+  std::string remote = {};   // Such as "filer:/export"; empty if it is local.
+  std::uint64_t free_bytes = 0;
+  std::uint64_t total_bytes = 0;
+
+  static void fields(auto& it, auto& pass) { pass(it.setting, it.device, it.remote, it.free_bytes, it.total_bytes); }
+};
+
+struct MachineReport {
+  std::string kernel = {};  // The same for all processes and containers of one host; empty: unknown.
+  std::vector<DiskReport> disks = {};
+  std::uint64_t memory_free_bytes = 0;  // That this process can still take,
+  std::uint64_t memory_bytes = 0;       // of so many. 0: unknown.
+
+  static void fields(auto& it, auto& pass) { pass(it.kernel, it.disks, it.memory_free_bytes, it.memory_bytes); }
+};
+
+struct CertificateReport {
+  std::string port = {};    // "client", "quorum", "admin" or "metrics".
+  bool is_trusted = false;  // It is in the trust store, and not the server's own.
+  std::uint64_t expiry_ms = 0;
+
+  static void fields(auto& it, auto& pass) { pass(it.port, it.is_trusted, it.expiry_ms); }
+};
+
+struct SettingReport {
+  std::string name = {};
+  std::string value = {};
+
+  static void fields(auto& it, auto& pass) { pass(it.name, it.value); }
+};
+
+// What `quorate doctor` examines beyond the MemberReport.
+struct Checkup {
+  std::optional<MachineReport> machine = {};  // Missing if the operating system did not answer in time.
+  std::uint64_t tree_bytes = 0;
+  std::uint64_t tree_bytes_max = 0;  // 0: no limit.
+  std::uint64_t flush_wait_ms = 0;   // Of the flush in progress.
+  std::vector<CertificateReport> certificates = {};
+  std::vector<std::string> open_ports = {};  // Of "peer", "client" and "admin": reachable, and unprotected.
+  std::vector<SettingReport> settings = {};  // Those that should be the same on all members.
+
+  static void fields(auto& it, auto& pass) {
+    pass(it.machine, it.tree_bytes, it.tree_bytes_max, it.flush_wait_ms, it.certificates, it.open_ports, it.settings);
+  }
+};
+
 // Rows of any one list that a member reports. With the limits on texts, a report fits into a status frame.
 inline constexpr std::size_t report_rows_max = 200;
 
@@ -238,10 +288,11 @@ struct Inquiry {
   std::uint64_t path_depth = 0;  // Traffic is summed by so many path components; 0: by whole paths.
   NodeId transfer_to{};          // Asks the leader to hand over,
   Term transfer_term{};          // unless the inquiry arrives in another term.
+  bool wants_checkup = false;
 
   static void fields(auto& it, auto& pass) {
     pass(it.wants_member, it.load_seconds, it.sessions, it.wants_details, it.ended, it.with_closed, it.wants_traffic,
-         it.path_depth, it.transfer_to, it.transfer_term);
+         it.path_depth, it.transfer_to, it.transfer_term, it.wants_checkup);
   }
 };
 
@@ -253,9 +304,10 @@ struct Report {
   std::string transfer_refusal = {};
   std::uint64_t time_ms = 0;         // 0: its release has neither this nor the following.
   std::vector<Outage> outages = {};  // With details, and with ends.
+  std::optional<Checkup> checkup = {};
 
   static void fields(auto& it, auto& pass) {
-    pass(it.member, it.clients, it.ends, it.traffic, it.transfer_refusal, it.time_ms, it.outages);
+    pass(it.member, it.clients, it.ends, it.traffic, it.transfer_refusal, it.time_ms, it.outages, it.checkup);
   }
 };
 
@@ -284,6 +336,9 @@ struct MemberAnswer {
   Reach reach = Reach::up;
   std::string trouble = {};  // Why it is down, if that is known.
   Report report = {};
+  // On the asking server's clock. The report was made in between.
+  std::uint64_t asked_ms = 0;
+  std::uint64_t answered_ms = 0;
 };
 
 // The answers of all members, by ascending id.

@@ -13,6 +13,7 @@ void add_all_routes(AdminRouter& router) {
   if (router.config().admin.has_console) {
     ConsoleApi& api = ConsoleApi::install(router);
     add_cluster_routes(api);
+    add_doctor_route(api);
     add_znode_reads(api);
     add_znode_changes(api);
     add_lock_routes(api);

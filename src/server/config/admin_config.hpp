@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "server/config/tls_config.hpp"
@@ -34,6 +35,7 @@ struct AdminConfig {
   bool has_console = true;
   std::vector<std::string> console_hosts;  // Names in the Host header that it accepts besides the server's own.
   std::int64_t rate_limit_ms = 0;          // Between two snapshots.
+  std::vector<std::pair<std::string, std::string>> shared_settings;  // See shared_settings.hpp; not a setting.
 };
 
 // Opens no file. A key that asks for TLS and cannot be honoured is an error among the findings.

@@ -18,6 +18,7 @@
 #include "server/config/peer_security_config.hpp"
 #include "server/config/properties.hpp"
 #include "server/config/protection_check.hpp"
+#include "server/config/shared_settings.hpp"
 #include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::server {
@@ -48,6 +49,7 @@ class Reader {
     fill_config();
     protections_.finish(values_, findings_max, reading_);
     list_effective();
+    reading_.config.admin.shared_settings = shared_settings(reading_.effective);
     return std::move(reading_);
   }
 

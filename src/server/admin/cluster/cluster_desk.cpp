@@ -67,10 +67,12 @@ void ClusterDesk::survey(const admin::Inquiry& inquiry, Receiver receiver) {
              .missing = {config_.node},
              .deadline = after_ms(net::monotonic_now(), answer_ms_max),
              .receiver = std::move(receiver)};
+  const auto asked_ms = static_cast<std::uint64_t>(raw(net::wall_now()));
   const std::string payload = admin::encode_status({.number = number, .inquiry = inquiry});
   for (admin::MemberAnswer& member : pending.survey.members) {
     using enum admin::MemberAnswer::Reach;
     member.reach = not_answering;
+    member.asked_ms = asked_ms;
     if (member.server == config_.node) {
       continue;
     }
@@ -133,6 +135,7 @@ void ClusterDesk::take_report(std::uint64_t number, NodeId from, admin::Report r
   admin::MemberAnswer& member = *std::ranges::find(found->second.survey.members, from, &admin::MemberAnswer::server);
   member.reach = admin::MemberAnswer::Reach::up;
   member.report = std::move(report);
+  member.answered_ms = static_cast<std::uint64_t>(raw(net::wall_now()));
 }
 
 void ClusterDesk::finish_surveys(MonoTime now) {

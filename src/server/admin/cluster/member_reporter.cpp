@@ -16,6 +16,7 @@
 #include "replica/front/connections/session_clients.hpp"
 #include "replica/front/requests/traffic_sample.hpp"
 #include "replica/sessions/ended_sessions.hpp"
+#include "server/admin/cluster/checkup.hpp"
 #include "server/admin/status/ensemble_status.hpp"
 #include "server/process/process_facts.hpp"
 #include "server/process/version.hpp"
@@ -208,6 +209,23 @@ MemberReporter::MemberReporter(const Config& config, const Sources& sources, con
     : config_(config), sources_(sources), leaders_(leaders), outages_(outages), started_(net::monotonic_now()) {}
 
 void MemberReporter::report(const admin::Inquiry& inquiry, Receiver receiver) {
+  if (!inquiry.wants_checkup) {
+    visit_fronts(inquiry, std::move(receiver));
+    return;
+  }
+  machine_.ask(
+      [this, inquiry, then = std::move(receiver)](const std::optional<admin::MachineReport>& machine) mutable {
+        admin::Checkup checkup = checkup_of(config_, sources_.replica);
+        checkup.machine = machine;
+        visit_fronts(inquiry, [found = std::move(checkup), last = std::move(then)](admin::Report report) mutable {
+          report.checkup = std::move(found);
+          last(std::move(report));
+        });
+      },
+      net::monotonic_now());
+}
+
+void MemberReporter::visit_fronts(const admin::Inquiry& inquiry, Receiver receiver) {
   auto tour = std::make_shared<FrontTour>(inquiry, config_.node, sources_.replica.ended_sessions(), outages_);
   Task finish = [this, tour, then = std::move(receiver)]() mutable {
     const admin::Inquiry& asked = tour->inquiry();
@@ -220,6 +238,7 @@ void MemberReporter::report(const admin::Inquiry& inquiry, Receiver receiver) {
 
 // The finished point is picked up in whichever turn comes next, because posting it would keep an idle loop awake.
 void MemberReporter::keep_time(MonoTime now) {
+  machine_.keep_time(now);
   if (!point_ && now >= next_point_) {
     // Just after each full second, so that the points of all members line up.
     const std::uint64_t wall_ms = unsigned_ms(net::wall_now());

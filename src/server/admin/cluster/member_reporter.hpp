@@ -10,6 +10,7 @@
 #include "admin/cluster/reports.hpp"
 #include "base/ids.hpp"
 #include "replica/replica.hpp"
+#include "server/admin/cluster/machine_probe.hpp"
 #include "server/admin/status/admin_desk.hpp"
 #include "server/admin/status/degradation_control.hpp"
 #include "server/config/config.hpp"
@@ -40,6 +41,7 @@ class MemberReporter {
 
  private:
   struct Point;
+  void visit_fronts(const admin::Inquiry& inquiry, Receiver receiver);
   [[nodiscard]] admin::MemberReport describe_member(std::uint64_t load_seconds) const;
 
   const Config& config_;
@@ -48,6 +50,7 @@ class MemberReporter {
   const admin::OutageHistory& outages_;
   MonoTime started_;
   admin::LoadHistory load_;
+  MachineProbe machine_{config_, sources_.inbox};
   MonoTime next_point_{};
   std::shared_ptr<Point> point_;  // On its way through the fronts.
 };

@@ -60,6 +60,8 @@ class ConsoleApi {
 
 // The routes that speak for all members: cluster, leader/*, sessions, session/* and traffic (docs/http-api.md).
 void add_cluster_routes(ConsoleApi& api);
+// GET doctor.
+void add_doctor_route(ConsoleApi& api);
 // GET znode, children and search.
 void add_znode_reads(ConsoleApi& api);
 // POST znode/create, znode/set and znode/delete.

@@ -1,0 +1,23 @@
+#pragma once
+
+// The groups of checks behind diagnose(). Each appends its findings.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "admin/doctor/findings.hpp"
+
+namespace quorate::admin {
+
+// Shared hosts and disks, flushes, clocks, disk space and memory.
+void check_machines(const Survey& survey, Diagnoses& findings);
+// Certificates, ports, versions and settings.
+void check_configuration(const Survey& survey, Diagnoses& findings);
+
+// "server 1", or "servers 1, 2 and 3".
+[[nodiscard]] std::string servers_text(const std::vector<NodeId>& servers);
+// "512 KiB" or "1.5 GiB".
+[[nodiscard]] std::string bytes_text(std::uint64_t bytes);
+
+}  // namespace quorate::admin

@@ -1,0 +1,148 @@
+// What the doctor finds in the members' certificates, ports, versions and settings.
+
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+#include <map>
+#include <utility>
+
+#include "admin/doctor/checks.hpp"
+#include "base/text.hpp"
+
+namespace quorate::admin {
+namespace {
+
+using enum Diagnosis::Severity;
+using ServersByValue = std::map<std::string, std::vector<NodeId>>;
+
+std::vector<NodeId> servers_where(const Survey& survey, const auto& holds) {
+  std::vector<NodeId> servers;
+  for (const MemberAnswer& answer : survey.members) {
+    if (answer.report.checkup && holds(*answer.report.checkup)) {
+      servers.push_back(answer.server);
+    }
+  }
+  return servers;
+}
+
+void check_certificate(const MemberAnswer& answer, const CertificateReport& certificate, Diagnoses& findings) {
+  constexpr std::uint64_t day_ms = 86'400'000;
+  const bool has_expired = certificate.expiry_ms <= answer.report.time_ms;
+  const std::uint64_t days = has_expired ? 0 : (certificate.expiry_ms - answer.report.time_ms) / day_ms;
+  if (days >= 30) {
+    return;
+  }
+  const std::string when =
+      has_expired ? "has expired" : (days < 2 ? "expires within 2 days" : fmt::format("expires in {} days", days));
+  // A trust store may hold old authorities that nobody uses any more.
+  findings.push_back({days < 7 && !certificate.is_trusted ? critical : warning,
+                      "certificate_expiry",
+                      {answer.server},
+                      fmt::format("A certificate in the {} store for {} connections on server {} {}.",
+                                  certificate.is_trusted ? "trust" : "key", certificate.port, raw(answer.server), when),
+                      "Replace the store's file. The server reloads it without a restart."});
+}
+
+void check_ports(const Survey& survey, Diagnoses& findings) {
+  struct PortRisk {
+    std::string_view port;
+    Diagnosis::Severity severity;
+    std::string_view risk;
+    const char* next_step;
+  };
+  constexpr auto risks = std::to_array<PortRisk>(
+      {{"peer", critical, "without authentication. Whoever reaches it can act as a member, and read or change all data",
+        "Set clusterSecretFile or sslQuorum on all members; docs/security.md shows how to do that without a stop."},
+       {"client", warning, "without TLS and without a required login",
+        "Use secureClientPort or enforce.auth.enabled, or limit who can reach the port; see docs/security.md."},
+       {"admin", warning, "without HTTPS, so passwords and znodes cross the network in clear text",
+        "Set admin.forceHttps=true or admin.serverAddress=127.0.0.1. Monitoring can use metricsProvider.httpPort "
+        "instead."}});
+  for (const PortRisk& each : risks) {
+    std::vector<NodeId> servers = servers_where(
+        survey, [&](const Checkup& checkup) { return std::ranges::count(checkup.open_ports, each.port) > 0; });
+    if (!servers.empty()) {
+      findings.push_back(
+          {each.severity, "unprotected_port", servers,
+           fmt::format("The {} port of {} listens beyond loopback {}.", each.port, servers_text(servers), each.risk),
+           each.next_step});
+    }
+  }
+}
+
+// "2000 on servers 1 and 2; 3000 on server 3". `odd` gets the servers outside the largest group.
+std::string differences_text(const ServersByValue& groups, std::vector<NodeId>& odd) {
+  const auto usual = std::ranges::max_element(groups, {}, [](const auto& group) { return group.second.size(); });
+  std::string text;
+  for (const auto& [value, servers] : groups) {
+    append_item(text, fmt::format("{} on {}", value, servers_text(servers)), "; ");
+    if (value != usual->first) {
+      odd.insert(odd.end(), servers.begin(), servers.end());
+    }
+  }
+  std::ranges::sort(odd);
+  return text;
+}
+
+void check_versions(const Survey& survey, Diagnoses& findings) {
+  ServersByValue versions;
+  for (const MemberAnswer& answer : survey.members) {
+    if (answer.report.member || answer.reach == MemberAnswer::Reach::older_release) {
+      versions[answer.report.member ? answer.report.member->version : "an older release"].push_back(answer.server);
+    }
+  }
+  if (versions.size() > 1) {
+    std::vector<NodeId> odd;
+    const std::string text = differences_text(versions, odd);
+    findings.push_back({warning, "version_difference", odd,
+                        fmt::format("The members run different versions: {}.", text),
+                        "Finish the upgrade, one server at a time; see docs/upgrading.md."});
+  }
+}
+
+// A member lists every setting that it knows, so one that a release has added is compared only among those who have it.
+void check_settings(const Survey& survey, Diagnoses& findings) {
+  std::map<std::string, ServersByValue> settings;
+  for (const MemberAnswer& answer : survey.members) {
+    for (std::size_t at = 0; answer.report.checkup && at < answer.report.checkup->settings.size(); ++at) {
+      const SettingReport& setting = answer.report.checkup->settings[at];
+      settings[setting.name][setting.value.empty() ? "not set" : setting.value].push_back(answer.server);
+    }
+  }
+  for (const auto& [name, values] : settings) {
+    if (values.size() > 1) {
+      std::vector<NodeId> odd;
+      const std::string text = differences_text(values, odd);
+      findings.push_back({warning, "setting_difference", odd,
+                          fmt::format("{} differs between the members: {}.", name, text),
+                          "Give all members the same value, and restart those that change, one at a time."});
+    }
+  }
+  if (const std::vector<NodeId>& servers = settings["forceSync"]["no"]; !servers.empty()) {
+    findings.push_back(
+        {warning, "unsafe_setting", servers,
+         fmt::format("forceSync=no is set on {}, so a power failure loses acknowledged writes.", servers_text(servers)),
+         "Remove the setting unless this is a test."});
+  }
+  if (const std::vector<NodeId>& servers = settings["skipACL"]["yes"]; !servers.empty()) {
+    findings.push_back({warning, "unsafe_setting", servers,
+                        fmt::format("skipACL=yes is set on {}, so every client may read and change every znode.",
+                                    servers_text(servers)),
+                        "Remove the setting unless this is a test."});
+  }
+}
+
+}  // namespace
+
+void check_configuration(const Survey& survey, Diagnoses& findings) {
+  for (const MemberAnswer& answer : survey.members) {
+    for (std::size_t at = 0; answer.report.checkup && at < answer.report.checkup->certificates.size(); ++at) {
+      check_certificate(answer, answer.report.checkup->certificates[at], findings);
+    }
+  }
+  check_ports(survey, findings);
+  check_versions(survey, findings);
+  check_settings(survey, findings);
+}
+
+}  // namespace quorate::admin

@@ -1,0 +1,181 @@
+#include "admin/doctor/findings.hpp"
+
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+#include <map>
+#include <ranges>
+#include <set>
+#include <utility>
+
+#include "admin/cluster/cluster_view.hpp"
+#include "admin/cluster/json_fields.hpp"
+#include "admin/cluster/load_history.hpp"
+#include "admin/cluster/outage_view.hpp"
+#include "admin/doctor/checks.hpp"
+#include "base/text.hpp"
+
+namespace quorate::admin {
+namespace {
+
+using enum Diagnosis::Severity;
+
+void check_members(const Survey& survey, Diagnoses& findings) {
+  const ClusterHealth health = assess_cluster(survey);
+  std::vector<NodeId> ailing;
+  std::vector<NodeId> unexamined;
+  std::size_t voters = 0;
+  std::size_t sound_voters = 0;
+  for (const MemberAnswer& answer : survey.members) {
+    const std::optional<MemberReport>& report = answer.report.member;
+    const bool is_sound =
+        report ? report->is_serving && report->degradation.empty() : answer.reach == MemberAnswer::Reach::older_release;
+    voters += answer.is_voter ? 1U : 0U;
+    sound_voters += answer.is_voter && is_sound ? 1U : 0U;
+    if (!is_sound) {
+      ailing.push_back(answer.server);
+    } else if (!answer.report.checkup || !answer.report.checkup->machine) {
+      unexamined.push_back(answer.server);
+    }
+  }
+  if (health.leader == NodeId{} || health.state == "no_quorum") {
+    findings.push_back({critical, "no_quorum", ailing, health.summary,
+                        "Start the servers that are down, and check the network between them. If a majority of the "
+                        "disks is lost for good, use quorate rescue."});
+  } else if (!ailing.empty()) {
+    findings.push_back({sound_voters <= (voters / 2) + 1 && sound_voters < voters ? critical : warning,
+                        "member_unhealthy", ailing, health.summary,
+                        fmt::format("Read the log of {}, and fix the cause. Remove a server that is gone for good with "
+                                    "quorate members remove.",
+                                    servers_text(ailing))});
+  }
+  if (!unexamined.empty()) {
+    findings.push_back(
+        {note, "not_examined", unexamined,
+         fmt::format("The disks and the memory of {} were not examined, because of an older release or a late answer.",
+                     servers_text(unexamined)),
+         "Finish the upgrade, or run quorate doctor again."});
+  }
+}
+
+void check_sizes(const LargeZnodes& large, Diagnoses& findings) {
+  const auto others = [](const LargeZnodes::Kind& kind) {
+    return kind.count == 1 ? ""
+                           : fmt::format(" It is the largest of {} that exceed {}.", kind.count,
+                                         bytes_text(LargeZnodes::bytes_min));
+  };
+  if (const LargeZnodes::Kind& values = large.values; values.count > 0) {
+    findings.push_back(
+        {warning,
+         "large_znode",
+         {},
+         fmt::format(
+             "{} holds {}. Each write of it delays all other clients, and by default a request ends at 1 MiB.{}",
+             values.path, bytes_text(values.bytes), others(values)),
+         "Split or compress the value, or store it elsewhere and keep only a reference in the znode."});
+  }
+  if (const LargeZnodes::Kind& lists = large.directories; lists.count > 0) {
+    findings.push_back({lists.bytes >= 2 * LargeZnodes::bytes_min ? critical : warning,
+                        "large_directory",
+                        {},
+                        fmt::format("{} has {} children, whose list takes {}. By default, a Java client cannot read a "
+                                    "list of more than 1 MiB.{}",
+                                    lists.path, lists.children, bytes_text(lists.bytes), others(lists)),
+                        "Delete the children that are no longer needed, or spread them over several parents. quorate "
+                        "ls and rm -r work at any size."});
+  }
+  if (!large.is_complete) {
+    findings.push_back(
+        {note,
+         "not_examined",
+         {},
+         "Not all znodes were examined: the tree is too large or changes too fast, or an ACL hides a part of it.",
+         "Log in as the super user, or look for large subtrees with quorate du."});
+  }
+}
+
+// One client that is killed loses all of its sessions at once, so only expiries at different moments count.
+void check_expiries(const Survey& survey, Diagnoses& findings) {
+  constexpr std::int64_t window_ms = 600'000;
+  constexpr std::size_t moments_min = 3;
+  struct Expiries {
+    std::map<Zxid, SessionId> sessions;
+    std::set<std::uint64_t> seconds;
+  };
+  std::map<std::string, Expiries> hosts;
+  for (const MemberAnswer& answer : survey.members) {
+    for (const EndReport& end : answer.report.ends) {
+      if (end.cause == SessionCause::expired && age_ms_of(survey, end) <= window_ms) {
+        const ClientReport* client = latest_client(survey, end.session);
+        Expiries& expiries = hosts[client == nullptr ? "" : client->address.substr(0, client->address.rfind(':'))];
+        expiries.sessions[end.zxid] = end.session;
+        expiries.seconds.insert(end.time_ms / 1000);
+      }
+    }
+  }
+  for (const auto& [host, expiries] : hosts) {
+    if (expiries.seconds.size() >= moments_min) {
+      findings.push_back(
+          {warning,
+           "expiring_sessions",
+           {},
+           fmt::format("{} sessions of {} have expired in the last 10 minutes.", expiries.sessions.size(),
+                       host.empty() ? "unknown clients" : "clients at " + host),
+           fmt::format("Run quorate why session {}. If the client pauses, raise its session timeout; if it exits, make "
+                       "it close its session.",
+                       hex_id(raw(expiries.sessions.rbegin()->second)))});
+    }
+  }
+}
+
+}  // namespace
+
+std::string servers_text(const std::vector<NodeId>& servers) {
+  std::string list;
+  for (const NodeId& server : servers) {
+    append_item(list, std::to_string(raw(server)), &server == &servers.back() ? " and " : ", ");
+  }
+  return (servers.size() == 1 ? "server " : "servers ") + list;
+}
+
+std::string bytes_text(std::uint64_t bytes) {
+  if (bytes < 1U << 20) {
+    return fmt::format("{} KiB", bytes >> 10);
+  }
+  const bool is_large = bytes >= 1U << 30;
+  return fmt::format("{:.1f} {}", static_cast<double>(bytes) / (is_large ? 1U << 30 : 1U << 20),
+                     is_large ? "GiB" : "MiB");
+}
+
+Inquiry doctor_inquiry() {
+  return {.wants_member = true, .load_seconds = LoadHistory::seconds_max, .ended = 100, .wants_checkup = true};
+}
+
+Diagnoses diagnose(const Survey& survey, const LargeZnodes& large) {
+  Diagnoses findings;
+  check_members(survey, findings);
+  check_machines(survey, findings);
+  check_configuration(survey, findings);
+  check_sizes(large, findings);
+  check_expiries(survey, findings);
+  std::ranges::stable_sort(findings, {}, &Diagnosis::severity);
+  return findings;
+}
+
+JsonWriter doctor_json(const Survey& survey, const Diagnoses& findings) {
+  constexpr auto severities = std::to_array<std::string_view>({"critical", "warning", "note"});
+  JsonWriter json;
+  survey_fields(json, survey);
+  json.field("members", survey.members.size());
+  json.key("findings").begin_array();
+  for (const Diagnosis& finding : findings) {
+    json.begin_object();
+    json.field("id", finding.id).field("severity", severities.at(std::to_underlying(finding.severity)));
+    json.field("servers",
+               std::views::transform(finding.servers, [](NodeId server) { return std::to_string(raw(server)); }));
+    json.field("problem", finding.problem).field("next_step", finding.next_step).end();
+  }
+  return json;
+}
+
+}  // namespace quorate::admin

@@ -1,0 +1,50 @@
+#pragma once
+
+// The findings of `quorate doctor` and /api/v1/doctor (docs/doctor.md). They are a pure function of a survey.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "admin/cluster/reports.hpp"
+#include "base/ids.hpp"
+#include "base/json_writer.hpp"
+
+namespace quorate::admin {
+
+struct Diagnosis {
+  enum class Severity : std::uint8_t { critical, warning, note };
+
+  Severity severity = Severity::warning;
+  std::string_view id{};  // For scripts, such as "shared_host".
+  std::vector<NodeId> servers{};
+  std::string problem{};  // This and the next are whole sentences.
+  std::string next_step{};
+};
+using Diagnoses = std::vector<Diagnosis>;
+
+// The znodes that are large enough to be reported, as far as the caller may read them.
+struct LargeZnodes {
+  static constexpr std::uint64_t bytes_min = 512U << 10;  // Half of what a Java client accepts in one reply.
+
+  struct Kind {
+    std::size_t count = 0;
+    std::string path{};  // Of the largest, as are the next two.
+    std::uint64_t bytes = 0;
+    std::uint64_t children = 0;
+  };
+  Kind values{};
+  Kind directories{};  // By the size of the reply that lists the children.
+  bool is_complete = true;
+};
+
+// The inquiry whose survey diagnose() needs.
+[[nodiscard]] Inquiry doctor_inquiry();
+
+// Worst first.
+[[nodiscard]] Diagnoses diagnose(const Survey& survey, const LargeZnodes& large);
+[[nodiscard]] JsonWriter doctor_json(const Survey& survey, const Diagnoses& findings);
+
+}  // namespace quorate::admin

@@ -1,0 +1,68 @@
+#include "admin/doctor/findings.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::admin {
+namespace {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+// Sound voters, each on a host of its own. Server 1 leads.
+Survey sound_survey(std::uint64_t voters) {
+  Survey survey{.self = NodeId{1}, .time_ms = 1'000'000};
+  for (std::uint64_t id = 1; id <= voters; ++id) {
+    survey.members.push_back(
+        {.server = NodeId{id},
+         .report = {.member = MemberReport{.term = Term{1}, .leader = NodeId{1}, .is_serving = true},
+                    .time_ms = survey.time_ms,
+                    .checkup = Checkup{.machine = MachineReport{.kernel = std::to_string(id)}}},
+         .asked_ms = survey.time_ms,
+         .answered_ms = survey.time_ms});
+  }
+  return survey;
+}
+
+std::vector<std::string> summaries_of(const Survey& survey) {
+  std::vector<std::string> summaries;
+  for (const Diagnosis& finding : diagnose(survey, {})) {
+    summaries.push_back(std::string(finding.id) + " " + "!?."[std::to_underlying(finding.severity)]);
+  }
+  return summaries;
+}
+
+TEST(doctor, a_slow_answer_is_no_clock_difference) {
+  Survey survey = sound_survey(3);
+  EXPECT_THAT(summaries_of(survey), IsEmpty());
+  survey.members[2].report.time_ms += 5000;
+  EXPECT_THAT(summaries_of(survey), ElementsAre("clock_difference ?"));
+  survey.members[2].answered_ms += 4500;
+  EXPECT_THAT(summaries_of(survey), IsEmpty());
+}
+
+TEST(doctor, the_severity_follows_what_is_left_of_the_quorum) {
+  Survey survey = sound_survey(5);
+  survey.members[1].report.checkup = survey.members[0].report.checkup;
+  survey.members[4] = {.server = NodeId{5}, .reach = MemberAnswer::Reach::down};
+  EXPECT_THAT(summaries_of(survey), ElementsAre("member_unhealthy ?", "shared_host ."));
+  survey.members[2].report.checkup = survey.members[0].report.checkup;
+  survey.members[3] = {.server = NodeId{4}, .reach = MemberAnswer::Reach::down};
+  EXPECT_THAT(summaries_of(survey), ElementsAre("member_unhealthy !", "shared_host ?"));
+}
+
+TEST(doctor, a_setting_that_only_a_newer_release_has_does_not_differ) {
+  Survey survey = sound_survey(2);
+  Checkup checkup{.machine = MachineReport{}, .settings = {{"new", "1"}}};
+  survey.members[0].report.checkup = checkup;
+  EXPECT_THAT(summaries_of(survey), IsEmpty());
+  checkup.settings = {{"new", ""}};
+  survey.members[1].report.checkup = checkup;
+  EXPECT_THAT(summaries_of(survey), ElementsAre("setting_difference ?"));
+}
+
+}  // namespace
+}  // namespace quorate::admin

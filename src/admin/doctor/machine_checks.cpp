@@ -1,0 +1,203 @@
+// What the doctor finds in the members' machines.
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <map>
+#include <ranges>
+#include <utility>
+
+#include "admin/cluster/leader_history.hpp"
+#include "admin/doctor/checks.hpp"
+
+namespace quorate::admin {
+namespace {
+
+using enum Diagnosis::Severity;
+using ServerGroups = std::map<std::string, std::vector<NodeId>>;
+
+const MachineReport* machine_of(const MemberAnswer& answer) {
+  return answer.report.checkup && answer.report.checkup->machine ? &*answer.report.checkup->machine : nullptr;
+}
+
+bool takes_the_quorum(const Survey& survey, const std::vector<NodeId>& lost) {
+  const auto is_left = [&](const MemberAnswer& answer) {
+    return answer.is_voter && std::ranges::count(lost, answer.server) == 0;
+  };
+  return 2 * std::ranges::count_if(survey.members, is_left) <=
+         std::ranges::count(survey.members, true, &MemberAnswer::is_voter);
+}
+
+void check_sharing(const Survey& survey, Diagnoses& findings) {
+  ServerGroups hosts;
+  std::map<std::string, ServerGroups> devices;  // By host.
+  ServerGroups remotes;
+  const auto join = [](std::vector<NodeId>& group, NodeId server) {
+    if (group.empty() || group.back() != server) {
+      group.push_back(server);
+    }
+  };
+  for (const MemberAnswer& answer : survey.members) {
+    const MachineReport* machine = machine_of(answer);
+    if (machine == nullptr || machine->kernel.empty()) {
+      continue;
+    }
+    join(hosts[machine->kernel], answer.server);
+    for (const DiskReport& disk : machine->disks) {
+      join(disk.remote.empty() ? devices[machine->kernel][disk.device] : remotes[disk.remote], answer.server);
+    }
+  }
+  const auto add = [&](std::string_view id, const std::vector<NodeId>& group, const std::string& shared,
+                       const char* next_step) {
+    const bool is_fatal = takes_the_quorum(survey, group);
+    findings.push_back(
+        {is_fatal ? warning : note, id, group,
+         fmt::format("{} If it fails, {}.", shared, is_fatal ? "the cluster loses its quorum" : "they fail together"),
+         next_step});
+  };
+  for (const auto& [kernel, group] : hosts) {
+    std::string disk;
+    for (const std::vector<NodeId>& sharing : std::views::values(devices[kernel])) {
+      disk = sharing.size() < 2
+                 ? disk
+                 : fmt::format(", with one disk for {}", sharing == group ? "all of them" : servers_text(sharing));
+    }
+    if (group.size() > 1) {
+      add("shared_host", group, fmt::format("One host runs {}{}.", servers_text(group), disk),
+          "That is fine for a test. In production, give each member its own host and disk.");
+    }
+  }
+  for (const auto& [remote, group] : remotes) {
+    if (group.size() > 1) {
+      add("shared_disk", group,
+          fmt::format("The network file system {} holds the data of {}.", remote, servers_text(group)),
+          "Give each member a local disk, or a volume on separate hardware.");
+    }
+  }
+}
+
+void check_flushes(const MemberAnswer& answer, Diagnoses& findings) {
+  constexpr std::uint64_t slow_us = 100'000;
+  constexpr std::uint64_t stalled_us = 1'000'000;
+  constexpr const char* next_step =
+      "Put dataLogDir on a fast disk of its own, and look for other programs that write to it.";
+  std::size_t active = 0;
+  std::size_t slow = 0;
+  std::uint64_t worst_us = 0;
+  for (std::size_t at = 0; answer.report.member && at < answer.report.member->load.size(); ++at) {
+    const Latencies& flushes = answer.report.member->load[at].flushes;
+    active += flushes.rate > 0 ? 1U : 0U;
+    slow += flushes.p99_us >= slow_us ? 1U : 0U;
+    worst_us = std::max(worst_us, flushes.p99_us);
+  }
+  if (const std::uint64_t waited_ms = answer.report.checkup ? answer.report.checkup->flush_wait_ms : 0;
+      waited_ms >= stalled_us / 1000) {
+    findings.push_back({critical,
+                        "slow_flush",
+                        {answer.server},
+                        fmt::format("Server {} has been waiting for a log flush for {}.", raw(answer.server),
+                                    duration_text(waited_ms)),
+                        next_step});
+  } else if (worst_us >= stalled_us || (slow >= 3 && 10 * slow >= active)) {
+    findings.push_back({warning,
+                        "slow_flush",
+                        {answer.server},
+                        fmt::format("Log flushes on server {} took up to {} in the last 5 minutes, and over 100 ms in "
+                                    "{} of the {} seconds with writes.",
+                                    raw(answer.server), duration_text(worst_us / 1000), slow, active),
+                        next_step});
+  }
+}
+
+// A report was made between the question and the answer, so only a difference beyond that round trip is certain. The
+// clock in the middle counts as right.
+void check_clocks(const Survey& survey, Diagnoses& findings) {
+  constexpr std::int64_t difference_ms_min = 1000;
+  struct Offset {
+    NodeId server{};
+    std::int64_t least_ms = 0;
+    std::int64_t most_ms = 0;
+  };
+  const auto minus = [](std::uint64_t one, std::uint64_t other) {
+    return static_cast<std::int64_t>(std::min<std::uint64_t>(one, INT64_MAX / 4)) -
+           static_cast<std::int64_t>(std::min<std::uint64_t>(other, INT64_MAX / 4));
+  };
+  std::vector<Offset> offsets;
+  for (const MemberAnswer& answer : survey.members) {
+    if (answer.report.time_ms != 0 && answer.asked_ms <= answer.answered_ms) {
+      offsets.push_back({answer.server, minus(answer.report.time_ms, answer.answered_ms),
+                         minus(answer.report.time_ms, answer.asked_ms)});
+    }
+  }
+  std::ranges::sort(offsets, {}, &Offset::least_ms);
+  for (const Offset& offset : offsets) {
+    const Offset& middle = offsets[offsets.size() / 2];
+    const std::int64_t ahead_ms = offset.least_ms - middle.most_ms;
+    if (const std::int64_t off_ms = std::max(ahead_ms, middle.least_ms - offset.most_ms); off_ms >= difference_ms_min) {
+      findings.push_back({warning,
+                          "clock_difference",
+                          {offset.server},
+                          fmt::format("The clock of server {} is {} {} that of server {}. The leader's clock sets the "
+                                      "times of znodes and ends their TTLs.",
+                                      raw(offset.server), duration_text(static_cast<std::uint64_t>(off_ms)),
+                                      ahead_ms > 0 ? "ahead of" : "behind", raw(middle.server)),
+                          "Synchronize the clocks of all members with NTP."});
+    }
+  }
+}
+
+void check_space(NodeId server, const MachineReport& machine, Diagnoses& findings) {
+  constexpr std::uint64_t mebibyte = 1U << 20;
+  for (const DiskReport& disk : machine.disks) {
+    // A new log segment takes up to 64 MiB.
+    if (disk.total_bytes > 0 && disk.free_bytes < std::clamp(disk.total_bytes / 10, 256 * mebibyte, 5120 * mebibyte)) {
+      findings.push_back(
+          {disk.free_bytes < 128 * mebibyte ? critical : warning,
+           "low_disk",
+           {server},
+           fmt::format("The disk of {} on server {} has {} free of {}. A server with a full disk refuses writes.",
+                       disk.setting, raw(server), bytes_text(disk.free_bytes), bytes_text(disk.total_bytes)),
+           "Free some space or enlarge the disk. A lower history.maxSize also helps."});
+    }
+  }
+  if (machine.memory_free_bytes < std::min(machine.memory_bytes / 10, 1024 * mebibyte)) {
+    findings.push_back({warning,
+                        "low_memory",
+                        {server},
+                        fmt::format("Server {} can take only {} more of its {} of memory.", raw(server),
+                                    bytes_text(machine.memory_free_bytes), bytes_text(machine.memory_bytes)),
+                        "Add memory, raise the container's limit, or stop other programs on that host."});
+  }
+}
+
+void check_tree_limit(NodeId server, const Checkup& checkup, Diagnoses& findings) {
+  const std::uint64_t percent = checkup.tree_bytes_max < 100 ? 0 : checkup.tree_bytes / (checkup.tree_bytes_max / 100);
+  if (percent >= 80) {
+    findings.push_back(
+        {percent >= 95 ? critical : warning,
+         "low_memory",
+         {server},
+         fmt::format(
+             "The znodes take {}% of the {} that server {} allows them. At the limit, it refuses creates and sets.",
+             percent, bytes_text(checkup.tree_bytes_max), raw(server)),
+         "Find large subtrees with quorate du and delete what is not needed, or add memory and raise "
+         "treeMemoryLimitInMb."});
+  }
+}
+
+}  // namespace
+
+void check_machines(const Survey& survey, Diagnoses& findings) {
+  for (const MemberAnswer& answer : survey.members) {
+    if (const MachineReport* machine = machine_of(answer)) {
+      check_space(answer.server, *machine, findings);
+    }
+    if (answer.report.checkup) {
+      check_tree_limit(answer.server, *answer.report.checkup, findings);
+    }
+    check_flushes(answer, findings);
+  }
+  check_clocks(survey, findings);
+  check_sharing(survey, findings);
+}
+
+}  // namespace quorate::admin

@@ -1,0 +1,77 @@
+#include "server/admin/cluster/checkup.hpp"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "base/text.hpp"
+#include "net/address.hpp"
+#include "server/config/peer_security_config.hpp"
+#include "server/tls/reloading_context.hpp"
+
+namespace quorate::server {
+namespace {
+
+// No name is looked up on the loop, so every name but localhost counts as reachable from elsewhere.
+bool is_beyond_loopback(const std::string& host) {
+  const std::optional<net::Address> address = net::parse_address(host, 0);
+  return address ? !address->is_loopback() : lower(host) != "localhost";
+}
+
+bool has_open_peer_port(const Config& config) {
+  const wire::ServerLine* own = config.cluster.find(config.node);
+  if (own == nullptr || (!config.cluster.listens_everywhere && !is_beyond_loopback(own->addresses.front().host))) {
+    return false;
+  }
+  const PeerSecurityConfig* security = config.peer_security_config.get();
+  if (security == nullptr) {
+    return true;
+  }
+  // A certificate that the other side need not present proves nothing.
+  const bool has_tls_login =
+      !security->allows_plaintext &&
+      (!security->certificates || security->certificates->client_auth == net::tls::ClientAuth::need);
+  return !has_tls_login && !(security->sasl && security->sasl->is_required_inbound);
+}
+
+std::vector<std::string> open_ports_of(const Config& config) {
+  std::vector<std::string> ports;
+  if (has_open_peer_port(config)) {
+    ports.emplace_back("peer");
+  }
+  if (config.has_plain_port && is_beyond_loopback(config.listen_host) && config.enforced_schemes.empty()) {
+    ports.emplace_back("client");
+  }
+  if (std::ranges::any_of(config.admin.ports, [](const HttpPortConfig& port) {
+        return port.has_commands && port.security != HttpPortConfig::Security::tls && is_beyond_loopback(port.host);
+      })) {
+    ports.emplace_back("admin");
+  }
+  return ports;
+}
+
+}  // namespace
+
+admin::Checkup checkup_of(const Config& config, const replica::Replica& replica) {
+  admin::Checkup checkup{
+      .tree_bytes = replica.tree().live_bytes(),
+      .tree_bytes_max = config.tree_bytes_max.value_or(0),
+      .flush_wait_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(replica.core().flush_wait_us(), 0) / 1000),
+      .open_ports = open_ports_of(config)};
+  for (const CertificateStatus& status : certificate_statuses()) {
+    for (const bool is_trusted : {false, true}) {
+      if (const std::optional<std::int64_t> expiry = is_trusted ? status.trust_store_expiry : status.key_store_expiry) {
+        checkup.certificates.push_back(
+            {.port = status.name,
+             .is_trusted = is_trusted,
+             .expiry_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(*expiry, 0)) * 1000});
+      }
+    }
+  }
+  for (const auto& [name, value] : config.admin.shared_settings) {
+    checkup.settings.push_back({.name = name, .value = value});
+  }
+  return checkup;
+}
+
+}  // namespace quorate::server

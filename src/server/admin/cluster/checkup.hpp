@@ -1,0 +1,12 @@
+#pragma once
+
+#include "admin/cluster/reports.hpp"
+#include "replica/replica.hpp"
+#include "server/config/config.hpp"
+
+namespace quorate::server {
+
+// This server's checkup, without the part that MachineProbe finds. Main loop only.
+[[nodiscard]] admin::Checkup checkup_of(const Config& config, const replica::Replica& replica);
+
+}  // namespace quorate::server

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "admin/cluster/reports.hpp"
+#include "base/ids.hpp"
+#include "server/config/config.hpp"
+#include "server/process/worker.hpp"
+
+namespace quorate::server {
+
+// Asks the operating system about the host, its disks and its memory. A failing disk can block those calls, so they run
+// on a thread that starts with the first request. Main loop only.
+class MachineProbe {
+ public:
+  static constexpr std::int64_t wait_ms_max = 500;  // Less than a survey waits for a report.
+
+  using Receiver = std::move_only_function<void(const std::optional<admin::MachineReport>&)>;
+
+  // `inbox` is the main loop's, and outlives the probe.
+  MachineProbe(const Config& config, Inbox& inbox) : config_(config), inbox_(inbox) {}
+
+  // Calls `receiver` in a later turn; with nullopt if the answer is late.
+  void ask(Receiver receiver, MonoTime now);
+  // In every turn.
+  void keep_time(MonoTime now);
+
+ private:
+  void answer(const std::optional<admin::MachineReport>& report);
+
+  const Config& config_;
+  Inbox& inbox_;
+  std::vector<Receiver> waiting_;  // ClusterDesk limits how many inquiries are in progress.
+  MonoTime deadline_{};
+  bool is_busy_ = false;
+  std::unique_ptr<Worker> worker_;
+};
+
+}  // namespace quorate::server
