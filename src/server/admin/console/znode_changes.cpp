@@ -22,8 +22,13 @@ class ChangeQueue {
 
   void add(const ApiCall& call, std::string_view operation, const std::string& path,
            std::function<void(ZnodeWriter&)> change) {
-    calls_.add(call, [this, call, operation, path, run = std::move(change)](MonoTime too_late) {
-      if (ZnodeWriter writer(api_, call, operation, path); writer.open(too_late)) {
+    const std::optional<std::int64_t> czxid = call.integer("czxid", -1, INT64_MAX, -1);
+    if (!czxid) {
+      return;
+    }
+    calls_.add(call, [this, call, operation, path, seen = *czxid, run = std::move(change)](MonoTime too_late) {
+      if (ZnodeWriter writer(api_, call, operation, path);
+          writer.open(too_late) && (seen < 0 || writer.is_created_by(Zxid{seen}))) {
         run(writer);
       }
     });

@@ -26,6 +26,22 @@ bool ZnodeWriter::open(MonoTime too_late) {
   return is_open;
 }
 
+// The session has been through the log, so this server has all that was acknowledged before the call.
+bool ZnodeWriter::is_created_by(Zxid czxid) {
+  const auto is_other = std::make_shared<bool>(false);
+  if (!session_.on_loop([is_other, czxid, path = path_](LoopView& loop) {
+        const std::optional<tree::ZnodeView> znode = loop.replica.tree().find(path);
+        *is_other = znode && znode->stat.czxid != czxid;
+      })) {
+    refuse_as_unavailable();
+    return false;
+  }
+  if (*is_other) {
+    refuse(409, "Recreated", fmt::format("{} was deleted and created again since you read it.", path_));
+  }
+  return !*is_other;
+}
+
 void ZnodeWriter::create(const std::string& data, tree::CreateMode mode, NewAcl acl) {
   const std::string parent(tree::parent_of(path_));
   const auto body = std::make_shared<std::optional<std::string>>();

@@ -25,6 +25,10 @@ class ZnodeWriter {
   // refused, because its client may have given up.
   [[nodiscard]] bool open(MonoTime too_late);
 
+  // A znode that was deleted and created again starts at version 0, so a version does not tell it from the one that the
+  // caller has seen. False: it has another czxid, and the call has been refused.
+  [[nodiscard]] bool is_created_by(Zxid czxid);
+
   void create(const std::string& data, tree::CreateMode mode, NewAcl acl);
   void set_data(const std::string& data, std::int32_t version);
   // Refuses if the znode has another version or more than `descendants_max` descendants.
