@@ -2,10 +2,10 @@
 #include <string>
 
 #include "base/json_writer.hpp"
-#include "cli/connect/base64.hpp"
 #include "cli/connect/cluster_target.hpp"
 #include "cli/connect/terminal.hpp"
-#include "cli/znodes/notation.hpp"
+#include "dump/base64.hpp"
+#include "dump/notation.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -19,20 +19,20 @@ TEST(terminal, escapes_what_a_terminal_would_interpret_and_nothing_else) {
 }
 
 TEST(json_output, gives_utf8_as_a_string_and_other_data_as_base64) {
-  EXPECT_EQ(znodes::znode_json("/", "é\"\\\n\x1b\x7f\xc2\x9b", false).finish(),
+  EXPECT_EQ(dump::znode_json("/", "é\"\\\n\x1b\x7f\xc2\x9b", false).finish(),
             R"({"path":"/","data":"é\"\\\n\u001b\u007f\u009b"})");
   EXPECT_EQ(JsonWriter::format("\xe2\x80\xae\xe2\x80\xac"), R"("\u202e\u202c")");
-  EXPECT_EQ(znodes::znode_json("/", "\xff", false).field("n", -1).finish(),
+  EXPECT_EQ(dump::znode_json("/", "\xff", false).field("n", -1).finish(),
             R"({"path":"/","data_base64":"/w==","n":-1})");
-  EXPECT_EQ(znodes::znode_json("/", "", true).finish(), R"({"path":"/","data":null})");
+  EXPECT_EQ(dump::znode_json("/", "", true).finish(), R"({"path":"/","data":null})");
 }
 
 TEST(base64, reads_back_every_length_and_nothing_malformed) {
   for (std::string bytes; bytes.size() < 7; bytes += bytes.size() % 2 == 0 ? '\0' : '\xfe') {
-    EXPECT_EQ(from_base64(to_base64(bytes)), bytes);
+    EXPECT_EQ(dump::from_base64(dump::to_base64(bytes)), bytes);
   }
   for (const char* text : {"QQ", "Q===", "====", "QQ==QQ==", "QR==", "    ", "QU!D"}) {
-    EXPECT_FALSE(from_base64(text)) << text;
+    EXPECT_FALSE(dump::from_base64(text)) << text;
   }
 }
 

@@ -13,10 +13,6 @@ std::string environment_value(const char* name) {
   return value == nullptr ? "" : value;
 }
 
-std::string excerpt(std::string_view text, std::size_t bytes_max) {
-  return std::string(text.substr(0, bytes_max)) + (text.size() > bytes_max ? "..." : "");
-}
-
 std::unexpected<zk::Error> input_error(const Error& error) {
   return zk::error(error.code == ErrorCode::invalid ? zk::Code::bad_arguments : zk::Code::system_error, error.message);
 }

@@ -8,6 +8,7 @@
 #include "base/text.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/znodes/notation.hpp"
+#include "dump/notation.hpp"
 #include "history/net_changes.hpp"
 
 namespace quorate::cli {
@@ -16,7 +17,7 @@ namespace {
 std::string whole_acl_text(const zk::Acl& acl) {
   std::string text;
   for (const zk::AclEntry& entry : acl) {
-    append_item(text, znodes::acl_text(entry), ",");
+    append_item(text, dump::acl_text(entry), ",");
   }
   return excerpt(text);
 }
@@ -77,9 +78,9 @@ std::optional<JsonWriter> image_json(std::string_view path, const zk::ZnodeImage
     return std::nullopt;
   }
   JsonWriter json =
-      image->has_data ? znodes::znode_json(path, image->data, image->is_null) : json_line().field("path", path);
+      image->has_data ? dump::znode_json(path, image->data, image->is_null) : json_line().field("path", path);
   std::vector<std::string> acl(image->acl.size());
-  std::ranges::transform(image->acl, acl.begin(), znodes::acl_text);
+  std::ranges::transform(image->acl, acl.begin(), dump::acl_text);
   return json.field("acl", acl)
       .field("kind", zk::name_of(image->kind))
       .field("ttl_ms", image->ttl_ms > 0 ? std::optional(image->ttl_ms) : std::nullopt)

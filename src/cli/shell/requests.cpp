@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "base/text.hpp"
-#include "cli/connect/base64.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/input/input_file.hpp"
 #include "cli/shell/quotas.hpp"
@@ -17,6 +16,8 @@
 #include "cli/znodes/pipeline.hpp"
 #include "cli/znodes/subtree.hpp"
 #include "cli/znodes/walk.hpp"
+#include "dump/base64.hpp"
+#include "dump/notation.hpp"
 #include "wire/zookeeper/server_line.hpp"
 
 namespace quorate::cli::shell {
@@ -67,7 +68,7 @@ zk::Result<void> shell_ls(ShellSession& session, const Call& call) {
 zk::Result<void> shell_get(ShellSession& session, const Call& call) {
   const auto data = session.client().get(call.operands[0], watcher_for(session, call, WatchKind::data));
   if (data) {
-    print_line(data->is_null ? "null" : call.has("b") ? to_base64(data->bytes) : data->bytes, Lines::keep);
+    print_line(data->is_null ? "null" : call.has("b") ? dump::to_base64(data->bytes) : data->bytes, Lines::keep);
     print_stat_if_asked(call, data->stat);
   }
   return outcome_of(data);
@@ -103,7 +104,7 @@ zk::Result<zk::CreateOptions> create_options(const Call& call) {
     how.mode = container;
   }
   if (call.operands.size() > 2) {
-    zk::Result<zk::Acl> acl = znodes::parse_acl(call.operands[2]);
+    zk::Result<zk::Acl> acl = dump::parse_acl(call.operands[2]);
     if (!acl) {
       return refusal(acl.error().message);
     }
@@ -126,7 +127,7 @@ zk::Result<void> shell_create(ShellSession& session, const Call& call) {
 
 zk::Result<void> shell_set(ShellSession& session, const Call& call) {
   const auto version = parse_number<std::int32_t>(call.value("v", "-1"));
-  const std::optional<std::string> data = call.has("b") ? from_base64(call.operands[1]) : call.operands[1];
+  const std::optional<std::string> data = call.has("b") ? dump::from_base64(call.operands[1]) : call.operands[1];
   if (!version || !data) {
     return refusal(data ? "" : "The data is not base64");
   }
@@ -159,7 +160,7 @@ zk::Result<void> shell_get_acl(ShellSession& session, const Call& call) {
   if (node) {
     for (const zk::AclEntry& entry : node->acl) {
       print_line(fmt::format("'{},'{}", entry.scheme, entry.id));
-      print_line(": " + znodes::permission_letters(entry.permissions));
+      print_line(": " + dump::permission_letters(entry.permissions));
     }
     print_stat_if_asked(call, node->stat);
   }
@@ -168,7 +169,7 @@ zk::Result<void> shell_get_acl(ShellSession& session, const Call& call) {
 
 zk::Result<void> shell_set_acl(ShellSession& session, const Call& call) {
   const auto version = parse_number<std::int32_t>(call.value("v", "-1"));
-  const zk::Result<zk::Acl> acl = znodes::parse_acl(call.operands[1]);
+  const zk::Result<zk::Acl> acl = dump::parse_acl(call.operands[1]);
   if (!version || !acl) {
     return refusal(acl ? "" : acl.error().message);
   }

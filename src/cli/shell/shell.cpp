@@ -14,8 +14,8 @@
 #include "cli/shell/input.hpp"
 #include "cli/shell/requests.hpp"
 #include "cli/shell/zkcli_options.hpp"
-#include "cli/znodes/notation.hpp"
 #include "cli/znodes/subtree.hpp"
+#include "dump/notation.hpp"
 #include "server/process/version.hpp"
 
 namespace quorate::cli::shell {
@@ -163,7 +163,7 @@ class Interpreter {
     }
     const std::string path = call->operands.empty() || command.name == "addauth" ? "" : call->operands[0];
     if (!call->operands.empty() && command.name != "addauth") {
-      if (zk::Result<void> valid = znodes::check_path(path, command.name == "create" && call->has("s")); !valid) {
+      if (zk::Result<void> valid = dump::check_path(path, command.name == "create" && call->has("s")); !valid) {
         return valid;
       }
     }

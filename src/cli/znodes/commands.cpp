@@ -15,6 +15,7 @@
 #include "cli/znodes/pipeline.hpp"
 #include "cli/znodes/subtree.hpp"
 #include "cli/znodes/tree_source.hpp"
+#include "dump/notation.hpp"
 
 namespace quorate::cli::znodes {
 
@@ -46,9 +47,9 @@ zk::Result<void> show_acl(zk::Client& client, const Arguments& arguments) {
   std::vector<JsonWriter> entries;
   for (const zk::AclEntry& entry : node->acl) {
     if (!arguments.json) {
-      print_line(acl_text(entry));
+      print_line(dump::acl_text(entry));
     }
-    const std::string letters = permission_letters(entry.permissions);
+    const std::string letters = dump::permission_letters(entry.permissions);
     entries.push_back(json_line().field("scheme", entry.scheme).field("id", entry.id).field("permissions", letters));
   }
   if (arguments.json) {
@@ -61,8 +62,9 @@ zk::Result<void> show_acl(zk::Client& client, const Arguments& arguments) {
 // Neither the history nor a backup's walk gives the three fields about children.
 zk::Result<void> print_data(const Arguments& arguments, const zk::Data& data, bool is_live) {
   if (arguments.json) {
-    print_line(
-        znode_json(arguments.path, data.bytes, data.is_null).field("stat", stat_json(data.stat, is_live)).finish());
+    print_line(dump::znode_json(arguments.path, data.bytes, data.is_null)
+                   .field("stat", stat_json(data.stat, is_live))
+                   .finish());
     return {};
   }
   const bool needs_line_feed = stdout_is_terminal() && !data.bytes.empty() && !data.bytes.ends_with('\n');
@@ -78,14 +80,14 @@ std::string event_line(zk::Client& client, const Arguments& arguments, const zk:
   if (!arguments.json) {
     return fmt::format("{} {}{}", type, event.path, data ? " " + value_text(data->bytes, data->is_null) : "");
   }
-  return (data ? znode_json(event.path, data->bytes, data->is_null).field("type", type)
+  return (data ? dump::znode_json(event.path, data->bytes, data->is_null).field("type", type)
                : json_line().field("type", type).field("path", event.path))
       .finish();
 }
 
 template <class Run>
 int run_connected(std::string_view name, Arguments& arguments, const Run& command) {
-  if (const zk::Result<void> valid = check_path(arguments.path, arguments.sequential); !valid) {
+  if (const zk::Result<void> valid = dump::check_path(arguments.path, arguments.sequential); !valid) {
     return report_failure(name, valid.error());
   }
   const zk::Result<ClusterTarget> target = ClusterTarget::find(arguments.connection);
@@ -114,7 +116,7 @@ int run_command(std::string_view name, ReadingCommand command, Arguments argumen
       return command(TreeSource(&client, found), found);
     });
   }
-  zk::Result<void> result = check_path(arguments.path);
+  zk::Result<void> result = dump::check_path(arguments.path);
   result = result ? command(TreeSource(nullptr, arguments), arguments) : result;
   result = result ? flush_stdout() : result;
   return result ? 0 : report_failure(name, result.error());
@@ -142,7 +144,7 @@ zk::Result<void> run_set(zk::Client& client, const Arguments& arguments) {
 }
 
 zk::Result<void> run_create(zk::Client& client, const Arguments& arguments) {
-  const zk::Result<zk::Acl> acl = arguments.acl ? parse_acl(*arguments.acl) : zk::Result<zk::Acl>();
+  const zk::Result<zk::Acl> acl = arguments.acl ? dump::parse_acl(*arguments.acl) : zk::Result<zk::Acl>();
   if (!acl) {
     return outcome_of(acl);
   }
@@ -192,7 +194,7 @@ zk::Result<void> run_acl(zk::Client& client, const Arguments& arguments) {
   if (!arguments.acl) {
     return show_acl(client, arguments);
   }
-  const zk::Result<zk::Acl> acl = parse_acl(*arguments.acl);
+  const zk::Result<zk::Acl> acl = dump::parse_acl(*arguments.acl);
   if (!acl) {
     return outcome_of(acl);
   }

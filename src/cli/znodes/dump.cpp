@@ -5,8 +5,8 @@
 
 #include "cli/connect/terminal.hpp"
 #include "cli/znodes/commands.hpp"
-#include "cli/znodes/dump_format.hpp"
 #include "cli/znodes/tree_source.hpp"
+#include "dump/dump_format.hpp"
 
 namespace quorate::cli::znodes {
 
@@ -43,17 +43,17 @@ zk::Result<void> run_dump(const TreeSource& source, const Arguments& arguments) 
     // Unless a child was deleted, a load arrives at the same counter by creating the children.
     const std::int32_t counter = history::counter_of(node.stat);
     const std::int32_t listed = node.stat.num_children - (node.path == "/" && !options.skip.empty() ? 1 : 0);
-    const DumpedZnode znode{.path = node.depth == 0 ? "/" : node.path.substr(prefix),
-                            .data = node.data.bytes,
-                            .is_null = node.data.is_null,
-                            .acl = node.acl,
-                            .is_ephemeral = node.stat.ephemeral_owner != 0,
-                            .is_container = node.is_container,
-                            .ttl_ms = node.ttl_ms,
-                            .counter = counter > listed ? counter : 0};
-    return write_stdout(fmt::format("{}\n{}", node.depth == 0 ? dump_header : ",", dump_record(znode)));
+    const dump::DumpedZnode znode{.path = node.depth == 0 ? "/" : node.path.substr(prefix),
+                                  .data = node.data.bytes,
+                                  .is_null = node.data.is_null,
+                                  .acl = node.acl,
+                                  .is_ephemeral = node.stat.ephemeral_owner != 0,
+                                  .is_container = node.is_container,
+                                  .ttl_ms = node.ttl_ms,
+                                  .counter = counter > listed ? counter : 0};
+    return write_stdout(fmt::format("{}\n{}", node.depth == 0 ? dump::dump_header : ",", dump::dump_record(znode)));
   });
-  return walked ? write_stdout(fmt::format("\n{}\n", dump_trailer)) : walked;
+  return walked ? write_stdout(fmt::format("\n{}\n", dump::dump_trailer)) : walked;
 }
 
 }  // namespace quorate::cli::znodes

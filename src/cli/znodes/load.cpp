@@ -15,12 +15,12 @@
 #include "cli/input/input_file.hpp"
 #include "cli/past/history_reader.hpp"
 #include "cli/znodes/commands.hpp"
-#include "cli/znodes/dump_format.hpp"
 #include "cli/znodes/load_access.hpp"
 #include "cli/znodes/load_plan.hpp"
 #include "cli/znodes/load_writer.hpp"
-#include "cli/znodes/notation.hpp"
 #include "cli/znodes/pipeline.hpp"
+#include "dump/dump_format.hpp"
+#include "dump/notation.hpp"
 #include "history/net_changes.hpp"
 #include "tree/common/path.hpp"
 
@@ -31,7 +31,7 @@ namespace {
 constexpr std::size_t dump_bytes_max = 1U << 30;
 
 // The length of a create request: its header, lengths and mode, and its strings.
-std::size_t create_request_bytes(const DumpedZnode& znode, const std::string& chroot) {
+std::size_t create_request_bytes(const dump::DumpedZnode& znode, const std::string& chroot) {
   std::size_t bytes = (znode.ttl_ms > 0 ? 32 : 24) + chroot.size() + znode.path.size() + znode.data.size();
   for (const zk::AclEntry& entry : znode.acl.empty() ? zk::Acl{zk::AclEntry{}} : znode.acl) {
     bytes += 12 + entry.scheme.size() + entry.id.size();
@@ -39,19 +39,19 @@ std::size_t create_request_bytes(const DumpedZnode& znode, const std::string& ch
   return bytes;
 }
 
-zk::Result<LoadPlan> plan_load(std::vector<DumpedZnode> dumped, const Arguments& arguments) {
+zk::Result<LoadPlan> plan_load(std::vector<dump::DumpedZnode> dumped, const Arguments& arguments) {
   const std::size_t request_bytes_max = arguments.target.client_options().max_request_bytes;
   const std::string chroot = arguments.target.chroot();
   LoadPlan steps;
   steps.reserve(dumped.size());
-  for (DumpedZnode& znode : dumped) {
+  for (dump::DumpedZnode& znode : dumped) {
     if (arguments.no_acl) {
       znode.acl.clear();
     }
     znode.counter = arguments.no_counters ? 0 : znode.counter;
     znode.path = znode.path == "/" ? arguments.path : child_path(arguments.path, znode.path.substr(1));
     for (const zk::AclEntry& entry : znode.acl) {
-      if (const zk::Result<void> valid = check_digest_id(entry); !valid && !arguments.raw_acl) {
+      if (const zk::Result<void> valid = dump::check_digest_id(entry); !valid && !arguments.raw_acl) {
         return zk::error(zk::Code::bad_arguments, fmt::format("{}: {}. To copy it as it is, use --raw-acl",
                                                               excerpt(znode.path), valid.error().message));
       }
@@ -63,29 +63,6 @@ zk::Result<LoadPlan> plan_load(std::vector<DumpedZnode> dumped, const Arguments&
     steps.push_back({.znode = std::move(znode)});
   }
   return steps;
-}
-
-// A counter has counted every child in the dump, the ephemeral ones too. Earlier releases wrote no counters, but the
-// names of sequential children still show how far one had come.
-void derive_counters(std::vector<DumpedZnode>& dumped) {
-  constexpr std::size_t digits = 10;
-  std::unordered_map<std::string_view, std::pair<std::int32_t, std::int32_t>>
-      children;  // Their count, and the next number.
-  for (const DumpedZnode& znode : dumped) {
-    const std::string_view path = znode.path;
-    if (path != "/") {
-      auto& [count, next] = children[tree::parent_of(path)];
-      ++count;
-      if (history::looks_sequential(path)) {
-        next = std::max(next, parse_number<std::int32_t>(path.substr(path.size() - digits)).value_or(0) + 1);
-      }
-    }
-  }
-  for (DumpedZnode& znode : dumped) {
-    if (const auto found = children.find(znode.path); found != children.end()) {
-      znode.counter = std::max({znode.counter, found->second.first, found->second.second});
-    }
-  }
 }
 
 void mark_parents_of_missing(LoadPlan& steps) {
@@ -191,12 +168,12 @@ zk::Result<LoadPlan> read_plan(const Arguments& arguments, std::size_t& skipped)
     return input_error(input.error());
   }
   try {
-    zk::Result<std::vector<DumpedZnode>> dumped = parse_dump([&input] { return input->read(); });
+    zk::Result<std::vector<dump::DumpedZnode>> dumped = dump::parse_dump([&input] { return input->read(); });
     if (!dumped) {
       return std::unexpected(dumped.error());
     }
-    derive_counters(*dumped);
-    skipped = std::erase_if(*dumped, [](const DumpedZnode& znode) { return znode.is_ephemeral; });
+    dump::derive_counters(*dumped);
+    skipped = std::erase_if(*dumped, [](const dump::DumpedZnode& znode) { return znode.is_ephemeral; });
     return plan_load(std::move(*dumped), arguments);
   } catch (const std::bad_alloc&) {
     return zk::error(zk::Code::bad_arguments, "the dump does not fit into memory; dump and load smaller subtrees");

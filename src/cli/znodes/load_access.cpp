@@ -9,7 +9,7 @@
 
 #include "base/text.hpp"
 #include "cli/connect/text.hpp"
-#include "cli/znodes/notation.hpp"
+#include "dump/notation.hpp"
 #include "replica/front/auth/digest.hpp"
 #include "server/process/true_random.hpp"
 #include "tree/common/path.hpp"
@@ -73,7 +73,7 @@ zk::Result<void> try_acls(zk::Client& client, LoadPlan& plan, const std::string&
   for (LoadStep* step : steps_where(plan, sets_dumped_acl)) {
     std::string key = fmt::format("{} {} {}", step->sets_data, step->gets_children, step->raises_counter);
     for (const zk::AclEntry& entry : step->znode.acl) {
-      const std::string text = acl_text(entry);
+      const std::string text = dump::acl_text(entry);
       key += fmt::format(" {} {}", text.size(), text);
     }
     alike[key].push_back(step);

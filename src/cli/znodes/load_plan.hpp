@@ -9,13 +9,13 @@
 #include <utility>
 #include <vector>
 
-#include "cli/znodes/dump_format.hpp"
 #include "cli/znodes/pipeline.hpp"
+#include "dump/dump_format.hpp"
 
 namespace quorate::cli::znodes {
 
 struct LoadStep {
-  DumpedZnode znode{};  // With the path that it is loaded to.
+  dump::DumpedZnode znode{};  // With the path that it is loaded to.
   bool exists = false;
   bool sets_data = false;       // Of a znode that exists.
   bool sets_acl = false;        // Of a znode that exists.

@@ -52,7 +52,7 @@ bool opens_znode(const LoadStep& step) {
   });
 }
 
-zk::CreateMode loaded_mode(const DumpedZnode& znode) {
+zk::CreateMode loaded_mode(const dump::DumpedZnode& znode) {
   if (znode.is_container) {
     return zk::CreateMode::container;
   }

@@ -1,12 +1,12 @@
-#include "cli/znodes/dump_format.hpp"
+#include "dump/dump_format.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <string_view>
 
-#include "cli/znodes/notation.hpp"
+#include "dump/notation.hpp"
 
-namespace quorate::cli::znodes {
+namespace quorate::dump {
 namespace {
 
 zk::Result<std::vector<DumpedZnode>> parse_dump_text(std::string_view text) {
@@ -103,4 +103,4 @@ TEST(dump_format, names_what_is_wrong) {
 }
 
 }  // namespace
-}  // namespace quorate::cli::znodes
+}  // namespace quorate::dump

@@ -1,5 +1,6 @@
-#include "cli/znodes/dump_format.hpp"
+#include "dump/dump_format.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <fmt/format.h>
 #include <functional>
@@ -8,15 +9,18 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <streambuf>
+#include <unordered_map>
 #include <utility>
 
+#include "base/excerpt.hpp"
 #include "base/json_writer.hpp"
-#include "cli/connect/base64.hpp"
-#include "cli/connect/text.hpp"
-#include "cli/znodes/notation.hpp"
+#include "base/text.hpp"
+#include "dump/base64.hpp"
+#include "dump/notation.hpp"
+#include "history/net_changes.hpp"
 #include "tree/common/path.hpp"
 
-namespace quorate::cli::znodes {
+namespace quorate::dump {
 
 namespace {
 
@@ -147,7 +151,9 @@ class DumpParser : private std::streambuf {
     }
     Result<std::string> piece = failure_ ? std::string() : source_();
     if (!piece) {
-      failure_ = input_error(piece.error()).error();
+      failure_ =
+          zk::Error{.code = piece.error().code == ErrorCode::invalid ? zk::Code::bad_arguments : zk::Code::system_error,
+                    .message = piece.error().message};
     }
     piece_ = std::move(piece).value_or("");
     bytes_held_ += piece_.size();
@@ -251,4 +257,25 @@ zk::Result<std::vector<DumpedZnode>> parse_dump(const TextSource& source) {
   return DumpParser(source).run();
 }
 
-}  // namespace quorate::cli::znodes
+void derive_counters(std::vector<DumpedZnode>& dumped) {
+  constexpr std::size_t digits = 10;
+  std::unordered_map<std::string_view, std::pair<std::int32_t, std::int32_t>>
+      children;  // Their count, and the next number.
+  for (const DumpedZnode& znode : dumped) {
+    const std::string_view path = znode.path;
+    if (path != "/") {
+      auto& [count, next] = children[tree::parent_of(path)];
+      ++count;
+      if (history::looks_sequential(path)) {
+        next = std::max(next, parse_number<std::int32_t>(path.substr(path.size() - digits)).value_or(0) + 1);
+      }
+    }
+  }
+  for (DumpedZnode& znode : dumped) {
+    if (const auto found = children.find(znode.path); found != children.end()) {
+      znode.counter = std::max({znode.counter, found->second.first, found->second.second});
+    }
+  }
+}
+
+}  // namespace quorate::dump

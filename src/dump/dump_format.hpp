@@ -12,7 +12,7 @@
 
 #include "base/result.hpp"
 
-namespace quorate::cli::znodes {
+namespace quorate::dump {
 
 struct DumpedZnode {
   std::string path{};  // Relative to the root of the dump, which is "/".
@@ -39,4 +39,8 @@ using TextSource = std::function<Result<std::string>()>;
 // root, and every other znode comes after its parent. Errors: bad_arguments, and system_error if `source` cannot read.
 [[nodiscard]] zk::Result<std::vector<DumpedZnode>> parse_dump(const TextSource& source);
 
-}  // namespace quorate::cli::znodes
+// Raises the counters to what the children show. A counter has counted every child in the dump, the ephemeral ones too.
+// Earlier releases wrote no counters, but the names of sequential children still show how far one had come.
+void derive_counters(std::vector<DumpedZnode>& dumped);
+
+}  // namespace quorate::dump

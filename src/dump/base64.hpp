@@ -6,11 +6,11 @@
 #include <string>
 #include <string_view>
 
-namespace quorate::cli {
+namespace quorate::dump {
 
 [[nodiscard]] std::string to_base64(std::string_view bytes);
 
 // nullopt unless `text` is exactly what to_base64() writes for some bytes.
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
 
-}  // namespace quorate::cli
+}  // namespace quorate::dump

@@ -1,9 +1,9 @@
-#include "cli/connect/base64.hpp"
+#include "dump/base64.hpp"
 
 #include <climits>
 #include <openssl/evp.h>
 
-namespace quorate::cli {
+namespace quorate::dump {
 
 std::string to_base64(std::string_view bytes) {
   std::string text((bytes.size() + 2) / 3 * 4 + 1, '\0');  // OpenSSL appends a NUL.
@@ -30,4 +30,4 @@ std::optional<std::string> from_base64(std::string_view text) {
   return to_base64(bytes) == text ? std::optional(std::move(bytes)) : std::nullopt;
 }
 
-}  // namespace quorate::cli
+}  // namespace quorate::dump
