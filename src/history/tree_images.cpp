@@ -13,30 +13,6 @@
 namespace quorate::history {
 namespace {
 
-zk::ZnodeImage image_of_state(const tree::ZnodeState& state) {
-  zk::ZnodeImage image{.data = std::string(state.data),
-                       .has_data = true,
-                       .is_null = is_null(state.data),
-                       .data_length = static_cast<std::int32_t>(state.data.size()),
-                       .kind = static_cast<zk::ZnodeKind>(state.kind),
-                       .ttl_ms = state.kind == tree::ZnodeKind::ttl ? state.owner_or_ttl : 0,
-                       .ephemeral_owner = state.kind == tree::ZnodeKind::ephemeral ? state.owner_or_ttl : 0,
-                       .czxid = raw(state.czxid),
-                       .mzxid = raw(state.mzxid),
-                       .ctime = raw(state.ctime),
-                       .mtime = raw(state.mtime),
-                       .version = state.version,
-                       .aversion = state.aversion,
-                       .counter = state.counter};
-  for (const tree::AclEntry& entry : state.acl) {
-    image.acl.push_back({entry.permissions, std::string(entry.identity.scheme), std::string(entry.identity.id)});
-  }
-  if (image.acl.empty()) {
-    image.acl.emplace_back();
-  }
-  return image;
-}
-
 tree::Status put_image(tree::Tree& tree, std::string_view path, const zk::ZnodeImage& image, std::int32_t counter) {
   std::vector<tree::AclEntry> acl;
   acl.reserve(image.acl.size());
@@ -61,6 +37,30 @@ std::unexpected<Error> misfit(std::string_view path) {
 }
 
 }  // namespace
+
+zk::ZnodeImage image_of_state(const tree::ZnodeState& state) {
+  zk::ZnodeImage image{.data = std::string(state.data),
+                       .has_data = true,
+                       .is_null = is_null(state.data),
+                       .data_length = static_cast<std::int32_t>(state.data.size()),
+                       .kind = static_cast<zk::ZnodeKind>(state.kind),
+                       .ttl_ms = state.kind == tree::ZnodeKind::ttl ? state.owner_or_ttl : 0,
+                       .ephemeral_owner = state.kind == tree::ZnodeKind::ephemeral ? state.owner_or_ttl : 0,
+                       .czxid = raw(state.czxid),
+                       .mzxid = raw(state.mzxid),
+                       .ctime = raw(state.ctime),
+                       .mtime = raw(state.mtime),
+                       .version = state.version,
+                       .aversion = state.aversion,
+                       .counter = state.counter};
+  for (const tree::AclEntry& entry : state.acl) {
+    image.acl.push_back({entry.permissions, std::string(entry.identity.scheme), std::string(entry.identity.id)});
+  }
+  if (image.acl.empty()) {
+    image.acl.emplace_back();
+  }
+  return image;
+}
 
 Subtree subtree_of(const tree::Tree& tree, std::string_view top) {
   Subtree subtree;

@@ -10,6 +10,9 @@
 
 namespace quorate::history {
 
+// With its data, and without `granted`.
+[[nodiscard]] zk::ZnodeImage image_of_state(const tree::ZnodeState& state);
+
 // The znodes at and below `top`. Empty if there is no such znode.
 [[nodiscard]] Subtree subtree_of(const tree::Tree& tree, std::string_view top);
 

@@ -16,6 +16,7 @@ void add_all_routes(AdminRouter& router) {
     add_doctor_route(api);
     add_znode_reads(api);
     add_znode_changes(api);
+    add_subtree_routes(api);
     add_lock_routes(api);
     add_history_routes(api);
   }

@@ -14,8 +14,8 @@ struct ApiCall::Exchange {
   std::vector<net::http::Field> parameters;
   net::http::Responder responder;
 
-  void send(int status, JsonWriter& json) const {
-    net::http::Response response = net::http::json_response(status, json.finish());
+  void send(int status, std::string json) const {
+    net::http::Response response = net::http::json_response(status, std::move(json));
     response.headers = {{"Cache-Control", "no-store"},
                         {"Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'"},
                         {"Cross-Origin-Resource-Policy", "same-origin"}};
@@ -111,8 +111,8 @@ std::optional<bool> ApiCall::flag(std::string_view name) const {
   return text == "true";
 }
 
-std::optional<std::string> ApiCall::path() const {
-  const std::string_view text = parameter("path").value_or("");
+std::optional<std::string> ApiCall::path(std::string_view name) const {
+  const std::string_view text = parameter(name).value_or("");
   if (!tree::is_valid_path(text)) {
     fail(400, "BadArguments",
          "A path starts with a slash and does not end with one. It has no empty names, no names . or .., no control "
@@ -123,14 +123,18 @@ std::optional<std::string> ApiCall::path() const {
 }
 
 void ApiCall::reply(JsonWriter& json) const {
-  exchange_->send(200, json);
+  reply(json.finish());
+}
+
+void ApiCall::reply(std::string json) const {
+  exchange_->send(200, std::move(json));
 }
 
 void ApiCall::fail(int status, std::string_view code, std::string_view message) const {
   JsonWriter json;
   json.field("error", code);
   json.field("message", message);
-  exchange_->send(status, json);
+  exchange_->send(status, json.finish());
 }
 
 std::optional<std::vector<net::http::Field>> parse_flat_object(std::string_view json) {

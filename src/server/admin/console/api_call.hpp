@@ -29,9 +29,11 @@ class ApiCall {
   [[nodiscard]] std::optional<std::int64_t> integer(std::string_view name, std::int64_t min, std::int64_t max,
                                                     std::optional<std::int64_t> fallback = std::nullopt) const;
   [[nodiscard]] std::optional<bool> flag(std::string_view name) const;  // Missing: false.
-  [[nodiscard]] std::optional<std::string> path() const;                // The znode path in the parameter `path`.
+  [[nodiscard]] std::optional<std::string> path(std::string_view name = "path") const;
 
   void reply(JsonWriter& json) const;
+  // `json` is a complete document.
+  void reply(std::string json) const;
   // Answers {"error": code, "message": message}. The code is for programs, such as "NoNode".
   void fail(int status, std::string_view code, std::string_view message) const;
 

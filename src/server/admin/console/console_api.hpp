@@ -66,6 +66,8 @@ void add_doctor_route(ConsoleApi& api);
 void add_znode_reads(ConsoleApi& api);
 // POST znode/create, znode/set and znode/delete.
 void add_znode_changes(ConsoleApi& api);
+// GET acl and subtree/export, and POST acl/*, znode/acl and subtree/*.
+void add_subtree_routes(ConsoleApi& api);
 // GET locks.
 void add_lock_routes(ConsoleApi& api);
 // GET changes, history and undo/plan, and POST undo.

@@ -32,18 +32,27 @@ bool LocalSession::open(const Caller& caller) {
   loop_.post([arriving = std::move(client)](LoopView& loop) mutable { loop.admit_client(std::move(arriving)); });
   std::string frame;
   wire::append_connect_frame(frame, {.timeout_ms = timeout_ms});
-  const std::optional<std::string> answer = exchange(frame);
+  const std::optional<std::string> answer = send_frame(frame) ? next_frame() : std::nullopt;
   const std::optional<wire::SessionGrant> grant = answer ? wire::decode_session_grant(*answer) : std::nullopt;
   is_usable_ = grant && !grant->is_refusal();
   return is_usable_;
 }
 
 std::optional<LocalSession::Reply> LocalSession::request(wire::Opcode opcode, ByteView body) {
+  send(opcode, body);
+  return next_reply();
+}
+
+void LocalSession::send(wire::Opcode opcode, ByteView body) {
   std::string frame;
   wire::append_request_frame(frame, ++xid_, opcode, body);
-  const std::optional<std::string> answer = is_usable_ ? exchange(frame) : std::nullopt;
+  is_usable_ = is_usable_ && send_frame(frame);
+}
+
+std::optional<LocalSession::Reply> LocalSession::next_reply() {
+  const std::optional<std::string> answer = is_usable_ ? next_frame() : std::nullopt;
   const std::optional<wire::ServerMessage> message = answer ? wire::decode_server_message(*answer) : std::nullopt;
-  if (!message || message->xid != xid_) {
+  if (!message || message->xid != ++answered_xid_) {
     is_usable_ = false;
     return std::nullopt;
   }
@@ -70,10 +79,14 @@ bool LocalSession::on_loop(std::function<void(LoopView&)> task) {
   return *has_run;
 }
 
-std::optional<std::string> LocalSession::exchange(ByteView frame) {
+bool LocalSession::send_frame(ByteView frame) {
+  return stream_.send(frame, {.idle_ms = timeout_ms, .deadline = after_ms(net::monotonic_now(), timeout_ms)})
+      .has_value();
+}
+
+std::optional<std::string> LocalSession::next_frame() {
   const MonoTime deadline = after_ms(net::monotonic_now(), timeout_ms);
-  const bool is_sent = stream_.send(frame, {.idle_ms = timeout_ms, .deadline = deadline}).has_value();
-  const std::optional<std::string> header = is_sent ? receive(4, deadline) : std::nullopt;
+  const std::optional<std::string> header = receive(4, deadline);
   const std::int32_t length = header ? wire::Reader(*header).read_int() : -1;
   return length < 0 ? std::nullopt : receive(static_cast<std::size_t>(length), deadline);
 }

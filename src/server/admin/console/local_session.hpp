@@ -36,18 +36,23 @@ class LocalSession {
   [[nodiscard]] bool open(const Caller& caller);
   // nullopt: there was no reply, so a write may or may not have happened, and the session is of no further use.
   [[nodiscard]] std::optional<Reply> request(wire::Opcode opcode, ByteView body);
+  // The two halves of request(), for several small requests in flight. Replies come in the order of the requests.
+  void send(wire::Opcode opcode, ByteView body);
+  [[nodiscard]] std::optional<Reply> next_reply();
   // Runs `task` on the main loop and waits for it. After false it may still run, so it must own what it uses.
   [[nodiscard]] bool on_loop(std::function<void(LoopView&)> task);
 
  private:
-  // Sends a frame, and returns the next one without its length.
-  std::optional<std::string> exchange(ByteView frame);
+  bool send_frame(ByteView frame);
+  // Without its length.
+  std::optional<std::string> next_frame();
   std::optional<std::string> receive(std::size_t bytes, MonoTime deadline);
   [[nodiscard]] bool is_loop_running() const;
 
   LoopLink& loop_;
   net::BlockingStream stream_;
   std::int32_t xid_ = 0;
+  std::int32_t answered_xid_ = 0;
   bool is_usable_ = false;
 };
 

@@ -8,9 +8,7 @@
 #include "base/text.hpp"
 #include "net/clock.hpp"
 #include "server/admin/console/history_json.hpp"
-#include "server/admin/console/znode_json.hpp"
-#include "wire/zookeeper/client/replies.hpp"
-#include "wire/zookeeper/client/requests.hpp"
+#include "server/admin/console/step_writer.hpp"
 
 namespace quorate::server {
 namespace {
@@ -19,38 +17,6 @@ constexpr std::size_t undo_memory_bytes_max = 128U << 20;
 constexpr std::size_t undo_rows_max = 100;
 constexpr std::size_t undo_data_bytes_max = 32U << 10;
 constexpr std::int64_t undo_reading_ms_max = 10'000;
-
-std::vector<tree::AclEntry> undo_acl_views(const zk::Acl& acl) {
-  std::vector<tree::AclEntry> views;
-  views.reserve(acl.size());
-  for (const zk::AclEntry& entry : acl) {
-    views.push_back({.permissions = entry.permissions, .identity = {.scheme = entry.scheme, .id = entry.id}});
-  }
-  return views;
-}
-
-std::string undo_multi_body(const std::vector<zk::Op>& operations) {
-  wire::MultiEncoder multi;
-  for (const zk::Op& each : operations) {
-    const ByteView data = each.options.null_data ? null_bytes : ByteView(each.data);
-    if (each.kind == zk::Op::Kind::create) {
-      const std::vector<tree::AclEntry> acl = undo_acl_views(each.options.acl);
-      const tree::Create create{.path = each.path,
-                                .data = data,
-                                .acl = acl,
-                                .mode = static_cast<tree::CreateMode>(each.options.mode),
-                                .ttl = each.options.ttl.count()};
-      multi.add(wire::create_opcode(create), wire::encode_create(create));
-    } else if (each.kind == zk::Op::Kind::set) {
-      multi.add(wire::Opcode::set_data, wire::encode_set_data(each.path, data, each.version));
-    } else if (each.kind == zk::Op::Kind::remove) {
-      multi.add(wire::Opcode::remove, wire::encode_delete(each.path, each.version));
-    } else {
-      multi.add(wire::Opcode::raise_counter, wire::encode_delete(each.path, each.counter));
-    }
-  }
-  return multi.finish();
-}
 
 void write_undo_counts(JsonWriter& json, const history::UndoPlan& plan) {
   const history::UndoPlan::Counts counts = plan.counts();
@@ -154,11 +120,11 @@ void UndoCall::apply(MonoTime too_late, std::uint64_t fingerprint) {
     } else if (!plan_.conflicts.empty()) {
       call_.fail(409, "Conflict", fmt::format("Another session has changed {} since.", plan_.conflicts.front()));
     } else {
-      const auto trial = history::raises_counters(requests)
-                             ? session.request(wire::Opcode::raise_counter, wire::encode_delete("/", 0))
-                             : std::nullopt;
-      has_counters = !trial || trial->status != tree::Status::unimplemented;
-      is_done = write_steps(session, has_counters ? requests : steps(false));
+      has_counters = !history::raises_counters(requests) || can_raise_counters(session);
+      is_done = write_steps(session, call_, has_counters ? requests : steps(false),
+                            {.frame_bytes_max = api_.router().config().frame_bytes_max,
+                             .unconfirmed = "The undo was not confirmed. Plan it again to see what is left.",
+                             .partly_done = " A part of the undo is done. Plan it again for the rest."});
     }
   }
   api_.audit(call_.caller(), "undo", is_done, wanted_.path);
@@ -167,34 +133,6 @@ void UndoCall::apply(MonoTime too_late, std::uint64_t fingerprint) {
     write_undo_counts(json, plan_);
     call_.reply(json.field("counters_restored", has_counters));
   }
-}
-
-bool UndoCall::write_steps(LocalSession& session, const std::vector<history::UndoStep>& steps) {
-  for (const history::UndoStep& step : steps) {
-    const std::string_view progress =
-        &step == steps.data() ? "" : " A part of the undo is done. Plan it again for the rest.";
-    const bool is_multi = !step.operations.empty();
-    const std::optional<LocalSession::Reply> reply =
-        is_multi ? session.request(wire::Opcode::multi, undo_multi_body(step.operations))
-                 : session.request(wire::Opcode::set_acl,
-                                   wire::encode_set_acl(step.path, undo_acl_views(step.acl), step.aversion));
-    if (!reply) {
-      call_.fail(503, "ConnectionLoss", "The undo was not confirmed. Plan it again to see what is left.");
-      return false;
-    }
-    if (reply->status != tree::Status::ok) {
-      fail_with(call_, reply->status, is_multi ? wanted_.path : step.path, progress);
-      return false;
-    }
-    const auto results = is_multi ? wire::decode_multi_reply(reply->body, step.operations.size()) : std::nullopt;
-    for (std::size_t at = 0; results && at < results->size(); ++at) {
-      if (const tree::Status status{(*results)[at].fields.number}; status != tree::Status::ok) {
-        fail_with(call_, status, step.operations[at].path, progress);
-        return false;
-      }
-    }
-  }
-  return true;
 }
 
 }  // namespace quorate::server

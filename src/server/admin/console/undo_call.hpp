@@ -32,7 +32,6 @@ class UndoCall {
  private:
   // False: the call has been refused.
   bool make_plan(MonoTime too_late);
-  bool write_steps(LocalSession& session, const std::vector<history::UndoStep>& steps);
   [[nodiscard]] std::vector<history::UndoStep> steps(bool with_counters) const;
 
   ConsoleApi& api_;
