@@ -34,6 +34,7 @@ class AdminConfigReader {
                ": '" + host + "' matches nothing; write a host name without a scheme, a port or a wildcard");
       }
     }
+    read_cluster_label();
     config_.rate_limit_ms = values_.number("admin.rateLimiterIntervalInMS");
     return std::move(config_);
   }
@@ -45,6 +46,25 @@ class AdminConfigReader {
     findings_.push_back(Finding{.severity = severity, .origin = values_.origin_of(key), .text = key + text});
   }
   [[nodiscard]] bool is_given(const char* key) const { return values_.find(key) != nullptr; }
+
+  void read_cluster_label() {
+    constexpr std::size_t name_bytes_max = 64;
+    constexpr std::string_view colors =
+        "red=#c2303a\norange=#d9730d\nyellow=#f2c12e\ngreen=#167a48\nblue=#2f5fd0\npurple=#7c3fc4\ngray=#5d677a\ngrey=#"
+        "5d677a\n";
+    config_.cluster_name = values_.text("admin.clusterName");
+    if (config_.cluster_name.size() > name_bytes_max) {
+      config_.cluster_name.resize(name_bytes_max);
+      report(Finding::Severity::warning, "admin.clusterName", " is cut off after 64 bytes");
+    }
+    const std::string color = lower(values_.text("admin.clusterColor"));
+    const bool is_code = color.size() == 7 && color.starts_with('#') && hex_to_bytes(color.substr(1));
+    config_.cluster_color = is_code ? color : std::string(value_after(colors, color + "="));
+    if (!color.empty() && config_.cluster_color.empty()) {
+      report(Finding::Severity::warning, "admin.clusterColor",
+             " is ignored; write red, orange, yellow, green, blue, purple, gray, or a code such as #c2303a");
+    }
+  }
 
   HttpPortConfig& add_port(const char* host_key, const char* port_key, Security security) {
     const std::string host = wire::without_brackets(values_.text(host_key));

@@ -34,7 +34,9 @@ struct AdminConfig {
   bool is_snapshot_enabled = true;
   bool has_console = true;
   std::vector<std::string> console_hosts;  // Names in the Host header that it accepts besides the server's own.
-  std::int64_t rate_limit_ms = 0;          // Between two snapshots.
+  std::string cluster_name;
+  std::string cluster_color;                                         // "#rrggbb", or empty.
+  std::int64_t rate_limit_ms = 0;                                    // Between two snapshots.
   std::vector<std::pair<std::string, std::string>> shared_settings;  // See shared_settings.hpp; not a setting.
 };
 

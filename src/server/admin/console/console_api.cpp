@@ -165,6 +165,8 @@ void ConsoleApi::describe_login(const ApiCall& call, std::string_view token) con
   });
   std::ranges::rotate(schemes, sufficient);
   json.field("schemes", schemes);
+  json.text_or_null("cluster_name", router_.config().admin.cluster_name);
+  json.text_or_null("cluster_color", router_.config().admin.cluster_color);
   call.reply(json);
 }
 
