@@ -161,6 +161,9 @@ zk::Result<void> run_create(zk::Client& client, const Arguments& arguments) {
     }
     created = client.create(arguments.path, *data, how);
   }
+  if (!created && created.error().code == zk::Code::no_node) {
+    return std::unexpected(missing_parent_error(client, arguments.path, "-p creates missing parents"));
+  }
   if (created && arguments.json) {
     print_path_and_stat(created->path, created->stat);
   } else if (created) {

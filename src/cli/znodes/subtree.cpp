@@ -1,10 +1,12 @@
 #include "cli/znodes/subtree.hpp"
 
 #include <algorithm>
+#include <fmt/format.h>
 #include <utility>
 
 #include "cli/znodes/pipeline.hpp"
 #include "cli/znodes/walk.hpp"
+#include "tree/common/path.hpp"
 
 namespace quorate::cli::znodes {
 
@@ -74,6 +76,20 @@ zk::Result<void> create_parents(zk::Client& client, const std::string& path) {
     }
   }
   return {};
+}
+
+zk::Error missing_parent_error(zk::Client& client, const std::string& path, std::string_view remedy) {
+  std::string missing(tree::parent_of(path));
+  const auto is_missing = [&client](std::string_view ancestor) {
+    const zk::Result<std::optional<zk::Stat>> stat = client.exists(ancestor);
+    return stat && !*stat;
+  };
+  while (missing != "/" && is_missing(tree::parent_of(missing))) {
+    missing.resize(tree::parent_of(missing).size());
+  }
+  return {.code = zk::Code::no_node,
+          .message = missing == "/" ? fmt::format("{}: the chroot does not exist", path)
+                                    : fmt::format("{}: the parent {} does not exist; {}", path, missing, remedy)};
 }
 
 zk::Result<std::size_t> remove_subtree(zk::Client& client, const std::string& root, std::int32_t version,

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <quorate/client.hpp>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace quorate::cli::znodes {
@@ -15,6 +16,9 @@ namespace quorate::cli::znodes {
 
 // Creates the missing ancestors of `path`, empty and open to everybody.
 [[nodiscard]] zk::Result<void> create_parents(zk::Client& client, const std::string& path);
+
+// The error for a create of `path` that failed with no_node. It names the first ancestor that is missing, and `remedy`.
+[[nodiscard]] zk::Error missing_parent_error(zk::Client& client, const std::string& path, std::string_view remedy);
 
 // Deletes a subtree with `depth` requests in flight and returns how many znodes it deleted. Nothing is deleted unless
 // the root has `version` and may itself be deleted.
