@@ -14,6 +14,7 @@
 #include "cli/commands.hpp"
 #include "cli/config_flags.hpp"
 #include "cli/connect/flags.hpp"
+#include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/input/input_file.hpp"
 #include "cli/past/point.hpp"
@@ -178,8 +179,13 @@ int run_restore(const RestoreOptions& options) {
   }
   const Result<NodeId> node = restored_server(options);
   storage::PosixDisk disk;
-  const Result<std::string> done =
-      node ? server::restore(disk, options.file, options.directory, *node, moved) : std::unexpected(node.error());
+  std::optional<ProgressLine> progress(std::in_place, "restore");
+  progress_step("reading the backup", "znodes");
+  const server::RestoreProgress hooks{.on_step = [](std::string_view step) { progress_step(step); },
+                                      .on_znode_read = [] { progress_add(); }};
+  const Result<std::string> done = node ? server::restore(disk, options.file, options.directory, *node, moved, hooks)
+                                        : std::unexpected(node.error());
+  progress.reset();
   if (!done) {
     std::fprintf(stderr, "quorate restore: %s\n", done.error().message.c_str());
     return node ? exit_code_of(done.error()) : static_cast<int>(server::ExitCode::invalid_config);
@@ -202,12 +208,19 @@ int run_import(const ConfigArguments& arguments, server::ImportOptions options) 
     return static_cast<int>(server::ExitCode::invalid_config);
   }
   options.progress = [began = net::monotonic_now()](const std::string& line) {
+    progress_hide();
+    progress_step(line);
     std::fprintf(stderr, "%5.1f s  %s\n", static_cast<double>(elapsed_us(began, net::monotonic_now())) / 1e6,
                  line.c_str());
   };
-  options.warn = [](const std::string& line) { std::fprintf(stderr, "warning: %s\n", line.c_str()); };
+  options.warn = [](const std::string& line) {
+    progress_hide();
+    std::fprintf(stderr, "warning: %s\n", line.c_str());
+  };
   storage::PosixDisk disk;
+  std::optional<ProgressLine> progress(std::in_place, "import");
   const Result<std::string> summary = server::import_zookeeper_data(reading.config, disk, options);
+  progress.reset();
   if (!summary) {
     std::fprintf(stderr, "quorate import: %s\n", summary.error().message.c_str());
     if (summary.error().code == ErrorCode::corrupt && !options.accepts_loss) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cli/backup/admin_port.hpp"
+#include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
 #include "storage/backup_file.hpp"
 #include "storage/posix_disk.hpp"
@@ -19,11 +20,15 @@ namespace {
 
 // Reads the file back, and checks every checksum and item without building the tree.
 Result<std::string> verify_backup(const std::string& path) {
+  progress_step("verifying", "znodes");
   std::uint64_t znodes = 0;
   const storage::SnapshotSink sink{.reset = [] {},
                                    .item =
                                        [&znodes](const tree::SnapshotItem& item) {
-                                         znodes += std::holds_alternative<tree::ZnodeImage>(item) ? 1U : 0U;
+                                         const unsigned count =
+                                             std::holds_alternative<tree::ZnodeImage>(item) ? 1U : 0U;
+                                         znodes += count;
+                                         progress_add(count);
                                          return Result<void>();
                                        }};
   const Result<wire::SnapshotHeader> header = storage::load_backup(path, sink, {});
@@ -37,8 +42,10 @@ Result<std::string> verify_backup(const std::string& path) {
 // Downloads into `file`, which is at `path`, and verifies it.
 Result<std::string> fetch_backup(AdminPort& port, storage::File& file, const std::string& path) {
   std::uint64_t bytes = 0;
+  progress_step("downloading a snapshot", "bytes");
   Result<void> step = file.truncate(0);
   step = !step ? step : port.run_command("snapshot", [&](std::string_view piece) {
+    progress_add(piece.size());
     return file.write(std::exchange(bytes, bytes + piece.size()), piece);
   });
   if (step = step ? file.sync() : step; !step) {
@@ -57,6 +64,7 @@ Result<std::string> fetch_from_any(const ClusterTarget& target, storage::File& f
     const Result<std::string> contents = port ? fetch_backup(*port, file, path) : std::unexpected(port.error());
     if (contents) {
       const std::string note = fmt::format("quorate backup: skipped:{}\n", escape_controls(reasons, Lines::keep));
+      progress_hide();
       std::fputs(reasons.empty() ? "" : note.c_str(), stderr);
       return fmt::format("{}, from {}", *contents, port->name());
     }
@@ -85,6 +93,7 @@ Result<std::string> take_backup(const BackupOptions& given) {
       (std::filesystem::exists(target, ignored) && !std::filesystem::is_regular_file(target, ignored))) {
     return failure(ErrorCode::invalid, fmt::format("\"{}\" is not the name of a regular file", given.file));
   }
+  const ProgressLine progress("backup");
   storage::PosixDisk disk;
   const std::string partial = fmt::format("{}.{}.partial", target.string(), ::getpid());
   const auto file = disk.open(partial, storage::Disk::Open::create_or_open);

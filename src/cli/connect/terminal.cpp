@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/utf8.hpp"
+#include "cli/connect/progress.hpp"
 #include "server/process/exit_codes.hpp"
 
 namespace quorate::cli {
@@ -47,6 +48,9 @@ std::string for_stdout(std::string_view text, Lines lines) {
 }
 
 zk::Result<void> write_stdout(std::string_view bytes) {
+  if (stdout_is_terminal()) {
+    progress_hide();
+  }
   if (!bytes.empty() && std::fwrite(bytes.data(), 1, bytes.size(), stdout) != bytes.size()) {
     return stdout_error();
   }
@@ -65,6 +69,7 @@ void print_line(std::string_view text, Lines lines) {
 }
 
 void report(std::string_view command, std::string_view message) {
+  progress_hide();
   (void)std::fflush(stdout);  // Keeps the order where both streams go to one file.
   (void)std::fputs(fmt::format("quorate {}: {}\n", command, escape_controls(message)).c_str(), stderr);
 }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/text.hpp"
+#include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/history/change_text.hpp"
 #include "cli/history/commands.hpp"
@@ -160,24 +161,28 @@ class IdentityCheck {
 
 // A multi waits for the one before it, on which it may depend. The setACL requests in a row do not.
 zk::Result<void> write_undo_steps(zk::Client& client, std::span<const UndoStep> steps, const IdentityCheck& check) {
+  progress_step("writing", "requests", steps.size());
   while (!steps.empty()) {
     const auto multi = std::ranges::find_if(steps, [](const UndoStep& step) { return !step.operations.empty(); });
     const auto acls = static_cast<std::size_t>(multi - steps.begin());
     if (zk::Result<void> same = check.before(client, steps.first(std::max<std::size_t>(acls, 1))); !same) {
       return same;
     }
-    zk::Result<void> written =
-        acls == 0
-            ? write_multi(client, steps.front().operations)
-            : znodes::pipeline<zk::Stat>(
-                  acls, znodes::pipeline_depth,
-                  [&](std::size_t at, auto done) {
-                    return client.set_acl_async(steps[at].path, steps[at].acl, steps[at].aversion, std::move(done));
-                  },
-                  [](std::size_t, const zk::Result<zk::Stat>& result) { return znodes::outcome_of(result); });
+    zk::Result<void> written = acls == 0 ? write_multi(client, steps.front().operations)
+                                         : znodes::pipeline<zk::Stat>(
+                                               acls, znodes::pipeline_depth,
+                                               [&](std::size_t at, auto done) {
+                                                 return client.set_acl_async(steps[at].path, steps[at].acl,
+                                                                             steps[at].aversion, std::move(done));
+                                               },
+                                               [](std::size_t, const zk::Result<zk::Stat>& result) {
+                                                 progress_add();
+                                                 return znodes::outcome_of(result);
+                                               });
     if (!written) {
       return written;
     }
+    progress_add(acls == 0 ? 1 : 0);
     steps = steps.subspan(std::max<std::size_t>(acls, 1));
   }
   return {};
@@ -222,6 +227,7 @@ zk::Result<void> apply_plan(zk::Client& client, const UndoPlan& plan, history::U
 }  // namespace
 
 zk::Result<void> run_undo(zk::Client& client, const znodes::Arguments& arguments) {
+  const ProgressLine progress("undo");
   past::HistoryReader reader(client, arguments.target);
   const zk::Result<std::int64_t> session = past::parse_session("--session", arguments.session.value_or("0"));
   const zk::Result<std::int64_t> to = session ? reader.find_point(arguments.to.value_or("")) : session;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text.hpp"
+#include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
 #include "net/clock.hpp"
 
@@ -130,6 +131,7 @@ zk::Result<std::int64_t> HistoryReader::find_point(const std::string& text) {
 zk::Result<void> HistoryReader::read(const std::string& path, zk::ChangeQuery how, std::int64_t from, std::int64_t to,
                                      history::NetChanges& into) {
   constexpr std::size_t memory_bytes_max = std::size_t{2} << 30;
+  progress_step("reading the history", "changes");
   for (how.from = zk::Position{.zxid = from + 1}; how.from->zxid <= to;) {
     zk::Result<zk::ChangePage> found = page(path, how);
     if (!found) {
@@ -138,6 +140,7 @@ zk::Result<void> HistoryReader::read(const std::string& path, zk::ChangeQuery ho
     if (found->state == PageState::not_kept || found->next == how.from) {
       return not_kept(*found);
     }
+    progress_add(found->changes.size());
     for (zk::Change& change : found->changes) {
       if (change.position.zxid <= to) {
         into.add(std::move(change));

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/json_writer.hpp"
+#include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/znodes/notation.hpp"
@@ -183,6 +184,7 @@ zk::Result<void> run_stat(zk::Client& client, const Arguments& arguments) {
 zk::Result<void> run_rm(zk::Client& client, const Arguments& arguments) {
   zk::Result<std::size_t> removed = 1;
   if (arguments.recursive) {
+    const ProgressLine progress("rm");
     removed = remove_subtree(client, arguments.path, arguments.version, pipeline_depth);
   } else if (zk::Result<void> result = client.remove(arguments.path, arguments.version); !result) {
     return result;
@@ -201,6 +203,7 @@ zk::Result<void> run_acl(zk::Client& client, const Arguments& arguments) {
   if (!acl) {
     return outcome_of(acl);
   }
+  const ProgressLine progress("acl");
   const zk::Result<zk::Stat> stat = arguments.recursive
                                         ? set_subtree_acl(client, arguments.path, *acl, arguments.version)
                                         : client.set_acl(arguments.path, *acl, arguments.version);

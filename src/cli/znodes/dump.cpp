@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <optional>
 
+#include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/znodes/commands.hpp"
 #include "cli/znodes/tree_source.hpp"
@@ -20,6 +22,10 @@ bool has_hidden_hash(const zk::AclEntry& entry) {
 }  // namespace
 
 zk::Result<void> run_dump(const TreeSource& source, const Arguments& arguments) {
+  std::optional<ProgressLine> progress;
+  if (!stdout_is_terminal()) {  // There the dump itself shows it, and its last line is not finished.
+    progress.emplace("dump");
+  }
   const WalkOptions options{
       .with_data = true, .with_acl = !arguments.no_acl, .skip = arguments.target.chroot().empty() ? "/zookeeper" : ""};
   const std::size_t prefix = arguments.path == "/" ? 0 : arguments.path.size();

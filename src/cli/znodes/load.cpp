@@ -3,13 +3,16 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <new>
+#include <optional>
 #include <string_view>
+#include <unistd.h>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "base/json_writer.hpp"
 #include "base/text.hpp"
+#include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/input/input_file.hpp"
@@ -110,7 +113,7 @@ void warn_of_low_counters(LoadPlan& steps) {
 zk::Result<void> compare_with_existing(zk::Client& client, LoadPlan& steps, bool overwrite) {
   bool root_is_blank = false;
   zk::Result<void> read = for_steps<zk::Data>(
-      steps_where(steps, [](const LoadStep&) { return true; }),
+      "comparing", steps_where(steps, [](const LoadStep&) { return true; }),
       [&](const LoadStep& step, auto done) { return client.get_async(step.znode.path, std::move(done)); },
       [&](LoadStep& step, const zk::Result<zk::Data>& data) {
         step.exists = data.has_value();
@@ -123,7 +126,7 @@ zk::Result<void> compare_with_existing(zk::Client& client, LoadPlan& steps, bool
     return read;
   }
   read = for_steps<zk::NodeAcl>(
-      steps_where(steps, [](const LoadStep& step) { return step.exists && !step.znode.acl.empty(); }),
+      "comparing ACLs", steps_where(steps, [](const LoadStep& step) { return step.exists && !step.znode.acl.empty(); }),
       [&](const LoadStep& step, auto done) { return client.get_acl_async(step.znode.path, std::move(done)); },
       [&](LoadStep& step, const zk::Result<zk::NodeAcl>& node) {
         step.sets_acl = node && node->acl != step.znode.acl;
@@ -167,8 +170,13 @@ zk::Result<LoadPlan> read_plan(const Arguments& arguments, std::size_t& skipped)
   if (!input) {
     return input_error(input.error());
   }
+  progress_step("reading the dump", "bytes");
   try {
-    zk::Result<std::vector<dump::DumpedZnode>> dumped = dump::parse_dump([&input] { return input->read(); });
+    zk::Result<std::vector<dump::DumpedZnode>> dumped = dump::parse_dump([&input] {
+      Result<std::string> piece = input->read();
+      progress_add(piece ? piece->size() : 0);
+      return piece;
+    });
     if (!dumped) {
       return std::unexpected(dumped.error());
     }
@@ -183,6 +191,10 @@ zk::Result<LoadPlan> read_plan(const Arguments& arguments, std::size_t& skipped)
 }  // namespace
 
 zk::Result<void> run_load(zk::Client& client, const Arguments& arguments) {
+  std::optional<ProgressLine> progress;
+  if (arguments.file != "-" || ::isatty(STDIN_FILENO) == 0) {  // It would overwrite what is being typed.
+    progress.emplace("load");
+  }
   std::size_t skipped = 0;
   zk::Result<LoadPlan> steps = read_plan(arguments, skipped);
   if (!steps) {

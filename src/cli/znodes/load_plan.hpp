@@ -6,9 +6,11 @@
 #include <cstdint>
 #include <functional>
 #include <quorate/client.hpp>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "cli/connect/progress.hpp"
 #include "cli/znodes/pipeline.hpp"
 #include "dump/dump_format.hpp"
 
@@ -45,13 +47,19 @@ inline constexpr std::size_t data_pipeline_depth = 48;
   return chosen;
 }
 
-// Makes the call for each step, in order, and passes its result to `take`. See pipeline().
+// Makes the call for each step, in order, and passes its result to `take`. See pipeline(). `activity` is for the
+// progress line.
 template <class T, class Call, class Take>
-[[nodiscard]] zk::Result<void> for_steps(const std::vector<LoadStep*>& steps, const Call& call, const Take& take) {
+[[nodiscard]] zk::Result<void> for_steps(std::string_view activity, const std::vector<LoadStep*>& steps,
+                                         const Call& call, const Take& take) {
+  progress_step(activity, "znodes", steps.size());
   return pipeline<T>(
       steps.size(), data_pipeline_depth,
       [&](std::size_t at, zk::Callback<T> done) { return call(*steps[at], std::move(done)); },
-      [&](std::size_t at, const zk::Result<T>& result) { return take(*steps[at], result); });
+      [&](std::size_t at, const zk::Result<T>& result) {
+        progress_add();
+        return take(*steps[at], result);
+      });
 }
 
 }  // namespace quorate::cli::znodes

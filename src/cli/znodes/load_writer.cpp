@@ -95,7 +95,7 @@ zk::Acl LoadWriter::first_acl(const LoadStep& step) const {
 template <class T, class Call>
 void LoadWriter::write_each(const std::vector<LoadStep*>& steps, const Call& call) {
   (void)for_steps<T>(
-      steps,
+      "writing", steps,
       [&](const LoadStep& step, zk::Callback<T> done) -> zk::Result<void> {
         if (failure_ || deferred_load_signal != 0) {
           return zk::error(zk::Code::cancelled, "interrupted");
@@ -146,7 +146,7 @@ void LoadWriter::raise_counters() {
     return;
   }
   const zk::Result<void> raised = for_steps<void>(
-      steps_where(plan_, &LoadStep::raises_counter),
+      "raising counters", steps_where(plan_, &LoadStep::raises_counter),
       [this](const LoadStep& step, auto done) {
         return client_.raise_counter_async(step.znode.path, step.znode.counter, std::move(done));
       },
@@ -169,7 +169,7 @@ void LoadWriter::delete_granted_subtrees() {
   std::ranges::reverse(doomed);
   // A znode that somebody else has changed or given a child stays.
   (void)for_steps<void>(
-      doomed,
+      "cleaning up", doomed,
       [this](const LoadStep& step, auto done) { return client_.remove_async(step.znode.path, 0, std::move(done)); },
       [this](const LoadStep& step, const zk::Result<void>& result) {
         if (result) {
@@ -181,6 +181,7 @@ void LoadWriter::delete_granted_subtrees() {
 
 zk::Result<void> LoadWriter::take_back_grants() {
   return for_steps<zk::Stat>(
+      "finishing ACLs",
       steps_where(plan_, [this](const LoadStep& step) { return step.needs_grant && written_.contains(&step); }),
       [this](const LoadStep& step, auto done) {
         return client_.set_acl_async(step.znode.path, step.znode.acl, zk::any_version, std::move(done));

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "cli/connect/progress.hpp"
 #include "cli/znodes/pipeline.hpp"
 #include "cli/znodes/walk.hpp"
 #include "tree/common/path.hpp"
@@ -31,10 +32,12 @@ zk::Result<void> remove_descendants(zk::Client& client, const std::string& root,
   if (!paths) {
     return outcome_of(paths);
   }
+  progress_step("deleting", "znodes", paths->size());
   return pipeline<void>(
       paths->size(), depth,
       [&](std::size_t at, auto done) { return client.remove_async((*paths)[at], zk::any_version, std::move(done)); },
       [&](std::size_t, const zk::Result<void>& result) {
+        progress_add();
         removed += result ? 1U : 0U;
         const zk::Code code = result ? zk::Code::ok : result.error().code;
         const bool is_left_to_next_pass = code == zk::Code::not_empty || code == zk::Code::connection_loss;
@@ -128,12 +131,14 @@ zk::Result<zk::Stat> set_subtree_acl(zk::Client& client, const std::string& root
   if (!paths) {
     return std::unexpected(paths.error());
   }
+  progress_step("changing ACLs", "znodes", paths->size());
   const zk::Result<void> below = pipeline<zk::Stat>(
       paths->size(), pipeline_depth,
       [&](std::size_t at, auto done) {
         return client.set_acl_async((*paths)[at], acl, zk::any_version, std::move(done));
       },
       [](std::size_t, const zk::Result<zk::Stat>& result) {
+        progress_add();
         return !result && result.error().code == zk::Code::no_node ? zk::Result<void>() : outcome_of(result);
       });
   if (!below) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/text.hpp"
+#include "cli/connect/progress.hpp"
 #include "cli/znodes/notation.hpp"
 #include "cli/znodes/pipeline.hpp"
 
@@ -83,6 +84,7 @@ class TreeWalk {
       }
       reads.position->is_read = true;
       ++held_znodes_;
+      progress_add();
       held_bytes_ += node.data.bytes.size();
     }
     return {};
@@ -135,6 +137,7 @@ class TreeWalk {
 }  // namespace
 
 zk::Result<void> walk(zk::Client& client, const std::string& root, const WalkOptions& options, const Visitor& visit) {
+  progress_step("reading", "znodes");
   return TreeWalk(client, root, options).run(visit);
 }
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 #include <utility>
+#include <variant>
 
 #include "base/checksum.hpp"
 #include "paxos/restore.hpp"
@@ -246,10 +247,16 @@ Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std
   return report;
 }
 
-Result<replica::Restored> read_backup(const std::string& file) {
+Result<replica::Restored> read_backup(const std::string& file, const RestoreProgress& progress) {
   tree::Tree tree = tree::Tree::for_loading();
   const storage::SnapshotSink sink{.reset = [] {},
-                                   .item = [&tree](const tree::SnapshotItem& item) { return tree.load(item); },
+                                   .item =
+                                       [&](const tree::SnapshotItem& item) {
+                                         if (progress.on_znode_read && std::holds_alternative<tree::ZnodeImage>(item)) {
+                                           progress.on_znode_read();
+                                         }
+                                         return tree.load(item);
+                                       },
                                    .finish = [&tree] { return tree.finish_loading(run_in_parallel); }};
   Result<wire::SnapshotHeader> header = storage::load_backup(file, sink, run_in_parallel);
   if (!header) {
@@ -272,7 +279,8 @@ Result<replica::Restored> read_backup(const std::string& file) {
 }
 
 Result<std::string> restore(storage::Disk& disk, const std::string& file, std::string to, NodeId node,
-                            const std::optional<PointInTime>& point) {
+                            const std::optional<PointInTime>& point, const RestoreProgress& progress) {
+  const auto begin_step = [&progress](std::string_view step) { progress.on_step ? progress.on_step(step) : void(); };
   while (to.size() > 1 && to.ends_with('/')) {
     to.pop_back();
   }
@@ -280,7 +288,7 @@ Result<std::string> restore(storage::Disk& disk, const std::string& file, std::s
   if (Result<void> free = exists ? refuse_unless_empty(disk, to) : refuse_to_overwrite(disk, to); !free) {
     return std::unexpected(free.error());
   }
-  Result<replica::Restored> restored = read_backup(file);
+  Result<replica::Restored> restored = read_backup(file, progress);
   if (!restored) {
     return std::unexpected(restored.error());
   }
@@ -289,6 +297,7 @@ Result<std::string> restore(storage::Disk& disk, const std::string& file, std::s
   paxos::Backup backup = identify_backup(*restored);
   std::string state = fmt::format("zxid 0x{:x} of {}", zxid, describe_time(time));
   if (point) {
+    begin_step("replaying the journal");
     const Result<std::int64_t> reached = move_to_point(disk, *restored, *point);
     if (!reached) {
       return std::unexpected(reached.error());
@@ -302,6 +311,7 @@ Result<std::string> restore(storage::Disk& disk, const std::string& file, std::s
   if (!sessions) {
     return std::unexpected(sessions.error());
   }
+  begin_step("writing the data directory");
   const Origin origin{.survivor = survivor, .backup = backup, .node = node};
   if (Result<void> written = (exists ? fill_directory : write_directory)(disk, to, origin); !written) {
     return std::unexpected(written.error());

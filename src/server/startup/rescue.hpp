@@ -3,8 +3,10 @@
 // `quorate rescue`: disaster recovery. When most of a cluster's disks are gone for good, the data of one server
 // that is left becomes the beginning of a new cluster. Offline, on purpose, and without touching what it reads.
 
+#include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
@@ -31,13 +33,20 @@ struct RescueReport {
 // nothing to rescue, or `to` exists. A crash leaves nothing under the name `to`.
 Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std::string to, bool act);
 
+// Tells a person how far a restore has come. Either may be empty.
+struct RestoreProgress {
+  std::function<void(std::string_view step)> on_step = {};  // After the backup has been read.
+  std::function<void()> on_znode_read = {};
+};
+
 // `quorate restore`: the same from a backup file, for the server `node`. `to` is created, or holds nothing but `myid`
 // and `lost+found`. Returns the text for a person. Errors: those of storage::load_backup(); refused: `to` is in use.
 // With a `point`, the znodes are those of that point, and the errors of move_to_point() are possible too.
 Result<std::string> restore(storage::Disk& disk, const std::string& file, std::string to, NodeId node,
-                            const std::optional<PointInTime>& point = std::nullopt);
+                            const std::optional<PointInTime>& point = std::nullopt,
+                            const RestoreProgress& progress = {});
 
 // The whole state in a backup file, with every check. Errors: those of storage::load_backup().
-Result<replica::Restored> read_backup(const std::string& file);
+Result<replica::Restored> read_backup(const std::string& file, const RestoreProgress& progress = {});
 
 }  // namespace quorate::server

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <thread>
+
+namespace quorate::cli {
+
+// While it exists, a line on standard error shows how far the command has come. The line appears only on a terminal,
+// and only after a second without other output. A process has at most one.
+class ProgressLine {
+ public:
+  explicit ProgressLine(std::string_view command);
+  ~ProgressLine();  // Erases the line.
+  ProgressLine(const ProgressLine&) = delete;
+  ProgressLine& operator=(const ProgressLine&) = delete;
+
+ private:
+  std::jthread painter_;
+};
+
+// Any thread may call these, whether or not there is a ProgressLine.
+
+// Begins a step such as "deleting", whose count of `unit` starts at 0. A `total` of 0 is unknown.
+void progress_step(std::string_view step, std::string_view unit = {}, std::uint64_t total = 0);
+void progress_add(std::uint64_t count = 1);
+// Erases the line for a second. Call it before writing to the terminal.
+void progress_hide();
+
+}  // namespace quorate::cli
