@@ -14,7 +14,7 @@ set(QUORATE_BATCHES
   "history=sim/history/"
   "programs=sim/(zookeeper|recipes)/"
   "journal=sim/journal/"
-  "past=cli/(past|history)/"
+  "past=cli/(past|history|edits)/"
   "protocols=lab/(raft|paxos|multi_paxos|zab|consensus|gossip)/"
   "config=server/(config|startup)/"
   "console=server/admin/(console|cluster)/"

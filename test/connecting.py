@@ -18,6 +18,7 @@ CONNECTING = {
     "create": "@ -p /t/a x", "set": "@ /t/a y", "get": "@ /t/a", "stat": "@ /t/a", "acl": "@ /t/a", "ls": "@ /t",
     "tree": "@ /t", "find": "@ /t", "du": "@ /t", "dump": "@ /t", "load": "@ /t/b dump.json", "id": "@ /t/id",
     "history": "@ /t/a", "diff": "@ /t now", "undo": "@ /t --to now",
+    "cp": "@ /t/a /t/c", "mv": "@ /t/c /t/d", "edit": "@ /t/a", "txn": "@ txn.txt",
     "watch": "@ /t/a", "status": "@", "shell": "@ get /t/a", "lock": "@ /t/lock -- true", "elect": "@ /t/elect -- true",
     "queue put": "@ /t/queue x", "queue take": "@ /t/queue -- true", "register": "@ /t/service h:1 -- true",
     "resolve": "@ /t/service", "bench": "@ --root /t/bench --keys 1 --connections 1 --operations 1", "rm": "@ -r /t",
@@ -47,6 +48,7 @@ class Site:
         self.authority = certificates.Authority(home / "tls")
         self.certificate = self.authority.issue("server")
         (home / "dump.json").write_text('{"format":"quorate-dump","version":1,"znodes":[{"path":"/"}]}')
+        (home / "txn.txt").write_text("check /t/a\n")
         (home / "password").write_text("a password\n")
         (home / "digest.jaas").write_text('Server { org.apache.zookeeper.server.auth.DigestLoginModule required '
                                           'user_admin="a password" user_bob="b"; };')
@@ -72,10 +74,10 @@ class Site:
         words = name.split()
         for word in CONNECTING[name].split():
             words += flags if word == "@" else [word]
-        words = [str(self.home / word) if word in ("dump.json", "saved") else str(word) for word in words]
+        words = [str(self.home / word) if word in ("dump.json", "txn.txt", "saved") else str(word) for word in words]
         environment = {key: value for key, value in os.environ.items() if not key.startswith("QUORATE_")}
-        with subprocess.Popen([self.binary, *words], env={**environment, **(variables or {})}, text=True,
-                              cwd=directory or self.home, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+        with subprocess.Popen([self.binary, *words], env={**environment, "VISUAL": "true", **(variables or {})},
+                              text=True, cwd=directory or self.home, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, errors="replace") as process:
             first = process.stdout.readline() if name == "watch" else ""
             if "watching" in first:

@@ -11,6 +11,7 @@
 
 #include "cli/commands.hpp"
 #include "cli/connect/flags.hpp"
+#include "cli/edits/commands.hpp"
 #include "cli/history/commands.hpp"
 #include "cli/shell/shell.hpp"
 #include "cli/shell/zkcli_options.hpp"
@@ -113,6 +114,33 @@ void add_writing_commands(CLI::App& app, int& exit_code) {
                                   "auth::cdrwa,world:anyone:r");
   acl.flag("-R,--recursive", &Arguments::recursive, "Replace the ACL of everything below it too")->needs(entries);
   acl.version("Fail unless the ACL has this version")->needs(entries);
+}
+
+void add_editing_commands(CLI::App& app, int& exit_code) {
+  using znodes::Arguments;
+  ZnodeCommand edit(app, exit_code, "edit", edits::run_edit,
+                    "Change the data of a znode in $VISUAL or $EDITOR, unless somebody else changes it meanwhile");
+  edit.path()->required();
+  edit.flag("--force", &Arguments::force, "Open binary data, and save JSON that is no longer valid");
+
+  ZnodeCommand txn(app, exit_code, "txn", edits::run_txn,
+                   "Run checks and writes as one transaction: all take effect, or none");
+  txn.option("file", &Arguments::file, "FILE",
+             "One operation on each line: check [-v N] PATH [DATA], create [-s] [-c] [-t MS] PATH [DATA [ACL]], set "
+             "[-v N] PATH DATA, or rm [-v N] PATH. With -b, DATA is base64. Default: standard input");
+
+  ZnodeCommand cp(app, exit_code, "cp", edits::run_cp, "Copy a znode or a subtree, with its ACLs");
+  ZnodeCommand mv(app, exit_code, "mv", edits::run_mv, "Move a subtree, in one transaction if it fits into one");
+  for (ZnodeCommand* command : {&cp, &mv}) {
+    command->path()->required();
+    command->option("destination", &Arguments::destination, "PATH", "Its new path")->required();
+    command->flag("-p,--parents", &Arguments::parents, "Create missing parents");
+    command->flag("--no-acl", &Arguments::no_acl, "Leave out the ACLs, so that everybody may do everything");
+    command->flag("--no-counters", &Arguments::no_counters,
+                  "Do not raise sequence counters, which needs feature level 6");
+  }
+  cp.flag("-r,-R,--recursive", &Arguments::recursive, "Copy everything below it too");
+  cp.flag("--overwrite", &Arguments::overwrite, "Replace the data and ACLs of existing znodes");
 }
 
 void add_reading_commands(CLI::App& app, int& exit_code) {
@@ -254,6 +282,7 @@ void add_shell(CLI::App& app, int& exit_code) {
 void add_client_commands(CLI::App& app, int& exit_code) {
   add_reading_commands(app, exit_code);
   add_writing_commands(app, exit_code);
+  add_editing_commands(app, exit_code);
   add_subtree_and_recipe_commands(app, exit_code);
   add_history_commands(app, exit_code);
   add_status(app, exit_code);

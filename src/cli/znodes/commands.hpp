@@ -41,6 +41,7 @@ struct CommandOptions {
   bool raw_acl = false;
   bool overwrite = false;
   bool no_counters = false;
+  std::string destination{};  // Of cp and mv.
   // The past. `at`, `from` and `to` are points, as past::parse_point() reads them.
   std::optional<std::string> at{};
   std::optional<std::string> backup{};

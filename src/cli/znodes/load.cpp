@@ -22,6 +22,7 @@
 #include "cli/znodes/load_plan.hpp"
 #include "cli/znodes/load_writer.hpp"
 #include "cli/znodes/pipeline.hpp"
+#include "cli/znodes/transfer.hpp"
 #include "dump/dump_format.hpp"
 #include "dump/notation.hpp"
 #include "history/net_changes.hpp"
@@ -32,6 +33,10 @@ namespace quorate::cli::znodes {
 namespace {
 
 constexpr std::size_t dump_bytes_max = 1U << 30;
+
+std::unexpected<zk::Error> does_not_fit_into_memory() {
+  return zk::error(zk::Code::bad_arguments, "the dump does not fit into memory; dump and load smaller subtrees");
+}
 
 // The length of a create request: its header, lengths and mode, and its strings.
 std::size_t create_request_bytes(const dump::DumpedZnode& znode, const std::string& chroot) {
@@ -96,11 +101,11 @@ zk::Result<void> mark_counters_to_raise(zk::Client& client, LoadPlan& steps) {
   return outcome_of(can_raise);
 }
 
-void warn_of_low_counters(LoadPlan& steps) {
+void warn_of_low_counters(std::string_view command, LoadPlan& steps) {
   const std::vector<LoadStep*> low =
       steps_where(steps, [](const LoadStep& step) { return has_low_counter(step) && !step.raises_counter; });
   if (!low.empty()) {
-    report("load",
+    report(command,
            fmt::format("warning: sequence counters that could not be restored: {}. The next sequential child of {} "
                        "gets the number {} instead of {}, which was used before. Raising a counter needs the admin "
                        "permission, and a cluster whose members all run a Quorate release with history",
@@ -146,7 +151,8 @@ zk::Result<void> compare_with_existing(zk::Client& client, LoadPlan& steps, bool
   return read;
 }
 
-zk::Result<void> write_steps(zk::Client& client, const zk::Options& options, LoadPlan& steps) {
+zk::Result<void> write_steps(zk::Client& client, std::string_view command, const zk::Options& options,
+                             LoadPlan& steps) {
   mark_parents_of_missing(steps);
   if (zk::Result<void> marked = mark_counters_to_raise(client, steps); !marked) {
     return marked;
@@ -157,69 +163,85 @@ zk::Result<void> write_steps(zk::Client& client, const zk::Options& options, Loa
   }
   zk::Result<void> written = LoadWriter(client, steps, *grant).run();
   if (!written) {
-    report("load", "the subtree may be partly loaded; remove the cause below and load again with --overwrite");
+    report(command,
+           command == "mv"
+               ? "the destination may be partly written, and the source is unchanged"
+               : fmt::format("the subtree may be partly loaded; remove the cause below and {} again with --overwrite",
+                             command));
   } else {
-    warn_of_low_counters(steps);
+    warn_of_low_counters(command, steps);
   }
   return written;
 }
 
-// Sets `skipped` to the number of ephemeral znodes.
-zk::Result<LoadPlan> read_plan(const Arguments& arguments, std::size_t& skipped) {
+zk::Result<std::vector<dump::DumpedZnode>> read_dump(const Arguments& arguments) {
   Result<InputFile> input = InputFile::open(arguments.file, InputFile::Content::text, dump_bytes_max);
   if (!input) {
     return input_error(input.error());
   }
   progress_step("reading the dump", "bytes");
   try {
-    zk::Result<std::vector<dump::DumpedZnode>> dumped = dump::parse_dump([&input] {
+    return dump::parse_dump([&input] {
       Result<std::string> piece = input->read();
       progress_add(piece ? piece->size() : 0);
       return piece;
     });
-    if (!dumped) {
-      return std::unexpected(dumped.error());
-    }
-    dump::derive_counters(*dumped);
-    skipped = std::erase_if(*dumped, [](const dump::DumpedZnode& znode) { return znode.is_ephemeral; });
-    return plan_load(std::move(*dumped), arguments);
   } catch (const std::bad_alloc&) {
-    return zk::error(zk::Code::bad_arguments, "the dump does not fit into memory; dump and load smaller subtrees");
+    return does_not_fit_into_memory();
   }
 }
 
 }  // namespace
+
+zk::Result<LoadCounts> write_records(zk::Client& client, std::string_view command, const Arguments& arguments,
+                                     std::vector<dump::DumpedZnode> records) {
+  LoadCounts counts;
+  zk::Result<LoadPlan> steps;
+  try {
+    dump::derive_counters(records);
+    counts.skipped_ephemerals =
+        std::erase_if(records, [](const dump::DumpedZnode& znode) { return znode.is_ephemeral; });
+    steps = plan_load(std::move(records), arguments);
+  } catch (const std::bad_alloc&) {
+    return does_not_fit_into_memory();
+  }
+  zk::Result<void> done = steps ? compare_with_existing(client, *steps, arguments.overwrite) : outcome_of(steps);
+  done = done && !steps->empty() ? write_steps(client, command, arguments.target.client_options(), *steps) : done;
+  if (!done) {
+    return std::unexpected(done.error());
+  }
+  for (const LoadStep& step : *steps) {
+    counts.created += step.exists ? 0U : 1U;
+    counts.updated += step.exists && (step.sets_data || step.sets_acl) ? 1U : 0U;
+  }
+  return counts;
+}
+
+void print_load_counts(std::string_view command, const Arguments& arguments, const LoadCounts& counts) {
+  if (arguments.json) {
+    print_line(json_line()
+                   .field("path", arguments.path)
+                   .field("created", counts.created)
+                   .field("updated", counts.updated)
+                   .field("skipped_ephemerals", counts.skipped_ephemerals)
+                   .finish());
+  } else if (counts.skipped_ephemerals > 0) {
+    report(command, fmt::format("ephemeral znodes were skipped: {}", counts.skipped_ephemerals));
+  }
+}
 
 zk::Result<void> run_load(zk::Client& client, const Arguments& arguments) {
   std::optional<ProgressLine> progress;
   if (arguments.file != "-" || ::isatty(STDIN_FILENO) == 0) {  // It would overwrite what is being typed.
     progress.emplace("load");
   }
-  std::size_t skipped = 0;
-  zk::Result<LoadPlan> steps = read_plan(arguments, skipped);
-  if (!steps) {
-    return outcome_of(steps);
+  zk::Result<std::vector<dump::DumpedZnode>> records = read_dump(arguments);
+  const zk::Result<LoadCounts> counts =
+      records ? write_records(client, "load", arguments, std::move(*records)) : std::unexpected(records.error());
+  if (counts) {
+    print_load_counts("load", arguments, *counts);
   }
-  if (zk::Result<void> compared = compare_with_existing(client, *steps, arguments.overwrite); !compared) {
-    return compared;
-  }
-  if (zk::Result<void> written =
-          steps->empty() ? zk::Result<void>() : write_steps(client, arguments.target.client_options(), *steps);
-      !written) {
-    return written;
-  }
-  if (arguments.json) {
-    const auto is_updated = [](const LoadStep& step) { return step.exists && (step.sets_data || step.sets_acl); };
-    print_line(json_line()
-                   .field("path", arguments.path)
-                   .field("created", std::ranges::count(*steps, false, &LoadStep::exists))
-                   .field("updated", std::ranges::count_if(*steps, is_updated))
-                   .field("skipped_ephemerals", skipped)
-                   .finish());
-  } else if (skipped > 0) {
-    report("load", fmt::format("ephemeral znodes were skipped: {}", skipped));
-  }
-  return {};
+  return outcome_of(counts);
 }
 
 }  // namespace quorate::cli::znodes

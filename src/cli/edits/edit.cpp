@@ -1,0 +1,135 @@
+// quorate edit: a znode's data in the user's editor.
+
+#include <algorithm>
+#include <cctype>
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <fmt/format.h>
+#include <fstream>
+#include <nlohmann/json.hpp>
+#include <system_error>
+#include <utility>
+
+#include "base/json_writer.hpp"
+#include "base/text.hpp"
+#include "base/utf8.hpp"
+#include "cli/connect/terminal.hpp"
+#include "cli/connect/text.hpp"
+#include "cli/edits/commands.hpp"
+#include "cli/history/change_text.hpp"
+#include "cli/input/input_file.hpp"
+#include "cli/znodes/notation.hpp"
+#include "cli/znodes/pipeline.hpp"
+#include "cli/znodes/subtree.hpp"
+#include "tree/common/path.hpp"
+
+namespace quorate::cli::edits {
+namespace {
+
+bool is_json_document(std::string_view data) {
+  const std::string_view text = trimmed(data);
+  return (text.starts_with('{') || text.starts_with('[')) && nlohmann::json::accept(text);
+}
+
+// In a directory that only the user can read. The name tells the editor the syntax.
+zk::Result<std::filesystem::path> write_draft(const std::string& path, const std::string& data) {
+  const std::string temporary = environment_value("TMPDIR");
+  std::string directory = (temporary.empty() ? "/tmp" : temporary) + "/quorate-edit-XXXXXX";
+  if (::mkdtemp(directory.data()) == nullptr) {
+    return zk::error(zk::Code::system_error,
+                     fmt::format("cannot create {}: {}", directory, std::generic_category().message(errno)));
+  }
+  std::string name(path == "/" ? "root" : tree::name_of(path).substr(0, 100));
+  std::ranges::replace_if(name, [](unsigned char c) { return std::isalnum(c) == 0 && c != '.' && c != '-'; }, '_');
+  if (!name.contains('.')) {
+    name += is_json_document(data) ? ".json" : (trimmed(data).starts_with('<') ? ".xml" : "");
+  }
+  const std::filesystem::path draft = std::filesystem::absolute(directory) / name;
+  std::ofstream file(draft, std::ios::binary);
+  if (file << data; !file.flush()) {
+    std::error_code ignored;
+    std::filesystem::remove_all(directory, ignored);
+    return zk::error(zk::Code::system_error, "cannot write " + draft.string());
+  }
+  return draft;
+}
+
+// Returns what the editor has left in the file.
+zk::Result<std::string> run_editor(const std::filesystem::path& draft, std::size_t bytes_max) {
+  std::string editor = environment_value("VISUAL");
+  editor = editor.empty() ? environment_value("EDITOR") : editor;
+  editor = editor.empty() ? "vi" : editor;
+  // The variable may hold arguments, so a shell reads it, as with git. Meanwhile Ctrl-C is the editor's alone.
+  // NOLINTNEXTLINE(bugprone-command-processor,cert-env33-c)
+  if (std::system(fmt::format("{} {}", editor, shell_word(draft.string())).c_str()) != 0) {
+    return zk::error(zk::Code::cancelled, fmt::format("the editor '{}' failed; set EDITOR to choose another", editor));
+  }
+  Result<InputFile> input = InputFile::open(draft.string(), InputFile::Content::bytes, bytes_max);
+  Result<std::string> edited = input ? input->read_all() : std::unexpected(input.error());
+  return edited ? zk::Result<std::string>(std::move(*edited)) : input_error(edited.error());
+}
+
+// A znode that was created again starts at version 0, so its czxid is compared too.
+zk::Result<zk::Stat> save_edit(zk::Client& client, const znodes::Arguments& arguments, const zk::Data& before,
+                               const std::string& after) {
+  if (!arguments.force && is_json_document(before.bytes) && !is_json_document(after)) {
+    return zk::error(zk::Code::bad_arguments, "the data is no longer valid JSON; --force saves it all the same");
+  }
+  // The session may have expired while the editor was open, and the first call then fails.
+  zk::Result<void> synced = client.sync();
+  synced = synced ? synced : client.sync();
+  const zk::Result<zk::Stat> now = synced ? znodes::stat_of(client, arguments.path) : std::unexpected(synced.error());
+  if (now && (now->czxid != before.stat.czxid || now->version != before.stat.version)) {
+    return zk::error(zk::Code::bad_version,
+                     fmt::format("{} was {} while you edited it", arguments.path,
+                                 now->czxid != before.stat.czxid ? "deleted and created again" : "changed"));
+  }
+  return now ? client.set(arguments.path, after, before.stat.version) : now;
+}
+
+}  // namespace
+
+zk::Result<void> run_edit(zk::Client& client, const znodes::Arguments& arguments) {
+  const zk::Result<void> synced = client.sync();
+  const zk::Result<zk::Data> before = synced ? client.get(arguments.path) : std::unexpected(synced.error());
+  if (!before) {
+    return znodes::outcome_of(before);
+  }
+  if (std::string storage;
+      !arguments.force && (before->bytes.contains('\0') || as_utf8(before->bytes, storage) != before->bytes)) {
+    return zk::error(
+        zk::Code::bad_arguments,
+        arguments.path + " holds binary data, which a text editor may damage; --force opens it all the same");
+  }
+  const zk::Result<std::filesystem::path> draft = write_draft(arguments.path, before->bytes);
+  if (!draft) {
+    return znodes::outcome_of(draft);
+  }
+  zk::Result<std::string> after = run_editor(*draft, arguments.target.client_options().max_request_bytes);
+  // Editors end the last line. To a program that reads a host name or a number, that is another value.
+  if (after && after->ends_with('\n') && !before->bytes.ends_with('\n')) {
+    after->resize(after->size() - (after->ends_with("\r\n") ? 2 : 1));
+  }
+  const bool is_changed = after && *after != before->bytes;
+  zk::Result<zk::Stat> stat = after ? zk::Result<zk::Stat>(before->stat) : std::unexpected(after.error());
+  stat = is_changed ? save_edit(client, arguments, *before, *after) : stat;
+  std::error_code ignored;
+  if (!stat && (is_changed || stat.error().code != zk::Code::cancelled)) {
+    stat.error().message += fmt::format("; your text is in {}", draft->string());
+    return znodes::outcome_of(stat);
+  }
+  std::filesystem::remove_all(draft->parent_path(), ignored);
+  if (stat && arguments.json) {
+    print_line(json_line()
+                   .field("path", arguments.path)
+                   .field("changed", is_changed)
+                   .field("stat", znodes::stat_json(*stat))
+                   .finish());
+  } else if (stat && !is_changed) {
+    report("edit", "nothing was changed");
+  }
+  return znodes::outcome_of(stat);
+}
+
+}  // namespace quorate::cli::edits
