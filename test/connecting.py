@@ -25,7 +25,8 @@ CONNECTING = {
     "members list": "@", "members check": "@", "members promote": "@ 9", "members transfer": "@ 9",
     "members add": "@ server.1=127.0.0.1:{}:{};{}".format(*(servers.free_port() for _ in range(3))),
     "members remove": "@ 1", "why leader": "@", "why session": "@ 0x1",
-    "backup": "@ saved",
+    "backup": "@ saved", "sessions": "@", "sessions show": "@ 0x1", "sessions end": "@ 0x1", "locks": "@",
+    "doctor": "@",
 }
 OFFLINE = {"serve", "up", "check-config", "restore", "verify", "repair", "rescue", "import", "export", "sim", "lab",
            "play", "generate"}
@@ -35,6 +36,7 @@ ANSWERS = {
     "members promote": "not a member", "members transfer": "no server reports being the leader|did not become",
     "members add": "reconfigEnabled|standalone|participants|only the role",
     "members remove": "reconfigEnabled|standalone|participants", "why session": "does not exist",
+    "sessions show": "does not exist", "sessions end": "does not exist", "doctor": "in a cluster of",
 }
 NO_LOGIN = "(requires|demands) authentication|requires a login|needs the super user|-124"
 JAAS = "java.security.auth.login.config"
@@ -103,7 +105,8 @@ class Site:
 def no_command_is_left_out(site):
     names = [name.removeprefix("quorate").strip() for name, _ in messages.help_texts(site.options)]
     leaves = {name for name in names if name and not any(other.startswith(name + " ") for other in names)}
-    same({name for name in leaves if name.split()[0] not in OFFLINE}, set(CONNECTING), "the commands that connect")
+    same({name for name in leaves if name.split()[0] not in OFFLINE} | {"sessions"}, set(CONNECTING),
+         "the commands that connect")
 
 
 def the_working_directory_names_the_cluster(site):

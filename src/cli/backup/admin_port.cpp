@@ -141,12 +141,15 @@ Result<void> AdminPort::run_command(std::string_view command, const BodyReceiver
   return done;
 }
 
-Result<std::string> AdminPort::read_api(std::string_view route, std::size_t bytes_max) {
+Result<std::string> AdminPort::call_api(std::string_view route, const std::optional<std::string>& body,
+                                        std::size_t bytes_max) {
   std::string answer;
   const auto attempt = [&](const std::string& authorization, unsigned& status) {
     Download request = port_;
     request.target = fmt::format("/api/v1/{}", route);
     request.authorization = authorization;
+    request.post = body;
+    request.is_json = true;
     request.takes_any_status = true;
     return send(std::move(request), collect_answer(answer, bytes_max), status);
   };

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,9 +35,9 @@ class AdminPort {
 
   // Runs an admin command that needs a login. Errors: those of download(), with the refusal of each login.
   Result<void> run_command(std::string_view command, const BodyReceiver& take);
-  // The answer of a route under /api/v1/, whatever its status. If no SASL login or certificate is accepted, it asks
-  // without one, because most servers need none. Errors: those of download().
-  Result<std::string> read_api(std::string_view route, std::size_t bytes_max);
+  // The answer of a route under /api/v1/, whatever its status; with a `body`, of a POST. If no SASL login or
+  // certificate is accepted, it asks without one, because most servers need none. Errors: those of download().
+  Result<std::string> call_api(std::string_view route, const std::optional<std::string>& body, std::size_t bytes_max);
   // Why logins were not used by the last call; empty if there is nothing to tell.
   [[nodiscard]] const std::string& refusals() const { return refusals_; }
 

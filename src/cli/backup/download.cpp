@@ -91,7 +91,10 @@ Result<void> download(const Download& request, const BodyReceiver& take, unsigne
       "{} {} HTTP/1.1\r\nHost: {}:{}\r\n{}{}Connection: close\r\n\r\n{}", request.post ? "POST" : "GET", request.target,
       with_brackets(host), request.server.port,
       request.authorization.empty() ? "" : "Authorization: " + request.authorization + "\r\n",
-      request.post ? fmt::format("Content-Length: {}\r\n", request.post->size()) : "", request.post.value_or(""));
+      request.post ? fmt::format("{}Content-Length: {}\r\n",
+                                 request.is_json ? "Content-Type: application/json\r\n" : "", request.post->size())
+                   : "",
+      request.post.value_or(""));
   Result<void> outcome = failure(ErrorCode::not_found, "the name has no address");
   for (const net::Address& address : *addresses) {
     Result<net::Stream> opened = client::Destination{.address = address, .host = host, .tls = request.tls}.connect();

@@ -21,6 +21,7 @@ struct Download {
   std::int64_t connect_ms = 10'000;
   std::string target{};
   std::optional<std::string> post{};  // The body of a POST. Without one, the request is a GET.
+  bool is_json = false;               // That body is.
   std::string authorization{};        // The value of that header; it must contain no control characters.
   bool takes_any_status = false;      // The body of a refusal goes to `take` as well, and is no error.
 };

@@ -1,0 +1,117 @@
+// The command lines of why, sessions, locks and doctor.
+
+#include <CLI/CLI.hpp>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "admin/cluster/leader_history.hpp"
+#include "base/text.hpp"
+#include "cli/commands.hpp"
+#include "cli/connect/flags.hpp"
+#include "cli/reports/commands.hpp"
+
+namespace quorate::cli {
+
+namespace {
+
+using reports::ReportOptions;
+
+std::string check_session_id(const std::string& text) {
+  const bool is_id = text.starts_with("0x") ? parse_number<std::uint64_t>(text.substr(2), 16).has_value()
+                                            : parse_number<std::int64_t>(text).has_value();
+  return is_id ? "" : "a session id is 0x and up to 16 hexadecimal digits, or a decimal number";
+}
+
+void add_session_id(CLI::App& command, ReportOptions& options) {
+  command.add_option("id", options.session, "The session id, such as 0x100000000000002")
+      ->required()
+      ->check(CLI::Validator(check_session_id, ""));
+}
+
+void add_report_limit(CLI::App& command, ReportOptions& options, std::size_t most, const char* description) {
+  command.add_option("--limit", options.limit, description)
+      ->type_name("N")
+      ->check(CLI::Range(std::size_t{1}, most).description(""));
+}
+
+void add_report_flags(CLI::App& command, ReportOptions& options) {
+  add_admin_flags(command, options.connection);
+  command.add_flag("--json", options.as_json, "Print the answer of the HTTP API");
+}
+
+void add_why(CLI::App& app, int& exit_code) {
+  CLI::App* command = app.add_subcommand("why", "Explain why a session ended, or why the leader changed");
+  command->require_subcommand(1);
+  const auto options = std::make_shared<ReportOptions>();
+  CLI::App* session = command->add_subcommand("session", "Explain why a session ended, or show that it is alive");
+  add_session_id(*session, *options);
+  session->callback([options, &exit_code] { exit_code = reports::run_why_session(*options); });
+  CLI::App* leader = command->add_subcommand("leader", "List the latest leader changes with their reasons");
+  add_report_limit(*leader, *options, admin::LeaderHistory::changes_max, "How many changes to list. Default: 10");
+  leader->callback([options, &exit_code] { exit_code = reports::run_why_leader(*options); });
+  for (CLI::App* question : {session, leader}) {
+    add_report_flags(*question, *options);
+  }
+}
+
+void add_sessions(CLI::App& app, int& exit_code) {
+  CLI::App* command = app.add_subcommand("sessions", "List the sessions of the whole cluster, or show or end one");
+  command->require_subcommand(0, 1);
+  const auto options = std::make_shared<ReportOptions>();
+  CLI::Option* ended =
+      command->add_flag("--ended", options->is_ended, "List the latest sessions that expired or were ended, and why");
+  command->add_flag("--closed", options->with_closed, "Also list those that their clients closed")->needs(ended);
+  command->add_option("--on", options->server, "List only the sessions of this server")
+      ->type_name("ID")
+      ->check(CLI::Range(std::int64_t{0}, std::int64_t{INT64_MAX}).description(""))
+      ->excludes(ended);
+  add_report_limit(*command, *options, 1'000'000, "How many to list. Default: 10000; with --ended 50, and at most 100");
+  add_report_flags(*command, *options);
+  CLI::App* show = command->add_subcommand("show", "Show a session with its ephemeral znodes and watches");
+  CLI::App* end =
+      command->add_subcommand("end", "End a session, which deletes its ephemeral znodes. It needs the super user");
+  for (CLI::App* verb : {show, end}) {
+    add_session_id(*verb->fallthrough(), *options);
+  }
+  command->final_callback([options, show, end, &exit_code] {
+    exit_code = end->parsed()
+                    ? reports::run_end_session(*options)
+                    : (show->parsed() ? reports::run_show_session(*options) : reports::run_sessions(*options));
+  });
+}
+
+void add_locks(CLI::App& app, int& exit_code) {
+  CLI::App* command = app.add_subcommand("locks", "List the locks and elections, with their holders and waiters");
+  const auto options = std::make_shared<ReportOptions>();
+  command->add_option("path", options->path, "List only those at or below this path. Default: /")->type_name("PATH");
+  command->add_flag("--exact", options->is_exact, "Read the path as one lock, whatever its children are called");
+  add_report_limit(*command, *options, 1000, "How many contenders to list for each lock. Default: 10");
+  add_report_flags(*command, *options);
+  command->callback([options, &exit_code] { exit_code = reports::run_locks(*options); });
+}
+
+void add_doctor(CLI::App& app, int& exit_code) {
+  CLI::App* command =
+      app.add_subcommand("doctor", "Examine a running cluster, and list its risks with their next steps");
+  command->footer(
+      "Exit codes: 0 no findings, or only notes; 26 a warning; 27 a critical finding; 1 no server answered; 2 invalid "
+      "arguments. See docs/doctor.md.");
+  const auto options = std::make_shared<ReportOptions>();
+  command->add_option("--ignore", options->ignored, "Leave out the findings with these ids, such as shared_host")
+      ->type_name("IDS")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  add_report_flags(*command, *options);
+  command->callback([options, &exit_code] { exit_code = reports::run_doctor(*options); });
+}
+
+}  // namespace
+
+void add_report_commands(CLI::App& app, int& exit_code) {
+  for (const auto add : {add_sessions, add_locks, add_why, add_doctor}) {
+    add(app, exit_code);
+  }
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,51 @@
+#pragma once
+
+// Asks a cluster's /api/v1/, and reads its answers.
+
+#include <functional>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.hpp"
+#include "cli/reports/commands.hpp"
+
+namespace quorate::cli::reports {
+
+using Json = nlohmann::json;
+
+struct ApiRequest {
+  std::string route{};
+  const char* key = "";               // Every successful answer has it.
+  std::optional<std::string> body{};  // Of a POST.
+};
+
+struct ApiAnswer {
+  std::string text{};
+  Json json{};
+};
+
+// Tries the target's servers in turn. Errors: invalid for the arguments, and otherwise refused.
+[[nodiscard]] Result<ApiAnswer> ask_any_admin(std::string_view command, const ConnectionOptions& connection,
+                                              const ApiRequest& request);
+
+// Returns the exit code. It prints `answer` as it is with --json, and otherwise with `print`.
+int print_answer(std::string_view command, const ReportOptions& options, const Result<ApiAnswer>& answer,
+                 const std::function<void(const Json&)>& print);
+// ask_any_admin() and print_answer().
+int show_answer(std::string_view command, const ReportOptions& options, const ApiRequest& request,
+                const std::function<void(const Json&)>& print);
+
+// Missing members and those of another type read as empty, so that no answer can make the library throw.
+[[nodiscard]] const Json& member_of(const Json& object, const char* name);
+// An array becomes a list with commas.
+[[nodiscard]] std::string text_at(const Json& object, const char* name);
+[[nodiscard]] std::string duration_at(const Json& object, const char* name);
+[[nodiscard]] std::string time_at(const Json& object, const char* name);
+
+// Aligns the columns. An empty cell is shown as a dash.
+void print_table(std::vector<std::vector<std::string>> rows);
+
+}  // namespace quorate::cli::reports

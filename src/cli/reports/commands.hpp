@@ -1,0 +1,40 @@
+#pragma once
+
+// The commands that ask a server's /api/v1/, without their command lines. Each returns its exit code.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/connect/cluster_target.hpp"
+
+namespace quorate::cli::reports {
+
+// Each command reads the flags that it declares.
+struct ReportOptions {
+  ConnectionOptions connection{};
+  bool as_json = false;
+  std::string session{};
+  std::optional<std::size_t> limit{};
+  // sessions
+  bool is_ended = false;
+  bool with_closed = false;
+  std::optional<std::int64_t> server{};
+  // locks
+  std::string path = "/";
+  bool is_exact = false;
+  // doctor
+  std::vector<std::string> ignored{};
+};
+
+int run_why_session(const ReportOptions& options);
+int run_why_leader(const ReportOptions& options);
+int run_sessions(const ReportOptions& options);
+int run_show_session(const ReportOptions& options);
+int run_end_session(const ReportOptions& options);
+int run_locks(const ReportOptions& options);
+int run_doctor(const ReportOptions& options);
+
+}  // namespace quorate::cli::reports

@@ -1,0 +1,76 @@
+// quorate doctor: prints the findings of /api/v1/doctor, and sets the exit code by the worst.
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <string>
+#include <utility>
+
+#include "base/text.hpp"
+#include "cli/connect/terminal.hpp"
+#include "cli/reports/api.hpp"
+#include "cli/reports/commands.hpp"
+
+namespace quorate::cli::reports {
+namespace {
+
+// docs/exit-codes.md
+constexpr int exit_warning = 26;
+constexpr int exit_critical = 27;
+
+std::ptrdiff_t count_findings(const Json& answer, std::string_view severity) {
+  return std::ranges::count_if(member_of(answer, "findings"),
+                               [severity](const Json& finding) { return text_at(finding, "severity") == severity; });
+}
+
+void print_indented(std::string_view text) {
+  constexpr std::size_t columns = 76;
+  while (!text.empty()) {
+    const std::size_t space =
+        text.size() > columns ? std::min(text.rfind(' ', columns), text.find(' ', columns)) : text.size();
+    print_line(fmt::format("    {}", text.substr(0, space)));
+    text.remove_prefix(space >= text.size() ? text.size() : space + 1);
+  }
+}
+
+void print_findings(const Json& answer) {
+  for (const Json& finding : member_of(answer, "findings")) {
+    print_line(fmt::format("{} {}", upper(text_at(finding, "severity")), text_at(finding, "id")));
+    print_indented(text_at(finding, "problem"));
+    print_indented("Next step: " + text_at(finding, "next_step"));
+    print_line("");
+  }
+  std::string counts;
+  for (const auto& [severity, name] :
+       {std::pair("critical", "critical finding"), std::pair("warning", "warning"), std::pair("note", "note")}) {
+    if (const std::ptrdiff_t count = count_findings(answer, severity); count > 0) {
+      append_item(counts, fmt::format("{} {}{}", count, name, count == 1 ? "" : "s"));
+    }
+  }
+  const std::string members = text_at(answer, "members");
+  print_line(fmt::format("{} in a cluster of {} member{}", counts.empty() ? "OK: no findings" : counts, members,
+                         members == "1" ? "" : "s"));
+}
+
+}  // namespace
+
+int run_doctor(const ReportOptions& options) {
+  Result<ApiAnswer> answer = ask_any_admin("doctor", options.connection, {.route = "doctor", .key = "findings"});
+  if (answer && !options.ignored.empty()) {
+    Json kept = Json::array();
+    for (const Json& finding : member_of(answer->json, "findings")) {
+      if (std::ranges::count(options.ignored, text_at(finding, "id")) == 0) {
+        kept.push_back(finding);
+      }
+    }
+    answer->json["findings"] = std::move(kept);
+    answer->text = answer->json.dump(2, ' ', /*ensure_ascii=*/true);
+  }
+  if (const int code = print_answer("doctor", options, answer, print_findings); code != 0) {
+    return code;
+  }
+  return count_findings(answer->json, "critical") > 0
+             ? exit_critical
+             : (count_findings(answer->json, "warning") > 0 ? exit_warning : 0);
+}
+
+}  // namespace quorate::cli::reports
