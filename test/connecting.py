@@ -29,7 +29,7 @@ CONNECTING = {
     "doctor": "@",
 }
 OFFLINE = {"serve", "up", "check-config", "restore", "verify", "repair", "rescue", "import", "export", "sim", "lab",
-           "play", "generate"}
+           "play", "generate", "help"}
 # What a single server answers, after a login, to the commands that cannot succeed on it.
 ANSWERS = {
     "resolve": "no instance is registered", "members check": "nothing was compared",

@@ -25,7 +25,8 @@ def help_texts(options, *command):
     """Yields the name and the help of a command and of all its subcommands."""
     text = run(options, *command, "--help")
     yield " ".join(("quorate", *command)), text
-    for name in re.findall(r"^  ([a-z][\w-]*) ", text.partition("\nSubcommands:\n")[2], re.MULTILINE):
+    listing = text.partition("\nSubcommands:\n")[2] if command else text
+    for name in re.findall(r"^  ([a-z][\w-]*) ", listing, re.MULTILINE):
         yield from help_texts(options, *command, name)
 
 
@@ -38,6 +39,27 @@ def standard_terms(options):
     findings = [f"{name}:{line}: {why}" for name, text in texts.items() for line, why in wording.check_terms(text)]
     same(findings, [], "non-standard terms")
     return f"{len(texts)} texts"
+
+
+def groups_and_examples(options):
+    """The overview lists every command once, and the flags of an example are those of its command."""
+    texts = dict(help_texts(options))
+    overview = texts.pop("quorate")
+    groups = [re.findall(r"^  ([a-z][\w-]*) ", group, re.MULTILINE) for group in overview.split("\n\n")]
+    refusal = subprocess.run([options.quorate, "help", "nope"], capture_output=True, text=True, timeout=100)
+    same(refusal.returncode, 2, "the exit code for an unknown command")
+    known = re.search("The commands are: (.*);", refusal.stderr)[1].split(", ")
+    same(sorted(sum(groups, [])), sorted(known), "the commands of the overview")
+    check(max(map(len, groups)) <= 12 and max(map(len, overview.splitlines())) <= 80, overview)
+    same(run(options, "help"), overview, "quorate help")
+    for name, text in texts.items():
+        same(run(options, "help", *name.split()[1:]), text, f"the help of {name}")
+        examples = re.findall(r"^  (quorate .*)", text.partition("\nExamples:\n")[2].partition("\n\n")[0], re.MULTILINE)
+        check(examples and all(each.startswith(name) for each in examples), f"{name} has the examples {examples}")
+        for example in examples:
+            own = texts[max((each for each in texts if f"{example} ".startswith(f"{each} ")), key=len)]
+            for flag in re.findall(r" (--?[a-zA-Z][\w-]*)", example.partition("<<<")[0]):
+                check(re.search(rf"^  (-\S*,)?{flag}\b", own, re.MULTILINE), f"{flag} of {example!r} does not exist")
 
 
 def serve_help(options):
@@ -90,7 +112,7 @@ def verify_verdict(options):
 def main():
     options = servers.arguments(__doc__.splitlines()[0]).parse_args()
     report = cases.Report(options.only)
-    for case in (standard_terms, serve_help, unlisted_flags, sim_verdict, verify_verdict):
+    for case in (standard_terms, groups_and_examples, serve_help, unlisted_flags, sim_verdict, verify_verdict):
         report.run(case.__name__.replace("_", " "), case, options)
     report.finish()
 

@@ -1,9 +1,11 @@
 #include "cli/help_format.hpp"
 
 #include <cstddef>
+#include <fmt/format.h>
 #include <utility>
 
 #include "base/text.hpp"
+#include "cli/manual/catalog.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -39,6 +41,33 @@ std::string wrap_help(std::string_view text) {
 std::string HelpFormat::make_group(std::string group, bool is_positional,
                                    std::vector<const CLI::Option*> options) const {
   return group == unlisted_group ? "" : CLI::Formatter::make_group(std::move(group), is_positional, std::move(options));
+}
+
+std::string HelpFormat::make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const {
+  if (app->get_parent() != nullptr) {
+    return CLI::Formatter::make_subcommands(app, mode);
+  }
+  std::string text;
+  for (const manual::CatalogGroup& group : manual::command_catalog()) {
+    text += fmt::format("\n{}:\n", group.title);
+    for (const manual::CatalogEntry& entry : group.entries) {
+      text += fmt::format("  {:<30}  {}\n", entry.example, entry.summary);
+    }
+  }
+  return text + "\nquorate help COMMAND shows the options of a command, and more examples.\n";
+}
+
+std::string HelpFormat::make_usage(const CLI::App* app, std::string name) const {
+  std::vector<std::string> path;
+  for (const CLI::App* level = app; level != nullptr; level = level->get_parent()) {
+    path.insert(path.begin(), level->get_name());
+  }
+  std::string text = CLI::Formatter::make_usage(app, std::move(name));
+  const std::vector<std::string> examples = manual::examples_of(path);
+  for (const std::string& example : examples) {
+    text += fmt::format("{}  {}\n", &example == examples.data() ? "\nExamples:\n" : "", example);
+  }
+  return text;
 }
 
 std::string HelpFormat::make_help(const CLI::App* app, std::string name, CLI::AppFormatMode mode) const {

@@ -16,6 +16,10 @@ class HelpFormat final : public CLI::Formatter {
  public:
   std::string make_help(const CLI::App* app, std::string name, CLI::AppFormatMode mode) const override;
   std::string make_group(std::string group, bool is_positional, std::vector<const CLI::Option*> options) const override;
+  // The program's own commands are listed as the catalog has them.
+  std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const override;
+  // The examples follow it.
+  std::string make_usage(const CLI::App* app, std::string name) const override;
 };
 
 // Breaks long lines between words. What belongs to an option or a command goes on below its description.

@@ -33,15 +33,41 @@ const char* unknown_command(const CLI::App& app, int count, char** arguments) {
   return commands.empty() ? arguments[1] : nullptr;
 }
 
-void print_commands(const CLI::App& app, const char* unknown) {
+// `path` names `parent`, as in "quorate members".
+void report_unknown(const CLI::App& parent, const std::string& path, const std::string& unknown) {
   std::string names;
-  for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; })) {
+  for (const CLI::App* command : parent.get_subcommands([](const CLI::App*) { return true; })) {
     quorate::append_item(names, command->get_name());
   }
-  std::fputs(fmt::format("quorate: unknown command '{}'. The commands are: {}; see quorate --help\n",
-                         quorate::cli::escape_controls(unknown), names)
+  const std::string known = names.empty() ? "It has no subcommands" : "The commands are: " + names;
+  std::fputs(fmt::format("{0}: unknown command '{1}'. {2}; see {0} --help\n", path,
+                         quorate::cli::escape_controls(unknown), known)
                  .c_str(),
              stderr);
+}
+
+int print_help(const CLI::App& app, const std::vector<std::string>& words) {
+  const CLI::App* command = &app;
+  std::string path = app.get_name();
+  for (const std::string& word : words) {
+    const auto found =
+        command->get_subcommands([&word](const CLI::App* each) { return !word.empty() && each->check_name(word); });
+    if (found.empty()) {
+      report_unknown(*command, path, word);
+      return static_cast<int>(quorate::server::ExitCode::invalid_config);
+    }
+    command = found.front();
+    path += " " + command->get_name();
+  }
+  std::fputs(command->get_formatter()->make_help(command, path, CLI::AppFormatMode::Normal).c_str(), stdout);
+  return 0;
+}
+
+void add_help(CLI::App& app, int& exit_code) {
+  const auto words = std::make_shared<std::vector<std::string>>();
+  CLI::App* command = app.add_subcommand("help", "Print the help of a command, or list all commands");
+  command->add_option("command", *words, "The command, and its subcommand if it has one")->type_name("NAME");
+  command->callback([&app, words, &exit_code] { exit_code = print_help(app, *words); });
 }
 
 int run(int count, char** arguments) {
@@ -73,13 +99,14 @@ int run(int count, char** arguments) {
   quorate::cli::add_lab(app, exit_code);
   quorate::cli::add_play(app, exit_code);
   quorate::cli::add_generate(app, exit_code);
+  add_help(app, exit_code);
   constexpr int invalid = static_cast<int>(quorate::server::ExitCode::invalid_config);
   if (count < 2) {
     std::fputs(app.help().c_str(), stdout);
     return invalid;  // Nothing was done: a service file that forgot its command should not seem to work.
   }
   if (const char* unknown = unknown_command(app, count, arguments)) {
-    print_commands(app, unknown);
+    report_unknown(app, app.get_name(), unknown);
     return invalid;
   }
   std::vector<std::string> words(arguments + 1, arguments + count);

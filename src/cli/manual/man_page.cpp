@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/text.hpp"
+#include "cli/manual/catalog.hpp"
 
 namespace quorate::cli::manual {
 namespace {
@@ -84,6 +85,14 @@ std::string options_section(const Command& command) {
   return out;
 }
 
+std::string examples_section(const Command& command) {
+  std::string lines;
+  for (const std::string& example : examples_of(command.path)) {
+    lines += escape_roff(example) + "\n";
+  }
+  return lines.empty() ? "" : ".SH EXAMPLES\n.nf\n" + lines + ".fi\n";
+}
+
 std::string see_also_section(const Command& command) {
   std::vector<std::string> pages;
   for (std::size_t length = 1; length < command.path.size(); ++length) {
@@ -136,7 +145,7 @@ std::string man_page(const Command& command, std::string_view source, std::strin
   for (const Command& subcommand : command.subcommands) {
     out += ".TP\n" + roff_bold(subcommand.path.back()) + "\n" + roff_sentence(subcommand.description);
   }
-  out += options_section(command);
+  out += options_section(command) + examples_section(command);
   out += command.footer.empty() ? "" : ".SH NOTES\n" + escape_roff(command.footer) + "\n";
   return out + see_also_section(command);
 }

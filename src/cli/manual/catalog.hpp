@@ -1,0 +1,30 @@
+#pragma once
+
+// How the help presents the commands: in groups, and each with an example.
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::cli::manual {
+
+struct CatalogEntry {
+  std::string_view example;  // It begins with the command's name, and fits beside the summary in 80 columns.
+  std::string_view summary;
+
+  [[nodiscard]] std::string_view name() const { return example.substr(0, example.find(' ')); }
+};
+
+struct CatalogGroup {
+  std::string_view title;
+  std::vector<CatalogEntry> entries;
+};
+
+// The commands directly below `quorate`.
+[[nodiscard]] const std::vector<CatalogGroup>& command_catalog();
+
+// Whole command lines for a command such as {"quorate", "members", "add"}, with those of its subcommands.
+[[nodiscard]] std::vector<std::string> examples_of(std::span<const std::string> path);
+
+}  // namespace quorate::cli::manual
