@@ -36,7 +36,7 @@ const bundle = await esbuild.build({
 
 // Their licenses require the notice to accompany every copy.
 const bundled = Object.keys(bundle.metafile.inputs).flatMap((input) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input) ?? []);
-const licenses = [...new Set(bundled)].sort().map((folder) => `${basename(folder)}\n\n${readFileSync(resolve(here, folder, "LICENSE"), "utf8").trim()}\n`);
+const licenses = [...new Set(bundled)].sort().map((folder) => `${folder.replace(/^.*node_modules\//, "")}\n\n${readFileSync(resolve(here, folder, "LICENSE"), "utf8").trim()}\n`);
 
 const files = [
   ...bundle.outputFiles.map((file) => [basename(file.path), Buffer.from(file.contents)]),

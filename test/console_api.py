@@ -85,7 +85,8 @@ def pages(server):
     notices = web.get(server.admin_port, "/assets/licenses.txt").body.decode()
     packaged = (servers.ROOT / "packaging/debian/copyright").read_text()
     for notice in notices.split("-" * 80):
-        check(f"node_modules/{notice.split()[0]}/" in packaged, f"the package lacks the license of {notice.split()[0]}")
+        name = notice.split()[0]
+        check(f"node_modules/{name.split('/')[0]}/*" in packaged, f"the package lacks the license of {name}")
 
 
 def guards(server, client):

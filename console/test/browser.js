@@ -56,6 +56,12 @@ export async function open(browser, url, options = {}) {
   return page;
 }
 
+/** Replaces the text of a CodeMirror field as a user does. */
+export async function retype(field, text) {
+  await field.press("ControlOrMeta+a");
+  await field.page().keyboard.insertText(text);
+}
+
 export async function screenshot(page, name) {
   if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}.png`) });
 }

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { after, afterEach, before, test } from "node:test";
-import { launch, open, quorate, screenshot } from "./browser.js";
+import { launch, open, quorate, retype, screenshot } from "./browser.js";
 import { logIn, startCluster, until } from "./cluster.js";
 
 let browser, cluster, page;
@@ -16,7 +16,7 @@ const button = (name) => page.getByRole("button", { name, exact: true });
 const row = (name) => page.getByRole("treeitem", { name, exact: true });
 const heading = (path) => page.locator("h1", { hasText: new RegExp(`^${path}$`) });
 const value = () => page.getByRole("region", { name: "Value" });
-const field = () => page.getByRole("dialog").getByLabel("Value");
+const field = () => page.getByRole("dialog").getByRole("textbox", { name: "Value" });
 const diff = (line) => page.locator(`.diff ${line}`).allTextContents();
 
 async function visit(path) {
@@ -38,7 +38,7 @@ test("an edit asks for a login, shows a diff, and keeps large numbers exact", as
   await visit("/config");
   await value().getByText('"id": 9007199254740993').waitFor();
   await logIn(page, "super", cluster.password, button("Edit"));
-  await field().fill('{"id":9007199254740993,"pool":16}');
+  await retype(field(), '{"id":9007199254740993,"pool":16}');
   await button("Review changes").click();
   await button("Save over version 0").waitFor();
   assert.deepEqual([await diff("del"), await diff("ins")], [['  "pool": 8'], ['  "pool": 16']]);
@@ -53,7 +53,7 @@ test("an edit is refused if the znode has changed, and keeps its line ends", asy
   await create("/shared", "first\r\n");
   await visit("/shared");
   await button("Edit").click();
-  await field().fill("mine\n");
+  await retype(field(), "mine\n");
   await cluster.api("znode/set", { path: "/shared", data: "theirs\r\n", version: 0 });
   await button("Review changes").click();
   await button("Save over version 0").click();
@@ -71,7 +71,7 @@ test("markup in a name and in a value stays text", async () => {
   await visit("/markup");
   await button("Add child").click();
   await page.getByLabel("Name").fill(markup);
-  await field().fill(markup);
+  await retype(field(), markup);
   await button("Create").click();
   await row(markup).waitFor();
   await value().getByText(markup).waitFor();
@@ -135,12 +135,13 @@ test("an edit that the ACL forbids is refused", async () => {
   await visit("/readonly");
   await page.getByText("User ann may read.").waitFor();
   await button("Edit").click();
-  await field().fill("new");
+  await retype(field(), "new");
   await button("Review changes").click();
   await button("Save over version 0").click();
   await page.getByRole("alert").getByText("the access control list does not allow it").waitFor();
   assert.equal((await read("/readonly")).data, "old");
   await page.keyboard.press("Escape");
+  await button("Discard").click();
   await button("Log out").click();
   await page.getByText("does not allow anonymous users to read it").waitFor();
 });

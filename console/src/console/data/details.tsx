@@ -1,23 +1,37 @@
 // A znode's value, stat and ACL.
 
 import type { JSX } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { bytes, count, counted, dateTime, duration } from "../shell/format";
 import { link } from "../shell/route";
 import { Segments } from "../shell/widgets";
+import { unpack, type Unpacked } from "./compression";
 import { bytesOf, hexDump, indentJson, isJson, toText } from "./encoding";
 import type { AclEntry, Permission, Znode } from "./znode";
 
+function useUnpacked(stored: Uint8Array): Unpacked | undefined {
+  const [result, setResult] = useState<[Uint8Array, Unpacked | undefined]>();
+  useEffect(() => {
+    let isCurrent = true;
+    void unpack(stored).then((unpacked) => isCurrent && setResult([stored, unpacked]));
+    return () => void (isCurrent = false);
+  }, [stored]);
+  return result?.[0] === stored ? result[1] : undefined;
+}
+
 export function Value({ znode }: { znode: Znode }): JSX.Element {
   const [chosen, choose] = useState<string>();
+  const [layer, setLayer] = useState("Unpacked");
+  const stored = useMemo(() => bytesOf(znode), [znode.data, znode.data_hex]);
+  const unpacked = useUnpacked(stored);
+  const value = (layer === "Unpacked" && unpacked?.bytes) || stored;
   const views = useMemo(() => {
-    const value = bytesOf(znode);
     const text = toText(value);
     const all = new Map<string, () => string>();
     if (text !== undefined) all.set("Text", () => text);
     if (text !== undefined && isJson(text)) all.set("JSON", () => indentJson(text));
     return all.set("Hex", () => hexDump(value));
-  }, [znode.data, znode.data_hex]);
+  }, [value]);
   const view = [chosen, "JSON", "Text"].find((each) => each && views.has(each)) ?? "Hex";
   const shown = useMemo(() => views.get(view)?.(), [views, view]);
   const absence = !znode.granted.includes("read") ? "You may not read this value." : znode.stat.data_length === 0 && "The value is empty.";
@@ -26,10 +40,14 @@ export function Value({ znode }: { znode: Znode }): JSX.Element {
       <div class="row">
         <h2>Value</h2>
         <span class="muted">{bytes(znode.stat.data_length)}</span>
+        {unpacked?.bytes && <span class="badge accent">{`${unpacked.format}, ${unpacked.isCut ? "more than " : ""}${bytes(unpacked.bytes.length)} unpacked`}</span>}
+        {unpacked && !unpacked.bytes && !znode.data_truncated && <span class="badge bad">damaged gzip</span>}
         <span class="spacer" />
+        {unpacked?.bytes && <Segments label="Layer" options={["Unpacked", "Stored"]} value={layer} onChange={setLayer} />}
         {!absence && <Segments label="Show as" options={["Text", "JSON", "Hex"]} enabled={[...views.keys()]} value={view} onChange={choose} />}
       </div>
       {znode.data_truncated && <p class="notice warn">Only the first 1 MiB is shown, and the value cannot be edited here.</p>}
+      {unpacked?.isCut && value !== stored && <p class="notice warn">Only the first 1 MiB of the unpacked value is shown.</p>}
       {absence ? (
         <p class="muted">{absence}</p>
       ) : (

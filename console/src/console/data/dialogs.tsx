@@ -8,7 +8,8 @@ import { useLogin } from "../shell/login";
 import { Dialog } from "../shell/widgets";
 import { Diff } from "./diff";
 import { draftOf, Editor, valueOf } from "./editor";
-import { bytesOf, isJson, toHex } from "./encoding";
+import { bytesOf, toHex, toText } from "./encoding";
+import { problemOf, syntaxOf } from "./syntax";
 import { childPath, nameOf, parentOf, type Znode } from "./znode";
 
 export interface ChangeProps {
@@ -32,22 +33,27 @@ export function EditDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element
   const change = useChange();
   const [base, setBase] = useState(znode);
   const before = useMemo(() => bytesOf(base), [base]);
-  const [draft, setDraft] = useState(() => draftOf(before));
+  const [syntax] = useState(() => syntaxOf(nameOf(znode.path), znode.data ?? ""));
+  const [draft, setDraft] = useState(() => draftOf(before, syntax));
   const [isReviewing, setReviewing] = useState(false);
   const after = useMemo(() => valueOf(draft), [draft]);
   const isUnchanged = after?.length === before.length && after.every((byte, at) => byte === before[at]);
+  // Editing JSON as plain text or as hex does not make it less important that it stays JSON.
+  const checked = draft.form === "Text" || draft.form === "Hex" ? syntax : draft.form;
+  const problem = useMemo(() => (isReviewing && after ? problemOf(toText(after) ?? "\0", checked) : undefined), [isReviewing, after]);
   const { path, stat } = base;
   const save = async (): Promise<void> => {
     if (!isReviewing || !after) return setReviewing(true);
     try {
-      const saved = await change<Pick<Znode, "stat">>("znode/set", { path, version: stat.version, data_hex: toHex(after) });
+      const saved = await change<Pick<Znode, "stat">>("znode/set", { path, version: stat.version, czxid: stat.czxid, data_hex: toHex(after) });
       onDone(`Saved ${path} as version ${saved.stat.version}.`, path);
     } catch (error) {
-      if (asApiError(error).code !== "BadVersion") throw error;
+      const { code } = asApiError(error);
+      if (code !== "BadVersion" && code !== "Recreated") throw error;
       const current = await get<Znode>("znode", { path });
       setBase(current);
-      const message = `Not saved: somebody else has changed this znode. The diff now shows what you would overwrite in version ${current.stat.version}.`;
-      throw new ApiError(409, "BadVersion", message);
+      const what = code === "Recreated" ? "deleted this znode and created it again" : "changed this znode";
+      throw new ApiError(409, code, `Not saved: somebody else has ${what}. The diff now shows what you would overwrite in version ${current.stat.version}.`);
     }
   };
   const back = (
@@ -59,13 +65,20 @@ export function EditDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element
     <Dialog
       wide
       title={`Edit ${path}`}
-      action={isReviewing ? `Save over version ${stat.version}` : "Review changes"}
+      action={isReviewing ? `Save${problem ? ` invalid ${checked}` : ""} over version ${stat.version}` : "Review changes"}
+      danger={problem !== undefined}
+      hasDraft={!isUnchanged}
       disabled={!after || isUnchanged}
       extra={isReviewing && back}
       onSubmit={save}
       onClose={onClose}
     >
-      {isReviewing && after ? <Diff before={before} after={after} /> : <Editor draft={draft} rows={14} wasJson={isJson(base.data ?? "")} onChange={setDraft} />}
+      {problem && (
+        <p class="notice warn" role="status">
+          {problem.message} Programs that read it may fail.
+        </p>
+      )}
+      {isReviewing && after ? <Diff before={before} after={after} /> : <Editor draft={draft} rows={18} onChange={setDraft} />}
     </Dialog>
   );
 }
@@ -95,7 +108,7 @@ export function CreateDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
     onDone(`Created ${path}.`, path);
   };
   return (
-    <Dialog title={`Add a child to ${znode.path}`} action="Create" disabled={!value || name === ""} onSubmit={create} onClose={onClose}>
+    <Dialog title={`Add a child to ${znode.path}`} action="Create" disabled={!value || name === ""} hasDraft={draft.text !== ""} onSubmit={create} onClose={onClose}>
       <label class="field">
         Name
         <input class="mono" autocapitalize="off" spellcheck={false} value={name} onInput={(event) => setName(event.currentTarget.value)} />
@@ -119,7 +132,7 @@ export function DeleteDialog({ znode, onDone, onClose }: ChangeProps): JSX.Eleme
   useEffect(() => () => void (isOpen.current = false), []);
   const remove = async (): Promise<void> => {
     for (let total = deleted; isOpen.current; ) {
-      const step = await change<{ deleted: number; done: boolean }>("znode/delete", { path, version: stat.version, descendants: descendants - total });
+      const step = await change<{ deleted: number; done: boolean }>("znode/delete", { path, version: stat.version, czxid: stat.czxid, descendants: descendants - total });
       total += step.deleted;
       setDeleted(total);
       if (step.done) return onDone(total === 1 ? `Deleted ${path}.` : `Deleted ${path} and ${counted(total - 1, "descendant")}.`, parentOf(path));

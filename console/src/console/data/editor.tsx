@@ -1,13 +1,15 @@
-// A field for a value, as text or as hex.
+// A field for a value, as text in one of several syntaxes, or as hex.
 
 import type { JSX } from "preact";
-import { useMemo } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { bytes } from "../shell/format";
 import { Segments } from "../shell/widgets";
-import { fromHex, fromText, hexLines, isJson, toText } from "./encoding";
+import { CodeField } from "./code";
+import { fromHex, fromText, hexLines, toText } from "./encoding";
+import { type Problem, problemOf, SYNTAXES } from "./syntax";
 
 export interface Draft {
-  form: string; // "Text" or "Hex".
+  form: string; // "Text", one of SYNTAXES, or "Hex".
   text: string;
   /** A text field turns every line end into LF, so those of a value with CRLF are put back. */
   lineEnd: string;
@@ -15,7 +17,7 @@ export interface Draft {
 
 /** As text, if a text field can hold the value without changing it. */
 export function draftOf(value: Uint8Array, form = "Text"): Draft {
-  const text = form === "Text" ? toText(value) : undefined;
+  const text = form === "Hex" ? undefined : toText(value);
   const lineEnd = text?.includes("\r\n") ? "\r\n" : "\n";
   const inField = text?.replace(/\r\n?/g, "\n");
   if (inField !== undefined && inField.replaceAll("\n", lineEnd) === text) return { form, text: inField, lineEnd };
@@ -26,22 +28,29 @@ export function draftOf(value: Uint8Array, form = "Text"): Draft {
 export const valueOf = ({ form, text, lineEnd }: Draft): Uint8Array | undefined =>
   form === "Hex" ? fromHex(text) : fromText(text.replaceAll("\n", lineEnd));
 
-export function Editor(props: { draft: Draft; rows: number; wasJson?: boolean; onChange: (draft: Draft) => void }): JSX.Element {
-  const { draft, onChange } = props;
+const FORMS = ["Text", ...SYNTAXES, "Hex"];
+
+export function Editor({ draft, rows, onChange }: { draft: Draft; rows: number; onChange: (draft: Draft) => void }): JSX.Element {
   const value = useMemo(() => valueOf(draft), [draft]);
-  const enabled = !value ? ["Hex"] : draft.form === "Text" || draftOf(value).form === "Text" ? ["Text", "Hex"] : ["Hex"];
-  const breaksJson = props.wasJson && draft.form === "Text" && !isJson(draft.text);
+  const isHex = draft.form === "Hex";
+  const enabled = value && (!isHex || draftOf(value).form === "Text") ? FORMS : ["Hex"];
+  const [problem, setProblem] = useState<Problem>();
+  // In a pause of the typing, because a large value takes a while.
+  useEffect(() => {
+    const timer = setTimeout(() => setProblem(problemOf(draft.text, draft.form)), 250);
+    return () => clearTimeout(timer);
+  }, [draft]);
+  const choose = (form: string): void => (isHex === (form === "Hex") ? onChange({ ...draft, form }) : value && onChange(draftOf(value, form)));
   return (
     <div class="stack editor">
-      <label class="field">
-        Value
-        <textarea rows={props.rows} spellcheck={false} value={draft.text} onInput={(event) => onChange({ ...draft, text: event.currentTarget.value })} />
-      </label>
       <div class="row">
-        <Segments label="Edit as" options={["Text", "Hex"]} enabled={enabled} value={draft.form} onChange={(form) => value && onChange(draftOf(value, form))} />
+        <span class="field">Value</span>
         {value ? <span class="muted">{bytes(value.length)}</span> : <span class="badge bad">Write pairs of hexadecimal digits</span>}
-        {breaksJson && <span class="badge warn">No longer valid JSON</span>}
+        <span class="spacer" />
+        <Segments label="Edit as" options={FORMS} enabled={enabled} value={draft.form} onChange={choose} />
       </div>
+      <CodeField key={isHex} label="Value" text={draft.text} syntax={draft.form} rows={rows} problem={problem} onChange={(text) => onChange({ ...draft, text })} />
+      {problem && <p class="notice warn">{problem.message}</p>}
     </div>
   );
 }

@@ -37,6 +37,35 @@ export function Segments({ label, options, enabled = options, value, onChange }:
   );
 }
 
+export function Checkbox(props: { checked: boolean; onChange: (checked: boolean) => void; children: ComponentChildren }): JSX.Element {
+  return (
+    <label class="check">
+      <input type="checkbox" checked={props.checked} onChange={(event) => props.onChange(event.currentTarget.checked)} />
+      <span>{props.children}</span>
+    </label>
+  );
+}
+
+function DiscardQuestion({ onKeep, onDiscard }: { onKeep: () => void; onDiscard: () => void }): JSX.Element {
+  const keep = useRef<HTMLButtonElement>(null);
+  useLayoutEffect(() => {
+    const before = document.activeElement;
+    keep.current?.focus();
+    return () => void (before instanceof HTMLElement && before.focus());
+  }, []);
+  return (
+    <div class="notice warn row" role="alertdialog" aria-label="Discard your changes?">
+      <strong class="spacer">Discard your changes?</strong>
+      <button type="button" ref={keep} onClick={onKeep}>
+        Keep editing
+      </button>
+      <button type="button" class="danger" onClick={onDiscard}>
+        Discard
+      </button>
+    </div>
+  );
+}
+
 interface DialogProps {
   title: string;
   /** The label of the submit button. */
@@ -44,6 +73,8 @@ interface DialogProps {
   danger?: boolean;
   disabled?: boolean;
   wide?: boolean;
+  /** It holds input that would be lost, so Escape and Cancel ask first. */
+  hasDraft?: boolean;
   /** If it rejects, the dialog shows the error. It does not close the dialog by itself. */
   onSubmit: () => Promise<void> | void;
   onClose: () => void;
@@ -58,6 +89,7 @@ export function Dialog(props: DialogProps): JSX.Element {
   const titleId = useId();
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<ApiError>();
+  const [isAsking, setAsking] = useState(false);
   useLayoutEffect(() => {
     const [dialog, opener] = [element.current, document.activeElement];
     dialog?.showModal();
@@ -66,6 +98,18 @@ export function Dialog(props: DialogProps): JSX.Element {
       if (opener instanceof HTMLElement) opener.focus();
     };
   }, []);
+  useLayoutEffect(() => {
+    const hold = (event: Event): void => event.preventDefault();
+    if (props.hasDraft) addEventListener("beforeunload", hold);
+    return () => removeEventListener("beforeunload", hold);
+  }, [props.hasDraft]);
+  const cancel = (event: Event): void => {
+    event.preventDefault();
+    if (props.hasDraft) setAsking(!isAsking);
+    else props.onClose();
+  };
+  // A browser lets a page refuse only the first of two cancel events in a row, so the key is taken before it becomes one.
+  const escape = (event: KeyboardEvent): void => void (event.key === "Escape" && !event.defaultPrevented && cancel(event));
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (isBusy || props.disabled) return;
@@ -79,15 +123,16 @@ export function Dialog(props: DialogProps): JSX.Element {
     setBusy(false);
   };
   return (
-    <dialog ref={element} class={props.wide ? "wide" : ""} aria-labelledby={titleId} onCancel={props.onClose}>
+    <dialog ref={element} class={props.wide ? "wide" : ""} aria-labelledby={titleId} onCancel={cancel} onKeyDown={escape}>
       <form class="stack" onSubmit={submit}>
         <h2 id={titleId}>{props.title}</h2>
         {props.children}
         <ErrorNotice error={error} />
+        {isAsking && <DiscardQuestion onKeep={() => setAsking(false)} onDiscard={props.onClose} />}
         <div class="row">
           {props.extra}
           <span class="spacer" />
-          <button type="button" onClick={props.onClose}>
+          <button type="button" onClick={cancel}>
             Cancel
           </button>
           <button class={props.danger ? "primary destructive" : "primary"} disabled={props.disabled} aria-busy={isBusy}>
