@@ -110,13 +110,13 @@ const PERMISSION_WORDS: Record<Permission, string> = {
   admin: "change the ACL",
 };
 
-function allowed(permissions: Permission[]): string {
+export function allowed(permissions: Permission[]): string {
   if (permissions.length === 0) return "do nothing";
   return permissions.length === 5 ? "do everything" : new Intl.ListFormat("en-GB").format(permissions.map((each) => PERMISSION_WORDS[each]));
 }
 
 function who({ scheme, id }: AclEntry): string {
-  const words: Record<string, string> = { world: "Anyone", digest: `User ${id}`, sasl: `SASL user ${id}`, x509: `Certificate ${id}`, ip: `Clients at ${id}` };
+  const words: Record<string, string> = { world: "Anyone", auth: "Your login", digest: `User ${id}`, sasl: `SASL user ${id}`, x509: `Certificate ${id}`, ip: `Clients at ${id}` };
   return words[scheme] ?? `${scheme}:${id}`;
 }
 
@@ -124,19 +124,27 @@ const letters = (permissions: Permission[]): string => [..."cdrwa"].filter((lett
 
 export const aclText = (entry: AclEntry): string => `${entry.scheme}:${entry.id}:${letters(entry.permissions)}`;
 
-export function Acl({ znode }: { znode: Znode }): JSX.Element {
+export function AclSentence({ entry }: { entry: AclEntry }): JSX.Element {
+  return (
+    <li>
+      <strong>{who(entry)}</strong> may {allowed(entry.permissions)}.
+      <div class="mono muted">{aclText(entry)}</div>
+    </li>
+  );
+}
+
+export function Acl({ znode, onEdit }: { znode: Znode; onEdit: () => void }): JSX.Element {
   return (
     <section class="card stack" aria-label="Access">
       <div class="row">
         <h2>Access</h2>
         <span class="mono muted">aversion {znode.stat.aversion}</span>
+        <span class="spacer" />
+        <button onClick={onEdit}>Edit ACL</button>
       </div>
       <ul class="acl">
         {znode.acl.map((entry) => (
-          <li>
-            <strong>{who(entry)}</strong> may {allowed(entry.permissions)}.
-            <div class="mono muted">{aclText(entry)}</div>
-          </li>
+          <AclSentence entry={entry} />
         ))}
         {znode.acl_entries > znode.acl.length && <li class="muted">{count(znode.acl_entries - znode.acl.length)} more entries are not shown.</li>}
       </ul>

@@ -6,6 +6,7 @@ import { type ApiError, usePoll } from "../shell/api";
 import { useLogin } from "../shell/login";
 import { link, navigate, useRoute } from "../shell/route";
 import { ErrorNotice, Segments, StaleNotice } from "../shell/widgets";
+import { AclDialog } from "./acl";
 import "./data.css";
 import { Acl, Stat, Value } from "./details";
 import { type ChangeProps, CreateDialog, DeleteDialog, EditDialog } from "./dialogs";
@@ -127,7 +128,7 @@ export function DataPage(): JSX.Element {
         {znode && !tab && (
           <div class="pair">
             <Stat znode={znode} />
-            <Acl znode={znode} />
+            <Acl znode={znode} onEdit={() => open(AclDialog)} />
           </div>
         )}
       </div>
