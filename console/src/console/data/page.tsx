@@ -12,6 +12,7 @@ import { Acl, Stat, Value } from "./details";
 import { type ChangeProps, CreateDialog, DeleteDialog, EditDialog } from "./dialogs";
 import { Finder, type Search, SearchResults } from "./finder";
 import { History } from "./history";
+import { CopyDialog, ExportDialog, ImportDialog, MoveDialog } from "./subtree";
 import { Tree } from "./tree";
 import { UndoDialog, type UndoTarget } from "./undo";
 import { type Child, lineage, nameOf, type Znode } from "./znode";
@@ -51,6 +52,22 @@ function Actions({ znode, onOpen }: { znode: Znode; onOpen: (dialog: ChangeDialo
   );
 }
 
+function SubtreeActions({ znode, onOpen }: { znode: Znode; onOpen: (dialog: ChangeDialog) => void }): JSX.Element {
+  const isFixed = znode.protected || znode.kind === "ephemeral";
+  return (
+    <div class="row" role="group" aria-label="Subtree">
+      <button disabled={isFixed} onClick={() => onOpen(CopyDialog)}>
+        Copy…
+      </button>
+      <button disabled={isFixed} onClick={() => onOpen(MoveDialog)}>
+        Move…
+      </button>
+      <button onClick={() => onOpen(ExportDialog)}>Export…</button>
+      <button onClick={() => onOpen(ImportDialog)}>Import…</button>
+    </div>
+  );
+}
+
 function Unreadable({ error }: { error: ApiError }): JSX.Element {
   const { login, askForLogin } = useLogin();
   if (error.code === "NoNode") return <p class="card empty">This znode does not exist. If it was deleted, its History tab can bring it back.</p>;
@@ -82,7 +99,8 @@ export function DataPage(): JSX.Element {
   const [outcome, setOutcome] = useState<{ message: string; path: string }>();
   const open = (Dialog: ChangeDialog): void => {
     setOutcome(undefined);
-    if (znode) withLogin(() => setChange({ Dialog, znode }));
+    if (znode && Dialog === ExportDialog) setChange({ Dialog, znode });
+    else if (znode) withLogin(() => setChange({ Dialog, znode }));
   };
   // A dialog that is cancelled may have changed something too.
   const close = (): void => {
@@ -120,6 +138,8 @@ export function DataPage(): JSX.Element {
         )}
         <div class="row">
           <Segments label="View" options={["Details", "History"]} value={tab ? "History" : "Details"} onChange={(next) => navigate("data", { path, tab: next === "History" ? "history" : undefined })} />
+          <span class="spacer" />
+          {znode && <SubtreeActions znode={znode} onOpen={open} />}
         </div>
         {error && !tab && <Unreadable error={error} />}
         {znode?.stale && <StaleNotice />}

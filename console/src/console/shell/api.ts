@@ -30,7 +30,7 @@ export function setToken(token: string | undefined): void {
   dispatchEvent(new Event(LOGIN_CHANGED));
 }
 
-async function request<T>(target: string, timeoutMs: number, body?: string): Promise<T> {
+async function request(target: string, timeoutMs: number, body?: string): Promise<string> {
   const token = sessionStorage.getItem("token");
   const headers = new Headers(body === undefined ? {} : { "Content-Type": "application/json" });
   if (token !== null) headers.set("Authorization", `Bearer ${token}`);
@@ -47,8 +47,8 @@ async function request<T>(target: string, timeoutMs: number, body?: string): Pro
   if (!response.headers.get("Content-Type")?.startsWith("application/json")) {
     throw new ApiError(response.status, "Unavailable", text.trim().slice(0, 300) || `HTTP status ${response.status}`);
   }
+  if (response.ok) return text;
   const answer = JSON.parse(text);
-  if (response.ok) return answer as T;
   if (answer.error === "LoginExpired" && token === sessionStorage.getItem("token")) setToken(undefined);
   if (answer.error === "LoginRequired") dispatchEvent(new Event(LOGIN_REQUIRED));
   throw new ApiError(response.status, answer.error, answer.message);
@@ -60,10 +60,11 @@ export function queryString(parameters: Parameters): string {
   return given.map(([name, value], position) => `${position === 0 ? "?" : "&"}${name}=${encode(value)}`).join("");
 }
 
-/** Both reject with an ApiError. */
+/** All three reject with an ApiError. */
 export const get = <T>(route: string, parameters: Parameters = {}): Promise<T> =>
-  request(route + queryString(parameters), 15_000);
-export const post = <T>(route: string, body: Parameters = {}): Promise<T> => request(route, 60_000, JSON.stringify(body));
+  request(route + queryString(parameters), 15_000).then(JSON.parse);
+export const getText = (route: string, parameters: Parameters): Promise<string> => request(route + queryString(parameters), 60_000);
+export const post = <T>(route: string, body: Parameters = {}): Promise<T> => request(route, 60_000, JSON.stringify(body)).then(JSON.parse);
 
 export interface Polled<T> {
   /** The newest answer. It stays while the server is unavailable, and goes when the server refuses the request. */

@@ -1,0 +1,152 @@
+// The dialogs that export, import, copy and move a subtree.
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { getText } from "../shell/api";
+import { count, counted } from "../shell/format";
+import { Checkbox, Dialog } from "../shell/widgets";
+import { type ChangeProps, useChange } from "./dialogs";
+import { fromText } from "./encoding";
+import { nameOf, type Znode } from "./znode";
+
+/** The admin port's limit for a request, less room for the other parameters. */
+const IMPORT_BYTES_MAX = 4 * 2 ** 20 - 16_384;
+
+interface Written {
+  creates: number;
+  skipped_ephemerals: number;
+  counters_restored: boolean;
+}
+
+interface ImportPlan extends Written {
+  changes: number;
+  unchanged: number;
+  changed: string[];
+}
+
+const extent = (znode: Znode): string => (znode.descendants ? `the znode and its ${counted(znode.descendants, "descendant")}` : "the znode");
+
+function remarks(done: Written): string {
+  const skipped = done.skipped_ephemerals === 0 ? "" : ` ${counted(done.skipped_ephemerals, "ephemeral znode was", "ephemeral znodes were")} left out.`;
+  return skipped + (done.counters_restored ? "" : " Sequence counters were not kept, because a member is down or runs an earlier release.");
+}
+
+function PathField({ label, value, onChange }: { label: string; value: string; onChange: (value: string) => void }): JSX.Element {
+  return (
+    <label class="field">
+      {label}
+      <input class="mono" autocapitalize="off" spellcheck={false} value={value} onInput={(event) => onChange(event.currentTarget.value)} />
+    </label>
+  );
+}
+
+export function ExportDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element {
+  const [withAcls, setWithAcls] = useState(true);
+  const download = async (): Promise<void> => {
+    const text = await getText("subtree/export", { path: znode.path, no_acl: !withAcls });
+    const anchor = Object.assign(document.createElement("a"), { href: URL.createObjectURL(new Blob([text], { type: "application/json" })), download: `${nameOf(znode.path) || "root"}.json` });
+    anchor.click();
+    setTimeout(() => URL.revokeObjectURL(anchor.href), 60_000);
+    onDone(`Exported ${counted(JSON.parse(text).znodes.length, "znode")} to ${anchor.download}.`, znode.path);
+  };
+  return (
+    <Dialog title={`Export ${znode.path}`} action="Download" onSubmit={download} onClose={onClose}>
+      <p>
+        This saves {extent(znode)} as a file for Import or <code>quorate load</code>.
+      </p>
+      <Checkbox checked={withAcls} onChange={setWithAcls}>
+        Include the ACLs, with their password hashes
+      </Checkbox>
+    </Dialog>
+  );
+}
+
+/** In the encodings that `quorate load` reads; PowerShell writes UTF-16. A byte that is none of them must not become U+FFFD. */
+async function readDump(file: File): Promise<string> {
+  const tooLarge = new Error("The console imports files of up to about 3 MiB. Use quorate load for this one.");
+  if (file.size > 2 * IMPORT_BYTES_MAX) throw tooLarge;
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const encoding = bytes[0] === 0xff || bytes[1] === 0 ? "utf-16le" : bytes[0] === 0xfe || bytes[0] === 0 ? "utf-16be" : "utf-8";
+  let text: string;
+  try {
+    text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch {
+    throw new Error("This file is not text in UTF-8 or UTF-16.");
+  }
+  if (fromText(JSON.stringify(text)).length > IMPORT_BYTES_MAX) throw tooLarge;
+  return text;
+}
+
+function ImportReview({ plan }: { plan: ImportPlan }): JSX.Element {
+  return (
+    <>
+      <p role="status">
+        {count(plan.creates)} to create, {count(plan.changes)} to overwrite, {count(plan.unchanged)} unchanged. Nothing is deleted.
+        {plan.skipped_ephemerals > 0 && ` The file's ${counted(plan.skipped_ephemerals, "ephemeral znode")} will be left out.`}
+      </p>
+      {plan.changes > 0 && (
+        <ul class="changes plan" aria-label="Znodes to overwrite">
+          {plan.changed.map((path) => (
+            <li>
+              <span class="badge warn">overwrite</span> <bdi class="mono">{path}</bdi>
+            </li>
+          ))}
+          {plan.changes > plan.changed.length && <li class="muted">{count(plan.changes - plan.changed.length)} more are not shown.</li>}
+        </ul>
+      )}
+    </>
+  );
+}
+
+export function ImportDialog({ znode, onDone, onClose }: ChangeProps): JSX.Element {
+  const change = useChange();
+  const [input, setInput] = useState<{ path: string; withAcls: boolean; file?: File }>({ path: znode.path, withAcls: true });
+  const [review, setReview] = useState<{ of: typeof input; dump: string; plan: ImportPlan }>();
+  const { dump, plan } = review?.of === input ? review : { dump: undefined, plan: undefined };
+  const submit = async (): Promise<void> => {
+    const wanted = { path: input.path, no_acl: !input.withAcls, dump: dump ?? (await readDump(input.file!)) };
+    if (!plan) return setReview({ of: input, dump: wanted.dump, plan: await change<ImportPlan>("subtree/import", { ...wanted, dry_run: true }) });
+    const done = await change<ImportPlan>("subtree/import", { ...wanted, overwrite: plan.changes > 0 });
+    onDone(`Created ${counted(done.creates, "znode")} and overwrote ${count(done.changes)}.${remarks(done)}`, input.path);
+  };
+  const action = !plan ? "Review the import" : plan.changes > 0 ? `Import and overwrite ${counted(plan.changes, "znode")}` : "Import";
+  return (
+    <Dialog title="Import a subtree" action={action} danger={plan && plan.changes > 0} disabled={!input.file || (plan && plan.creates + plan.changes === 0)} onSubmit={submit} onClose={onClose}>
+      <label class="field">
+        A file from Export or quorate dump
+        <input type="file" accept=".json,application/json" onChange={(event) => setInput({ ...input, file: event.currentTarget.files?.[0] })} />
+      </label>
+      <PathField label="Path of the file's root" value={input.path} onChange={(path) => setInput({ ...input, path })} />
+      <Checkbox checked={input.withAcls} onChange={(withAcls) => setInput({ ...input, withAcls })}>
+        Use the file's ACLs. Otherwise, new znodes get that of their parent.
+      </Checkbox>
+      {plan && <ImportReview plan={plan} />}
+    </Dialog>
+  );
+}
+
+function TransferDialog({ znode, verb, onDone, onClose }: ChangeProps & { verb: "Copy" | "Move" }): JSX.Element {
+  const change = useChange();
+  const { path, stat } = znode;
+  const [to, setTo] = useState(verb === "Copy" ? `${path}-copy` : path);
+  const [withAcls, setWithAcls] = useState(true);
+  const submit = async (): Promise<void> => {
+    const done = await change<Written>(`subtree/${verb.toLowerCase()}`, { path, to, czxid: stat.czxid, no_acl: !withAcls });
+    onDone(`${verb === "Copy" ? "Copied" : "Moved"} ${counted(done.creates, "znode")} from ${path} to ${to}.${remarks(done)}`, to);
+  };
+  return (
+    <Dialog title={`${verb} ${path}`} action={verb} danger={verb === "Move"} disabled={to === path || to === ""} onSubmit={submit} onClose={onClose}>
+      <p>
+        This {verb === "Copy" ? "copies" : "moves"} {extent(znode)}. Versions and times start again.
+        {verb === "Move" && " Clients that watch the old path see it deleted."}
+      </p>
+      <PathField label="New path" value={to} onChange={setTo} />
+      <Checkbox checked={withAcls} onChange={setWithAcls}>
+        Keep the ACLs. Otherwise, the znodes get that of the new parent.
+      </Checkbox>
+    </Dialog>
+  );
+}
+
+export const CopyDialog = (props: ChangeProps): JSX.Element => <TransferDialog {...props} verb="Copy" />;
+export const MoveDialog = (props: ChangeProps): JSX.Element => <TransferDialog {...props} verb="Move" />;
