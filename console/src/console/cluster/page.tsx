@@ -1,4 +1,4 @@
-// The Cluster page: health, members, load and leader changes.
+// The Cluster page: health, members, findings, load and leader changes.
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
@@ -6,6 +6,7 @@ import { usePoll } from "../shell/api";
 import { count, duration } from "../shell/format";
 import { ErrorNotice } from "../shell/widgets";
 import { Chart } from "./chart";
+import { Findings } from "./findings";
 import { SECONDS_KEPT, useHistory, valueAt } from "./history";
 import { Members } from "./members";
 import type { Cluster, LeaderChange, Measure } from "./model";
@@ -140,6 +141,7 @@ export function ClusterPage(): JSX.Element {
       <div class={error ? "stack stale" : "stack"}>
         <Figures cluster={cluster} />
         <Members cluster={cluster} onChange={reload} />
+        {!error && <Findings state={`${cluster.state} ${cluster.unreachable.join()}`} />}
         <Charts cluster={cluster} changes={changes} />
         <section class="card">
           <h2>Leader changes</h2>
