@@ -6,6 +6,7 @@ import { Header } from "../common/header";
 import "./shell/shell.css";
 import { DataPage } from "./data/page";
 import { LocksPage } from "./locks/page";
+import { ClusterLabel } from "./shell/label";
 import { LoginButton, LoginProvider, useLogin } from "./shell/login";
 import { link, useRoute } from "./shell/route";
 import { ErrorNotice } from "./shell/widgets";
@@ -52,10 +53,12 @@ function Console(): JSX.Element {
   const current = useRoute().page || "cluster";
   const { login, error } = useLogin();
   const { title, Page } = (Object.hasOwn(PAGES, current) && PAGES[current]) || { title: "Not found", Page: Missing };
-  useEffect(() => void (document.title = `${title} · ${location.host} · Quorate`), [title]);
+  const place = login?.cluster_name ? `${login.cluster_name} · ${title}` : title;
+  useEffect(() => void (document.title = `${place} · ${location.host} · Quorate`), [place]);
   return (
     <>
       <Header title="console">
+        <ClusterLabel />
         <nav class="pages" aria-label="Pages">
           {Object.entries(PAGES).map(([name, page]) => (
             <a href={link(name)} aria-current={name === current ? "page" : undefined}>

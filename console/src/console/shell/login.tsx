@@ -13,6 +13,9 @@ export interface Login {
   /** Why it may not read. */
   reason: string | null;
   schemes: string[];
+  cluster_name: string | null;
+  /** "#rrggbb" */
+  cluster_color: string | null;
 }
 
 interface LoginState {
