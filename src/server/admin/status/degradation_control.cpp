@@ -34,7 +34,8 @@ DegradationControl::Cause DegradationControl::automatic(MonoTime now) const {
     return {drained, "the log's disk is full, and other servers accept writes"};
   }
   if (!config_.cluster.is_alone() && !has_service(replica_, config_.cluster, now)) {
-    return {drained, "no contact with a leader"};
+    // A server that cannot flush cannot keep up with a leader either, although it hears one.
+    return {drained, log_.space() == replica::DiskSpace::none ? "the log's disk is full" : "no contact with a leader"};
   }
   if (is_disk_full) {
     return {read_only, "the log's disk is full"};
