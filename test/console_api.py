@@ -331,7 +331,7 @@ def main():
         else:
             report.run("the page and its licenses", pages, server)
         for case in (guards, logins_and_acls, values_and_versions, the_log_names_the_path,
-                         pages_and_deletes, real_locks, lock_layouts):
+                     pages_and_deletes, real_locks, lock_layouts):
             with contextlib.closing(protocol.opened(server.port, 40000)) as client:
                 report.run(case.__name__.replace("_", " "), case, server, client, before_failure=server.log_tail)
     with tempfile.TemporaryDirectory(prefix="quorate-test-") as home:

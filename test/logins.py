@@ -114,8 +114,9 @@ def withholds(site, settings, refused, admitted):
         showing = COMMANDS + [f"/api/v1/{route}" for route in (
             f"znode?path=/{SECRET}", "children?path=/", "search?path=/&text=with&data=true", "locks",
             "history?path=/&recursive=true", "changes?path=/&recursive=true&zxid=1",
-            f"session?id={client.session.id:#x}")]
-        guarded = showing + [f"/api/v1/{route}" for route in ("sessions", "sessions/ended", "traffic")]
+            f"session?id={client.session.id:#x}", "subtree/export?path=/&no_acl=true")]
+        guarded = showing + [f"/api/v1/{route}" for route in (
+            "sessions", "sessions/ended", "traffic", "doctor", "acl?path=/")]
         for headers, tls in admitted:
             client.ping()
             for target in showing:

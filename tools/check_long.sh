@@ -131,6 +131,7 @@ long_upgrade() {
       /usr/bin/python3 test/upgrade.py --quorate "$tree/build/release/quorate" --next "$quorate" --same-level --leader "$leader" || return 1
     done
     /usr/bin/python3 test/history.py --quorate "$quorate" --older "$tree/build/release/quorate" --only older || return 1
+    /usr/bin/python3 test/doctor.py --quorate "$quorate" --older "$tree/build/release/quorate" --only older || return 1
   done
 }
 long_bench() { bench/compare && bench/compare --servers 3 && bench/history; }

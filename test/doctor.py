@@ -1,0 +1,292 @@
+#!/usr/bin/python3
+"""`quorate doctor`: a healthy cluster has one finding, and each of the others is provoked."""
+
+import contextlib
+import ctypes
+import fcntl
+import json
+import os
+import pathlib
+import re
+import socket
+import struct
+import subprocess
+import tempfile
+
+import up
+from console_api import digest_entry
+from harness import cases, certificates, protocol, servers, waiting, web
+from harness.cases import check, same
+from harness.cluster import Cluster, running
+from harness.full_disk import FullDisk, may_mount
+from harness.machine import SYNC_HANGS, SYNC_WORKS, Machine
+
+WARNING, CRITICAL = 26, 27  # docs/exit-codes.md
+PROVOKED = set()
+
+
+def doctor(options, server, *words):
+    command = [options.quorate, "doctor", "--admin", f"127.0.0.1:{server.admin_port}", *words]
+    return subprocess.run(command, capture_output=True, text=True, timeout=120)
+
+
+def findings_of(options, server, *words):
+    done = doctor(options, server, "--json", *words)
+    if done.returncode == 1:
+        return []
+    findings = json.loads(done.stdout)["findings"]
+    ranks = [("critical", "warning", "note").index(each["severity"]) for each in findings]
+    same((ranks, done.returncode), (sorted(ranks), (CRITICAL, WARNING, 0)[min(ranks, default=2)]),
+         "order and exit code")
+    check(all(each["next_step"] for each in findings), findings)
+    return findings
+
+
+def finds(options, server, wanted, severity, pattern, *words, on=None, before=lambda: None):
+    """Waits for a finding. `on` lists the numbers of its servers, and `before` runs before each examination."""
+    seen = []
+
+    def matches(finding):
+        return ((finding["id"], finding["severity"]) == (wanted, severity) and re.search(pattern, finding["problem"])
+                and (on is None or finding["servers"] == [str(number) for number in on]))
+
+    def found():
+        before()
+        seen[:] = findings_of(options, server, *words)
+        return next(filter(matches, seen), None)
+
+    try:
+        finding = waiting.until(found, 60, f"{severity} {wanted}: {pattern}", every=0.1)
+    except waiting.Deadline as late:
+        raise cases.Failure(f"{late}; the findings are {seen}") from None
+    PROVOKED.add(wanted)
+    return finding
+
+
+@contextlib.contextmanager
+def alone(options, settings=None, directory=None, wrapper=()):
+    server = web.with_admin(servers.tested(options, settings, directory))
+    server.wrapper = wrapper
+    try:
+        yield server.start()
+    finally:
+        server.destroy()
+
+
+def trio(options, settings=None, **how):
+    cluster = Cluster(options, settings=settings, **how)
+    for member in cluster:
+        web.with_admin(member)
+    return cluster
+
+
+def a_healthy_cluster(options):
+    """In memory, where a busy machine cannot make the flushes slow, unless there is little room."""
+    with servers.quick_disk() as memory, tempfile.TemporaryDirectory(prefix="quorate-test-doctor-") as disk:
+        room = os.statvfs(memory)
+        home = memory if room.f_bavail * room.f_frsize > 1 << 30 else pathlib.Path(disk)
+        with up.Up(options.quorate, home, 3, options=("--admin-port", str(up.free_range(3)))) as local:
+            local.await_serving()
+
+            def run(*words):
+                return subprocess.run([local.binary, "doctor", *words], cwd=home, env={}, capture_output=True,
+                                      text=True, timeout=120)
+
+            verdict = "\n1 warning in a cluster of 3 members\n"
+            done = waiting.until(lambda: (each := run()).stdout.endswith(verdict) and each,
+                                 60, f"one finding is left of {run().stdout}", every=0.2)
+            same(done.returncode, WARNING, "the exit code")
+            check(done.stdout.startswith("WARNING shared_host\n    One host runs servers 1, 2 and 3, with one disk"),
+                  done)
+            check("Next step: " in done.stdout, done)
+            waiting.until(lambda: (each := run("--ignore", "shared_host")).returncode == 0 and "OK" in each.stdout,
+                          60, "OK")
+            PROVOKED.add("shared_host")
+        same(run().returncode, 1, "the exit code without a server")
+
+
+def another_build(options, directory):
+    """A copy of the binary that names another commit."""
+    commit = re.search(rb"\((\S+),", subprocess.run([options.quorate, "--version"], capture_output=True).stdout)[1]
+    copy = directory / "another-build"
+    copy.write_bytes(pathlib.Path(options.quorate).read_bytes().replace(commit + b"\0", b"z" * len(commit) + b"\0"))
+    copy.chmod(0o755)
+    return copy
+
+
+def members_that_differ_and_fail(options):
+    cluster = trio(options)
+    first, second, third = cluster
+    machines = [Machine(member) for member in cluster]
+    second.settings.update({"maxClientCnxns": "77", "electionPriority": "50", "skipACL": "yes"})
+    third.binary = another_build(options, third.home)
+    with running(cluster):
+        finds(options, first, "version_difference", "warning", r"\(z+\) on server 3", on=[3])
+        finds(options, first, "setting_difference", "warning", "maxClientCnxns .*: 0 on servers 1 and 3; 77 on", on=[2])
+        finds(options, first, "unsafe_setting", "warning", "skipACL=yes", on=[2])
+        listed = [each["problem"].split()[0] for each in findings_of(options, first)
+                  if each["id"] == "setting_difference"]
+        same(listed, ["maxClientCnxns", "skipACL"], "a member's own settings may differ")
+        for seconds, words in ((-30, "behind"), (90, "ahead of")):
+            machines[0].set_clock(seconds)
+            finds(options, first, "clock_difference", "warning", rf"server 1 is [\d.]+ s {words}", on=[1])
+        machines[0].set_clock(0)
+        follower = cluster.followers(cluster.leader())[0]
+        client = protocol.opened(cluster.leader().port)
+        machine = machines[follower.number - 1]
+        machine.set_sync_delay(0.15)
+        finds(options, first, "slow_flush", "warning", "over 100 ms", on=[follower.number],
+              before=lambda: client.create("/n-", flags=2))
+        machine.set_disk(SYNC_HANGS)
+        client.create("/stalled")
+        finds(options, first, "slow_flush", "critical", "has been waiting", on=[follower.number])
+        machine.set_disk(SYNC_WORKS)
+        third.kill()
+        finds(options, first, "member_unhealthy", "critical", "Server 3 is down", on=[3])
+        second.kill()
+        finds(options, first, "no_quorum", "critical", "reaches 1 of 3 voters")
+
+
+def large_znodes_and_little_memory(options):
+    with alone(options, {"treeMemoryLimitInMb": "8", "forceSync": "no"}) as server:
+        finds(options, server, "unsafe_setting", "warning", "forceSync=no")
+        client = protocol.opened(server.port)
+        client.auth("digest", "ann:secret")
+        for path in ("/list", "/vault"):
+            client.create(path, acl=[digest_entry("ann:secret")] if path == "/vault" else protocol.OPEN_ACL)
+        client.create("/vault/large", b"x" * 700_000)
+        finds(options, server, "not_examined", "note", "an ACL hides")
+        check("/vault" not in doctor(options, server).stdout, "a caller without a login sees a protected path")
+        finds(options, server, "large_znode", "warning", "/vault/large holds 683 KiB", "--auth", "ann:secret")
+        for severity, count in (("warning", 300), ("critical", 600)):
+            for _ in range(300):
+                client.create("/list/" + "n" * 2000, flags=2)
+            finds(options, server, "large_directory", severity, f"/list has {count} children")
+        for severity in ("warning", "critical"):
+            finds(options, server, "low_memory", severity, r"The znodes take \d+% of the 8.0 MiB",
+                  before=lambda: client.create("/fill-", b"x" * 300_000, 2))
+
+
+def sessions_that_keep_expiring(options):
+    with alone(options, {"tickTime": "100"}) as server:
+        finding = finds(options, server, "expiring_sessions", "warning", "of clients at 127.0.0.1",
+                        before=lambda: protocol.opened(server.port, 200).close())
+        session = re.search(r"quorate why session (\w+)", finding["next_step"])[1]
+        answer = json.loads(web.get(server.admin_port, f"/api/v1/session?id={session}").body)
+        same(answer["session"]["cause"], "expired", "the session of the next step")
+
+
+def certificates_near_expiry(options):
+    with tempfile.TemporaryDirectory(prefix="quorate-test-doctor-") as directory:
+        authority = certificates.Authority(directory)
+        for days, severity in ((3, "critical"), (20, "warning"), (200, None)):
+            settings = {"secureClientPort": servers.free_port(), "secureClientPortAddress": "127.0.0.1",
+                        **certificates.settings("ssl.", authority.issue(f"days{days}", days=days), authority)}
+            with alone(options, settings) as server:
+                login = ("--auth", "super:secret")
+                if severity:
+                    finds(options, server, "certificate_expiry", severity, rf"key store .* in ({days - 1}|{days}) days",
+                          *login)
+                else:
+                    check("certificate_expiry" not in doctor(options, server, *login).stdout, "a fresh certificate")
+
+
+def little_disk_and_memory(options):
+    disk = FullDisk(400)
+    try:
+        figures = disk.base / "meminfo"
+        figures.write_text("MemTotal: 8000000 kB\nMemAvailable: 20480 kB\n")
+        with alone(options, directory=disk.mount / "data", wrapper=seeing(figures, "/proc/meminfo")) as server:
+            finds(options, server, "low_memory", "warning", "can take only 20.0 MiB more")
+            check("low_disk" not in doctor(options, server).stdout, "a disk with room")
+            for megabytes, severity in ((200, "warning"), (100, "critical")):
+                subprocess.run(["mount", "-o", f"remount,size={megabytes}m", disk.mount], check=True)
+                finds(options, server, "low_disk", severity, f"dataDir on server 1 has .* free of {megabytes}.0 MiB")
+    finally:
+        disk.close()
+
+
+def seeing(file, place):
+    """A wrapper for a server that finds `file` at `place`."""
+    return "unshare", "--mount", "sh", "-c", 'mount --bind "$1" "$2" && shift 2 && exec "$@"', "sh", str(file), place
+
+
+def three_hosts_and_one_file_server(options):
+    """Each server reads another boot id. The share is a tmpfs that has the name of an NFS export."""
+    with tempfile.TemporaryDirectory(prefix="quorate-test-doctor-") as directory:
+        home = pathlib.Path(directory)
+        (home / "share").mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "filer:/export", home / "share"], check=True)
+        try:
+            for number in (1, 2, 3):
+                (home / f"host{number}").write_text(f"host-{number}\n")
+            wrappers = {number: seeing(home / f"host{number}", "/proc/sys/kernel/random/boot_id")
+                        for number in (1, 2, 3)}
+            shared = {number: home / "share" / str(number) for number in (1, 3)}
+            with running(trio(options, wrappers=wrappers, directories=shared)) as cluster:
+                finds(options, cluster.members[2], "shared_disk", "warning", "filer:/export", on=[1, 3])
+                check("shared_host" not in doctor(options, cluster.members[2]).stdout, "three hosts are taken for one")
+        finally:
+            subprocess.run(["umount", "-l", home / "share"], check=False)
+
+
+def has_only_loopback():
+    """Moves this process into a network of its own, so that a port on all interfaces is on no other."""
+    own_network, set_flags, is_up = 0x40000000, 0x8914, 1  # CLONE_NEWNET, SIOCSIFFLAGS, IFF_UP
+    if ctypes.CDLL(None).unshare(own_network) != 0:
+        return False
+    with socket.socket() as control:
+        fcntl.ioctl(control, set_flags, struct.pack("16sH14x", b"lo", is_up))
+    return True
+
+
+def unprotected_ports(options):
+    everywhere = {"quorumListenOnAllIPs": "true", "clientPortAddress": "0.0.0.0", "admin.serverAddress": "0.0.0.0"}
+    with running(trio(options, everywhere)) as cluster:
+        for port, severity in (("peer", "critical"), ("client", "warning"), ("admin", "warning")):
+            finds(options, cluster.members[1], "unprotected_port", severity, f"The {port} port of", on=[1, 2, 3])
+    with tempfile.NamedTemporaryFile("w") as secret:
+        print("a secret that is long enough for any cluster", file=secret, flush=True)
+        with running(trio(options, {"quorumListenOnAllIPs": "true", "clusterSecretFile": secret.name})) as cluster:
+            finds(options, cluster.members[1], "shared_host", "warning", "servers 1, 2 and 3")
+            check("unprotected_port" not in doctor(options, cluster.members[1]).stdout, "a port with a secret")
+
+
+def an_older_member(options):
+    cluster = trio(options)
+    cluster.members[3].binary = os.path.abspath(options.older)
+    with running(cluster):
+        finds(options, cluster.members[1], "version_difference", "warning", "on server 3", on=[3])
+        finds(options, cluster.members[1], "not_examined", "note", "older release", on=[3])
+        done = doctor(options, cluster.members[3])
+        check(done.returncode == 1 and re.search("older release|refused", done.stderr), done)
+
+
+def every_finding_is_provoked():
+    page = (servers.ROOT / "docs/doctor.md").read_text()
+    sources = "".join(path.read_text() for path in (servers.ROOT / "src/admin/doctor").glob("*.cpp"))
+    same(set(re.findall(r"^\| `(\w+)` \|", page, re.MULTILINE)) - {"id"}, PROVOKED, "the findings of the manual")
+    same(set(re.findall(r'"([a-z]+_[a-z]+)"', sources)) - {"next_step"}, PROVOKED, "the findings of the code")
+
+
+def main():
+    parser = servers.arguments(__doc__)
+    parser.add_argument("--older", metavar="BIN", help="a release without the doctor, for a mixed cluster")
+    options = parser.parse_args()
+    report = cases.Report(options.only)
+    has_mounts, has_network = may_mount(), has_only_loopback()
+    for case, can_run in ((a_healthy_cluster, True), (members_that_differ_and_fail, True),
+                          (large_znodes_and_little_memory, True), (sessions_that_keep_expiring, True),
+                          (certificates_near_expiry, True), (little_disk_and_memory, has_mounts),
+                          (three_hosts_and_one_file_server, has_mounts), (unprotected_ports, has_network)):
+        name = case.__name__.replace("_", " ")
+        report.run(name, case, options) if can_run else report.not_tested(name, "it needs namespaces, and so root")
+    if options.older:
+        report.run("an older member", an_older_member, options)
+    if has_mounts and has_network and not options.only:
+        report.run("every finding is provoked", every_finding_is_provoked)
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()
