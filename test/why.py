@@ -183,7 +183,7 @@ def its_server_is_removed(scene):
     command = [scene.options.quorate, "members", "remove", str(scene.follower.number), "--server",
                f"127.0.0.1:{scene.leader.port}", "--auth", "super:secret"]
     same(subprocess.run(command, capture_output=True, timeout=100).returncode, 0, "members remove")
-    scene.blames("server", "removed from the cluster|was down or cut off")
+    scene.blames("server", "was removed from the cluster")
 
 
 def wrong_clocks_change_no_answer(scene):

@@ -183,8 +183,7 @@ std::optional<OwnerOutage> outage_of_owner(const Survey& survey, NodeId owner, c
   const Interval& window = suspicion.window;
   const auto answer = std::ranges::find(survey.members, owner, &MemberAnswer::server);
   if (answer == survey.members.end()) {
-    return witness_account(survey, owner, window)
-        .value_or(OwnerOutage{"has been removed from the cluster", {.from = window.to}});
+    return witness_account(survey, owner, window);  // It may have been removed long after the expiry.
   }
   const Outage* own = outage_during(*answer, owner, window);
   if (own != nullptr && own->cause != OutageCause::starting) {
@@ -237,12 +236,13 @@ std::optional<ServerFault> fault_behind(const Survey& survey, const EndReport& e
   if (!owner) {
     return std::nullopt;
   }
+  const bool is_alone = survey.members.size() == 1 && survey.members.front().server == end.owner;
   return ServerFault{
       .kind = "server",
       .reason = fmt::format(
           "Server {}, to which its client was connected, {}. The client did not reach {} within its timeout of {}.{}",
-          raw(end.owner), owner->words, survey.members.size() == 1 ? "it again" : "another server", timeout,
-          survey.members.size() == 1 ? "" : " Check that its connect string names all servers.")};
+          raw(end.owner), owner->words, is_alone ? "it again" : "another server", timeout,
+          is_alone ? "" : " Check that its connect string names all servers.")};
 }
 
 std::string present_outage(const Survey& survey) {

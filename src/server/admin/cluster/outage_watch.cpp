@@ -27,10 +27,24 @@ void OutageWatch::turn(const PeerService* peers, MonoTime now) {
     history_.note_ends(newest->zxid, now);
   }
   look_at_self(now);
-  for (const raft::Member& member : replica_.core().configuration().members) {
-    if (peers != nullptr && member.id != config_.node) {
-      peers->port().is_connected(member.id) ? history_.note_service(member.id, now)
-                                            : history_.note_outage(member.id, admin::OutageCause::unreachable, now);
+  if (peers != nullptr) {
+    look_at_others(*peers, now);
+  }
+}
+
+void OutageWatch::look_at_others(const PeerService& peers, MonoTime now) {
+  const auto& members = replica_.core().configuration().members;
+  for (const NodeId former : others_) {
+    if (std::ranges::count(members, former, &raft::Member::id) == 0) {
+      history_.note_outage(former, admin::OutageCause::removed, now);
+    }
+  }
+  others_.clear();
+  for (const raft::Member& member : members) {
+    if (member.id != config_.node) {
+      others_.push_back(member.id);
+      peers.port().is_connected(member.id) ? history_.note_service(member.id, now)
+                                           : history_.note_outage(member.id, admin::OutageCause::unreachable, now);
     }
   }
 }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <vector>
+
 #include "admin/cluster/outage_history.hpp"
 #include "base/ids.hpp"
 #include "replica/replica.hpp"
@@ -24,6 +26,7 @@ class OutageWatch {
 
  private:
   void look_at_self(MonoTime now);
+  void look_at_others(const PeerService& peers, MonoTime now);
 
   const Config& config_;
   const replica::Replica& replica_;
@@ -31,6 +34,7 @@ class OutageWatch {
   const DegradationControl& degradation_;
   admin::OutageHistory history_;
   MonoTime next_look_{};
+  std::vector<NodeId> others_;  // The other members at the last look.
 };
 
 }  // namespace quorate::server
