@@ -29,6 +29,10 @@ void Recorder::open_block_after(std::int64_t zxid, std::int64_t time) {
   constexpr std::size_t spare_bytes = 16U << 10;
   open_.span = {.first = zxid + 1, .last = zxid, .time_before = time, .last_time = time};
   open_.has_final_acls = false;
+  if (open_.body.capacity() < config_.block_bytes && !spare_bodies_.empty()) {
+    open_.body = std::move(spare_bodies_.back());
+    spare_bodies_.pop_back();
+  }
   open_.body.clear();
   if (open_.body.capacity() > 4 * config_.block_bytes + spare_bytes) {
     open_.body.shrink_to_fit();
@@ -114,8 +118,7 @@ void Recorder::seal() {
   } else {
     // A quiet server seals a few bytes every second, which must not each keep a whole buffer.
     const bool is_small = open_.body.size() < config_.block_bytes / 2;
-    blocks_.push_back(is_small ? std::make_shared<const Block>(open_)
-                               : std::make_shared<const Block>(std::move(open_)));
+    blocks_.push_back(is_small ? std::make_shared<Block>(open_) : std::make_shared<Block>(std::exchange(open_, {})));
     bytes_ += memory_of(*blocks_.back());
     unwritten_bytes_ += memory_of(*blocks_.back());
     ++sealed_;
@@ -145,7 +148,13 @@ void Recorder::forget_before(std::int64_t time_ms) {
 }
 
 void Recorder::forget_oldest() {
+  constexpr std::size_t spare_bodies_max = 8;
+  std::string& body = blocks_.front()->body;
   bytes_ -= memory_of(*blocks_.front());
+  if (spare_bodies_.size() < spare_bodies_max && body.size() >= config_.block_bytes &&
+      body.capacity() < 2 * config_.block_bytes) {
+    spare_bodies_.push_back(std::move(body));
+  }
   blocks_.pop_front();
 }
 

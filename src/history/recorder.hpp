@@ -50,7 +50,7 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
   [[nodiscard]] bool has_blocks() const { return taken_ < sealed_; }
   // The sealed blocks that have not been taken yet, for the shell to write in this order.
   [[nodiscard]] std::vector<std::shared_ptr<const Block>> take_blocks();
-  // So many of all blocks that were taken have been written, or have failed to be.
+  // So many of all blocks that were taken have been written, or have failed to be. The shell reads them no more.
   void set_written(std::uint64_t blocks);
   // Forgets the written blocks that may hold a change before this time.
   void forget_before(std::int64_t time_ms);
@@ -91,8 +91,9 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
   Entry entry_;
   tree::ChangeAuthor author_;
   Block open_;
-  std::deque<std::shared_ptr<const Block>> blocks_;  // The unwritten ones are at its end.
-  std::uint64_t sealed_ = 0;                         // These three count blocks since the start.
+  std::deque<std::shared_ptr<Block>> blocks_;  // The unwritten ones are at its end.
+  std::vector<std::string> spare_bodies_;  // Of forgotten blocks. New memory would cost a page fault for every 4 KiB.
+  std::uint64_t sealed_ = 0;               // These three count blocks since the start.
   std::uint64_t taken_ = 0;
   std::uint64_t written_ = 0;
   std::size_t bytes_ = 0;  // Of `blocks_`.
