@@ -75,11 +75,10 @@ bool HistoryService::step() {
   do {
     Query query = std::move(new_queries_.front());
     new_queries_.pop_front();
-    if (net::monotonic_now() >= query.deadline) {
-      query.done(std::unexpected(tree::Status::operation_timeout));
-    } else if (recorder_.holds(query.request.query)) {
+    const bool is_in_time = net::monotonic_now() < query.deadline;
+    if (is_in_time && recorder_.holds(query.request.query)) {
       answer(query, recorder_.find(query.request));
-    } else if (file_queries_.size() < history_file_queries_max) {
+    } else if (is_in_time && file_queries_.size() < history_file_queries_max) {
       file_queries_.push_back(std::move(query));
       search_files();
     } else {

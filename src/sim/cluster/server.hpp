@@ -148,7 +148,7 @@ class Server {
 
   // What happens later, if this process still lives then; after a pause, when it is over.
   template <class Call>
-  void later(std::int64_t microseconds, Call call) {
+  void later(std::int64_t microseconds, const Call& call) {
     around_.scheduler.after(microseconds, [this, life = lives_, call] {
       if (process_ == nullptr || lives_ != life) {
         return;

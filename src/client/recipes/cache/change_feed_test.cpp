@@ -61,6 +61,7 @@ TEST_F(FeedTest, misses_nothing_across_a_lost_session) {
 TEST_F(FeedTest, never_splits_a_transaction) {
   const std::string large(400'000, 'x');
   std::vector<zk::Op> removals;
+  removals.reserve(8);
   for (int i = 0; i < 8; ++i) {
     removals.push_back(zk::Op::remove(bed.create("/r/" + std::to_string(i), large)));
   }

@@ -33,13 +33,12 @@ class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
   void ask() {
     ask_for_changes(api_, call_, request_, [self = shared_from_this()](zk::ChangePage page) {
       // Encoding takes milliseconds, which the main loop does not have.
-      self->api_.router().service().post(
-          [self, found = std::move(page)]() mutable { self->on_page(std::move(found)); });
+      self->api_.router().service().post([self, found = std::move(page)] { self->on_page(found); });
     });
   }
 
  private:
-  void on_page(zk::ChangePage page) {
+  void on_page(const zk::ChangePage& page) {
     constexpr std::int64_t poll_ms = 50;
     const bool is_other_cluster = call_.parameter("cluster").value_or(page.cluster_id) != page.cluster_id;
     if (is_other_cluster) {
