@@ -74,6 +74,10 @@ def a_lost_quorum(scene):
     told = why(scene.options, scene.witness, "session", name_of(scene.client)).stdout
     check("expired. The cluster had no quorum" in told, told)
     scene.explains_leader("process_ended")
+    scene.follower.kill()
+    until(scene.witness, f"session?id={name_of(scene.client)}", lambda answer: len(answer["unreachable"]) == 2,
+          "the other records are missing")
+    scene.blames("no_quorum", rf"^Server {scene.witness.number} had no quorum for .* cannot tell whether the others")
 
 
 def a_partition_without_a_majority(scene):

@@ -71,7 +71,8 @@ std::optional<Interval> common_outage(const Survey& survey, const Interval& endi
   std::vector<Interval> common{Interval{}};
   std::ptrdiff_t witnesses = 0;
   for (const MemberAnswer& answer : survey.members) {
-    if (!answer.is_voter || answer.report.time_ms == 0) {
+    const bool is_witness = answer.is_voter || (!needs_majority && answer.server == survey.self);
+    if (!is_witness || answer.report.time_ms == 0) {
       continue;
     }
     ++witnesses;
@@ -114,6 +115,28 @@ std::string describe_common(const Survey& survey, const Interval& outage) {
   return fmt::format("{} for {}: {}.",
                      survey.members.size() == 1 ? "No client was served" : "The cluster had no quorum", outage.length(),
                      causes.empty() ? "the servers could not reach each other" : causes);
+}
+
+// For an outage that too few members report. A server without a leader cannot tell by itself whether it was cut off or
+// the others were down. Empty if those that report know another cause.
+std::string describe_unproven(const Survey& survey, const Interval& outage) {
+  std::string leaderless;
+  std::string missing;
+  for (const MemberAnswer& answer : survey.members) {
+    const Outage* own = outage_during(answer, answer.server, outage);
+    if (own != nullptr && (own->cause == OutageCause::no_leader || own->cause == OutageCause::unconfirmed)) {
+      append_item(leaderless, fmt::format("{}", raw(answer.server)));
+    } else if (answer.is_voter && answer.report.time_ms == 0) {
+      append_item(missing, fmt::format("{}", raw(answer.server)));
+    }
+  }
+  if (leaderless.empty() || missing.empty()) {
+    return {};
+  }
+  return fmt::format(
+      "Server{} {} had no quorum for {}. This server cannot tell whether the others had one, because the records of "
+      "server{} {} are missing.",
+      leaderless.contains(',') ? "s" : "", leaderless, outage.length(), missing.contains(',') ? "s" : "", missing);
 }
 
 // The part of a session's last timeout in which an outage can have taken its client away. What the client did on its
@@ -219,19 +242,26 @@ std::optional<ServerFault> fault_behind(const Survey& survey, const EndReport& e
   }
   const Suspicion suspicion = suspicion_of(survey, end, client);
   const std::string timeout = duration_text(end.timeout_ms);
-  const std::optional<Interval> common = common_outage(survey, suspicion.window, /*needs_majority=*/true);
+  const std::optional<Interval> proven = common_outage(survey, suspicion.window, /*needs_majority=*/true);
+  const std::optional<Interval> common =
+      proven ? proven : common_outage(survey, suspicion.window, /*needs_majority=*/false);
   const std::optional<OwnerOutage> owner = outage_of_owner(survey, end.owner, suspicion, client != nullptr);
   // An outage that was over before that server failed is no cause, and a short one that the failure outlasted is only
   // the election that followed it.
   const bool is_beside_the_point = common && owner &&
                                    (common->to < owner->time.from || (common->to - common->from < expiry_delay_ms_min &&
                                                                       owner->time.to > common->to + notice_ms));
-  if (common && common->from <= suspicion.client_left && !is_beside_the_point) {
+  const bool is_suspect = common && common->from <= suspicion.client_left && !is_beside_the_point;
+  if (const std::string doubt = is_suspect && !proven ? describe_unproven(survey, *common) : ""; !doubt.empty()) {
+    return ServerFault{.kind = "no_quorum",
+                       .reason = fmt::format("{} The client was not heard within its timeout of {}.", doubt, timeout)};
+  }
+  if (is_suspect && proven) {
     return ServerFault{.kind = "no_quorum",
                        .reason = fmt::format(
                            "{} Its client could not be served then, and did not return within its timeout of {} "
                            "afterwards. Many clients give up a session in an outage that is longer than its timeout.",
-                           describe_common(survey, *common), timeout)};
+                           describe_common(survey, *proven), timeout)};
   }
   if (!owner) {
     return std::nullopt;
