@@ -102,6 +102,9 @@ def a_healthy_cluster(options):
             waiting.until(lambda: (each := run("--ignore", "shared_host")).returncode == 0 and "OK" in each.stdout,
                           60, "OK")
             PROVOKED.add("shared_host")
+            same(run("--ignore", "shared_hots").returncode, 2, "an unknown id")
+            ids = re.findall(r"^\| `(\w+_\w+)` \|", (servers.ROOT / "docs/doctor.md").read_text(), re.MULTILINE)
+            same(run("--ignore", ",".join(ids)).returncode, 0, "all ids of the manual")
         same(run().returncode, 1, "the exit code without a server")
 
 

@@ -1,10 +1,13 @@
 #!/usr/bin/python3
 """txn, cp, mv and edit, also with --zookeeper; sessions and locks; and the progress line of long commands."""
 
+import contextlib
 import json
 import logging
 import pathlib
 import re
+import shlex
+import signal
 import tarfile
 import tempfile
 
@@ -85,6 +88,13 @@ class Everyday(Commands):
         self.fails("--overwrite", "cp", "/c/binary", "/c2/binary")
         self.run("cp", "--overwrite", "/c/binary", "/c2/binary")
         same(self.run("get", "/c2/binary"), b"new", "the overwritten data")
+        self.run("create", "-p", "/blank/child")
+        for existing in ("/blank", "/blank/child", "/"):
+            self.fails(f"{existing} exists", "cp", "-r", *bob, "/c/bob", existing)
+            same(self.lines("acl", existing), ["world:anyone:cdrwa"], "the ACL of a destination that exists")
+        same(self.lines("ls", "/blank"), ["child"], "its children")
+        for verb in ("cp", "mv"):
+            self.fails("belongs to the servers", verb, "/c/binary", "/zookeeper/x", code=INVALID)
 
     def moves(self):
         self.run("create", "-p", "--acl", "world:anyone:r", "/m/a", "-", stdin=BINARY)
@@ -101,32 +111,82 @@ class Everyday(Commands):
             same(self.lines("create", "-s", "/m2/n-"), ["/m2/n-0000000003"], "the sequence counter")
         self.run("acl", "/m2", "world:anyone:crwa")
         self.fails("nothing was moved", "mv", "/m2", "/m3")
+        self.fails("nothing was moved", "mv", "-p", "/m2", "/m3/a/b")
         self.fails("NoNode", "stat", "/m3")
         self.fill("/large", 30, "x" * 50_000)
         original = self.run("dump", "/large")
         same(self.json("mv", "/large", "/large2")["atomic"], False, "a move of more than one request")
         same(self.run("dump", "/large2"), original, "the moved subtree")
         self.fails("NoNode", "stat", "/large")
+        self.run("create", "/large2/n0003/child")
+        self.run("acl", "/large2/n0003", "world:anyone:r")
+        for flags in ((), ("--no-acl",)):
+            self.fails("because of the ACL of /large2/n0003; nothing was moved", "mv", *flags, "/large2", "/large3")
+        same((len(self.lines("ls", "/large2")), self.zk.exists("/large3")), (30, None), "source and destination")
 
-    def a_long_move_loses_no_change(self):
-        """The link holds the command back from the moment at which its copy appears."""
-        self.fill("/busy", 30, "x" * 50_000)
+    @contextlib.contextmanager
+    def held(self, words, root, is_deleting=False):
+        """A slow link holds the command back once it has begun to copy or to delete. It deletes n0007 much later."""
+        self.fill(root, 400, "x" * 3000)
         links = Links({(1, 2): self.server.port})
         try:
-            links.delay(1, 2, 100)
-            with self.start("mv", "--server", f"127.0.0.1:{links.ports[1, 2]}", "--connect-timeout", "60000",
-                            "--session-timeout", "40000", "/busy", "/busy2") as move:
-                waiting.until(lambda: self.zk.exists("/busy2"), 60, "the copy begins", every=0.002)
+            links.delay(1, 2, 60)
+            with self.start(*words, "--server", f"127.0.0.1:{links.ports[1, 2]}", "--connect-timeout", "60000",
+                            "--session-timeout", "40000", root, root + "2") as command:
+                sign = root + ("/n0399" if is_deleting else "2")
+                waiting.until(lambda: bool(self.zk.exists(sign)) != is_deleting, 60, "it begins", every=0.002)
                 links.mute(1, 2)
-                if not self.zk.exists("/busy/n0007"):
-                    return "the move was over first"
-                self.zk.set("/busy/n0007", b"newer")
-                links.heal(1, 2)
-                check(b"was not deleted" in move.finish(1), move.output)
+                yield command, lambda: links.heal(1, 2)
         finally:
             links.close()
-        same(self.run("get", "/busy/n0007"), b"newer", "the change")
-        return None
+
+    def follow(self, advice):
+        for command in re.findall(r"`quorate (.*?)`", advice.decode()):
+            self.run(*shlex.split(command))
+
+    def a_long_move_loses_no_change(self):
+        changes = {"set": lambda path: self.zk.set(path, b"newer"),
+                   "again": lambda path: (self.zk.delete(path), self.zk.create(path, b"newer")),
+                   "acl": lambda path: self.run("acl", path, "world:anyone:ra"),
+                   "child": lambda path: self.zk.create(path + "/child")}
+        for name, is_deleting in (("set", False), ("again", False), ("again", True), ("acl", True), ("child", False)):
+            root = f"/{name} {is_deleting}"
+            with self.held(["mv"], root, is_deleting) as (move, release):
+                changes[name](root + "/n0007")
+                changed = self.run("dump", root + "/n0007")
+                release()
+                told = move.finish(1)
+            left = len(self.zk.get_children(root))
+            deleted = f"{400 - left} of 401 znodes were deleted" if is_deleting else "nothing was deleted"
+            check(b"n0007" in told and deleted.encode() in told and (left < 400) == is_deleting, (told, left))
+            self.fails("stopped halfway", "mv", root, root + "2")
+            self.follow(told.partition(b"To go back")[0])
+            same((self.run("dump", root + "2/n0007"), len(self.zk.get_children(root + "2")), self.zk.exists(root)),
+                 (changed, 400, None), f"the finished move of {root}")
+
+    def a_stopped_move_goes_back(self):
+        with self.held(["mv"], "/back", is_deleting=True) as (move, release):
+            self.zk.set("/back/n0007", b"newer")
+            release()
+            finish, _, back = move.finish(1).partition(b"To go back, run that cp")
+        self.follow(finish.partition(b" and then ")[0] + back)
+        same((self.run("get", "/back/n0007"), len(self.lines("ls", "/back")), self.zk.exists("/back2")),
+             (b"newer", 400, None), "the source")
+
+    def a_move_outlives_a_delete(self):
+        with self.held(["mv"], "/gone", is_deleting=True) as (move, release):
+            self.zk.delete("/gone/n0007")
+            release()
+            check(b"others deleted during the move, such as /gone/n0007" in move.finish(), move.output)
+        same((self.zk.exists("/gone"), len(self.lines("ls", "/gone2"))), (None, 400), "the move")
+
+    def interrupted_copies(self):
+        for words, number, is_deleting, state in ((["mv"], signal.SIGTERM, False, b"nothing was deleted from"),
+                                                  (["mv"], signal.SIGHUP, True, b"some znodes may have been deleted"),
+                                                  (["cp", "-r"], signal.SIGTERM, False, b"again with --overwrite")):
+            with self.held(words, f"/{words[0]}-{number.name}", is_deleting) as (command, _):
+                command.process.send_signal(number)
+                check(state in command.finish(-number), command.output)
 
     def edit(self, script, *words):
         """The editor is a shell script with the file in $1, and the binary in $Q."""
@@ -139,10 +199,14 @@ class Everyday(Commands):
         same(self.edit('case "$1" in *.json) echo \'{"a":2}\' >"$1";; esac', "/e").returncode, 0, "an edit")
         same(self.run("get", "/e"), b'{"a":2}', "the data, without the editor's line feed")
         check(b"nothing was changed" in self.edit('echo >>"$1"', "/e").stderr, "an edit without a change")
-        same(self.edit('echo 3 >"$1"; exit 1', "/e").returncode, 1, "an editor that fails")
+        same(self.edit("exit 1", "/e").returncode, 1, "an editor that fails")
+        done = self.edit('rm "$1"', "/e")
+        check(done.returncode == 1 and b"removed the file" in done.stderr and b"your text" not in done.stderr, done)
         same((self.json("stat", "/e")["version"], list(self.home.glob("quorate-edit-*"))), (1, []),
              "version and drafts")
         for meanwhile, text, code, cause in (("true", "{", INVALID, "no longer valid JSON"),
+                                             ("trap 'exit 1' EXIT", "[3]", 1, "failed"),
+                                             ("trap 'kill -9 $$' EXIT", "[4]", 1, "failed"),
                                              ('"$Q" set /e {}', "[1]", 1, "was changed while"),
                                              ('"$Q" rm /e', "[2]", 1, "no such znode")):
             done = self.edit(f'{meanwhile}; printf %s "{text}" >"$1"', "/e")
@@ -153,6 +217,8 @@ class Everyday(Commands):
         done = self.edit('"$Q" rm /e; "$Q" create /e theirs; echo [] >"$1"', "/e")
         check(done.returncode == 1 and b"deleted and created again" in done.stderr, done)
         same(self.run("get", "/e"), b"theirs", "the successor")
+        self.run("set", "/e", "-", stdin=b"\xef\xbb\xbf{}")
+        same(self.edit('printf ,x >>"$1"', "/e").returncode, INVALID, "JSON with a byte order mark")
         odd = "/it's $(touch x)"
         self.run("create", odd, "-", stdin=BINARY)
         same(self.edit("true", odd).returncode, INVALID, "binary data")
@@ -178,7 +244,7 @@ class Everyday(Commands):
             check("hidden" in self.lines("sessions")[-1], "identities without a login")
             check("/jobs/a b/" in self.run("sessions", "show", second[1]).decode().partition("Watches:")[2],
                   "the watch")
-            self.fails("Log in", "sessions", "end", session)
+            self.fails("sessions: Log in to make changes. Use --auth", "sessions", "end", session)
             self.fails("does not exist", "sessions", "end", "0x77", *SUPER)
             self.fails("session id", "sessions", "end", "x", code=INVALID)
             self.run("sessions", "end", session, *SUPER)
@@ -260,6 +326,7 @@ def main():
                         (server if options.zookeeper else web.with_admin(server)).start())
         own = [test.sessions_and_locks, test.progress_of_client_commands, test.progress_of_files]
         for case in (test.missing_parents, test.transactions, test.copies, test.moves, test.a_long_move_loses_no_change,
+                     test.a_stopped_move_goes_back, test.a_move_outlives_a_delete, test.interrupted_copies,
                      test.edits, *([test.without_the_api] if options.zookeeper else own)):
             report.run(case.__name__.replace("_", " "), case)
         test.zk.stop()

@@ -11,6 +11,9 @@
 #include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/edits/commands.hpp"
+#include "cli/edits/last_words.hpp"
+#include "cli/edits/move_source.hpp"
+#include "cli/history/change_text.hpp"
 #include "cli/past/history_reader.hpp"
 #include "cli/znodes/pipeline.hpp"
 #include "cli/znodes/subtree.hpp"
@@ -31,7 +34,7 @@ constexpr std::size_t atomic_move_znodes_max = 2500;  // A multi is applied in o
 
 struct CopySource {
   std::vector<dump::DumpedZnode> records;
-  std::vector<zk::Op> removals;  // One for each record, at the version that was read.
+  std::vector<MoveSource::Znode> znodes;  // One for each record.
 };
 
 std::string path_below(const std::string& root, const std::string& relative) {
@@ -45,6 +48,9 @@ zk::Result<void> check_destination(zk::Client& client, const Arguments& argument
   }
   if (history::is_within(to, arguments.path)) {
     return zk::error(zk::Code::bad_arguments, fmt::format("{} is inside {}", to, arguments.path));
+  }
+  if (arguments.target.chroot().empty() && history::is_within(to, "/zookeeper")) {
+    return zk::error(zk::Code::bad_arguments, "/zookeeper belongs to the servers");
   }
   const zk::Result<void> synced = client.sync();
   const zk::Result<zk::Stat> parent =
@@ -73,8 +79,8 @@ zk::Result<CopySource> read_source(zk::Client& client, const Arguments& argument
       return zk::error(zk::Code::invalid_state,
                        path + " is ephemeral and belongs to its session, so nothing was changed");
     }
+    source.znodes.push_back({.path = std::move(path), .stat = stat, .is_open = record.acl == zk::Acl{zk::AclEntry{}}});
     source.records.push_back(std::move(record));
-    source.removals.push_back(zk::Op::remove(std::move(path), stat.version));
     return {};
   };
   zk::Result<void> read = check_destination(client, arguments);
@@ -88,8 +94,69 @@ Arguments at_destination(Arguments arguments) {
   return arguments;
 }
 
+// The ancestors of the destination that -p creates, from the top.
+zk::Result<std::vector<std::string>> missing_parents(zk::Client& client, const Arguments& arguments) {
+  std::vector<std::string> missing;
+  for (std::string_view path = tree::parent_of(arguments.destination); arguments.parents && path != "/";
+       path = tree::parent_of(path)) {
+    const zk::Result<zk::Stat> stat = znodes::stat_of(client, std::string(path));
+    if (stat || stat.error().code == zk::Code::no_auth) {
+      break;
+    }
+    if (stat.error().code != zk::Code::no_node) {
+      return std::unexpected(stat.error());
+    }
+    missing.emplace_back(path);
+  }
+  std::ranges::reverse(missing);
+  return missing;
+}
+
+std::string copy_command(const Arguments& arguments, const std::string& from, const std::string& to) {
+  return fmt::format("`quorate cp -r --overwrite{} {} {}`", arguments.no_acl ? " --no-acl" : "", shell_word(from),
+                     shell_word(to));
+}
+
+std::string remove_command(const std::string& path) {
+  return fmt::format("`quorate rm -r {}`", shell_word(path));
+}
+
+// The copy carries over what has changed in the rest of the source.
+std::string how_to_finish(const Arguments& arguments) {
+  return fmt::format("stop the clients that write to either, and run {} and then {}",
+                     copy_command(arguments, arguments.path, arguments.destination), remove_command(arguments.path));
+}
+
+std::string incomplete_copy(const Arguments& arguments, const std::vector<std::string>& parents) {
+  return fmt::format(
+      "nothing was deleted from {}, and {} may hold an incomplete copy. Remove that with {}, and move again{}",
+      arguments.path, arguments.destination, remove_command(arguments.destination),
+      parents.empty() ? ""
+                      : fmt::format(". The parents that -p creates, from {} down, may exist too", parents.front()));
+}
+
+// `deleted` says how much of the source is gone; empty: nothing.
+std::string complete_copy(const Arguments& arguments, std::string_view deleted) {
+  const std::string& from = arguments.path;
+  const std::string& to = arguments.destination;
+  return fmt::format(
+      "{} has a complete copy of what was read, and {} deleted from {}. To finish, {}. To go back, run {}{}{}", to,
+      deleted.empty() ? "nothing was" : deleted, from, how_to_finish(arguments),
+      deleted.empty() ? "" : fmt::format("that cp, then {}, and then ", copy_command(arguments, to, from)),
+      remove_command(to),
+      arguments.no_acl && !deleted.empty() ? "; the deleted znodes do not get their ACLs back" : "");
+}
+
+zk::Result<void> with_state(zk::Result<void> result, std::string_view state) {
+  if (!result) {
+    result.error().message += fmt::format("; {}", state);
+  }
+  return result;
+}
+
 // The whole move as one multi. Empty if that would be too large.
-std::vector<zk::Op> atomic_move(const CopySource& source, const Arguments& arguments) {
+std::vector<zk::Op> atomic_move(const CopySource& source, const Arguments& arguments,
+                                const std::vector<std::string>& parents) {
   constexpr std::size_t operation_bytes = 40;
   std::vector<zk::Op> operations;
   std::size_t bytes = 0;
@@ -102,6 +169,9 @@ std::vector<zk::Op> atomic_move(const CopySource& source, const Arguments& argum
       operations.push_back(std::move(operation));
     }
   };
+  for (const std::string& parent : parents) {
+    add(zk::Op::create(parent));
+  }
   for (const dump::DumpedZnode& record : source.records) {
     add(zk::Op::create(path_below(arguments.destination, record.path), record.data,
                        {.acl = record.acl, .null_data = record.is_null}));
@@ -111,19 +181,34 @@ std::vector<zk::Op> atomic_move(const CopySource& source, const Arguments& argum
       add(zk::Op::raise_counter(path_below(arguments.destination, record.path), record.counter));
     }
   }
-  std::ranges::for_each(std::views::reverse(source.removals), add);
+  for (const MoveSource::Znode& znode : std::views::reverse(source.znodes)) {
+    add(zk::Op::remove(znode.path, znode.stat.version));
+  }
   const bool fits =
       bytes <= arguments.target.client_options().max_request_bytes && source.records.size() <= atomic_move_znodes_max;
   return fits ? operations : std::vector<zk::Op>();
 }
 
-zk::Result<void> move_atomically(zk::Client& client, const Arguments& arguments, std::vector<zk::Op> operations) {
+zk::Result<void> move_atomically(zk::Client& client, const Arguments& arguments, MoveSource& source,
+                                 std::vector<zk::Op> operations, LastWords& last_words) {
   const auto is_raise = [](const zk::Op& each) { return each.kind == zk::Op::Kind::raise_counter; };
+  const std::string unconfirmed =
+      fmt::format("the move is one transaction, which is complete if {} exists, and has changed nothing otherwise",
+                  arguments.destination);
+  bool is_unconfirmed = false;
+  const auto send = [&]() -> zk::Result<void> {
+    if (zk::Result<void> unchanged = source.check_unchanged(); !unchanged) {
+      return unchanged;
+    }
+    last_words.set(unconfirmed);
+    zk::Result<void> sent = outcome_of(client.multi(operations));
+    is_unconfirmed = !sent && sent.error().outcome != zk::Outcome::not_executed;
+    return sent;
+  };
   zk::Result<bool> has_counters = std::ranges::any_of(operations, is_raise) ? past::can_raise_counters(client) : true;
-  zk::Result<void> moved = has_counters && arguments.parents ? znodes::create_parents(client, arguments.destination)
-                                                             : outcome_of(has_counters);
+  zk::Result<void> moved = outcome_of(has_counters);
   if (moved && *has_counters) {
-    moved = outcome_of(client.multi(operations));
+    moved = send();
     const std::size_t failed = moved ? operations.size() : moved.error().failed_operation.value_or(operations.size());
     if (failed < operations.size() && is_raise(operations[failed])) {  // It needs the admin permission.
       has_counters = false;
@@ -134,52 +219,73 @@ zk::Result<void> move_atomically(zk::Client& client, const Arguments& arguments,
     report("mv",
            "warning: sequence counters cannot be kept, so sequential znodes may get numbers that were used before");
     std::erase_if(operations, is_raise);
-    moved = outcome_of(client.multi(operations));
+    moved = send();
   }
-  if (!moved && moved.error().outcome == zk::Outcome::not_executed) {
-    moved.error().message += "; nothing was moved";
-  }
-  return moved;
+  return with_state(std::move(moved), is_unconfirmed ? unconfirmed : "nothing was moved");
 }
 
-// A znode that has changed or has got a child since it was read is not deleted, so that change is not lost.
-zk::Result<void> move_in_steps(zk::Client& client, const Arguments& arguments, CopySource source) {
-  // Its last operation fails, so this only asks whether the root may be deleted.
-  const auto trial = client.multi({source.removals.front(), zk::Op::check(arguments.path)});
-  if (!trial && trial.error().failed_operation == 0U && trial.error().code != zk::Code::not_empty) {
-    return outcome_of(trial);
+zk::Result<void> copy_for_move(zk::Client& client, const Arguments& arguments, std::vector<dump::DumpedZnode> records,
+                               const std::vector<std::string>& parents, LastWords& last_words) {
+  const std::string incomplete = incomplete_copy(arguments, parents);
+  last_words.set(incomplete);
+  zk::Result<void> copied =
+      outcome_of(znodes::write_records(client, "mv", at_destination(arguments), std::move(records)));
+  if (!copied && copied.error().code == zk::Code::node_exists) {
+    return with_state(
+        std::move(copied),
+        fmt::format("nothing was deleted from {}, and {} may hold a part of the copy beside another client's znodes",
+                    arguments.path, arguments.destination));
   }
-  if (const auto copied = znodes::write_records(client, "mv", at_destination(arguments), std::move(source.records));
-      !copied) {
-    return outcome_of(copied);
+  return with_state(std::move(copied), incomplete);
+}
+
+// A change during the copy is found before the first delete, which leaves the source whole.
+zk::Result<void> delete_after_copy(const Arguments& arguments, MoveSource& source, LastWords& last_words) {
+  last_words.set(complete_copy(arguments, ""));
+  if (zk::Result<void> unchanged = source.check_unchanged(); !unchanged) {
+    return with_state(std::move(unchanged), complete_copy(arguments, ""));
   }
-  std::ranges::reverse(source.removals);
-  progress_step("deleting", "znodes", source.removals.size());
-  zk::Result<void> removed = znodes::pipeline<void>(
-      source.removals.size(), znodes::pipeline_depth,
-      [&](std::size_t at, auto done) {
-        return client.remove_async(source.removals[at].path, source.removals[at].version, std::move(done));
-      },
-      [](std::size_t, const zk::Result<void>& result) {
-        progress_add();
-        return result;
-      });
-  if (!removed) {
-    removed.error().message += fmt::format("; {} has all that was read, and what is left of {} was not deleted",
-                                           arguments.destination, arguments.path);
+  last_words.set(complete_copy(arguments, "some znodes may have been"));
+  zk::Result<void> removed = source.remove();
+  if (const std::vector<std::string>& gone = source.deleted_by_others(); !gone.empty()) {
+    report("mv",
+           fmt::format("warning: znodes that others deleted during the move, such as {}: {}. Their copies in {} stay",
+                       gone.front(), gone.size(), arguments.destination));
   }
-  return removed;
+  const bool is_unconfirmed = !removed && removed.error().outcome == zk::Outcome::unknown;
+  const std::string deleted =
+      fmt::format("{}{} of {} znodes were", is_unconfirmed ? "at least " : "", source.deleted(), source.size());
+  return with_state(std::move(removed),
+                    complete_copy(arguments, source.deleted() > 0 || is_unconfirmed ? deleted : ""));
+}
+
+// `advice` is for a destination that exists.
+zk::Result<void> check_is_new(zk::Client& client, const std::string& path, std::string_view advice) {
+  const zk::Result<zk::Stat> stat = znodes::stat_of(client, path);
+  if (stat) {
+    return zk::error(zk::Code::node_exists,
+                     fmt::format("{} exists; name the znode's new path, and not its new parent. {}", path, advice));
+  }
+  return stat.error().code == zk::Code::no_node ? zk::Result<void>() : outcome_of(stat);
 }
 
 }  // namespace
 
 zk::Result<void> run_cp(zk::Client& client, const Arguments& arguments) {
   const ProgressLine progress("cp");
+  LastWords last_words("cp", "nothing was copied");
   zk::Result<CopySource> source = read_source(client, arguments, /*is_move=*/false);
+  zk::Result<void> ready =
+      source && !arguments.overwrite
+          ? check_is_new(client, arguments.destination, "--overwrite replaces its data and its ACL, and copies into it")
+          : outcome_of(source);
+  if (!ready) {
+    return ready;
+  }
+  last_words.set(fmt::format("{} may be partly written; copy again with --overwrite to finish", arguments.destination));
   const Arguments destination = at_destination(arguments);
   const zk::Result<znodes::LoadCounts> counts =
-      source ? znodes::write_records(client, "cp", destination, std::move(source->records))
-             : std::unexpected(source.error());
+      znodes::write_records(client, "cp", destination, std::move(source->records));
   if (counts) {
     znodes::print_load_counts("cp", destination, *counts);
   }
@@ -191,22 +297,35 @@ zk::Result<void> run_mv(zk::Client& client, const Arguments& arguments) {
     return zk::error(zk::Code::bad_arguments, "/zookeeper belongs to the servers");
   }
   const ProgressLine progress("mv");
-  zk::Result<CopySource> source = read_source(client, arguments, /*is_move=*/true);
-  const zk::Result<std::optional<zk::Stat>> existing =
-      source ? client.exists(arguments.destination) : std::unexpected(source.error());
-  if (!existing || *existing) {
-    return existing ? zk::error(zk::Code::node_exists,
-                                arguments.destination + " exists; name the znode's new path, and not its new parent")
-                    : outcome_of(existing);
+  LastWords last_words("mv", "nothing was moved");
+  zk::Result<CopySource> read = read_source(client, arguments, /*is_move=*/true);
+  const zk::Result<void> ready =
+      read ? check_is_new(client, arguments.destination,
+                          "To finish a move there that has stopped halfway, " + how_to_finish(arguments))
+           : outcome_of(read);
+  const zk::Result<std::vector<std::string>> parents =
+      ready ? missing_parents(client, arguments) : std::unexpected(ready.error());
+  if (!parents) {
+    return outcome_of(parents);
   }
-  const std::size_t count = source->records.size();
-  std::vector<zk::Op> operations = atomic_move(*source, arguments);
+  std::vector<zk::Op> operations = atomic_move(*read, arguments, *parents);
   const bool is_atomic = !operations.empty();
-  zk::Result<void> moved = is_atomic ? move_atomically(client, arguments, std::move(operations))
-                                     : move_in_steps(client, arguments, std::move(*source));
+  MoveSource source(client, std::move(read->znodes), arguments.target.client_options().max_request_bytes,
+                    arguments.target.chroot().size());
+  zk::Result<void> moved;
+  if (is_atomic) {
+    moved = move_atomically(client, arguments, source, std::move(operations), last_words);
+  } else {
+    moved = with_state(source.check_permissions(), "nothing was moved");
+    moved = moved ? copy_for_move(client, arguments, std::move(read->records), *parents, last_words) : moved;
+    moved = moved ? delete_after_copy(arguments, source, last_words) : moved;
+  }
   if (moved && arguments.json) {
-    print_line(
-        json_line().field("path", arguments.destination).field("moved", count).field("atomic", is_atomic).finish());
+    print_line(json_line()
+                   .field("path", arguments.destination)
+                   .field("moved", source.size())
+                   .field("atomic", is_atomic)
+                   .finish());
   }
   return moved;
 }

@@ -28,7 +28,8 @@ namespace quorate::cli::edits {
 namespace {
 
 bool is_json_document(std::string_view data) {
-  const std::string_view text = trimmed(data);
+  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+  const std::string_view text = trimmed(data.substr(data.starts_with(byte_order_mark) ? byte_order_mark.size() : 0));
   return (text.starts_with('{') || text.starts_with('[')) && nlohmann::json::accept(text);
 }
 
@@ -45,7 +46,7 @@ zk::Result<std::filesystem::path> write_draft(const std::string& path, const std
   if (!name.contains('.')) {
     name += is_json_document(data) ? ".json" : (trimmed(data).starts_with('<') ? ".xml" : "");
   }
-  const std::filesystem::path draft = std::filesystem::absolute(directory) / name;
+  std::filesystem::path draft = std::filesystem::absolute(directory) / name;
   std::ofstream file(draft, std::ios::binary);
   if (file << data; !file.flush()) {
     std::error_code ignored;
@@ -55,8 +56,7 @@ zk::Result<std::filesystem::path> write_draft(const std::string& path, const std
   return draft;
 }
 
-// Returns what the editor has left in the file.
-zk::Result<std::string> run_editor(const std::filesystem::path& draft, std::size_t bytes_max) {
+zk::Result<void> run_editor(const std::filesystem::path& draft) {
   std::string editor = environment_value("VISUAL");
   editor = editor.empty() ? environment_value("EDITOR") : editor;
   editor = editor.empty() ? "vi" : editor;
@@ -64,6 +64,13 @@ zk::Result<std::string> run_editor(const std::filesystem::path& draft, std::size
   // NOLINTNEXTLINE(bugprone-command-processor,cert-env33-c)
   if (std::system(fmt::format("{} {}", editor, shell_word(draft.string())).c_str()) != 0) {
     return zk::error(zk::Code::cancelled, fmt::format("the editor '{}' failed; set EDITOR to choose another", editor));
+  }
+  return {};
+}
+
+zk::Result<std::string> read_draft(const std::filesystem::path& draft, std::size_t bytes_max) {
+  if (std::error_code error; !std::filesystem::exists(draft, error) && !error) {
+    return zk::error(zk::Code::cancelled, "the editor has removed the file, so nothing was saved");
   }
   Result<InputFile> input = InputFile::open(draft.string(), InputFile::Content::bytes, bytes_max);
   Result<std::string> edited = input ? input->read_all() : std::unexpected(input.error());
@@ -88,6 +95,21 @@ zk::Result<zk::Stat> save_edit(zk::Client& client, const znodes::Arguments& argu
   return now ? client.set(arguments.path, after, before.stat.version) : now;
 }
 
+// After a failure, nothing that the user may have typed is deleted. That includes an editor's recovery files.
+zk::Error with_kept_draft(zk::Error error, const std::filesystem::path& draft, bool is_untouched) {
+  std::error_code ignored;
+  if (is_untouched) {
+    std::filesystem::remove(draft, ignored);
+  }
+  if (std::filesystem::exists(draft, ignored)) {
+    error.message += fmt::format("; your text is in {}", draft.string());
+  } else if (!std::filesystem::remove(draft.parent_path(), ignored) &&
+             std::filesystem::exists(draft.parent_path(), ignored)) {
+    error.message += fmt::format("; the editor has left files in {}", draft.parent_path().string());
+  }
+  return error;
+}
+
 }  // namespace
 
 zk::Result<void> run_edit(zk::Client& client, const znodes::Arguments& arguments) {
@@ -106,7 +128,11 @@ zk::Result<void> run_edit(zk::Client& client, const znodes::Arguments& arguments
   if (!draft) {
     return znodes::outcome_of(draft);
   }
-  zk::Result<std::string> after = run_editor(*draft, arguments.target.client_options().max_request_bytes);
+  const zk::Result<void> edited = run_editor(*draft);
+  zk::Result<std::string> after = read_draft(*draft, arguments.target.client_options().max_request_bytes);
+  if (!edited) {
+    return std::unexpected(with_kept_draft(edited.error(), *draft, after && *after == before->bytes));
+  }
   // Editors end the last line. To a program that reads a host name or a number, that is another value.
   if (after && after->ends_with('\n') && !before->bytes.ends_with('\n')) {
     after->resize(after->size() - (after->ends_with("\r\n") ? 2 : 1));
@@ -114,22 +140,21 @@ zk::Result<void> run_edit(zk::Client& client, const znodes::Arguments& arguments
   const bool is_changed = after && *after != before->bytes;
   zk::Result<zk::Stat> stat = after ? zk::Result<zk::Stat>(before->stat) : std::unexpected(after.error());
   stat = is_changed ? save_edit(client, arguments, *before, *after) : stat;
-  std::error_code ignored;
-  if (!stat && (is_changed || stat.error().code != zk::Code::cancelled)) {
-    stat.error().message += fmt::format("; your text is in {}", draft->string());
-    return znodes::outcome_of(stat);
+  if (!stat) {
+    return std::unexpected(with_kept_draft(stat.error(), *draft, /*is_untouched=*/false));
   }
+  std::error_code ignored;
   std::filesystem::remove_all(draft->parent_path(), ignored);
-  if (stat && arguments.json) {
+  if (arguments.json) {
     print_line(json_line()
                    .field("path", arguments.path)
                    .field("changed", is_changed)
                    .field("stat", znodes::stat_json(*stat))
                    .finish());
-  } else if (stat && !is_changed) {
+  } else if (!is_changed) {
     report("edit", "nothing was changed");
   }
-  return znodes::outcome_of(stat);
+  return {};
 }
 
 }  // namespace quorate::cli::edits

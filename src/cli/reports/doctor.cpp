@@ -1,8 +1,11 @@
 // quorate doctor: prints the findings of /api/v1/doctor, and sets the exit code by the worst.
 
 #include <algorithm>
+#include <array>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "base/text.hpp"
@@ -16,6 +19,25 @@ namespace {
 // docs/exit-codes.md
 constexpr int exit_warning = 26;
 constexpr int exit_critical = 27;
+
+// docs/doctor.md
+constexpr auto finding_ids = std::to_array<std::string_view>(
+    {"no_quorum", "member_unhealthy", "shared_host", "shared_disk", "slow_flush", "clock_difference", "low_disk",
+     "low_memory", "certificate_expiry", "unprotected_port", "version_difference", "setting_difference",
+     "unsafe_setting", "large_znode", "large_directory", "expiring_sessions", "not_examined"});
+
+// A newer server may report an id that is not in the list.
+Result<ApiAnswer> with_known_ids(Result<ApiAnswer> answer, const ReportOptions& options) {
+  for (const std::string& id : options.ignored) {
+    const auto has_id = [&id](const Json& finding) { return text_at(finding, "id") == id; };
+    if (answer && std::ranges::find(finding_ids, id) == finding_ids.end() &&
+        std::ranges::none_of(member_of(answer->json, "findings"), has_id)) {
+      return failure(ErrorCode::invalid, fmt::format("--ignore: there is no finding '{}'; the ids are {}", id,
+                                                     fmt::join(finding_ids, ", ")));
+    }
+  }
+  return answer;
+}
 
 std::ptrdiff_t count_findings(const Json& answer, std::string_view severity) {
   return std::ranges::count_if(member_of(answer, "findings"),
@@ -54,7 +76,8 @@ void print_findings(const Json& answer) {
 }  // namespace
 
 int run_doctor(const ReportOptions& options) {
-  Result<ApiAnswer> answer = ask_any_admin("doctor", options.connection, {.route = "doctor", .key = "findings"});
+  Result<ApiAnswer> answer =
+      with_known_ids(ask_any_admin("doctor", options.connection, {.route = "doctor", .key = "findings"}), options);
   if (answer && !options.ignored.empty()) {
     Json kept = Json::array();
     for (const Json& finding : member_of(answer->json, "findings")) {

@@ -162,14 +162,12 @@ zk::Result<void> write_steps(zk::Client& client, std::string_view command, const
     return outcome_of(grant);
   }
   zk::Result<void> written = LoadWriter(client, steps, *grant).run();
-  if (!written) {
-    report(command,
-           command == "mv"
-               ? "the destination may be partly written, and the source is unchanged"
-               : fmt::format("the subtree may be partly loaded; remove the cause below and {} again with --overwrite",
-                             command));
-  } else {
+  if (written) {
     warn_of_low_counters(command, steps);
+  } else if (command != "mv") {  // That has a next step of its own.
+    report(
+        command,
+        fmt::format("the subtree may be partly loaded; remove the cause below and {} again with --overwrite", command));
   }
   return written;
 }
@@ -206,6 +204,10 @@ zk::Result<LoadCounts> write_records(zk::Client& client, std::string_view comman
     return does_not_fit_into_memory();
   }
   zk::Result<void> done = steps ? compare_with_existing(client, *steps, arguments.overwrite) : outcome_of(steps);
+  // Only a load may fill a znode that exists. For cp and mv, somebody has created it since they looked.
+  if (done && command != "load" && !arguments.overwrite && !steps->empty() && steps->front().exists) {
+    done = zk::error(zk::Code::node_exists, arguments.path + " exists, so nothing was written");
+  }
   done = done && !steps->empty() ? write_steps(client, command, arguments.target.client_options(), *steps) : done;
   if (!done) {
     return std::unexpected(done.error());
