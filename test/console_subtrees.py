@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The console's API for ACLs and whole subtrees, for a znode that was created again, and for the header's label."""
 
+import concurrent.futures
 import json
 import subprocess
 
@@ -101,6 +102,8 @@ def exports_and_imports(options, server, client):
             413, "TooLarge")
     # An ACL that keeps its importer from adding children.
     closed = dump_of({"path": "/", "acl": ["world:anyone:r"]}, {"path": "/child"})
+    plan = Api(server, "digest ann:secret").post("subtree/import", path="/y", dump=closed, dry_run=True)
+    same((plan["acl_changes"], plan["locked_out"] > 0), (1, True), "the warning about ACLs")
     same(Api(server, "digest ann:secret").post("subtree/import", path="/closed", dump=closed)["status"], 200, "ann's")
     same([each["acl"] for each in exported(api, "/closed")["znodes"]], [["world:anyone:r"]] * 2, "the ACLs")
     # An import that fails halfway must leave no entry that shows its importer the hashes of an inherited ACL.
@@ -147,6 +150,40 @@ def copies_and_moves(_options, server, client):
     same(client.exists("/stuck").error, -101, "nothing is copied if the source cannot be deleted")
 
 
+def a_large_move_loses_no_change(_options, server, client):
+    """The change comes when the copy begins, or the deleting. Its znode is among the last to be deleted."""
+    api = root(server)
+    dump = dump_of({"path": "/"}, *({"path": f"/n{number:05}"} for number in range(20_000)))
+    changes = {"again": lambda path: client.delete(path).error or client.create(path, b"newer").error,
+               "acl": lambda path: client.call(protocol.OPCODES["setACL"],
+                                               protocol.set_acl_body(path, [ANYONE_READS])).error,
+               "delete": lambda path: client.delete(path).error}
+    for name, is_deleting, error in (("again", False, "Recreated"), ("again", True, "Recreated"),
+                                     ("acl", False, "BadVersion"), ("delete", False, None)):
+        for attempt in range(5):
+            path = f"/{name}-{is_deleting}-{attempt}"
+            same(api.post("subtree/import", path=path, dump=dump)["status"], 200, "the import")
+            with concurrent.futures.ThreadPoolExecutor(1) as pool:
+                move = pool.submit(api.post, "subtree/move", path=path, to=path + "-to")
+                waiting.until(lambda: client.exists(path + "/n19999").error if is_deleting
+                              else not client.exists(path + "-to").error, 60, "the move begins", every=0.001)
+                is_in_time = changes[name](path + "/n00007") == 0 and client.exists(path + "/n01000").error == 0
+                answer = move.result()
+            if is_in_time:
+                break
+        check(is_in_time, "every move was over first")
+        if error:
+            refused(answer, 409, error)
+            check("To finish" in answer["message"] and client.exists(path + "/n00007").error == 0, answer)
+        else:
+            same((answer["status"], answer["deleted_by_others"], client.exists(path).error), (200, 1, -101), "the move")
+    create(client, "/keeps", acl=[(protocol.READ | protocol.CREATE, "world", "anyone")])
+    same(api.post("subtree/import", path="/keeps/large", dump=dump)["status"], 200, "the import")
+    api.post("znode/acl", path="/keeps/large", acl="world:anyone:cdrwa", version=-1)
+    refused(Api(server, "digest cy:pw").post("subtree/move", path="/keeps/large", to="/freed"), 403, "NoAuth")
+    same(client.exists("/freed").error, -101, "nothing is copied if the root cannot be deleted")
+
+
 def the_label_of_the_header(options):
     for name, color, shown, warning in (("eu", "#AABB00", ("eu", "#aabb00"), None),
                                         ("n" * 65, "grey", ("n" * 64, "#5d677a"), "is cut off after 64 bytes"),
@@ -162,7 +199,8 @@ def main():
     options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
     with alone(options, {}) as server:
-        for case in (a_znode_that_was_created_again, acls, exports_and_imports, copies_and_moves):
+        for case in (a_znode_that_was_created_again, acls, exports_and_imports, copies_and_moves,
+                     a_large_move_loses_no_change):
             client = protocol.opened(server.port)
             report.run(case.__name__.replace("_", " "), case, options, server, client, before_failure=server.log_tail)
     report.run("the label of the header", the_label_of_the_header, options)

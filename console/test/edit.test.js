@@ -140,6 +140,17 @@ test("compressed values are shown unpacked, within a limit", async () => {
   }
 });
 
+test("the review of an import says that it replaces ACLs", async () => {
+  await create("/open");
+  await visit("/open");
+  await button("Import…").click();
+  const dump = JSON.stringify({ format: "quorate-dump", version: 1, znodes: [{ path: "/", acl: ["world:anyone:r"] }] });
+  await dialog().getByLabel("A file from").setInputFiles({ name: "closed.json", mimeType: "application/json", buffer: Buffer.from(dump) });
+  await button("Review the import").click();
+  await dialog().getByText("The file replaces the ACL of 1 existing znode.").waitFor();
+  await button("Cancel").click();
+});
+
 test("a subtree is exported, imported after a review, copied and moved", async () => {
   await create("/app", "top");
   await create("/app/db", Buffer.from([0xff, 0]));
@@ -175,6 +186,18 @@ test("a subtree is exported, imported after a review, copied and moved", async (
   await page.getByText("Moved 2 znodes from /app-copy to /moved.").waitFor();
   assert.equal((await client("dump", "/moved")).replace(/,"counter":\d+/, ""), original);
   await assert.rejects(read("/app-copy"), /NoNode/);
+});
+
+test("JSON with a byte order mark is checked too", async () => {
+  await create("/marked", '\ufeff{"a":1}');
+  await visit("/marked");
+  await button("Edit").click();
+  await field().click();
+  await page.keyboard.press("Control+End");
+  await page.keyboard.type(",x");
+  await button("Review changes").click();
+  await button("Save invalid JSON over version 0").click();
+  await page.getByText("Saved /marked as version 1.").waitFor();
 });
 
 test("the ACL editor hashes passwords, warns of a lockout, and applies to a subtree", async () => {

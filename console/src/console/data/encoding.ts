@@ -42,10 +42,13 @@ export function hexDump(bytes: Uint8Array): string {
   return rowsOf(bytes, 16).map(line).join("\n");
 }
 
+/** JSON.parse refuses a byte order mark. A space in its place keeps the positions. */
+export const parseJson = (text: string): unknown => JSON.parse(text.replace(/^\ufeff/, " "));
+
 /** Whether it is a JSON object or array. */
 export function isJson(text: string): boolean {
   try {
-    return /^\s*[[{]/.test(text) && JSON.parse(text) !== undefined;
+    return /^\s*[[{]/.test(text) && parseJson(text) !== undefined;
   } catch {
     return false;
   }

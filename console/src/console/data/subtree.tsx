@@ -16,19 +16,23 @@ interface Written {
   creates: number;
   skipped_ephemerals: number;
   counters_restored: boolean;
+  deleted_by_others?: number;
 }
 
 interface ImportPlan extends Written {
   changes: number;
   unchanged: number;
   changed: string[];
+  acl_changes: number;
+  locked_out: number;
 }
 
 const extent = (znode: Znode): string => (znode.descendants ? `the znode and its ${counted(znode.descendants, "descendant")}` : "the znode");
 
 function remarks(done: Written): string {
   const skipped = done.skipped_ephemerals === 0 ? "" : ` ${counted(done.skipped_ephemerals, "ephemeral znode was", "ephemeral znodes were")} left out.`;
-  return skipped + (done.counters_restored ? "" : " Sequence counters were not kept, because a member is down or runs an earlier release.");
+  const gone = done.deleted_by_others ? ` Others deleted ${counted(done.deleted_by_others, "znode")} during the move, and the copies stay.` : "";
+  return skipped + gone + (done.counters_restored ? "" : " Sequence counters were not kept, because a member is down or runs an earlier release.");
 }
 
 function PathField({ label, value, onChange }: { label: string; value: string; onChange: (value: string) => void }): JSX.Element {
@@ -83,7 +87,13 @@ function ImportReview({ plan }: { plan: ImportPlan }): JSX.Element {
       <p role="status">
         {count(plan.creates)} to create, {count(plan.changes)} to overwrite, {count(plan.unchanged)} unchanged. Nothing is deleted.
         {plan.skipped_ephemerals > 0 && ` The file's ${counted(plan.skipped_ephemerals, "ephemeral znode")} will be left out.`}
+        {plan.acl_changes > 0 && ` The file replaces the ACL of ${counted(plan.acl_changes, "existing znode")}.`}
       </p>
+      {plan.locked_out > 0 && (
+        <p class="notice bad" role="alert">
+          You will lock yourself out of {counted(plan.locked_out, "znode")}: the file's ACLs do not give you the admin permission, so you will not be able to change them back.
+        </p>
+      )}
       {plan.changes > 0 && (
         <ul class="changes plan" aria-label="Znodes to overwrite">
           {plan.changed.map((path) => (

@@ -2,7 +2,7 @@
 
 import { xmlLanguage } from "@codemirror/lang-xml";
 import { isCollection, parseAllDocuments } from "yaml";
-import { isJson } from "./encoding";
+import { isJson, parseJson } from "./encoding";
 
 export const SYNTAXES = ["JSON", "YAML", "XML"];
 
@@ -17,7 +17,7 @@ type Fault = [at: number, what: string];
 
 function jsonFault(text: string): Fault | undefined {
   try {
-    JSON.parse(text);
+    parseJson(text);
     return undefined;
   } catch (error) {
     const what = (error as Error).message;

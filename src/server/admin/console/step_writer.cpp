@@ -57,9 +57,7 @@ std::string_view first_path_of(const history::UndoStep& step) {
   return step.operations.empty() ? step.path : step.operations.front().path;
 }
 
-// The status of a step, and the path that it concerns.
-std::pair<tree::Status, std::string_view> step_outcome(const history::UndoStep& step,
-                                                       const LocalSession::Reply& reply) {
+StepOutcome step_outcome(const history::UndoStep& step, const LocalSession::Reply& reply) {
   const auto results =
       step.operations.size() > 1 ? wire::decode_multi_reply(reply.body, step.operations.size()) : std::nullopt;
   for (std::size_t at = 0; results && at < results->size(); ++at) {
@@ -91,6 +89,12 @@ bool can_raise_counters(LocalSession& session) {
   return !trial || trial->status != tree::Status::unimplemented;
 }
 
+std::optional<StepOutcome> write_step(LocalSession& session, const history::UndoStep& step) {
+  const EncodedRequest request = encode_step(step);
+  const std::optional<LocalSession::Reply> reply = session.request(request.opcode, request.body);
+  return reply ? std::optional(step_outcome(step, *reply)) : std::nullopt;
+}
+
 bool write_steps(LocalSession& session, const ApiCall& call, std::span<const history::UndoStep> steps,
                  const StepOptions& options) {
   for (const history::UndoStep& step : steps) {
@@ -111,7 +115,7 @@ bool write_steps(LocalSession& session, const ApiCall& call, std::span<const his
       const EncodedRequest request = encode_step(step);
       session.send(request.opcode, request.body);
     }
-    std::optional<std::pair<tree::Status, std::string_view>> refusal;
+    std::optional<StepOutcome> refusal;
     for (const history::UndoStep& step : round) {
       const std::optional<LocalSession::Reply> reply = session.next_reply();
       if (!reply) {

@@ -15,6 +15,7 @@
 #include "dump/notation.hpp"
 #include "history/tree_images.hpp"
 #include "net/clock.hpp"
+#include "server/admin/console/move_remover.hpp"
 #include "server/admin/console/step_writer.hpp"
 #include "server/admin/console/subtree_reader.hpp"
 #include "server/admin/console/znode_json.hpp"
@@ -101,17 +102,18 @@ std::string first_password_in(const Subtree& images) {
   return {};
 }
 
-// A move is atomic if its creates and deletes fit into one multi.
-void append_deletes(std::vector<UndoStep>& steps, std::vector<UndoStep> deletes, std::size_t frame_bytes_max) {
-  if (steps.size() == 1 && deletes.size() == 1) {
-    UndoStep both = steps.front();
-    std::ranges::copy(deletes.front().operations, std::back_inserter(both.operations));
-    if (fits_into_frame(both, frame_bytes_max)) {
-      steps.front() = std::move(both);
-      return;
-    }
+// A move is atomic if its creates and deletes fit into one multi. False: they do not, and `steps` is unchanged.
+bool append_deletes(std::vector<UndoStep>& steps, const std::vector<UndoStep>& deletes, std::size_t frame_bytes_max) {
+  if (steps.size() != 1 || deletes.size() != 1) {
+    return false;
   }
-  std::ranges::move(deletes, std::back_inserter(steps));
+  UndoStep both = steps.front();
+  std::ranges::copy(deletes.front().operations, std::back_inserter(both.operations));
+  if (!fits_into_frame(both, frame_bytes_max)) {
+    return false;
+  }
+  steps.front() = std::move(both);
+  return true;
 }
 
 }  // namespace
@@ -202,7 +204,7 @@ std::optional<Subtree> SubtreeCall::read_destination(const std::string& root, Su
     call_.fail(LoopScans::no_loop.status, LoopScans::no_loop.code, LoopScans::no_loop.message);
     return std::nullopt;
   }
-  const std::optional<zk::Acl> inherited = *above;
+  const std::optional<zk::Acl>& inherited = *above;
   if (!inherited) {
     fail_with(call_, tree::Status::no_node, parent, " Create the parent first.");
     return std::nullopt;
@@ -267,7 +269,12 @@ bool SubtreeCall::import_dump(std::string_view text, bool overwrites) {
   }
   const history::UndoPlan plan = plan_writes(*target, *present);
   std::vector<std::string_view> changed;
+  std::size_t acl_changes = 0;
+  std::size_t locked_out = 0;
   for (const history::UndoAction& action : plan.writes) {
+    const bool gets_acl = action.present == nullptr || action.sets_acl;
+    acl_changes += action.sets_acl ? 1U : 0U;
+    locked_out += gets_acl && (action.target->granted & zk::permission::admin) == 0 ? 1U : 0U;
     if (action.sets_data || action.sets_acl) {
       changed.push_back(action.path);
     }
@@ -281,6 +288,7 @@ bool SubtreeCall::import_dump(std::string_view text, bool overwrites) {
   JsonWriter json;
   json.field("creates", target->size() - present->size()).field("changes", changed.size());
   json.field("unchanged", present->size() - changed.size()).field("skipped_ephemerals", ephemerals);
+  json.field("acl_changes", acl_changes).field("locked_out", locked_out);
   json.field("changed", std::span(changed).first(std::min(changed.size(), changed_shown_max)));
   return finish(steps_of(plan), json, " A part of the file is imported. Import it again for the rest.");
 }
@@ -297,7 +305,6 @@ bool SubtreeCall::copy(const std::string& to, bool is_move) {
     return false;
   }
   Subtree target;
-  history::UndoPlan removal;
   for (const auto& znode : std::views::reverse(*source)) {
     const auto& [path, image] = znode;
     if (is_move && path != wanted_.path &&
@@ -307,23 +314,45 @@ bool SubtreeCall::copy(const std::string& to, bool is_move) {
     }
     if (!is_ephemeral_image(znode)) {
       target.emplace(rebased(path, wanted_.path, to), image);
-      removal.removals.push_back({.path = path, .present = &image});
     }
   }
   const std::optional<Subtree> present = read_destination(to, target);
   if (!present || !present->empty()) {
-    present ? fail_with(call_, tree::Status::node_exists, to) : void();
+    const std::string hint = fmt::format(
+        " If a move there has stopped halfway, finish it: export {0}, import that file at {1}, and delete {0}.",
+        wanted_.path, to);
+    present ? fail_with(call_, tree::Status::node_exists, to, is_move ? hint : "") : void();
     return false;
   }
   std::vector<UndoStep> steps = steps_of(plan_writes(target, *present));
-  if (is_move) {
-    append_deletes(steps, steps_of(removal), api_.router().config().frame_bytes_max);
-  }
   JsonWriter json;
   json.field("creates", target.size()).field("skipped_ephemerals", source->size() - target.size());
-  return finish(steps, json,
-                is_move ? " The move is partly done, and every znode is still in at least one of the two places."
-                        : " The copy is incomplete.");
+  return is_move ? finish_move(*source, to, std::move(steps), json)
+                 : finish(steps, json, fmt::format(" The copy is incomplete. Delete {}, and copy again.", to));
+}
+
+bool SubtreeCall::finish_move(const Subtree& source, const std::string& to, std::vector<UndoStep> steps,
+                              JsonWriter& answer) {
+  const std::size_t frame_bytes_max = api_.router().config().frame_bytes_max;
+  history::UndoPlan removal;
+  for (const auto& [path, image] : std::views::reverse(source)) {
+    removal.removals.push_back({.path = path, .present = &image});
+  }
+  const bool is_atomic = append_deletes(steps, steps_of(removal), frame_bytes_max);
+  MoveRemover remover(session_, call_, source, to, frame_bytes_max);
+  const std::string partly_done = remover.incomplete_copy();
+  const std::string unconfirmed =
+      is_atomic ? fmt::format("The move was not confirmed. It is one transaction, and is complete if {} exists.", to)
+                : "A write was not confirmed." + partly_done;
+  const StepOptions options{.frame_bytes_max = frame_bytes_max, .unconfirmed = unconfirmed, .partly_done = partly_done};
+  if (!wanted_.is_dry_run &&
+      (!remover.may_begin() || !write_steps(session_, call_, steps, options) || (!is_atomic && !remover.remove()))) {
+    return false;
+  }
+  answer.field("deleted_by_others", remover.deleted_by_others());
+  answer.field("requests", steps.size() + (is_atomic ? 0 : remover.requests()));
+  call_.reply(answer.field("counters_restored", has_counters_));
+  return true;
 }
 
 bool SubtreeCall::set_acl(const zk::Acl& acl, std::int32_t aversion, bool is_recursive) {

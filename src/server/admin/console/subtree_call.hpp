@@ -41,6 +41,9 @@ class SubtreeCall {
   [[nodiscard]] bool shows_acls(const history::Subtree& subtree) const;
   [[nodiscard]] std::optional<history::Subtree> read_destination(const std::string& root, history::Subtree& target);
   bool finish(const std::vector<history::UndoStep>& steps, JsonWriter& answer, std::string_view partly_done);
+  // `steps` make the copy.
+  bool finish_move(const history::Subtree& source, const std::string& to, std::vector<history::UndoStep> steps,
+                   JsonWriter& answer);
 
   [[nodiscard]] std::vector<history::UndoStep> steps_of(const history::UndoPlan& plan);
 
