@@ -53,6 +53,20 @@ TEST_F(StorageJournal, a_power_loss_at_any_operation_keeps_what_was_synced) {
   }
 }
 
+// H-302: otherwise a replay of the log would record again what has expired or was dropped.
+TEST_F(StorageJournal, a_power_loss_after_expiry_keeps_the_end) {
+  for (std::uint64_t seed = 1; seed < 60; ++seed) {
+    disk.replace();
+    open();
+    ASSERT_TRUE(append(1, 2) && journal->sync());
+    const bool expires_first = seed % 2 == 0;
+    ASSERT_TRUE((!expires_first || journal->expire(42'500)) && append(3, 3) && journal->expire(42'500));
+    journal.reset();
+    disk.lose_power(seed);
+    EXPECT_GE(open(), 2) << seed;
+  }
+}
+
 TEST_F(StorageJournal, large_blocks_end_at_a_page_border) {
   config.page_bytes = 16;
   open();

@@ -203,7 +203,9 @@ Result<void> Journal::append(const history::Block& block) {
 }
 
 Result<void> Journal::write(const history::Block& block) {
-  if (Result<void> begun = writing_ ? Result<void>() : begin_file(block.span.first); !begun) {
+  // The mark of the end is named after the zxid before it, so that no later block shares its sector.
+  const std::int64_t first = std::min(block.span.first, block.span.last);
+  if (Result<void> begun = writing_ ? Result<void>() : begin_file(first); !begun) {
     return begun;
   }
   const std::uint64_t offset = files_.back().bytes;
@@ -262,7 +264,7 @@ void Journal::trim_buffer() {
 
 Result<void> Journal::begin_file(std::int64_t first) {
   const std::string name = name_for(first);
-  // The file that only marks the end of the journal has the name that the next block needs.
+  // A failed write may have left a file of this name.
   const bool is_known = !files_.empty() && files_.back().name == name;
   // A data directory that has been moved away or unmounted must not come back empty.
   if (!disk_.exists(data_directory_of(config_)).value_or(false)) {
@@ -338,6 +340,8 @@ void Journal::remove_other_files(std::int64_t before) {
 Result<void> Journal::remove_oldest_file() {
   if (files_.size() == 1) {
     writing_.reset();
+  } else if (files_.size() == 2) {
+    (void)close_file();  // Only that file will show where the journal ends.
   }
   if (Result<void> removed = disk_.remove(path_of(files_.front().name));
       !removed && removed.error().code != ErrorCode::not_found) {
