@@ -32,6 +32,10 @@ struct CacheOptions {
   Duration reload_jitter{1000};
   std::size_t max_background_loads = 32;  // In flight at a time.
   WhenStale when_stale = WhenStale::serve;
+  // An entry that was read longer ago than this is read again when it is next used; 0 means never. It bounds the age of
+  // what the watch does not report: the Stat, a changed ACL, and changes that are slow to arrive. Without a connection
+  // an expired entry is treated like any other.
+  Duration expiry{0};
 };
 
 struct Cached {

@@ -1,6 +1,7 @@
 #include "client/testing/testbed.hpp"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 
 #include "base/ensure.hpp"
@@ -26,6 +27,28 @@ std::string take_whole_frame(std::string& stream) {
 }
 
 }  // namespace
+
+// The bytes that are on their way in one direction.
+class DelayLine {
+ public:
+  // Adds `bytes`, which arrive at `due`, and returns what has arrived by `now`.
+  std::string pass(std::string bytes, MonoTime due, MonoTime now) {
+    if (!bytes.empty()) {
+      pieces_.emplace_back(due, std::move(bytes));
+    }
+    std::string arrived;
+    for (; !pieces_.empty() && pieces_.front().first <= now; pieces_.pop_front()) {
+      arrived += pieces_.front().second;
+    }
+    return arrived;
+  }
+  [[nodiscard]] MonoTime next_arrival(MonoTime at_the_latest) const {
+    return pieces_.empty() ? at_the_latest : std::min(at_the_latest, pieces_.front().first);
+  }
+
+ private:
+  std::deque<std::pair<MonoTime, std::string>> pieces_;
+};
 
 struct TestClient::Link {
   enum class Fault : std::uint8_t { none, cut, black_hole, paused, holding };
@@ -81,6 +104,7 @@ struct TestClient::Link {
   bool transmit() {
     std::string output(session.output());
     session.sent(output.size());
+    output = to_server.pass(std::move(output), after(server.now, delay), server.now);
     const bool moved = !output.empty();
     has_lost_bytes = has_lost_bytes || (moved && fault == Fault::black_hole);
     while (!output.empty() && is_open() && !has_lost_bytes && !lost_xid) {
@@ -118,6 +142,7 @@ struct TestClient::Link {
       return;
     }
     std::string stream = std::exchange(server.received[Server::key_of(*socket)], {});
+    stream = to_client.pass(std::move(stream), after(server.now, delay), server.now);
     while (!stream.empty()) {
       const std::string frame = take_whole_frame(stream);
       if (std::exchange(has_got_handshake, true)) {
@@ -167,6 +192,8 @@ struct TestClient::Link {
       server.front.closed(*socket);
     }
     socket.reset();
+    to_server = {};
+    to_client = {};
   }
 
   void break_connection() {
@@ -179,6 +206,9 @@ struct TestClient::Link {
   Session session;
   Fault fault = Fault::none;
   std::vector<Trap> traps;
+  zk::Duration delay{0};
+  DelayLine to_server;
+  DelayLine to_client;
 
   ConnectionId connection{};
   std::optional<replica::ConnectionRef> socket;
@@ -220,6 +250,10 @@ void TestClient::hold_replies() {
 
 void TestClient::restore() {
   link_->fault = Link::Fault::none;
+}
+
+void TestClient::set_delay(zk::Duration one_way) {
+  link_->delay = one_way;
 }
 
 void TestClient::disconnect() {
@@ -368,6 +402,7 @@ bool Testbed::run_until(const std::function<bool()>& condition, zk::Duration lim
     for (const auto& client : world_->clients) {
       if (client->link_->fault != TestClient::Link::Fault::paused) {
         next = std::min(next, client->session().next_wakeup());
+        next = client->link_->to_client.next_arrival(client->link_->to_server.next_arrival(next));
       }
     }
     world_->server.advance_ms(std::max<std::int64_t>((elapsed_us(now(), next) + 999) / 1000, 1));

@@ -1,7 +1,8 @@
 #pragma once
 
 // Sessions in virtual time against the real server core (one Replica and its Front), for fast and deterministic unit
-// tests. Messages take no time. Nothing happens except inside settle(), advance(), run_until() and await().
+// tests. Messages take no time, unless a client is given a delay. Nothing happens except inside settle(), advance(),
+// run_until() and await().
 //
 //   Testbed bed;
 //   TestClient& alice = bed.connect();
@@ -47,6 +48,8 @@ class TestClient {
   // Keeps what the server sends from the client until restore(). Requests still arrive.
   void hold_replies();
   void restore();
+  // From now on, requests and what the server sends each take this long to arrive.
+  void set_delay(zk::Duration one_way);
   // Breaks the connection once; the client reconnects by itself.
   void disconnect();
   // After `skip` others, the next request with this opcode is executed, but the connection breaks before its reply.

@@ -29,7 +29,7 @@ CacheStore::Answer CacheStore::look_up(std::string_view path) {
   }
 }
 
-void CacheStore::store(const std::string& path, std::optional<zk::Data> data) {
+void CacheStore::store(const std::string& path, std::optional<zk::Data> data, MonoTime read_at) {
   const auto [slot, is_new] = slots_.try_emplace(path);
   if (is_new) {
     slot->second.use = uses_.insert(uses_.end(), slot->first);
@@ -41,6 +41,7 @@ void CacheStore::store(const std::string& path, std::optional<zk::Data> data) {
     entry.children.reset();
   }
   entry.data = std::move(data);
+  entry.read_at = read_at;
   entry.changed_at.reset();
   entry.unverified_since.reset();
   measure(slot);
@@ -52,6 +53,13 @@ void CacheStore::store_children(const std::string& path, const std::vector<std::
     slot->second.entry.children.emplace(names.begin(), names.end());
     measure(slot);
     evict();
+  }
+}
+
+void CacheStore::forget_children(std::string_view path) {
+  if (const auto slot = slots_.find(path); slot != slots_.end()) {
+    slot->second.entry.children.reset();
+    measure(slot);
   }
 }
 
@@ -70,7 +78,7 @@ void CacheStore::apply(const zk::Event& event, MonoTime now) {
     if (parent != nullptr && parent->children) {
       forget(event.path);  // The parent's list answers for it.
     } else {
-      store(event.path, std::nullopt);
+      store(event.path, std::nullopt, now);
     }
   } else if (slot != slots_.end()) {
     slot->second.entry.changed_at = slot->second.entry.changed_at.value_or(now);

@@ -26,6 +26,7 @@ class CacheStore {
     std::optional<Names> children;             // nullopt: not known.
     std::optional<MonoTime> changed_at;        // An event said that `data` is outdated.
     std::optional<MonoTime> unverified_since;  // Events may have been missed.
+    MonoTime read_at{};                        // When the read that returned `data` was sent.
   };
 
   CacheStore(std::size_t entries_max, std::size_t bytes_max) : entries_max_(entries_max), bytes_max_(bytes_max) {}
@@ -40,8 +41,9 @@ class CacheStore {
   [[nodiscard]] Answer look_up(std::string_view path);
 
   // Results of reads.
-  void store(const std::string& path, std::optional<zk::Data> data);
+  void store(const std::string& path, std::optional<zk::Data> data, MonoTime read_at);
   void store_children(const std::string& path, const std::vector<std::string>& names);
+  void forget_children(std::string_view path);
   void forget(std::string_view path);
 
   void apply(const zk::Event& event, MonoTime now);

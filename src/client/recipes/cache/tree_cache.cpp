@@ -15,9 +15,11 @@ TreeCache::TreeCache(Session& session, std::string root, const zk::CacheOptions&
       cursor_(session, root_, [this] { return !store_.has_unverified(); }),
       life_(session),
       loading_(session) {
-  if (options.max_entries == 0 || options.max_background_loads == 0 || options.reload_jitter.count() < 0) {
-    readiness_.fail({.code = zk::Code::bad_arguments,
-                     .message = "max_entries and max_background_loads must be positive, reload_jitter not negative"});
+  if (options.max_entries == 0 || options.max_background_loads == 0 || options.reload_jitter.count() < 0 ||
+      options.expiry.count() < 0) {
+    readiness_.fail(
+        {.code = zk::Code::bad_arguments,
+         .message = "max_entries and max_background_loads must be positive, reload_jitter and expiry not negative"});
     return;
   }
   life_.on_state([this](const zk::StateChange& change) {
@@ -133,7 +135,8 @@ std::optional<TreeCache::Answer> TreeCache::from_store(const std::string& path, 
     return std::nullopt;
   }
   const bool is_outdated = is_own && entry->changed_at;
-  if ((is_outdated && is_watching_) || (entry->unverified_since && options_.when_stale == zk::WhenStale::refuse)) {
+  if (((is_outdated || has_expired(*entry)) && is_watching_) ||
+      (entry->unverified_since && options_.when_stale == zk::WhenStale::refuse)) {
     return std::nullopt;
   }
   Answer answer{.stale_since = is_outdated ? entry->changed_at : entry->unverified_since};
@@ -144,6 +147,11 @@ std::optional<TreeCache::Answer> TreeCache::from_store(const std::string& path, 
     }
   }
   return answer;
+}
+
+bool TreeCache::has_expired(const CacheStore::Entry& entry) {
+  return options_.expiry.count() > 0 &&
+         elapsed_us(entry.read_at, life_.session().now()) / 1000 >= options_.expiry.count();
 }
 
 void TreeCache::schedule(const std::string& path) {
@@ -183,17 +191,22 @@ void TreeCache::load_queued() {
 void TreeCache::load(const std::string& path) {
   if (loads_.try_emplace(path).second) {
     ++counts_.requests;
-    loading_.get(path, [this, path](zk::Result<zk::Data> data) { on_data(path, std::move(data)); });
+    loading_.get(path, [this, path, asked = life_.session().now()](zk::Result<zk::Data> data) {
+      on_data(path, std::move(data), asked);
+    });
   }
 }
 
-void TreeCache::on_data(const std::string& path, zk::Result<zk::Data> data) {
+void TreeCache::on_data(const std::string& path, zk::Result<zk::Data> data, MonoTime asked) {
   if (!data && data.error().code != zk::Code::no_node) {
     on_load_error(take_load(path), data.error());
     return;
   }
   Answer answer{.data = data ? std::optional(std::move(*data)) : std::nullopt};
-  store_.store(path, answer.data);
+  if (const CacheStore::Entry* old = store_.find(path); old != nullptr && has_expired(*old)) {
+    store_.forget_children(path);  // They are as old as the data was.
+  }
+  store_.store(path, answer.data, asked);
   const CacheStore::Entry* entry = store_.find(path);
   const bool is_asked = std::ranges::any_of(loads_[path], &Reader::with_children);
   const bool is_warming = options_.warm && entry != nullptr && !entry->children;

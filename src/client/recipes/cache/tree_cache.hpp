@@ -53,10 +53,11 @@ class TreeCache {
   void fail(const zk::Error& error);
 
   [[nodiscard]] std::optional<Answer> from_store(const std::string& path, bool with_children);
+  [[nodiscard]] bool has_expired(const CacheStore::Entry& entry);
   void schedule(const std::string& path);
   void load_queued();
   void load(const std::string& path);
-  void on_data(const std::string& path, zk::Result<zk::Data> data);
+  void on_data(const std::string& path, zk::Result<zk::Data> data, MonoTime asked);
   [[nodiscard]] Load take_load(const std::string& path);
   void on_children(Load load, Answer answer, zk::Result<zk::Children> children);
   void on_load_error(Load load, const zk::Error& error);

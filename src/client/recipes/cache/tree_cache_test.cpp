@@ -1,8 +1,10 @@
 #include "client/recipes/cache/tree_cache.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <deque>
+#include <functional>
 #include <gtest/gtest.h>
 #include <map>
 #include <memory>
@@ -183,43 +185,118 @@ TEST_F(CacheTest, agrees_with_the_server_under_random_changes_and_faults) {  // 
   }
 }
 
-// One minute of 10 reads a second of each of 10 znodes, one of which changes every 3 s. The policies that do not watch
-// are modelled with plain reads: one asks on every use, the other sweeps every 5 s.
-TEST_F(CacheTest, watching_costs_fewer_requests_than_sweeping_or_checking_and_is_never_stale) {  // CACHE-04, SCALE-03
-  std::map<std::string, std::string> truth;
-  for (int i = 0; i < 10; ++i) {
-    truth[bed.create("/r/" + std::to_string(i), "0")] = "0";
+TEST_F(CacheTest, reads_again_only_an_entry_that_has_expired_and_is_used) {  // CACHE-04
+  bed.create("/r/a", "1");
+  bed.create("/r/b", "2");
+  open({.expiry = zk::Duration(1000)});
+  bed.advance(zk::Duration(999));
+  EXPECT_EQ(value("/r/a"), "1");
+  EXPECT_EQ(value("/r/missing"), "absent");
+  bed.advance(zk::Duration(5000));
+  EXPECT_EQ(client.requests(), 0U);
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(value("/r/a"), "1");
+    EXPECT_EQ(value("/r/missing"), "absent");
+    EXPECT_EQ(client.requests(), 2U);
   }
-  open();
-  testing::TestClient& checking = bed.connect();
-  testing::TestClient& sweeping = bed.connect();
-  checking.reset_counts();
-  sweeping.reset_counts();
-  const auto fetch = [&](testing::TestClient& by, const std::string& path) {
-    return bed.await<zk::Data>([&](auto done) { by.scope().get(path, std::move(done)); })->bytes;
+  EXPECT_EQ(read("/r")->data->stat.num_children, 2);
+  EXPECT_EQ(read("/r", true)->children, (std::vector<std::string>{"a", "b"}));
+  EXPECT_EQ(client.requests(wire::Opcode::get_children2), 1U) << "the names expire with the data";
+  client.cut();
+  bed.advance(zk::Duration(2000));
+  EXPECT_EQ(value("/r/a"), "1 (stale)");
+}
+
+TEST_F(CacheTest, refuses_a_negative_expiry) {
+  TreeCache refused(client.session(), "/r", {.expiry = zk::Duration(-1)});
+  EXPECT_EQ(refused.readiness().failure().value().code, zk::Code::bad_arguments);
+}
+
+// A client with one way of keeping its copies fresh. Only "watch" is a TreeCache; the others are modelled with plain
+// reads, because a TreeCache always watches.
+struct CachingReader {
+  struct Copy {
+    int value = 0;
+    MonoTime read_at{};
   };
-  std::map<std::string, std::string> swept;
-  std::map<std::string, int> stale;
-  for (int tick = 0; tick < 600; ++tick) {
-    if (tick % 30 == 7) {
-      const std::string path = "/r/" + std::to_string(tick / 30 % 10);
-      bed.set(path, truth[path] = std::to_string(tick));
+
+  // `truth` is the last value whose write was acknowledged before this read began.
+  void read(const std::string& path, int truth, int& outdated) {
+    const auto check = [truth, &outdated](int value) { outdated += value < truth ? 1 : 0; };
+    if (cache) {
+      cache->read(path, false, [check](auto answer) { check(std::stoi(answer->data->bytes)); });
+    } else if (copies.contains(path) && elapsed_us(copies[path].read_at, client.session().now()) < expiry_us) {
+      check(copies[path].value);
+    } else {
+      fetch(path, check);
     }
-    for (const auto& [path, data] : truth) {
-      swept[path] = tick % 50 == 0 ? fetch(sweeping, path) : swept[path];
-      stale["watch"] += value(path) != data ? 1 : 0;
-      stale["check"] += fetch(checking, path) != data ? 1 : 0;
-      stale["sweep"] += swept[path] != data ? 1 : 0;
-    }
-    bed.advance(zk::Duration(100));
   }
-  std::printf("requests, stale reads of 6000: watch %zu, %d; check on use %zu, %d; sweep %zu, %d; hits %d\n",
-              client.requests(), stale["watch"], checking.requests(), stale["check"], sweeping.requests(),
-              stale["sweep"], static_cast<int>(cache->statistics().hits));
-  EXPECT_EQ(stale["watch"], 0);
-  EXPECT_GT(stale["sweep"], 0);
-  EXPECT_EQ(client.requests(), 20U);
-  EXPECT_LT(client.requests(), sweeping.requests());
+  void fetch(const std::string& path, const std::function<void(int)>& then) {
+    client.scope().get(path, [this, path, then, asked = client.session().now()](zk::Result<zk::Data> data) {
+      copies[path] = {std::stoi(data->bytes), asked};
+      then(copies[path].value);
+    });
+  }
+
+  const char* name;
+  testing::TestClient& client;
+  std::int64_t expiry_us = 0;
+  std::unique_ptr<TreeCache> cache{};
+  std::map<std::string, Copy> copies{};
+  int outdated = 0;
+  int outdated_after_write = 0;
+};
+
+// For ten minutes, each reader reads each of 10 znodes 10 times a second. One of them changes every 3 s, at a random
+// moment between two rounds, and is read once more 0 to 9 ms after that. The readers are 5 ms from the server.
+TEST_F(CacheTest, watching_costs_fewer_requests_and_is_outdated_only_while_an_event_travels) {  // CACHE-04, SCALE-03
+  constexpr int rounds = 6000;
+  std::map<std::string, int> truth;
+  for (int i = 0; i < 10; ++i) {
+    truth[bed.create("/r/" + std::to_string(i), "0")] = 0;
+  }
+  std::array readers{CachingReader{"watch", bed.connect()}, CachingReader{"watch, expiry 5 s", bed.connect()},
+                     CachingReader{"sweep", bed.connect(), INT64_MAX},
+                     CachingReader{"check on use", bed.connect(), 5'000'000}, CachingReader{"no cache", bed.connect()}};
+  auto& [watch, expiring, sweep, check, plain] = readers;
+  watch.cache = std::make_unique<TreeCache>(watch.client.session(), "/r", zk::CacheOptions{});
+  expiring.cache =
+      std::make_unique<TreeCache>(expiring.client.session(), "/r", zk::CacheOptions{.expiry = zk::Duration(5000)});
+  bed.settle();
+  for (CachingReader& reader : readers) {
+    reader.client.set_delay(zk::Duration(5));
+    reader.client.reset_counts();
+  }
+  Prng prng(1);
+  for (int round = 0; round < rounds; ++round) {
+    const MonoTime end = after(bed.now(), zk::Duration(100));
+    for (const auto& [path, value] : truth) {
+      std::ranges::for_each(readers, [&](CachingReader& reader) { reader.read(path, value, reader.outdated); });
+      if (round % 50 == 49) {
+        sweep.fetch(path, [](int) {});
+      }
+    }
+    if (round % 30 == 7) {
+      const std::string path = "/r/" + std::to_string(round / 30 % 10);
+      const int lag = round / 300 % 10;
+      bed.advance(zk::Duration(prng.between(0, 99 - lag)));
+      bed.set(path, std::to_string(truth[path] = round));
+      bed.advance(zk::Duration(lag));
+      std::ranges::for_each(readers,
+                            [&](CachingReader& reader) { reader.read(path, round, reader.outdated_after_write); });
+    }
+    bed.advance(zk::Duration(elapsed_us(bed.now(), end) / 1000));
+  }
+  for (const CachingReader& reader : readers) {
+    std::printf("%s: %zu requests; outdated: %d of %d regular reads, %d of %d reads after a write\n", reader.name,
+                reader.client.requests(), reader.outdated, 10 * rounds, reader.outdated_after_write, rounds / 30);
+  }
+  EXPECT_EQ(watch.outdated_after_write, rounds / 30 / 2) << "those within the event's 5 ms";
+  EXPECT_EQ(watch.client.requests(), std::size_t{rounds / 30});
+  EXPECT_LT(watch.outdated * 100, std::min(sweep.outdated, check.outdated));
+  EXPECT_LT(check.client.requests() * 40, plain.client.requests());
+  EXPECT_LT(expiring.client.requests(), check.client.requests() + watch.client.requests());
+  EXPECT_EQ(plain.outdated + plain.outdated_after_write, 0);
 }
 
 }  // namespace
