@@ -14,6 +14,9 @@ set(lab_protocols
   best_effort
   primary_backup
   redlock
+
+  # What ZooKeeper offers to its clients
+  zookeeper
 )
 
 # Sets `variable` to the C++ initializers of a table of BuiltInFile. `folder` is a regular expression for the part of a file's

@@ -81,7 +81,7 @@ void add_lab_run(CLI::App& parent, int& exit_code) {
 }
 
 struct LabCompareOptions {
-  std::uint64_t seeds = 5;
+  std::uint64_t seeds = lab::compare::usual_seeds;
   bool is_json = false;
   std::optional<std::string> svg;
 };
@@ -106,7 +106,7 @@ Result<bool> compare_lab_protocols(const LabCompareOptions& options) {
 void add_lab_compare(CLI::App& parent, int& exit_code) {
   CLI::App* command = parent.add_subcommand("compare", "Run one workload on Raft, Multi-Paxos, Zab and Basic Paxos");
   const auto options = std::make_shared<LabCompareOptions>();
-  command->add_option("--runs", options->seeds, "Average over the seeds 1 to N, at most 1000; default 5")
+  command->add_option("--runs", options->seeds, "Average over the seeds 1 to N, at most 1000; default 100")
       ->type_name("N")
       ->check(CLI::Range(1, static_cast<int>(lab::compare::seeds_max)).description(""));
   command->add_flag("--json", options->is_json, "Print JSON");

@@ -10,6 +10,7 @@
 #include "cli/lab/story.hpp"
 #include "lab/built_in.hpp"
 #include "lab/framework/session.hpp"
+#include "lab/framework/unchecked.hpp"
 #include "lab/protocols.hpp"
 #include "lab/raft/scripts.hpp"
 
@@ -35,6 +36,15 @@ Result<std::unique_ptr<lab::Session>> play_lab_run(const lab::Protocol& protocol
   return session;
 }
 
+// For runs without a violation.
+std::string what_held(const std::vector<lab::Named>& unchecked) {
+  std::string text;
+  for (const lab::Named& one : unchecked) {
+    text += fmt::format("Not checked: {}, because {}.\n", one.name, one.summary);
+  }
+  return text + (unchecked.empty() ? "All invariants held.\n" : "The other invariants held.\n");
+}
+
 std::string lab_verdict(const lab::Session& session, bool is_unchanged) {
   std::string text;
   for (const std::string& failure : session.failures()) {
@@ -48,7 +58,8 @@ std::string lab_verdict(const lab::Session& session, bool is_unchanged) {
     text += fmt::format("VIOLATED {} at {}: {}\n", violation.invariant, lab::format_duration(violation.time),
                         violation.details);
   }
-  return text + (session.violations().empty() ? "All invariants held.\n" : "Replay: " + lab_running + "\n");
+  return text + (session.violations().empty() ? what_held(lab::unchecked_invariants(session.simulation()))
+                                              : "Replay: " + lab_running + "\n");
 }
 
 lab::Fields lab_result_fields(const lab::Session& session) {
@@ -56,6 +67,7 @@ lab::Fields lab_result_fields(const lab::Session& session) {
   lab::Fields fields;
   fields.add("protocol", scenario.protocol).add("seed", scenario.setup.seed).add("variant", scenario.setup.variant);
   fields.add("replay", lab_running).add("expectations_met", session.expectations_met());
+  fields.add("not_checked", lab::unchecked_fields(lab::unchecked_invariants(session.simulation())));
   return fields.add("expectations_failed", session.failures()).append(session.snapshot());
 }
 
@@ -109,6 +121,7 @@ Result<bool> run_lab_seeds(const lab::Protocol& protocol, lab::Scenario scenario
   const std::uint64_t count = *last - *first + 1;
   std::uint64_t messages = 0;
   std::uint64_t commits = 0;
+  std::vector<lab::Named> unchecked;  // Of the seed that checked the least.
   for (std::uint64_t done = 0; done < count; ++done) {
     scenario.setup.seed = *first + done;
     const auto played = play_lab_run(protocol, scenario, options, {});
@@ -125,14 +138,18 @@ Result<bool> run_lab_seeds(const lab::Protocol& protocol, lab::Scenario scenario
     }
     messages += session.counters().messages;
     commits += session.counters().commits;
+    if (auto own = lab::unchecked_invariants(session.simulation()); own.size() > unchecked.size()) {
+      unchecked = std::move(own);
+    }
   }
   lab::Fields fields;
   fields.add("protocol", protocol.name).add("seeds", count).add("violations", lab::Words());
   fields.add("facts", lab::Fields().add("messages", messages).add("commits", commits));
-  std::puts((options.is_json ? fields.json()
-                             : fmt::format("{}, seeds {}..{}: {} messages, {} successful writes.\nAll invariants held.",
-                                           protocol.name, *first, *last, messages, commits))
-                .c_str());
+  fields.add("not_checked", lab::unchecked_fields(unchecked));
+  print_lab_result(options.is_json ? fields.json() + "\n"
+                                   : fmt::format("{}, seeds {}..{}: {} messages, {} successful writes.\n{}",
+                                                 protocol.name, *first, *last, messages, commits, what_held(unchecked)),
+                   options);
   return true;
 }
 

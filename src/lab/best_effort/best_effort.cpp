@@ -6,7 +6,7 @@ namespace quorate::lab::best_effort {
 
 void Sender::start() {
   for (const auto& [event, entry] : outbox_.entries) {
-    if (entry.status == Outbox::Status::pending) {
+    if (entry.status == Outbox::Status::pending && options_.variant != "forget-retries") {
       set_timer("retry", options_.retry, event);
     }
   }

@@ -92,10 +92,12 @@ Protocol best_effort_protocol() {
       {"no-silent-loss", "An event that the sender holds as acknowledged is on the receiver's disk."},
       {"termination", "After the faults end, every event is acknowledged or given up."},
   };
+  p.liveness = "termination";
   p.variants = {
       {"retry-for-ever", "The sender never gives up, so its backlog for a dead receiver has no bound."},
       {"not-idempotent", "The receiver processes every notification."},
       {"ack-before-store", "The receiver answers before the event is durable."},
+      {"forget-retries", "A sender that restarts does not take up its pending events again."},
   };
   p.parameters = {{"attempts", "3", "1..10", "How often an event is sent before the sender gives up."},
                   {"retry", "50ms", "20ms..80ms", "The wait after attempt n is n times this."}};

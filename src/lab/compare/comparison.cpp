@@ -8,14 +8,20 @@
 namespace quorate::lab::compare {
 namespace {
 
-// The same timeouts and batches for all. Nobody takes snapshots, so all recover from their logs.
+// The same timeouts and batches for all, and the same choices where the papers leave them open: followers answer
+// heartbeats, a commit is announced at once, and nobody asks before an election. Nobody takes snapshots, so all recover
+// from their logs. Zab's wait for a better vote is ZooKeeper's.
 std::string header_of(const std::string& protocol) {
   std::string header = fmt::format("protocol {}\nservers {}\n", protocol, servers);
   if (protocol == "paxos") {
     return header + "set retry 300ms\n";
   }
-  header += "set heartbeat 50ms\nset election 300ms\nset batch 64\n";
-  return header + (protocol == "zab" ? "set diff-limit 1000\n" : protocol == "raft" ? "" : "set checkpoint 1000\n");
+  header += fmt::format("set heartbeat {}\nset election 300ms\nset batch 64\n", format_duration(heartbeat_interval));
+  if (protocol == "raft") {
+    return header + "set pre-vote off\nset stickiness off\n";
+  }
+  return header + (protocol == "zab" ? "set diff-limit 1000\nset finalize 200ms\n"
+                                     : "set checkpoint 1000\nset announce on\nset heartbeat-replies on\n");
 }
 
 double in_ms(Time time) {
@@ -31,23 +37,34 @@ void warm_up(Experiment& run, const std::string& protocol) {
   run.run(ms(500));
 }
 
-// Adds one seed's share of each mean to `row` and `window`.
-Result<void> measure_costs(Consensus& row, Window& window, std::uint64_t seed, double share) {
-  Experiment run(header_of(row.protocol), seed);
-  warm_up(run, row.protocol);
-  Traffic before = run.traffic();
-  run.run(seconds(1));
-  row.idle_messages_per_second += share * run.traffic().since(before).heartbeats;
-
-  before = run.traffic();
+void measure_commits(Experiment& run, Consensus& row) {
+  const Traffic before = run.traffic();
+  Time latency = 0;
   for (unsigned count = 0; count < steady_writes; ++count) {
-    row.commit_ms += share * in_ms(run.write()) / steady_writes;
+    run.idle();
+    latency += run.write();
+    run.run(ms(20));  // A write that overlapped the end of another could share its messages.
   }
   run.run(ms(100));
-  row.messages_per_commit += share * run.traffic().since(before).messages / steady_writes;
-  row.disk_writes_per_commit += share * run.traffic().since(before).disk_writes / steady_writes;
+  const Traffic spent = run.traffic().since(before);
+  row.commit_ms.add(in_ms(latency) / steady_writes);
+  row.messages_per_commit.add(spent.messages / steady_writes);
+  row.notices_per_commit.add(spent.notices / steady_writes);
+  row.disk_writes_per_commit.add(spent.disk_writes / steady_writes);
+}
+
+// Adds one seed's values to `row` and `window`.
+Result<void> measure_costs(Consensus& row, Window& window, std::uint64_t seed) {
+  Experiment run(header_of(row.protocol), seed);
+  warm_up(run, row.protocol);
+  run.idle();
+  Traffic before = run.traffic();
+  run.run(seconds(1));
+  row.idle_messages_per_second.add(run.traffic().since(before).heartbeats);
+  measure_commits(run, row);
 
   const std::int64_t last = run.commit_index(servers) + 1;
+  run.idle();
   run.write();
   Id behind = 1;
   const auto all_have_it = [&] {
@@ -56,27 +73,31 @@ Result<void> measure_costs(Consensus& row, Window& window, std::uint64_t seed, d
     }
     return behind > servers;
   };
-  window.ms += share * in_ms(run.run_until(all_have_it, 250));
+  window.ms.add(in_ms(run.run_until(all_have_it)));
 
   run.run(ms(100));
+  run.idle();
   run.act(fmt::format("crash {}", run.coordinator()));
   before = run.traffic();
-  row.failover_ms += share * in_ms(run.write());
-  row.failover_messages += share * run.traffic().since(before).messages;
+  const Time timeout = run.run_until([&] { return !run.has_leaders() || run.traffic().since(before).messages > 0; });
+  row.timeout_ms.add(in_ms(timeout));
+  row.failover_ms.add(in_ms(timeout + run.write()));
+  row.failover_messages.add(run.traffic().since(before).messages);
   return run.result();
 }
 
 // With exact link delays and disks that take no time, a commit's latency is a whole number of round trips.
-Result<void> measure_round_trips(Consensus& row, std::uint64_t seed, double share) {
+Result<void> measure_round_trips(Consensus& row, std::uint64_t seed) {
   Experiment run(header_of(row.protocol), seed);
   run.act("latency 5ms");
   run.act("disk-latency 1us");
   warm_up(run, row.protocol);
-  row.round_trips_per_commit += share * in_ms(run.write()) / 10;
+  run.idle();
+  row.round_trips_per_commit.add(in_ms(run.write()) / 10);
   return run.result();
 }
 
-Result<void> measure_recovery(Consensus& row, std::uint64_t seed, double share) {
+Result<void> measure_recovery(Consensus& row, std::uint64_t seed) {
   Experiment run(header_of(row.protocol), seed);
   warm_up(run, row.protocol);
   run.act("crash 1");
@@ -84,6 +105,7 @@ Result<void> measure_recovery(Consensus& row, std::uint64_t seed, double share) 
     run.write();
   }
   run.run(ms(100));
+  run.idle();
   const Traffic before = run.traffic();
   const std::int64_t last = run.commit_index(servers);
   run.act("restart 1");
@@ -91,9 +113,10 @@ Result<void> measure_recovery(Consensus& row, std::uint64_t seed, double share) 
   for (std::int64_t instance = run.commit_index(1) + 1; !run.has_leaders() && instance <= last; ++instance) {
     run.act(fmt::format("ask 1 {}", instance));
   }
-  run.run_until([&] { return run.commit_index(1) >= last; }, ms(10));
-  row.recovery_messages += share * run.traffic().since(before).messages;
-  row.recovery_bytes += share * run.traffic().since(before).bytes;
+  run.run(seconds(1));
+  run.run_until([&] { return run.commit_index(1) >= last; });
+  row.recovery_messages.add(run.traffic().since(before).messages);
+  row.recovery_bytes.add(run.traffic().since(before).bytes);
   return run.result();
 }
 
@@ -107,13 +130,14 @@ constexpr std::array<std::array<Time, 3>, 3> site_delay{
 double latency_from(Experiment& run, std::size_t site) {
   run.prefer(site_server[site]);
   run.run(ms(200));
+  run.idle();
   const Id server = run.coordinator();
   const std::size_t home = server >= 4 ? 0 : server >= 2 ? 1 : 2;
   return in_ms(run.write() + 2 * site_delay[site][home]);
 }
 
-Result<void> measure_sites(Consensus& row, std::uint64_t seed, double share) {
-  Experiment run(header_of(row.protocol) + (row.protocol == "zab" ? "set finalize 100ms\n" : ""), seed);
+Result<void> measure_sites(Consensus& row, std::uint64_t seed) {
+  Experiment run(header_of(row.protocol), seed);
   for (std::size_t from = 0; from < site_members.size(); ++from) {
     for (std::size_t to = from; to < site_members.size(); ++to) {
       run.act(
@@ -122,14 +146,15 @@ Result<void> measure_sites(Consensus& row, std::uint64_t seed, double share) {
   }
   warm_up(run, row.protocol);
   for (std::size_t site = 0; site < site_members.size(); ++site) {
-    row.site_ms[site] += share * latency_from(run, site);
+    row.site_ms[site].add(latency_from(run, site));
   }
   run.act(fmt::format("crash {}", site_members[0]));
   run.run(ms(200));
   run.write();
   for (std::size_t site = 1; site < site_members.size(); ++site) {
-    row.site_ms_after_loss[site] += share * latency_from(run, site);
+    row.site_ms_after_loss[site].add(latency_from(run, site));
   }
+  row.leader_in_c.add(run.has_leaders() && run.coordinator() == site_server[2] ? 100 : 0);
   return run.result();
 }
 
@@ -137,14 +162,15 @@ Result<void> measure_sites(Consensus& row, std::uint64_t seed, double share) {
 Result<Window> measure_window(const std::string& style, const std::string& header, std::uint64_t seeds) {
   Window window{.style = style};
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    Experiment run(header, seed);
+    Experiment run(fmt::format("{}servers {}\n", header, servers), seed);
     run.run(ms(200));
+    run.idle();
     run.act("write 1 x");
-    run.run_until([&] { return run.fact("window_us") >= 0; }, ms(50));
+    run.run_until([&] { return run.fact("window_us") >= 0; });
     if (const Result<void> result = run.result(); !result) {
       return std::unexpected(result.error());
     }
-    window.ms += in_ms(run.fact("window_us")) / static_cast<double>(seeds);
+    window.ms.add(in_ms(run.fact("window_us")));
   }
   return window;
 }
@@ -152,16 +178,25 @@ Result<Window> measure_window(const std::string& style, const std::string& heade
 Result<void> add_consensus(Comparison& comparison, const std::string& protocol) {
   Consensus& row = comparison.consensus.emplace_back(Consensus{.protocol = protocol});
   Window& window = comparison.windows.emplace_back(Window{.style = protocol});
-  const double share = 1 / static_cast<double>(comparison.seeds);
   for (std::uint64_t seed = 1; seed <= comparison.seeds; ++seed) {
-    for (const Result<void>& result : {measure_costs(row, window, seed, share), measure_round_trips(row, seed, share),
-                                       measure_recovery(row, seed, share), measure_sites(row, seed, share)}) {
+    for (const Result<void>& result : {measure_costs(row, window, seed), measure_round_trips(row, seed),
+                                       measure_recovery(row, seed), measure_sites(row, seed)}) {
       if (!result) {
         return result;
       }
     }
   }
   return {};
+}
+
+Sample rounds_of(const gossip::Spread& spread) {
+  Sample sample;
+  for (const auto& [rounds, runs] : spread.runs) {
+    for (std::uint64_t run = 0; run < runs; ++run) {
+      sample.add(rounds);
+    }
+  }
+  return sample;
 }
 
 }  // namespace
@@ -175,23 +210,21 @@ Result<Comparison> measure(std::uint64_t seeds) {
   }
   for (const auto& [style, header] : {std::pair("synchronous backup", "protocol primary-backup\nset mode sync\n"),
                                       std::pair("asynchronous backup", "protocol primary-backup\nset mode async\n"),
-                                      std::pair("gossip", "protocol gossip\nservers 8\nset period 50ms\n")}) {
+                                      std::pair("gossip", "protocol gossip\nset period 50ms\n")}) {
     const Result<Window> window = measure_window(style, header, seeds);
     if (!window) {
       return std::unexpected(window.error());
     }
     comparison.windows.push_back(*window);
   }
-  std::ranges::sort(comparison.windows, {}, &Window::ms);
+  std::ranges::stable_sort(comparison.windows, {}, [](const Window& window) { return window.ms.mean(); });
   for (unsigned members = 8; members <= gossip::members_max; members *= 2) {
-    // Large groups cost more and vary less, so they get fewer seeds.
-    const std::uint64_t last_seed = std::clamp<std::uint64_t>(seeds * 128 / members, 1, seeds);
-    const auto plain = gossip::measure_spread({.members = members, .loss_percent = 0, .last_seed = last_seed});
-    const auto lossy = gossip::measure_spread({.members = members, .loss_percent = 10, .last_seed = last_seed});
+    const auto plain = gossip::measure_spread({.members = members, .loss_percent = 0, .last_seed = seeds});
+    const auto lossy = gossip::measure_spread({.members = members, .loss_percent = 10, .last_seed = seeds});
     if (!plain || !lossy) {
       return std::unexpected(plain ? lossy.error() : plain.error());
     }
-    comparison.gossip.push_back({members, plain->mean_rounds, lossy->mean_rounds});
+    comparison.gossip.push_back({members, rounds_of(*plain), rounds_of(*lossy)});
   }
   return comparison;
 }

@@ -1,7 +1,8 @@
 #pragma once
 
 // One workload on Raft, Multi-Paxos, Zab and Basic Paxos (L-504), and the figures of the plots that go with it.
-// docs/lab/comparison.md describes each experiment. Figures are means over the seeds; times are simulated milliseconds.
+// docs/lab/comparison.md describes each experiment. A figure has one value for each seed; times are simulated
+// milliseconds.
 
 #include <array>
 #include <cstdint>
@@ -10,41 +11,46 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "lab/compare/sample.hpp"
 
 namespace quorate::lab::compare {
 
 inline constexpr unsigned servers = 5;
 inline constexpr unsigned steady_writes = 50;
 inline constexpr unsigned missed_writes = 100;
+inline constexpr std::uint64_t usual_seeds = 100;
 inline constexpr std::uint64_t seeds_max = 1000;
 inline constexpr std::array<std::string_view, 3> site_names{"A", "B", "C"};
 
 struct Consensus {
   std::string protocol;
-  double messages_per_commit = 0;
-  double round_trips_per_commit = 0;
-  double disk_writes_per_commit = 0;
-  double commit_ms = 0;
-  double idle_messages_per_second = 0;
-  double failover_ms = 0;
-  double failover_messages = 0;
-  double recovery_messages = 0;
-  double recovery_bytes = 0;
-  // A write's latency for a client at each site (HA-07). Site A is the one that is lost, so its second figure is 0.
-  std::array<double, 3> site_ms{};
-  std::array<double, 3> site_ms_after_loss{};
+  Sample messages_per_commit{};
+  Sample notices_per_commit{};  // The messages among those that only announce the commit.
+  Sample round_trips_per_commit{};
+  Sample disk_writes_per_commit{};
+  Sample commit_ms{};
+  Sample idle_messages_per_second{};
+  Sample failover_ms{};
+  Sample timeout_ms{};  // The part of the failover until the first server notices the crash.
+  Sample failover_messages{};
+  Sample recovery_messages{};
+  Sample recovery_bytes{};
+  // A write's latency for a client at each site (HA-07). Site A is the one that is lost, so it has no second figure.
+  std::array<Sample, 3> site_ms{};
+  std::array<Sample, 3> site_ms_after_loss{};
+  Sample leader_in_c{};  // 100 if the server in C leads after the loss, and otherwise 0.
 };
 
-// From a write's acknowledgement until every replica has applied it.
+// From a write's acknowledgement until every replica has it.
 struct Window {
   std::string style;
-  double ms = 0;
+  Sample ms{};
 };
 
 struct GossipRounds {
   unsigned members = 0;
-  double rounds = 0;
-  double rounds_with_loss = 0;  // 10 % of the messages.
+  Sample rounds{};
+  Sample rounds_with_loss{};  // 10 % of the messages.
 };
 
 struct Comparison {

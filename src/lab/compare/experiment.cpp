@@ -15,11 +15,12 @@ std::int64_t number_in(const Fields& fields, std::string_view key) {
 }  // namespace
 
 Traffic Traffic::since(const Traffic& before) const {
-  return {messages - before.messages, heartbeats - before.heartbeats, bytes - before.bytes,
+  return {messages - before.messages, heartbeats - before.heartbeats, notices - before.notices, bytes - before.bytes,
           disk_writes - before.disk_writes};
 }
 
-Experiment::Experiment(const std::string& header, std::uint64_t seed) : seed_(seed) {
+Experiment::Experiment(const std::string& header, std::uint64_t seed)
+    : seed_(seed), random_(seed * 0x9e3779b97f4a7c15U) {
   Result<Scenario> scenario = parse_scenario(header);
   const Result<const Protocol*> protocol =
       scenario ? find_protocol(scenario->protocol) : std::unexpected(scenario.error());
@@ -55,15 +56,21 @@ void Experiment::run(Time duration) {
   }
 }
 
-Time Experiment::run_until(const std::function<bool()>& condition, Time resolution) {
-  Time passed = 0;
-  for (; !error_ && !condition(); passed += resolution) {
-    run(resolution);
-    if (passed > seconds(60)) {
-      note(invalid("the protocol makes no progress"));
+void Experiment::idle() {
+  run(random_.between(1, heartbeat_interval));
+}
+
+Time Experiment::run_until(const std::function<bool()>& condition) {
+  if (error_) {
+    return 0;
+  }
+  const Time start = session_->now();
+  while (!error_ && !condition()) {
+    if (const Result<bool> stepped = session_->step(start + seconds(60)); !stepped || !*stepped) {
+      note(stepped ? invalid("the protocol makes no progress") : std::unexpected(stepped.error()));
     }
   }
-  return passed;
+  return session_->now() - start;
 }
 
 Time Experiment::write() {
@@ -131,11 +138,14 @@ Traffic Experiment::traffic() const {
   }
   const Counters& counters = session_->counters();
   double heartbeats = 0;
+  double notices = 0;
   for (const auto& [type, count] : counters.by_type) {
     heartbeats += type.starts_with("heartbeat") || type == "ping" ? static_cast<double>(count) : 0;
+    notices += type == "commit" || (type == "chosen" && !has_leaders()) ? static_cast<double>(count) : 0;
   }
   return {.messages = static_cast<double>(counters.messages) - heartbeats,
           .heartbeats = heartbeats,
+          .notices = notices,
           .bytes = static_cast<double>(counters.bytes) - heartbeats * heartbeat_bytes,
           .disk_writes = static_cast<double>(counters.disk_writes)};
 }

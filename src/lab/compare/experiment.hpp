@@ -11,11 +11,14 @@
 
 namespace quorate::lab::compare {
 
+inline constexpr Time heartbeat_interval = ms(50);
+
 // What has been sent and written since a run began.
 struct Traffic {
   double messages = 0;  // Without heartbeats and their replies, which flow whether or not anything happens.
   double heartbeats = 0;
-  double bytes = 0;  // Without heartbeats too.
+  double notices = 0;  // The messages that only announce a commit.
+  double bytes = 0;    // Without heartbeats too.
   double disk_writes = 0;
 
   [[nodiscard]] Traffic since(const Traffic& before) const;
@@ -30,8 +33,10 @@ class Experiment {
 
   void act(const std::string& command);
   void run(Time duration);
+  // Waits for a random part of the heartbeat interval, so that what follows meets every phase of the heartbeats.
+  void idle();
   // Returns the time that passed. It is an error if the condition does not hold within a minute.
-  Time run_until(const std::function<bool()>& condition, Time resolution);
+  Time run_until(const std::function<bool()>& condition);
   // Writes one value, and waits until it is acknowledged. While there is no leader or it refuses, the client tries
   // again every millisecond. Returns the time that passed.
   Time write();
@@ -54,6 +59,7 @@ class Experiment {
 
   std::string protocol_;
   std::uint64_t seed_;
+  Prng random_;
   std::unique_ptr<Session> session_;
   std::optional<Error> error_;
   Id preferred_ = 0;

@@ -15,7 +15,7 @@ constexpr std::array<std::string_view, 5> colours{"#0072b2", "#e69f00", "#009e73
 
 struct Bar {
   std::string label;
-  double value = 0;
+  Sample value;
   std::size_t colour = 0;
 };
 
@@ -29,25 +29,33 @@ std::string panel(int column, int top, std::string_view title, const std::string
       column * panel_width, top, title, content);
 }
 
-// Bars from zero. A bar of the length `full` fills the panel; the default is the longest one.
+// Bars from zero to the mean, with a line from the 5th to the 95th percentile. A bar of the length `full` fills the
+// panel; the default is the longest one.
 std::string bar_chart(const std::vector<Bar>& bars, double full = 0) {
   for (const Bar& bar : bars) {
-    full = std::max(full, bar.value);
+    full = std::max(full, bar.value.high());
   }
   std::string svg;
   double y = 40;
   for (const Bar& bar : bars) {
-    const double length = full > 0 ? 260 * bar.value / full : 0;
+    const double scale = full > 0 ? 260 / full : 0;
+    const double mean = bar.value.mean();
+    const double length = scale * mean;
     svg += label_at(150, y + 12, "end", bar.label);
     svg += fmt::format("<rect x='158' y='{:.1f}' width='{:.1f}' height='16' fill='{}'/>\n", y, length,
                        colours[bar.colour]);
-    svg += label_at(164 + length, y + 12, "start", fmt::format("{:.{}f}", bar.value, bar.value < 100 ? 1 : 0));
+    if (scale * (bar.value.high() - bar.value.low()) >= 1) {
+      svg += fmt::format("<path d='M{:.1f} {:.1f}v8m0 -4H{:.1f}m0 -4v8' fill='none' stroke='black'/>\n",
+                         158 + scale * bar.value.low(), y + 4, 158 + scale * bar.value.high());
+    }
+    svg += label_at(164 + std::max(length, scale * bar.value.high()), y + 12, "start",
+                    fmt::format("{:.{}f}", mean, mean < 100 ? 1 : 0));
     y += 22;
   }
   return svg;
 }
 
-std::string figure_chart(const Comparison& comparison, double Consensus::* figure) {
+std::string figure_chart(const Comparison& comparison, Sample Consensus::* figure) {
   std::vector<Bar> bars;
   bars.reserve(comparison.consensus.size());
   for (const Consensus& row : comparison.consensus) {
@@ -63,7 +71,7 @@ std::string site_chart(const Comparison& comparison, bool is_lost) {
   for (std::size_t site = is_lost ? 1 : 0; site < site_names.size(); ++site) {
     for (std::size_t at = 0; at < comparison.consensus.size(); ++at) {
       const Consensus& row = comparison.consensus[at];
-      full = std::max({full, std::ranges::max(row.site_ms), std::ranges::max(row.site_ms_after_loss)});
+      full = std::max({full, row.site_ms[site].high(), row.site_ms_after_loss[site].high()});
       bars.push_back({fmt::format("{} from {}", row.protocol, site_names[site]),
                       (is_lost ? row.site_ms_after_loss : row.site_ms)[site], at});
     }
@@ -84,7 +92,7 @@ std::string window_chart(const Comparison& comparison) {
 std::string gossip_chart(const std::vector<GossipRounds>& groups) {
   double step = 1;
   for (const GossipRounds& group : groups) {
-    step = std::max(step, std::ceil(std::max(group.rounds, group.rounds_with_loss) / 4));
+    step = std::max(step, std::ceil(std::max(group.rounds.mean(), group.rounds_with_loss.mean()) / 4));
   }
   const auto x = [](std::size_t at) { return 70 + 60 * static_cast<double>(at); };
   const auto y = [step](double rounds) { return 190 - 36 * rounds / step; };
@@ -99,7 +107,8 @@ std::string gossip_chart(const std::vector<GossipRounds>& groups) {
   for (const bool has_loss : {false, true}) {
     std::string points;
     for (std::size_t at = 0; at < groups.size(); ++at) {
-      points += fmt::format("{:.1f},{:.1f} ", x(at), y(has_loss ? groups[at].rounds_with_loss : groups[at].rounds));
+      points +=
+          fmt::format("{:.1f},{:.1f} ", x(at), y((has_loss ? groups[at].rounds_with_loss : groups[at].rounds).mean()));
     }
     const std::string stroke =
         fmt::format("fill='none' stroke='#333333' stroke-width='2'{}", has_loss ? " stroke-dasharray='5 4'" : "");

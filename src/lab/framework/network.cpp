@@ -172,6 +172,10 @@ bool Network::heal(const Route& route) {
   return was_cut || rules > 0;
 }
 
+bool Network::has_broken_links() const {
+  return std::ranges::any_of(links_, &Link::is_cut) || !typed_cuts_.empty() || !holds_.empty();
+}
+
 void Network::hold(const Route& route) {
   holds_.push_back(route);
   for (auto& [id, packet] : in_flight_) {

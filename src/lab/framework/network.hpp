@@ -77,6 +77,8 @@ class Network {
   void release();
   void set_latency(const Route& route, TimeRange latency);
   [[nodiscard]] Rates& rates() { return rates_; }
+  // Some link is cut or held, for all types of message or for one.
+  [[nodiscard]] bool has_broken_links() const;
 
   [[nodiscard]] const std::map<std::uint64_t, Packet>& in_flight() const { return in_flight_; }
   // For all types of message.

@@ -49,6 +49,7 @@ struct LogEntry {
   std::uint64_t term = 0;  // Or ballot, or epoch. Logs are drawn with this number.
   std::string value;
   bool is_hole = false;
+  Id proposer = 0;  // Of a ballot, whose counter is `term`.
 };
 
 // What a node shows to stories, traces, players and a scenario's `expect`. Leave out what the protocol does not have.

@@ -52,6 +52,12 @@ struct NodeInfo {
   bool may_fail = true;         // Whether random faults crash it, pause it and change its clock.
 };
 
+// A wrong variant or an invariant.
+struct Named {
+  std::string name;  // Lower case, with hyphens.
+  std::string summary;
+};
+
 class Cluster {
  public:
   virtual ~Cluster() = default;
@@ -66,6 +72,11 @@ class Cluster {
   virtual void check(Id /*id*/) {}
   // Checks liveness. Called by the command `check-liveness`, with which a random run ends after its quiet period.
   virtual void check_liveness() {}
+  // The invariants that do not apply with this run's parameters, each with the reason as its summary.
+  [[nodiscard]] virtual std::vector<Named> inapplicable() const { return {}; }
+  // A client sends a request to this node, or gets its answer. An answer comes before the check() of its step.
+  virtual void requested(Id /*id*/, const Request& /*request*/) {}
+  virtual void replied(std::uint64_t /*request*/, bool /*is_ok*/, std::string_view /*result*/) {}
   // Whom the word "leader" means in a scenario, and where the workload sends most writes; 0 if there is none.
   [[nodiscard]] virtual Id leader() const { return 0; }
   // The scenario command for the workload's operation with this number, counted from 1. If it is empty, the workload
@@ -91,12 +102,6 @@ template <class Leads, class TermOf>
   return newest;
 }
 
-// A wrong variant or an invariant.
-struct Named {
-  std::string name;  // Lower case, with hyphens.
-  std::string summary;
-};
-
 // Set by `set NAME VALUE` in a scenario and by `--set NAME=VALUE`.
 struct Parameter {
   std::string name;
@@ -119,6 +124,7 @@ struct RandomRun {
   Time quiet = seconds(5);
   Time request_interval = ms(200);  // 0 for no workload.
   Time fault_interval = ms(600);    // On average. A fault lasts up to three times as long.
+  Time read_interval = 0;           // 0 for no reads.
 };
 
 struct Protocol {
@@ -127,6 +133,7 @@ struct Protocol {
   std::vector<std::string> promises;  // Sentences, for `lab explain`.
   std::vector<std::string> limits;    // What it does not promise.
   std::vector<Named> invariants;      // Every name that World::violate() gets.
+  std::string liveness;               // The one of them that only Cluster::check_liveness() checks.
   std::vector<Named> variants;
   std::vector<std::string_view> message_types;  // Every Payload::type(). A scenario that names another is refused.
   std::vector<std::string_view> counters;       // Every name that World::count() gets.

@@ -15,6 +15,7 @@ void Recorder::trace(Id node, std::string_view event, const Fields& fields) cons
 }
 
 void Recorder::tell(StoryLine::Kind kind, Id node, std::string text) {
+  is_liveness_checked_ = is_liveness_checked_ && kind != StoryLine::Kind::fault;
   static constexpr std::array<std::string_view, 6> kinds = {"event",     "detail",  "fault",
                                                             "narration", "picture", "violation"};
   if (is_tracing()) {
@@ -38,6 +39,11 @@ void Recorder::violate(std::string_view invariant, std::string details) {
   tell(StoryLine::Kind::violation, 0, fmt::format("VIOLATED {}: {}", invariant, details));
   violations_.push_back(
       Violation{.invariant = std::string(invariant), .details = std::move(details), .time = now(), .step = step_});
+}
+
+void Recorder::note_liveness_check(std::string_view invariant) {
+  is_liveness_checked_ = true;
+  trace(0, "checked", Fields().add("invariant", invariant));
 }
 
 std::uint64_t Recorder::begin_request(bool is_read) {

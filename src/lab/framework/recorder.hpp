@@ -77,6 +77,10 @@ class Recorder {
   void tell(StoryLine::Kind kind, Id node, std::string text);
   void violate(std::string_view invariant, std::string details);
 
+  void note_liveness_check(std::string_view invariant);
+  // Liveness was checked, and no fault or request has come since.
+  [[nodiscard]] bool is_liveness_checked() const { return is_liveness_checked_; }
+
   // Returns the request's id.
   std::uint64_t begin_request(bool is_read);
   // Returns false if the request has ended before.
@@ -104,6 +108,7 @@ class Recorder {
   Counters counters_;
   std::vector<StoryLine> story_;
   std::vector<Violation> violations_;
+  bool is_liveness_checked_ = false;
   std::vector<Operation> operations_;  // By id - 1.
   std::vector<Time> open_faults_;      // Ascending.
 };

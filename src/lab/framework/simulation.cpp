@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "lab/framework/unchecked.hpp"
 #include "sim/kernel/trace_version.hpp"
 
 namespace quorate::lab {
@@ -19,6 +20,11 @@ void add_log(Fields& fields, const std::vector<LogEntry>& log) {
     values.push_back(entry.is_hole ? "_" : entry.value);
   }
   fields.add_json("log", "[" + join(json, 0, ",") + "]", join(text, 0, ",")).add("values", values);
+  if (std::ranges::any_of(log, [](const LogEntry& entry) { return entry.proposer != 0; })) {
+    std::vector<Id> proposers(log.size());
+    std::ranges::transform(log, proposers.begin(), &LogEntry::proposer);
+    fields.add("proposers", proposers);
+  }
 }
 
 }  // namespace
@@ -76,6 +82,7 @@ void Simulation::trace_plan() {
   Fields plan;
   plan.add("seed", setup_.seed).add("version", sim::trace_version).add("source", "lab");
   plan.add("protocol", protocol_.name).add("variant", setup_.variant).add("parameters", parameters).add("nodes", nodes);
+  plan.add("liveness", protocol_.liveness).add("not_checked", unchecked_fields(cluster_->inapplicable()));
   recorder_.trace(0, "plan", plan);
 }
 
@@ -332,6 +339,7 @@ void Simulation::request(Id id, bool is_read, const std::string& value, bool is_
     recorder_.trace(id, "request",
                     Fields().add("request", asked.id).add("kind", is_read ? "read" : "write").add("value", value));
   }
+  cluster_->requested(id, asked);
   if (is_told && is_narrating()) {
     told_requests_[asked.id] = is_read ? "the read" : "the write of " + value;
   }
@@ -349,6 +357,7 @@ void Simulation::reply(Id id, std::uint64_t request, bool is_ok, std::string_vie
   if (!recorder_.end_request(request, is_ok)) {
     return;
   }
+  cluster_->replied(request, is_ok, result);
   if (recorder_.is_tracing()) {
     recorder_.trace(id, "reply", Fields().add("request", request).add("ok", is_ok).add("result", result));
   }

@@ -2,8 +2,38 @@
 
 #include <algorithm>
 #include <bit>
+#include <tuple>
 
 namespace quorate::lab::gossip {
+namespace {
+
+// The override rules of SWIM's section 4.2, with the incarnation first (L-402). The checker does not use the comparison
+// operators of Record and Value: the members merge by those, so a mistake in them would go unnoticed.
+bool is_newer(const Record& record, const Record& than) {
+  if (record.incarnation != than.incarnation) {
+    return record.incarnation > than.incarnation;
+  }
+  switch (than.status) {
+    case Status::unknown:
+      return record.status != Status::unknown;
+    case Status::alive:
+      return record.status != Status::unknown && record.status != Status::alive;
+    case Status::suspect:
+      return record.status == Status::dead || record.status == Status::left;
+    case Status::dead:
+      return record.status == Status::left;
+    case Status::left:
+      break;
+  }
+  return false;
+}
+
+// The later timestamp wins, and the higher writer breaks a tie. A writer whose clock went back can repeat both.
+bool is_newer(const Value& value, const Value& than) {
+  return std::tie(value.written, value.writer, value.text) > std::tie(than.written, than.writer, than.text);
+}
+
+}  // namespace
 
 Checker::Checker(World& world, const Options& options)
     : world_(world),
@@ -20,7 +50,7 @@ void Checker::booted(Id member, const Value& value) {
 
 void Checker::heard(Id member, const Update& update) {
   Record& newest = lives_[member].seen[update.subject].newest;
-  newest = std::max(newest, update.record);
+  newest = is_newer(update.record, newest) ? update.record : newest;
 }
 
 void Checker::recorded(Id member, Id subject, const Record& before, const Record& after) {
@@ -28,7 +58,7 @@ void Checker::recorded(Id member, Id subject, const Record& before, const Record
   const auto violate = [&](std::string_view invariant, const std::string& why) {
     world_.violate(invariant, fmt::format("{} records {} as {}, {}", member, subject, text_of(after), why));
   };
-  if (after < seen.newest) {
+  if (is_newer(seen.newest, after)) {
     violate("newest-record-wins", "although it knew of " + text_of(seen.newest));
   }
   if (member == subject) {
@@ -48,7 +78,7 @@ void Checker::recorded(Id member, Id subject, const Record& before, const Record
       violate("suspicion-first", "before a full suspicion timeout");
     }
   }
-  seen.newest = std::max(seen.newest, after);
+  seen.newest = is_newer(after, seen.newest) ? after : seen.newest;
   seen.sends = 0;
   if (!before.is_probed()) {
     seen.probed_at = lives_[member].probes;
@@ -77,7 +107,7 @@ void Checker::sent(Id member, const News& news) {
 }
 
 void Checker::acknowledged(const Value& value) {
-  if (value > newest_) {
+  if (is_newer(value, newest_)) {
     newest_ = value;
     newest_at_ = world_.now();
     informed_ = 0;
@@ -118,7 +148,7 @@ std::optional<std::string> Checker::find_divergence() const {
       continue;
     }
     const Member& member = member_of(id);
-    if (member.value() < newest_) {
+    if (is_newer(newest_, member.value())) {
       return fmt::format("{} does not have the newest value, {}", id, newest_.text);
     }
     for (Id subject = 1; subject <= options_.members; ++subject) {

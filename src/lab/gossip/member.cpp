@@ -217,6 +217,12 @@ void Member::hear(const Update& update) {
     say("{} ignores {} about {}: the incarnation is implausible.", id(), text_of(update.record), update.subject);
     return;
   }
+  if (update.subject == id() && options_.variant == "believe-accusations") {
+    if (update.record > known) {
+      record(update);
+    }
+    return;
+  }
   if (update.subject == id()) {
     refute(update.record);
     return;
@@ -317,7 +323,7 @@ void Member::exchange_state() {
     const auto is_wanted = [&](Id other) {
       return is_dead ? view_[other].status == Status::dead : view_[other].is_probed();
     };
-    for (const Id partner : pick(1, is_wanted)) {
+    for (const Id partner : pick(is_dead && options_.variant == "forget-the-dead" ? 0 : 1, is_wanted)) {
       send(partner, PushPull{false, view_, value_});
     }
   }

@@ -100,6 +100,7 @@ Protocol gossip_protocol() {
       {"bounded-gossip", "A message carries at most 16 updates, and an update is sent a bounded number of times."},
       {"convergence", "After the faults end, every member has the true view and the newest value."},
   };
+  p.liveness = "convergence";
   p.variants = {
       {"others-raise-incarnation",
        "An accuser raises the subject's incarnation, to make sure that its accusation wins."},
@@ -108,6 +109,8 @@ Protocol gossip_protocol() {
       {"unlimited-retransmission", "An update is gossiped for ever."},
       {"random-target", "Each probe picks its target at random, so detection has no worst-case bound."},
       {"drop-unknown-accusations", "Accusations about unknown members are dropped, so stale news revives them."},
+      {"believe-accusations", "A member merges an accusation of itself like any other news, and does not refute it."},
+      {"forget-the-dead", "Nobody contacts a dead member, so the sides of a partition never meet again."},
   };
   p.parameters = {
       {"period", "200ms", "50ms..200ms", "The protocol period: each member probes one other in it."},

@@ -2,6 +2,7 @@
 
 // The messages and the durable state of Multi-Paxos.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -31,6 +32,12 @@ struct Disk {
   std::vector<Vote> votes;  // In the order in which they were written. Those that the checkpoint covers are never read.
   Values checkpoint;        // The state machine, which is the list of the values that it has applied.
 };
+
+// What a read returns; empty before the first write.
+inline std::string last_write(const Values& applied) {
+  const auto last = std::find_if(applied.rbegin(), applied.rend(), [](const std::string& one) { return one != no_op; });
+  return last == applied.rend() ? "" : *last;
+}
 
 // Sizes are estimated as for Raft: 32 bytes a message, and 16 bytes more than its value for an entry.
 inline std::size_t size_of(const Values& values) {
@@ -115,6 +122,24 @@ struct Heartbeat {
   static std::size_t bytes() { return 32; }
 };
 
+// It changes nothing here. A leader with leases, or one that steps down without a majority, would need it.
+struct HeartbeatReply {
+  static constexpr std::string_view type = "heartbeat-reply";
+
+  void describe(Fields& /*fields*/) const {}
+  static std::size_t bytes() { return 32; }
+};
+
+// Tells the learners at once what the next accept or heartbeat would tell them.
+struct Commit {
+  static constexpr std::string_view type = "commit";
+  Ballot ballot;
+  Instance chosen = 0;
+
+  void describe(Fields& fields) const { fields.add("ballot", ballot_text(ballot)).add("chosen", chosen); }
+  static std::size_t bytes() { return 32; }
+};
+
 // A lagging learner asks for the chosen values from `from` on (L-207).
 struct Question {
   static constexpr std::string_view type = "question";
@@ -138,6 +163,7 @@ struct Chosen {
   [[nodiscard]] std::size_t bytes() const { return size_of(values); }
 };
 
-using Message = std::variant<Prepare, Promise, Accept, Accepted, Refusal, Heartbeat, Question, Chosen>;
+using Message =
+    std::variant<Prepare, Promise, Accept, Accepted, Refusal, Heartbeat, Question, Chosen, HeartbeatReply, Commit>;
 
 }  // namespace quorate::lab::multi_paxos

@@ -2,6 +2,10 @@
 
 #include "lab/framework/protocol.hpp"
 
+#include <algorithm>
+#include <iterator>
+
+#include "lab/consensus/reply_checker.hpp"
 #include "lab/multi_paxos/server.hpp"
 
 namespace quorate::lab {
@@ -19,10 +23,13 @@ class Parliament final : public Cluster {
                  .batch = static_cast<std::size_t>(setup.number("batch")),
                  .window = static_cast<std::size_t>(setup.number("window")),
                  .checkpoint = static_cast<std::size_t>(setup.number("checkpoint")),
-                 .is_detailed = setup.is_on("detail")},
+                 .is_detailed = setup.is_on("detail"),
+                 .announces_choices = setup.is_on("announce"),
+                 .answers_heartbeats = setup.is_on("heartbeat-replies")},
         disks_(setup.servers),
         checked_(setup.servers),
-        ledger_(world, options_.quorum()) {
+        ledger_(world, options_.quorum()),
+        replies_(world, ReplyChecker::Reads::linearizable, "") {
     ledger_.requested(std::string(no_op));
   }
 
@@ -47,6 +54,15 @@ class Parliament final : public Cluster {
     for (const Values& applied = server(id).applied(); checked.applied < applied.size(); ++checked.applied) {
       ledger_.learned(id, checked.applied + 1, applied[checked.applied]);
     }
+    while (const std::optional<std::string> value = ledger_.chosen(replies_.committed_count() + 1)) {
+      replies_.committed(*value == no_op ? std::nullopt : value);
+    }
+    replies_.check();
+  }
+
+  void requested(Id id, const Request& request) override { replies_.requested(id, request); }
+  void replied(std::uint64_t request, bool is_ok, std::string_view result) override {
+    replies_.replied(request, is_ok, result);
   }
 
   void check_liveness() override {
@@ -85,6 +101,7 @@ class Parliament final : public Cluster {
   std::vector<Disk> disks_;
   std::vector<Progress> checked_;
   Ledger ledger_;
+  ReplyChecker replies_;
 };
 
 }  // namespace
@@ -109,8 +126,11 @@ Protocol multi_paxos_protocol() {
   protocol.invariants = Ledger::invariants();
   protocol.invariants.push_back(
       {"promise-kept", "An acceptor's promised ballot never decreases, and is never below an accepted one."});
+  std::ranges::copy(ReplyChecker::invariants(ReplyChecker::Reads::linearizable),
+                    std::back_inserter(protocol.invariants));
   protocol.invariants.push_back(
       {"progress", "After the faults have ended, there is a leader and every server applies all chosen values."});
+  protocol.liveness = "progress";
   protocol.variants = multi_paxos::variants();
   protocol.parameters = {
       {"heartbeat", "50ms", "1ms..10s", "The interval between a leader's heartbeats."},
@@ -118,10 +138,15 @@ Protocol multi_paxos_protocol() {
       {"batch", "64", "1..10000", "The most values in one message to a lagging server."},
       {"window", "64", "1..10000", "The most instances that a leader keeps open."},
       {"checkpoint", "25", "1..1000000", "The number of instances from one checkpoint to the next."},
+      {"announce", "off", "on|off", "Whether the leader announces each choice at once, or with its next message."},
+      {"heartbeat-replies", "off", "on|off", "Whether followers answer heartbeats, as those of Raft and Zab do."},
       {"detail", "off", "on|off", "Whether the story tells what happens in each instance."}};
   protocol.survives = all_faults;
-  protocol.random_run = {
-      .busy = seconds(6), .quiet = seconds(3), .request_interval = ms(60), .fault_interval = ms(500)};
+  protocol.random_run = {.busy = seconds(6),
+                         .quiet = seconds(3),
+                         .request_interval = ms(60),
+                         .fault_interval = ms(500),
+                         .read_interval = ms(130)};
   protocol.create = create_cluster<multi_paxos::Parliament>;
   return protocol;
 }

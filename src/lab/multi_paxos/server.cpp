@@ -154,6 +154,11 @@ void Server::on(Id from, const Accepted& accepted) {
           accepted.instance > first_unapplied() ? ", but cannot apply it yet" : "");
     }
     learn(accepted.instance, value);
+    for (Id to = 1; options_.announces_choices && to <= options_.servers; ++to) {
+      if (to != id()) {
+        send(to, Commit{.ballot = ballot_, .chosen = applied_.size()});
+      }
+    }
   }
 }
 
@@ -246,6 +251,9 @@ void Server::on(Id from, const Accept& accept) {
 
 void Server::on(Id from, const Heartbeat& heartbeat) {
   if (admits(from, heartbeat.ballot)) {
+    if (options_.answers_heartbeats) {
+      send(from, HeartbeatReply{});
+    }
     learn_from_leader(heartbeat.ballot, heartbeat.chosen);
     if (applied_.size() < heartbeat.chosen) {
       send(from, Question{.from = first_unapplied()});
@@ -265,13 +273,13 @@ void Server::learn_from_leader(const Ballot& ballot, Instance chosen) {
   }
 }
 
-void Server::on(Id from, const Question& question) {
+void Server::answer(Id from, const Question& question) {
   if (question.from > applied_.size()) {
     return;
   }
   const bool is_checkpoint = question.from <= checkpoint_;
   const Instance first = is_checkpoint ? 1 : question.from;
-  const Instance last = is_checkpoint ? checkpoint_ : std::min(applied_.size(), first + options_.batch - 1);
+  const Instance last = is_checkpoint ? checkpoint_ : std::min<Instance>(applied_.size(), first + options_.batch - 1);
   send(from, Chosen{.from = first,
                     .values = Values(applied_.begin() + static_cast<std::ptrdiff_t>(first - 1),
                                      applied_.begin() + static_cast<std::ptrdiff_t>(last)),
@@ -315,8 +323,7 @@ void Server::learn(Instance instance, const std::string& value) {
 void Server::apply(const std::string& value) {
   applied_.push_back(value);
   if (const auto waiting = requests_.extract(applied_.size())) {
-    const auto last_write = std::find_if(applied_.rbegin(), applied_.rend(), [](auto& one) { return one != no_op; });
-    reply(waiting.mapped().id, true, waiting.mapped().is_read && last_write != applied_.rend() ? *last_write : "");
+    reply(waiting.mapped().id, true, waiting.mapped().is_read ? last_write(applied_) : "");
   }
   if (applied_.size() >= checkpoint_ + options_.checkpoint) {
     checkpoint_ = applied_.size();
@@ -333,12 +340,14 @@ void Server::describe(NodeState& state) const {
   state.commit = applied_.size();
   state.log_start = checkpoint_ + 1;
   state.log.emplace();
-  const Instance last = std::max(applied_.size(), votes_.empty() ? 0 : votes_.rbegin()->first);
+  const Instance last = std::max<Instance>(applied_.size(), votes_.empty() ? 0 : votes_.rbegin()->first);
   for (Instance instance = state.log_start; instance <= last; ++instance) {
     const auto vote = votes_.find(instance);
     LogEntry entry{.term = 0, .value = {}, .is_hole = true};
     if (vote != votes_.end()) {
-      entry = {.term = vote->second.ballot.counter, .value = vote->second.value};
+      entry = {.term = vote->second.ballot.counter,
+               .value = vote->second.value,
+               .proposer = static_cast<Id>(raw(vote->second.ballot.proposer))};
     }
     if (instance <= applied_.size() && (entry.is_hole || entry.value != applied_[instance - 1])) {
       entry = {.term = 0, .value = applied_[instance - 1]};

@@ -21,6 +21,8 @@ struct Options {
   std::size_t window = 0;      // The most instances that a leader has open for clients.
   std::size_t checkpoint = 0;  // Instances from one checkpoint to the next.
   bool is_detailed = false;
+  bool announces_choices = false;
+  bool answers_heartbeats = false;
 
   [[nodiscard]] std::size_t quorum() const { return servers / 2 + 1; }
 };
@@ -73,7 +75,10 @@ class Server : public TypedNode<Message> {
 
   // Learner.
   void on(Id from, const Heartbeat& heartbeat);
-  void on(Id from, const Question& question);
+  void on(Id /*from*/, const HeartbeatReply& /*reply*/) {}
+  void on(Id /*from*/, const Commit& commit) { learn_from_leader(commit.ballot, commit.chosen); }
+  void on(Id from, const Question& question) { answer(from, question); }
+  virtual void answer(Id from, const Question& question);
   void on(Id from, const Chosen& chosen);
   void learn_from_leader(const Ballot& ballot, Instance chosen);
   void learn_all(Instance from, const Values& values);

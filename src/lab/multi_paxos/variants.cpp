@@ -1,5 +1,7 @@
 // The wrong variants of Multi-Paxos (L-211). Each replaces one rule of the correct server.
 
+#include <algorithm>
+#include <array>
 #include <deque>
 
 #include "lab/multi_paxos/server.hpp"
@@ -14,7 +16,9 @@ class Checked : public Server {
       : Server(world, id, options, disk), ledger_(ledger) {}
 
   void on_request(const Request& request) override {
-    ledger_.requested(request.value);
+    if (!request.is_read) {
+      ledger_.requested(request.value);
+    }
     Server::on_request(request);
   }
 
@@ -79,30 +83,110 @@ class AcceptedIsChosen final : public Checked {
   }
 };
 
+class EmptyFiller final : public Checked {
+  using Checked::Checked;
+
+  void complete(Instance instance) override {
+    reported_.contains(instance) ? Checked::complete(instance) : propose(instance, "null");
+  }
+};
+
+class ResumeBallot final : public Checked {
+  using Checked::Checked;
+
+  void start() override {
+    Checked::start();
+    if (!votes_.empty() && votes_.rbegin()->second.ballot == promised_ && promised_.proposer == NodeId{id()}) {
+      ballot_ = promised_;
+      role_ = Role::leader;
+      next_ = votes_.rbegin()->first + 1;
+      cancel_timer("election");
+      send_heartbeats();
+    }
+  }
+};
+
+class AcceptAnyBallot final : public Checked {
+  using Checked::Checked;
+
+  void on(Id from, const Accept& accept) override {
+    promised_ = std::min(promised_, accept.vote.ballot);
+    Checked::on(from, accept);
+  }
+};
+
+class NoCatchUp final : public Checked {
+  using Checked::Checked;
+
+  void answer(Id /*from*/, const Question& /*question*/) override {}
+};
+
+class ReplyEarly final : public Checked {
+  using Checked::Checked;
+
+  void on_request(const Request& request) override {
+    Checked::on_request(request);
+    if (!request.is_read) {
+      reply(request.id, true);  // Without effect if it was refused.
+    }
+  }
+};
+
+class LocalReads final : public Checked {
+  using Checked::Checked;
+
+  void on_request(const Request& request) override {
+    request.is_read&& is_leader() ? reply(request.id, true, last_write(applied_)) : Checked::on_request(request);
+  }
+};
+
+template <class Kind>
+std::unique_ptr<Server> make_variant(World& world, Id id, const Options& options, Disk& disk, Ledger& ledger) {
+  return std::make_unique<Kind>(world, id, options, disk, ledger);
+}
+
+struct WrongServer {
+  std::string_view name;
+  std::string_view summary;
+  decltype(&make_variant<Checked>) make;
+};
+
+constexpr auto wrong_servers = std::to_array<WrongServer>({
+    {"skip-prepare", "A new leader skips phase 1 and continues from its own log.", make_variant<SkipPrepare>},
+    {"fill-gaps-early", "A new leader puts clients' values into the gaps of its own log, whatever others hold.",
+     make_variant<FillGapsWithClientValues>},
+    {"apply-past-hole", "A server applies a chosen value although an earlier instance is still open.",
+     make_variant<ApplyPastHole>},
+    {"accepted-is-chosen", "An acceptor applies a value as soon as it accepts it.", make_variant<AcceptedIsChosen>},
+    {"null-filler", "A new leader fills a hole with a null value, which the servers apply as a write.",
+     make_variant<EmptyFiller>},
+    {"resume-ballot", "A leader that restarts goes on with its old ballot.", make_variant<ResumeBallot>},
+    {"accept-below-promise", "An acceptor accepts a ballot below the one that it has promised.",
+     make_variant<AcceptAnyBallot>},
+    {"no-catch-up", "A server that has missed a chosen value is never sent it.", make_variant<NoCatchUp>},
+    {"reply-early", "The leader acknowledges a write as soon as it has proposed it.", make_variant<ReplyEarly>},
+    {"local-reads", "A leader answers reads from its own state, although it may be deposed.", make_variant<LocalReads>},
+});
+
 }  // namespace
 
 std::vector<Named> variants() {
-  return {{"skip-prepare", "A new leader skips phase 1 and continues from its own log."},
-          {"fill-gaps-early", "A new leader puts clients' values into the gaps of its own log, whatever others hold."},
-          {"apply-past-hole", "A server applies a chosen value although an earlier instance is still open."},
-          {"accepted-is-chosen", "An acceptor applies a value as soon as it accepts it."}};
+  std::vector<Named> all;
+  all.reserve(wrong_servers.size());
+  for (const WrongServer& wrong : wrong_servers) {
+    all.push_back({std::string(wrong.name), std::string(wrong.summary)});
+  }
+  return all;
 }
 
 std::unique_ptr<Server> make_server(std::string_view variant, World& world, Id id, const Options& options, Disk& disk,
                                     Ledger& ledger) {
-  if (variant == "skip-prepare") {
-    return std::make_unique<SkipPrepare>(world, id, options, disk, ledger);
+  for (const WrongServer& wrong : wrong_servers) {
+    if (wrong.name == variant) {
+      return wrong.make(world, id, options, disk, ledger);
+    }
   }
-  if (variant == "fill-gaps-early") {
-    return std::make_unique<FillGapsWithClientValues>(world, id, options, disk, ledger);
-  }
-  if (variant == "apply-past-hole") {
-    return std::make_unique<ApplyPastHole>(world, id, options, disk, ledger);
-  }
-  if (variant == "accepted-is-chosen") {
-    return std::make_unique<AcceptedIsChosen>(world, id, options, disk, ledger);
-  }
-  return std::make_unique<Checked>(world, id, options, disk, ledger);
+  return make_variant<Checked>(world, id, options, disk, ledger);
 }
 
 }  // namespace quorate::lab::multi_paxos

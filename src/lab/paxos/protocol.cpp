@@ -133,6 +133,7 @@ Protocol paxos_protocol() {
   protocol.counters = {"phase-1", "phase-2"};
   protocol.invariants = basic_paxos::Checker::invariants();
   protocol.invariants.push_back({"termination", "After the faults have ended, every proposer learns a value."});
+  protocol.liveness = "termination";
   protocol.variants = basic_paxos::variants();
   protocol.parameters = {
       {"prepare-quorum", "0", "0..9", "The promises that phase 1 needs; 0 means a majority."},

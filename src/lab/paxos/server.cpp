@@ -248,9 +248,11 @@ void Server::describe(NodeState& state) const {
   for (std::uint64_t number = state.log_start; number <= last; ++number) {
     const paxos::Durable durable = Server::recover(number);
     const Blob value = durable.chosen.value_or(durable.accepted ? durable.accepted->value : Blob());
-    state.log->push_back(LogEntry{.term = durable.accepted ? durable.accepted->ballot.counter : 0,
-                                  .value = std::string(value.view()),
-                                  .is_hole = !durable.chosen && !durable.accepted});
+    state.log->push_back(
+        LogEntry{.term = durable.accepted ? durable.accepted->ballot.counter : 0,
+                 .value = std::string(value.view()),
+                 .is_hole = !durable.chosen && !durable.accepted,
+                 .proposer = durable.accepted ? static_cast<Id>(raw(durable.accepted->ballot.proposer)) : 0});
   }
   state.commit = 0;
   for (auto each = disk_.begin(); each != disk_.end() && each->first == *state.commit + 1 && each->second.chosen;

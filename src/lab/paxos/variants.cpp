@@ -101,6 +101,26 @@ class CountAcrossBallots final : public Server {
   std::map<std::uint64_t, std::set<Id>> acceptors_;
 };
 
+class AdoptNull final : public Server {
+  using Server::Server;
+
+  void deliver(Instance& instance, Id from, const paxos::Message& message) override {
+    const auto* promise = std::get_if<paxos::Promise>(&message);
+    if (promise == nullptr || promise->accepted) {
+      Server::deliver(instance, from, message);
+      return;
+    }
+    const paxos::Proposal null{.ballot = {.counter = 0, .proposer = NodeId{1}}, .value = Blob::copy("null")};
+    Server::deliver(instance, from, paxos::Promise{.ballot = promise->ballot, .accepted = null});
+  }
+};
+
+class NoRetry final : public Server {
+  using Server::Server;
+
+  void on_timer(std::string_view /*name*/, std::uint64_t /*key*/) override {}
+};
+
 }  // namespace
 
 std::vector<Named> variants() {
@@ -110,7 +130,9 @@ std::vector<Named> variants() {
           {"latest-arrival", "A proposer adopts the value that was reported last."},
           {"ballot-from-clock", "Ballots are timestamps that are not stored, so a restart can use one again."},
           {"accept-below-promise", "An acceptor accepts a ballot below the one that it has promised."},
-          {"count-across-ballots", "A proposer adds up acceptances of different ballots."}};
+          {"count-across-ballots", "A proposer adds up acceptances of different ballots."},
+          {"adopt-null", "A proposer takes a promise without an accepted value for a report of the value null."},
+          {"no-retry", "A proposer waits for ever for the answers to its first ballot."}};
 }
 
 std::unique_ptr<Server> make_server(std::string_view variant, const Surroundings& surroundings, Id id) {
@@ -136,6 +158,12 @@ std::unique_ptr<Server> make_server(std::string_view variant, const Surroundings
   }
   if (variant == "count-across-ballots") {
     return std::make_unique<CountAcrossBallots>(surroundings, id);
+  }
+  if (variant == "adopt-null") {
+    return std::make_unique<AdoptNull>(surroundings, id);
+  }
+  if (variant == "no-retry") {
+    return std::make_unique<NoRetry>(surroundings, id);
   }
   return std::make_unique<Server>(surroundings, id);
 }

@@ -91,6 +91,10 @@ class Replicas final : public Cluster, public Monitor {
       }
     }
   }
+  [[nodiscard]] std::vector<Named> inapplicable() const override {
+    return options_.is_synchronous ? std::vector<Named>()
+                                   : std::vector<Named>{{"every-copy", "the mode is asynchronous"}};
+  }
   void describe(Fields& fields) const override {
     if (window_) {
       fields.add("window_us", *window_);
@@ -151,10 +155,12 @@ Protocol primary_backup_protocol() {
        "In synchronous mode, an acknowledged write is on the disk of every replica that is not detached."},
       {"convergence", "After the faults end, all logs are equal."},
   };
+  p.liveness = "convergence";
   p.variants = {
       {"one-backup-is-enough", "The primary waits for one backup, although any backup may be promoted."},
       {"ack-before-store", "A backup acknowledges an entry before it is durable."},
       {"no-fencing", "A replica keeps acknowledging the primary of an older epoch."},
+      {"no-resend", "The primary sends a backup what it lacks only along with a new write."},
   };
   p.parameters = {{"mode", "sync", "sync|async", "Whether the primary waits for its backups before it answers."}};
   p.commands = {{"promote", "NODE", "An operator makes this server the primary of a new epoch."},

@@ -47,7 +47,9 @@ void Replica::replicate() {
     }
     const std::size_t start = known == lengths_.end() ? 0 : known->second;
     send(backup, Append{disk_.epoch, start, {disk_.log.begin() + static_cast<std::ptrdiff_t>(start), disk_.log.end()}});
-    set_timer("resend", resend_interval);
+    if (options_.variant != "no-resend") {
+      set_timer("resend", resend_interval);
+    }
   }
 }
 

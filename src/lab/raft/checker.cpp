@@ -5,8 +5,8 @@
 
 namespace quorate::lab::raft_lab {
 
-void Checker::violate(std::string_view invariant, std::string details) {
-  is_broken_ = true;
+void Checker::violate(std::string_view invariant, std::string details, bool is_in_cores) {
+  is_broken_ = is_broken_ || is_in_cores;
   world_.violate(invariant, std::move(details));
 }
 
@@ -16,13 +16,14 @@ void Checker::observe(Id id, const raft::Core& core, Index commit) {
   if (core.role() == raft::Role::leader) {
     check_leader(id, core);
   }
+  replies_.check();
 }
 
 // By induction: if equal (term, index) always means the same command and the same term before it, logs that share an
 // entry are equal up to it.
 void Checker::check_log(Id id, const raft::Log& log) {
   Seen& seen = seen_[id];
-  const Index first = log.holds(seen.last) ? next(seen.last.index) : Index{1};
+  const Index first = log.holds(seen.last) ? next(seen.last.index) : log.first();
   for (Index index = first; index <= log.last().index; index = next(index)) {
     const raft::Entry& entry = log.at(index);
     const std::pair content(log.term_at(previous(index)).value_or(Term{}), std::string(entry.command.view()));
@@ -38,14 +39,18 @@ void Checker::check_log(Id id, const raft::Log& log) {
 void Checker::check_commit(Id id, const raft::Core& core, Index commit) {
   Seen& seen = seen_[id];
   // The entry at the old commit index is checked again: it may have been overwritten.
-  for (Index index = std::max(seen.commit, Index{1}); index <= commit; index = next(index)) {
+  for (Index index = std::max(seen.commit, core.log().first()); index <= commit; index = next(index)) {
     const Term term = core.log().term_at(index).value_or(Term{});
+    const raft::Entry entry = index <= core.log().last().index ? core.log().at(index) : raft::Entry{};
+    const std::string command(entry.command.view());
     if (index > committed()) {
-      committed_.push_back(Committed{.term = term, .committed_in = core.term()});
-    } else if (const Term first = committed_[raw(index) - 1].term; first != term) {
+      committed_.push_back(Committed{.term = term, .committed_in = core.term(), .command = command});
+      replies_.committed(entry.kind == raft::EntryKind::command ? std::optional(command) : std::nullopt);
+    } else if (const Committed& first = committed_[raw(index) - 1]; first.term != term || first.command != command) {
       violate("state-machine-safety",
-              fmt::format("{} commits an entry of term {} at index {}, where one of term {} was committed", id,
-                          raw(term), raw(index), raw(first)));
+              fmt::format("{} commits an entry of term {} at index {}, where another one of term {} was committed", id,
+                          raw(term), raw(index), raw(first.term)),
+              !commits_outside_core_);
     }
   }
   seen.commit = commit;
@@ -59,12 +64,13 @@ void Checker::check_leader(Id id, const raft::Core& core) {
     violate("election-safety", fmt::format("{} is elected in term {}, in which {} was elected before", id,
                                            raw(core.term()), first->second));
   }
-  for (Index index{1}; index <= committed(); index = next(index)) {
+  for (Index index = core.log().first(); index <= committed(); index = next(index)) {
     const Committed& entry = committed_[raw(index) - 1];
     if (entry.committed_in < core.term() && core.log().term_at(index) != entry.term) {
       violate("leader-completeness",
               fmt::format("{} leads term {} without the entry of term {} that was committed at index {}", id,
-                          raw(core.term()), raw(entry.term), raw(index)));
+                          raw(core.term()), raw(entry.term), raw(index)),
+              !commits_outside_core_);
       return;
     }
   }
@@ -97,7 +103,7 @@ void Checker::observe_message(Id from, Id to, const raft::Message& message) {
   const Id chosen = is_own_vote ? from : to;
   if (const Id first = votes_.try_emplace({from, term}, chosen).first->second; first != chosen) {
     violate("one-vote-per-term",
-            fmt::format("{} votes for {} in term {}, after voting for {}", from, chosen, raw(term), first));
+            fmt::format("{} votes for {} in term {}, after voting for {}", from, chosen, raw(term), first), false);
   }
 }
 

@@ -16,6 +16,8 @@ std::size_t RaftPayload::bytes() const {
     for (const raft::Entry& entry : append->entries) {
       size += 16 + entry.command.size();
     }
+  } else if (const auto* chunk = std::get_if<raft::SnapshotChunk>(&message)) {
+    size += chunk->bytes.size();
   }
   return size;
 }
@@ -40,6 +42,14 @@ void RaftPayload::describe(Fields& fields) const {
     fields.add("commit", raw(heartbeat->commit));
   } else if (const auto* read = std::get_if<raft::ReadReply>(&message)) {
     fields.add("refused", read->is_refused).add("index", raw(read->index));
+  } else if (const auto* chunk = std::get_if<raft::SnapshotChunk>(&message)) {
+    fields.add("last_index", raw(chunk->id.point.index)).add("last_term", raw(chunk->id.point.term));
+    fields.add("offset", chunk->offset).add("total", chunk->total);
+  } else if (const auto* stored = std::get_if<raft::SnapshotReply>(&message)) {
+    fields.add("refused", stored->is_refused).add("offset", stored->offset);
+  }
+  if (!why.empty()) {
+    fields.add("why", why);
   }
 }
 

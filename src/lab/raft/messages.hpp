@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -18,6 +19,7 @@ struct RaftPayload final : Payload {
   void describe(Fields& fields) const override;
 
   raft::Message message;
+  std::string why;  // Of a refusal: its reason. It is for the reader, and no server sees it.
 };
 
 }  // namespace quorate::lab::raft_lab

@@ -3,6 +3,7 @@
 #include "lab/framework/protocol.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -25,6 +26,8 @@ std::vector<Named> wrong_variants() {
        "A leader commits an entry of an earlier term once a majority stores it (figure 8). It sends one entry a "
        "message."},
       {"local-reads", "A server answers reads from its own state, without asking a majority."},
+      {"reply-early", "The leader acknowledges a write as soon as it has appended it to its own log."},
+      {"campaign-once", "A candidate has no timeout, so it waits for ever after an election without a winner."},
   };
 }
 
@@ -37,7 +40,11 @@ Variant variant_of(const Setup& setup) {
 class RaftCluster final : public Cluster {
  public:
   RaftCluster(World& world, const Setup& setup)
-      : world_(world), variant_(variant_of(setup)), checker_(world), disks_(setup.servers) {
+      : world_(world),
+        options_{.variant = variant_of(setup),
+                 .snapshot_interval = static_cast<std::uint64_t>(setup.number("snapshot"))},
+        checker_(world, options_.variant == Variant::commit_old_terms),
+        disks_(setup.servers) {
     config_.timing.heartbeat_us = setup.number("heartbeat");
     config_.timing.election_us = setup.number("election");
     config_.has_pre_vote = setup.is_on("pre-vote");
@@ -45,7 +52,7 @@ class RaftCluster final : public Cluster {
     config_.has_stickiness = setup.is_on("stickiness");
     // With larger messages an old entry rarely travels without the new leader's no-op, which hides that mistake.
     config_.limits.message_entries_max =
-        variant_ == Variant::commit_old_terms ? 1 : static_cast<std::size_t>(setup.number("batch"));
+        options_.variant == Variant::commit_old_terms ? 1 : static_cast<std::size_t>(setup.number("batch"));
     config_.limits.tail_entries_max = SIZE_MAX;
     config_.limits.tail_bytes_max = SIZE_MAX;
     config_.codec = raft::testing::test_codec();
@@ -54,7 +61,7 @@ class RaftCluster final : public Cluster {
       voters.push_back(id);
     }
     for (const Id id : voters) {
-      disks_[id - 1].initial.members = raft::testing::voters(voters);
+      disks_[id - 1].snapshot.configuration.configuration.members = raft::testing::voters(voters);
     }
   }
 
@@ -62,7 +69,7 @@ class RaftCluster final : public Cluster {
 
   [[nodiscard]] std::unique_ptr<Node> boot(Id id) override {
     config_.self = node_id(id);
-    return std::make_unique<Server>(world_, id, config_, variant_, disks_[id - 1], checker_);
+    return std::make_unique<Server>(world_, id, config_, options_, disks_[id - 1], checker_);
   }
 
   void check(Id id) override {
@@ -72,6 +79,11 @@ class RaftCluster final : public Cluster {
     } else {
       checker_.observe_crash(id, server(id).core());
     }
+  }
+
+  void requested(Id id, const Request& request) override { checker_.replies().requested(id, request); }
+  void replied(std::uint64_t request, bool is_ok, std::string_view result) override {
+    checker_.replies().replied(request, is_ok, result);
   }
 
   void check_liveness() override {
@@ -115,6 +127,9 @@ class RaftCluster final : public Cluster {
     if (words[0] == "campaign") {
       return campaign(words[1]);
     }
+    if (words[0] == "snapshot") {
+      return snapshot(words[1]);
+    }
     if (words[0] == "unseat") {
       return unseat();
     }
@@ -157,6 +172,19 @@ class RaftCluster final : public Cluster {
       if (world_.is_up(id) && server(id).core().role() != raft::Role::leader && !checker_.is_broken()) {
         world_.say("The election timer of {} runs out.", id);
         std::ignore = world_.execute(fmt::format("timeout {}", id));
+      }
+    }
+    return {};
+  }
+
+  Result<void> snapshot(const std::string& word) {
+    const auto ids = parse_nodes(world_, word);
+    if (!ids) {
+      return std::unexpected(ids.error());
+    }
+    for (const Id id : *ids) {
+      if (world_.is_running(id) && !checker_.is_broken()) {
+        server(id).take_snapshot();
       }
     }
     return {};
@@ -223,7 +251,7 @@ class RaftCluster final : public Cluster {
   }
 
   World& world_;
-  Variant variant_;
+  ShellOptions options_;
   Checker checker_;
   raft::Config config_;
   std::vector<Disk> disks_;
@@ -268,9 +296,12 @@ Protocol raft_protocol() {
       {"leader-completeness", "A leader has every entry that was committed in an earlier term."},
       {"state-machine-safety", "No two servers commit different entries at the same index."},
       {"durability", "An entry that a server has acknowledged survives its crash."},
-      {"linearizable-reads", "A read sees every write that was committed before the read began."},
-      {"liveness", "After the faults end, there is a leader and every member commits its whole log."},
   };
+  std::ranges::copy(ReplyChecker::invariants(ReplyChecker::Reads::linearizable),
+                    std::back_inserter(protocol.invariants));
+  protocol.invariants.push_back(
+      {"liveness", "After the faults end, there is a leader and every member commits its whole log."});
+  protocol.liveness = "liveness";
   protocol.variants = raft_lab::wrong_variants();
   protocol.parameters = {
       {"heartbeat", "50ms", "1ms..10s", "The interval between heartbeats."},
@@ -280,11 +311,13 @@ Protocol raft_protocol() {
       {"check-quorum", "on", "on|off", "A leader steps down when it has not heard from a majority."},
       {"stickiness", "on", "on|off", "A server ignores candidates while it hears from a leader."},
       {"spares", "0", "0..8", "The last servers that start outside the configuration."},
+      {"snapshot", "0", "0..1000000", "A server takes a snapshot after this many entries; 0 means never."},
   };
   protocol.commands = {
       {"campaign", "NODES", "The election timers of these servers run out now."},
       {"members", "NODE VOTERS", "Asks this server to change the set of voters."},
       {"transfer", "NODE TARGET", "Asks this server to transfer its leadership."},
+      {"snapshot", "NODES", "These servers take a snapshot now, and delete the entries that it covers."},
       {"unseat", "", "Cuts off the leader with a new write, and each leader of the next 2 s, for 500 ms each."},
       {"disk", "NODE TERM [TERMS]", "At the start: sets a server's term and the terms of its log, such as 1,1,4."},
   };

@@ -3,9 +3,9 @@
 #include <memory>
 #include <variant>
 
-#include "base/ensure.hpp"
 #include "base/text.hpp"
 #include "lab/raft/messages.hpp"
+#include "lab/raft/refusals.hpp"
 #include "raft/describe.hpp"
 #include "raft/testing/cluster.hpp"
 
@@ -15,7 +15,9 @@ namespace {
 raft::Recovered recover(const Disk& disk, Variant variant) {
   raft::Recovered recovered;
   recovered.hard_state = disk.hard_state;
-  recovered.configuration = disk.initial;
+  recovered.snapshot = disk.snapshot.point;
+  recovered.configuration = disk.snapshot.configuration.configuration;
+  recovered.configuration_entry = disk.snapshot.configuration.id;
   recovered.entries = disk.entries;
   if (variant == Variant::forget_vote) {
     recovered.hard_state.vote = NodeId{};
@@ -43,17 +45,32 @@ std::string voters_of(const raft::Configuration& configuration) {
                      fmt::join(members_in(raft::MemberRole::voter, configuration), ","));
 }
 
+// Figure 2's nextIndex and matchIndex, by id. They are 0 for the leader itself and for servers that are no members.
+void add_progress(Fields& fields, const raft::Core& leader, Id servers) {
+  std::vector<unsigned> next_indexes(servers);
+  std::vector<unsigned> match_indexes(servers);
+  for (const raft::Progress& peer : leader.peers()) {
+    next_indexes.at(raw(peer.id()) - 1) = static_cast<unsigned>(raw(peer.next_index()));
+    match_indexes.at(raw(peer.id()) - 1) = static_cast<unsigned>(raw(peer.match()));
+  }
+  fields.add("next_index", next_indexes).add("match_index", match_indexes);
+}
+
 }  // namespace
 
-Server::Server(World& world, Id id, const raft::Config& config, Variant variant, Disk& disk, Checker& checker)
+Server::Server(World& world, Id id, const raft::Config& config, const ShellOptions& options, Disk& disk,
+               Checker& checker)
     : Node(world, id),
-      variant_(variant),
+      variant_(options.variant),
+      snapshot_interval_(options.snapshot_interval),
       disk_(disk),
       checker_(checker),
-      core_(config, recover(disk, variant), Blob(), Prng(world.random().next_u64())) {
+      core_(config, recover(disk, variant_), Blob(), Prng(world.random().next_u64())),
+      value_(disk.snapshot.value),
+      snapshot_begun_(disk.snapshot.point.index) {
   told_.term = disk.hard_state.term;
   told_.configuration = core_.configuration_id();
-  told_.last = Index{disk.entries.size()};
+  told_.last = core_.log().last().index;
 }
 
 void Server::start() {
@@ -91,7 +108,8 @@ void Server::set_wake_up() {
 }
 
 void Server::on_timer(std::string_view /*name*/, std::uint64_t /*key*/) {
-  if (!checker_.is_broken()) {
+  const bool has_given_up = variant_ == Variant::campaign_once && core_.role() == raft::Role::candidate;
+  if (!checker_.is_broken() && !has_given_up) {
     advance_clock(true);
     run_core();
   }
@@ -107,15 +125,25 @@ void Server::on_payload(Id from, const Payload& payload) {
   if (request != nullptr && variant_ == Variant::vote_by_index) {
     request->last.term = core_.log().last().term;  // With equal terms, only the index decides.
   }
+  const std::string_view asked = request == nullptr ? "" : request->is_pre ? "pre-vote" : "vote";
+  const std::string why = reason_to_refuse(core_, from, message);
+  const bool is_late = raft::term_of(message) < core_.term();
+  const bool knows_leader = core_.leader() != NodeId{};
   if (const Result<void> taken = core_.step(node_id(from), std::move(message)); !taken) {
     say("{} refuses a message from {}: {}.", id(), from, taken.error().message);
   }
   core_.tick(clock_);  // The core notes the time of a leader's message at the next tick.
-  run_core();
+  if (!run_core(why) && !asked.empty() && (is_late || knows_leader)) {
+    say_detail("{} ignores the {} request of {}: {}.", id(), asked, from,
+               is_late                              ? why
+               : core_.role() == raft::Role::leader ? "it leads, and a majority answers it"
+                                                    : "it has just heard from a leader");
+  }
 }
 
 void Server::on_request(const Request& request) {
-  if (checker_.is_broken()) {
+  // A leader of a broken cluster still appends to its own log, which needs no message.
+  if (checker_.is_broken() && (request.is_read || core_.role() != raft::Role::leader)) {
     return;
   }
   advance_clock(false);
@@ -125,6 +153,9 @@ void Server::on_request(const Request& request) {
     variant_ == Variant::local_reads ? answer_read(request.id) : core_.read_index(request.id, clock_);
   } else if (const Result<Index> index = core_.propose({&command, 1}, WallTime{})) {
     writes_[*index] = {core_.term(), request.id};
+    if (variant_ == Variant::reply_early) {
+      reply(request.id, true);
+    }
   } else {
     reply(request.id, false, index.error().message);
   }
@@ -149,17 +180,21 @@ void Server::transfer_leadership(Id target) {
   run_core();
 }
 
-void Server::run_core() {
+bool Server::run_core(const std::string& why) {
+  const auto is_vote = [](const raft::Envelope& one) { return std::holds_alternative<raft::VoteReply>(one.message); };
+  bool has_voted = false;
   raft::Output output;
   commit_by_counting();
   tell_changes();
   while (core_.has_output()) {
     core_.take_output(output);
-    ensure(output.log_reads.empty() && output.snapshot_reads.empty(), "the whole log stays in memory");
-    send_all(output.send);
+    has_voted =
+        has_voted || std::ranges::any_of(output.send, is_vote) || std::ranges::any_of(output.send_after_sync, is_vote);
+    send_all(output.send, why);
     if (output.token) {
-      write(output);
+      write(output, why);
     }
+    move_snapshots(output);
     for (const raft::Entries& entries : output.apply) {
       for (const raft::Entry& entry : entries) {
         apply(entry);
@@ -179,22 +214,31 @@ void Server::run_core() {
     }
     tell_changes();
   }
+  if (snapshot_interval_ > 0 && raw(core_.applied_index()) >= raw(snapshot_begun_) + snapshot_interval_) {
+    take_snapshot();
+  }
   set_wake_up();
+  return has_voted;
 }
 
-void Server::send_all(const std::vector<raft::Envelope>& envelopes) {
+void Server::send_all(const std::vector<raft::Envelope>& envelopes, const std::string& why) {
   for (const raft::Envelope& envelope : envelopes) {
     const auto to = static_cast<Id>(raw(envelope.to));
-    if (const auto* vote = std::get_if<raft::VoteReply>(&envelope.message); vote != nullptr && !vote->is_pre) {
-      say_detail("{} {} {} in term {}.", id(), vote->is_granted ? "votes for" : "refuses to vote for", to,
-                 raw(vote->term));
+    const auto payload = std::make_shared<RaftPayload>(envelope.message);
+    const auto* vote = std::get_if<raft::VoteReply>(&envelope.message);
+    payload->why = is_refusal(envelope.message) ? why : "";
+    if (vote != nullptr && !vote->is_pre) {
+      say_detail("{} {} {} in term {}{}{}.", id(), vote->is_granted ? "votes for" : "refuses to vote for", to,
+                 raw(vote->term), payload->why.empty() ? "" : ": ", payload->why);
+    } else if (!payload->why.empty()) {
+      say_detail("{} refuses the {} of {}: {}.", id(), vote != nullptr ? "pre-vote" : "append", to, why);
     }
     checker_.observe_message(id(), to, envelope.message);
-    world().send(id(), to, std::make_shared<const RaftPayload>(envelope.message));
+    world().send(id(), to, payload);
   }
 }
 
-void Server::write(raft::Output& output) {
+void Server::write(raft::Output& output, const std::string& why) {
   if (!output.append.empty()) {
     if (const Index first = output.append.front().index; first <= told_.last) {
       say("{} deletes its entries from index {} on, which conflict with the leader's.", id(), raw(first));
@@ -203,23 +247,83 @@ void Server::write(raft::Output& output) {
   }
   const raft::PersistToken token = output.token.value_or(raft::PersistToken{});
   if (variant_ == Variant::ack_before_sync) {
-    send_all(std::exchange(output.send_after_sync, {}));
+    send_all(std::exchange(output.send_after_sync, {}), why);
     core_.persisted(token);
   }
-  persist([this, token, hard_state = output.hard_state, entries = output.append,
+  persist([this, token, why, hard_state = output.hard_state, entries = output.append,
            promises = std::move(output.send_after_sync)] {
     disk_.hard_state = hard_state.value_or(disk_.hard_state);
-    if (!entries.empty()) {
-      disk_.entries.resize(raw(entries.front().index) - 1);
-      disk_.entries.insert(disk_.entries.end(), entries.begin(), entries.end());
-    }
+    disk_.append(entries);
     if (variant_ != Variant::ack_before_sync && !checker_.is_broken()) {
       advance_clock(false);
-      send_all(promises);
+      send_all(promises, why);
       core_.persisted(token);
       run_core();
     }
   });
+}
+
+void Server::take_snapshot() {
+  const Index index = core_.applied_index();
+  if (index <= snapshot_begun_) {
+    return;
+  }
+  snapshot_begun_ = index;
+  const Snapshot snapshot{.point = {.term = core_.log().at(index).term, .index = index},
+                          .configuration = core_.configuration_at(index),
+                          .value = value_};
+  persist([this, snapshot] {
+    disk_.store(snapshot);
+    core_.compacted(snapshot.point);
+    say_detail("{} takes a snapshot, and deletes its log up to index {}.", id(), raw(snapshot.point.index));
+  });
+}
+
+// InstallSnapshot, on both sides.
+void Server::move_snapshots(const raft::Output& output) {
+  for (const raft::LogRead& read : output.log_reads) {
+    core_.log_unavailable(read.peer);  // What has left the memory has left the disk too.
+  }
+  for (const raft::SnapshotRead& read : output.snapshot_reads) {
+    if (!read.id) {
+      say("{} no longer has the entries that {} lacks, and sends its snapshot.", id(), raw(read.peer));
+    }
+    core_.snapshot_chunk(read.peer, disk_.snapshot.chunk(read));
+  }
+  for (const raft::SnapshotWrite& part : output.snapshot_writes) {
+    persist([this, part] {
+      staged_.resize(static_cast<std::size_t>(part.offset));
+      staged_ += part.bytes.view();
+      staged_total_ = part.total;
+      if (!checker_.is_broken()) {
+        advance_clock(false);
+        core_.snapshot_stored(part.id, staged_.size());
+        run_core();
+      }
+    });
+  }
+  if (output.snapshot_install) {
+    persist([this, which = *output.snapshot_install, snapshot = Snapshot::decode(*output.snapshot_install, staged_)] {
+      if (!checker_.is_broken()) {
+        advance_clock(false);
+        install(snapshot);
+        core_.snapshot_installed(which, snapshot.configuration.configuration, WallTime{});
+        run_core();
+      }
+    });
+  }
+}
+
+void Server::install(const Snapshot& snapshot) {
+  say("{} installs the snapshot up to index {} in place of its log.", id(), raw(snapshot.point.index));
+  disk_.store(snapshot);
+  value_ = snapshot.value;
+  snapshot_begun_ = snapshot.point.index;
+  told_.last = snapshot.point.index;
+  staged_.clear();
+  for (const auto& [index, waiting] : std::exchange(writes_, {})) {
+    reply(waiting.second, false, "a snapshot has replaced the log; the outcome is unknown");
+  }
 }
 
 void Server::apply(const raft::Entry& entry) {
@@ -233,7 +337,7 @@ void Server::apply(const raft::Entry& entry) {
 }
 
 void Server::answer_read(std::uint64_t request) {
-  reply(request, true, value_.empty() ? "nothing is written yet" : value_);
+  reply(request, true, value_.empty() ? Checker::nothing_written : value_);
   checker_.observe_read(id(), reads_.extract(request).mapped(), core_.applied_index());
 }
 
@@ -293,7 +397,8 @@ void Server::describe(NodeState& state) const {
   state.term = raw(core_.term());
   state.commit = raw(commit());
   std::vector<LogEntry> log;
-  for (Index index{1}; index <= core_.log().last().index; index = next(index)) {
+  state.log_start = raw(core_.log().first());
+  for (Index index = core_.log().first(); index <= core_.log().last().index; index = next(index)) {
     const raft::Entry& entry = core_.log().at(index);
     const bool is_configuration = entry.kind == raft::EntryKind::configuration;
     log.push_back(
@@ -303,6 +408,15 @@ void Server::describe(NodeState& state) const {
   state.fields.add("vote", raw(core_.hard_state().vote));
   if (core_.configuration_id() != raft::LogId{} || configuration.members.size() != world().size()) {
     state.fields.add("voters", voters_of(configuration));
+  }
+  if (state.log_start > 1) {
+    state.fields.add("snapshot", disk_.snapshot.value.empty() ? "empty" : disk_.snapshot.value);
+  }
+  if (core_.is_receiving_snapshot() && !staged_.empty()) {
+    state.fields.add("snapshot_percent", 100 * staged_.size() / staged_total_);
+  }
+  if (core_.role() == raft::Role::leader) {
+    add_progress(state.fields, core_, world().size());
   }
 }
 

@@ -2,7 +2,7 @@
 
 // The production raft::Core as a node of the lab. This shell does what the server's does: it feeds the core, writes
 // what the core hands out, and sends its messages. The wrong variants are mistakes of this shell; the core has no
-// switches for them. The state machine is one register, and the log is never compacted.
+// switches for them. The state machine is one register.
 
 #include <algorithm>
 #include <cstdint>
@@ -14,21 +14,30 @@
 
 #include "lab/framework/node.hpp"
 #include "lab/raft/checker.hpp"
+#include "lab/raft/disk.hpp"
 #include "raft/core.hpp"
 
 namespace quorate::lab::raft_lab {
 
-enum class Variant : std::uint8_t { none, forget_vote, ack_before_sync, vote_by_index, commit_old_terms, local_reads };
+enum class Variant : std::uint8_t {
+  none,
+  forget_vote,
+  ack_before_sync,
+  vote_by_index,
+  commit_old_terms,
+  local_reads,
+  reply_early,
+  campaign_once
+};
 
-struct Disk {
-  raft::HardState hard_state;
-  raft::Configuration initial;  // Empty on a spare server.
-  std::vector<raft::Entry> entries;
+struct ShellOptions {
+  Variant variant = Variant::none;
+  std::uint64_t snapshot_interval = 0;  // In applied entries; 0 for no snapshots but those that a command asks for.
 };
 
 class Server final : public Node {
  public:
-  Server(World& world, Id id, const raft::Config& config, Variant variant, Disk& disk, Checker& checker);
+  Server(World& world, Id id, const raft::Config& config, const ShellOptions& options, Disk& disk, Checker& checker);
 
   void start() override;
   void on_payload(Id from, const Payload& payload) override;
@@ -39,6 +48,8 @@ class Server final : public Node {
   // A refusal by the core is part of the story, not an error.
   void change_members(const std::vector<Id>& voters);
   void transfer_leadership(Id target);
+  // Of what is applied now. Once it is on disk, the log up to there is deleted.
+  void take_snapshot();
 
   [[nodiscard]] const raft::Core& core() const { return core_; }
   [[nodiscard]] Index commit() const { return std::max(core_.commit_index(), early_commit_); }
@@ -54,16 +65,20 @@ class Server final : public Node {
   };
 
   void advance_clock(bool is_timeout);
-  void run_core();
+  // `why` explains the refusal that the core may send. Returns whether it sent any answer to a request for a vote.
+  bool run_core(const std::string& why = {});
   void set_wake_up();
-  void send_all(const std::vector<raft::Envelope>& envelopes);
-  void write(raft::Output& output);
+  void send_all(const std::vector<raft::Envelope>& envelopes, const std::string& why);
+  void write(raft::Output& output, const std::string& why);
+  void move_snapshots(const raft::Output& output);
+  void install(const Snapshot& snapshot);
   void apply(const raft::Entry& entry);
   void answer_read(std::uint64_t request);
   void commit_by_counting();
   void tell_changes();
 
   Variant variant_;
+  std::uint64_t snapshot_interval_;
   Disk& disk_;
   Checker& checker_;
   raft::Core core_;
@@ -74,6 +89,9 @@ class Server final : public Node {
   Time clock_read_ = 0;
   std::string_view timer_;
   std::string value_;
+  Index snapshot_begun_;            // The point of the latest snapshot, which may not be on disk yet.
+  std::string staged_;              // The parts of the leader's snapshot that have arrived,
+  std::uint64_t staged_total_ = 0;  // and the size of all of them.
   std::map<Index, std::pair<Term, std::uint64_t>> writes_;  // The requests that wait for these entries.
   std::map<std::uint64_t, Index> reads_;                    // What was committed when each began.
   Index early_commit_{};                                    // Variant::commit_old_terms.

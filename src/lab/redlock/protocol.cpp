@@ -61,6 +61,10 @@ class Deployment final : public Cluster {
       world_.violate("progress", "a client still waits for the lock or holds it");
     }
   }
+  [[nodiscard]] std::vector<Named> inapplicable() const override {
+    return options_.is_fenced ? std::vector<Named>{{"mutual-exclusion", "the fenced lock does not promise it"}}
+                              : std::vector<Named>();
+  }
 
  private:
   [[nodiscard]] const Client& client(Id index) const {
@@ -100,11 +104,13 @@ Protocol redlock_protocol() {
       {"no-lost-update", "The resource's counter equals the number of increments that it accepted."},
       {"progress", "After the faults end, both clients finish."},
   };
+  p.liveness = "progress";
   p.variants = {
       {"no-restart-delay", "A restarted store serves at once, although it has forgotten its lease."},
       {"unlock-any-owner", "A store deletes the lease without comparing the owner value."},
       {"half-is-enough", "A client needs N/2 grants, rounded down, instead of one more."},
       {"full-validity", "A client does not subtract the time that it spent acquiring the lock."},
+      {"no-expiry", "A store keeps a lease until it is unlocked, even if its holder is dead."},
   };
   p.parameters = {{"lock", "redlock", "redlock|fenced", "RedLock, or one durable lock service with fencing tokens."},
                   {"ttl", "1s", "1s..2s", "How long a store keeps a lease."},

@@ -41,7 +41,8 @@ void Store::handle(Id from, const Message& message) {
     return;
   }
   if (!is_locked()) {  // SET key owner NX PX ttl
-    lease_ = {owner, now() + options_.ttl, options_.is_fenced ? lease_.token + 1 : 0};
+    lease_ = {owner, now() + (options_.variant == "no-expiry" ? time_max : options_.ttl),
+              options_.is_fenced ? lease_.token + 1 : 0};
   }
   send(from, lease_.owner == owner ? Message{Granted{{owner, lease_.token}}} : Message{Taken{{owner}}});
 }

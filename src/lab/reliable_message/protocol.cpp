@@ -122,6 +122,7 @@ Protocol reliable_message_protocol() {
       {"processed-once", "The consumer processes a message at most once."},
       {"agreement-or-alarm", "After the faults end, every committed transaction is processed or has an alarm."},
   };
+  p.liveness = "agreement-or-alarm";
   p.variants = {
       {"no-check-back", "The broker never asks about a prepared message, so a lost confirmation loses it."},
       {"unrecorded-roll-back",

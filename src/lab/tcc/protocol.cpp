@@ -106,6 +106,7 @@ Protocol tcc_protocol() {
       {"conservation", "A service has reserved one unit for each tried order and spent one for each confirmed order."},
       {"no-stuck-reservation", "After the faults end, every reservation is spent or released."},
   };
+  p.liveness = "no-stuck-reservation";
   p.variants = {
       {"empty-cancel-releases", "A cancel releases a unit even if its try never arrived."},
       {"accept-late-try", "An empty cancel leaves no record, so a late try reserves a unit for ever."},

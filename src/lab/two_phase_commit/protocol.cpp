@@ -110,11 +110,13 @@ Protocol two_phase_commit_protocol() {
       {"unanimity", "Every participant has a vote for a committed transaction."},
       {"termination", "After the faults end, no participant stays prepared."},
   };
+  p.liveness = "termination";
   p.variants = {
       {"vote-before-log", "A participant votes yes before its prepare record is durable."},
       {"announce-before-log", "The coordinator sends commit before its decision is durable."},
       {"abort-on-timeout", "A prepared participant that hears nothing rolls back, to avoid blocking."},
       {"majority-commits", "The coordinator commits on a majority of the votes, as Raft would."},
+      {"never-ask", "A prepared participant waits for the decision without asking, so a lost abort locks it for ever."},
   };
   p.parameters = {{"timeout", "100ms", "20ms..1s", "How long the coordinator waits; participants wait twice as long."}};
   p.commands = {{"refuse", "NODE", "The participant votes no on the next transaction."}};

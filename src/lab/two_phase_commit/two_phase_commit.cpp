@@ -195,6 +195,10 @@ void Participant::on_timer(std::string_view /*name*/, std::uint64_t transaction)
     finish(transaction, State::aborted);
     return;
   }
+  if (options_.variant == "never-ask") {
+    is_blocked_ = true;
+    return;
+  }
   if (!std::exchange(is_blocked_, true)) {
     say("{} has no decision on T{}. It keeps the lock and asks the others.", name(), transaction);
   }

@@ -60,6 +60,7 @@ void Checker::check(const Server& server) {
   }
   for (; seen.delivered < server.delivered; ++seen.delivered) {
     const Transaction& transaction = server.history[seen.delivered];
+    check_primary_order(id, seen.delivered == 0 ? Zxid{} : server.history[seen.delivered - 1].zxid, transaction.zxid);
     if (seen.delivered == committed_.size()) {
       check_first_delivery(id, transaction);
       committed_.push_back(transaction);
@@ -111,15 +112,17 @@ void Checker::check_proposal(const Server& server) {
   }
 }
 
+void Checker::check_primary_order(Id id, Zxid previous, Zxid zxid) {
+  if (zxid.epoch < previous.epoch || zxid.counter != (zxid.epoch == previous.epoch ? previous.counter + 1 : 1)) {
+    world_.violate("primary-order", fmt::format("{} delivers {} after {}", id, zxid.text(), previous.text()));
+  }
+}
+
 void Checker::check_first_delivery(Id id, const Transaction& transaction) {
   const Zxid zxid = transaction.zxid;
   const auto request = requested_.find(transaction.request);
   if (zxid > proposed_[zxid.epoch] || request == requested_.end() || request->second != transaction.value) {
     world_.violate("integrity", fmt::format("{} delivers {}, which nobody proposed", id, zxid.text()));
-  }
-  const Zxid previous = last_zxid(committed_);
-  if (zxid.epoch < previous.epoch || zxid.counter != (zxid.epoch == previous.epoch ? previous.counter + 1 : 1)) {
-    world_.violate("primary-order", fmt::format("{} delivers {} after {}", id, zxid.text(), previous.text()));
   }
   const std::size_t position = committed_.size();
   const auto copies = std::count_if(disks_.begin(), disks_.begin() + options_.voters, [&](const Disk& disk) {

@@ -43,6 +43,7 @@ class Checker {
   void check_election(const Server& server, Seen& seen);
   void check_new_leader(const Server& server);
   void check_proposal(const Server& server);
+  void check_primary_order(Id id, Zxid previous, Zxid zxid);
   void check_first_delivery(Id id, const Transaction& transaction);
   void check_durable_epoch(Id id);
 

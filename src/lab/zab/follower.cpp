@@ -9,7 +9,7 @@ void Follower::on_packet(Id from, const Packet& packet) {
     return;  // L-307: a follower follows one leader at a time.
   }
   const Peer::Arrival arrival =
-      std::holds_alternative<Close>(packet.message) ? Peer::Arrival::next : Peer::admit(channel_, packet);
+      std::holds_alternative<Close>(packet.message) ? Peer::Arrival::next : admit(channel_, packet);
   if (arrival == Peer::Arrival::after_gap) {
     leave(fmt::format("a message from {} was lost, which closes the channel", leader_));
   } else if (arrival == Peer::Arrival::next) {

@@ -22,6 +22,9 @@ class Follower : public Role {
   // Makes the leader's history and epoch durable, and then calls acknowledge_leader().
   virtual void store_synchronised_state();
   virtual void on(const Proposal& proposal);
+  [[nodiscard]] virtual Peer::Arrival admit(Channel& channel, const Packet& packet) {
+    return Peer::admit(channel, packet);
+  }
 
   void store_history(std::function<void()> then = {});
   void store_current_epoch(std::function<void()> then = {});

@@ -82,6 +82,8 @@ class Role {
   virtual void submit(const Request& request) = 0;
   virtual void close_channels() = 0;
   [[nodiscard]] virtual bool takes_requests() const { return phase_ == Phase::broadcast; }
+  // How many transactions of the history a read sees.
+  [[nodiscard]] virtual std::size_t readable() const { return peer_.delivered; }
 
   [[nodiscard]] Phase phase() const { return phase_; }
   // Not empty once the server must return to the election.

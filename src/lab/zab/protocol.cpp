@@ -2,6 +2,10 @@
 
 #include "lab/framework/protocol.hpp"
 
+#include <algorithm>
+#include <iterator>
+
+#include "lab/consensus/reply_checker.hpp"
 #include "lab/zab/checker.hpp"
 #include "lab/zab/server.hpp"
 
@@ -46,7 +50,8 @@ class Ensemble final : public Cluster {
                  .counter_max = static_cast<std::uint32_t>(setup.number("counter-max")),
                  .is_detailed = setup.is_on("detail")},
         disks_(setup.servers),
-        checker_(world, options_, disks_) {}
+        checker_(world, options_, disks_),
+        replies_(world, ReplyChecker::Reads::ordered, "") {}
 
   [[nodiscard]] std::vector<NodeInfo> nodes() const override { return std::vector<NodeInfo>(disks_.size()); }
 
@@ -55,7 +60,18 @@ class Ensemble final : public Cluster {
     return std::make_unique<CheckedServer>(world_, id, options_, disks_[id - 1], parts_, checker_);
   }
 
-  void check(Id id) override { checker_.check(server(id)); }
+  void check(Id id) override {
+    checker_.check(server(id));
+    while (replies_.committed_count() < checker_.committed().size()) {
+      replies_.committed(checker_.committed()[replies_.committed_count()].value);
+    }
+    replies_.check();
+  }
+
+  void requested(Id id, const Request& request) override { replies_.requested(id, request); }
+  void replied(std::uint64_t request, bool is_ok, std::string_view result) override {
+    replies_.replied(request, is_ok, result);
+  }
 
   void check_liveness() override {
     for (Id id = 1; id <= options_.servers; ++id) {
@@ -86,6 +102,7 @@ class Ensemble final : public Cluster {
   Options options_;
   std::vector<Disk> disks_;
   Checker checker_;
+  ReplyChecker replies_;
 };
 
 Result<std::unique_ptr<Cluster>> create_ensemble(World& world, const Setup& setup) {
@@ -114,22 +131,28 @@ Protocol zab_protocol() {
                      "This implementation has a fixed membership and no weights."};
   protocol.message_types = {zab::Packet::types.begin(), zab::Packet::types.end()};
   protocol.invariants = zab::Checker::invariants();
+  std::ranges::copy(ReplyChecker::invariants(ReplyChecker::Reads::ordered), std::back_inserter(protocol.invariants));
   protocol.invariants.push_back(
       {"progress", "After the faults have ended, every server serves clients and delivers all that is committed."});
+  protocol.liveness = "progress";
   protocol.variants = zab::variants();
   protocol.parameters = {
       {"observers", "0", "0..8", "How many of the servers, counted from the last, are observers."},
       {"heartbeat", "50ms", "1ms..10s", "The interval between a leader's pings."},
       {"election", "300ms", "1ms..60s", "The silence that closes a channel (syncLimit); initLimit is twice this."},
-      {"finalize", "20ms", "1ms..10s", "How long a server with a quorum of votes waits for a better vote."},
+      {"finalize", "20ms", "1ms..10s",
+       "How long a server with a quorum of votes waits for a better one; 200ms in ZooKeeper."},
       {"batch", "64", "1..10000", "The most transactions in one DIFF message."},
       {"diff-limit", "20", "0..1000000", "A follower that lacks more committed transactions than this gets a SNAP."},
       {"counter-max", "4294967295", "1..4294967295", "The highest counter of a zxid."},
       {"detail", "off", "on|off", "Whether the story tells each vote, proposal and acknowledgement."}};
   protocol.survives = all_faults;
   protocol.has_fifo_links = true;
-  protocol.random_run = {
-      .busy = seconds(6), .quiet = seconds(4), .request_interval = ms(60), .fault_interval = ms(500)};
+  protocol.random_run = {.busy = seconds(6),
+                         .quiet = seconds(4),
+                         .request_interval = ms(60),
+                         .fault_interval = ms(500),
+                         .read_interval = ms(130)};
   protocol.create = zab::create_ensemble;
   return protocol;
 }

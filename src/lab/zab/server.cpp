@@ -40,7 +40,7 @@ void Server::on_request(const Request& request) {
   if (!role_ || !role_->takes_requests() || requests_.size() >= requests_max) {
     reply(request.id, false, requests_.size() >= requests_max ? "too many requests are open" : "not serving");
   } else if (request.is_read) {
-    reply(request.id, true, delivered == 0 ? "" : history[delivered - 1].value);
+    reply(request.id, true, role_->readable() == 0 ? "" : history[role_->readable() - 1].value);
   } else {
     requests_.insert(request.id);
     role_->submit(request);

@@ -1,0 +1,18 @@
+#pragma once
+
+// Why a server refuses or ignores a message. The core's replies carry no reason, so the lab derives it from the
+// server's state just before the message arrives.
+
+#include <string>
+
+#include "lab/framework/node.hpp"
+#include "raft/core.hpp"
+
+namespace quorate::lab::raft_lab {
+
+// A clause about the receiver, such as "it has voted for 3". Empty if the message is neither a request for a vote nor
+// an append, or if the receiver's term, vote and log give no reason to refuse it.
+[[nodiscard]] std::string reason_to_refuse(const raft::Core& core, Id from, const raft::Message& message);
+[[nodiscard]] bool is_refusal(const raft::Message& message);
+
+}  // namespace quorate::lab::raft_lab
