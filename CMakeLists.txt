@@ -1,6 +1,11 @@
 cmake_minimum_required(VERSION 3.25)
 project(quorate VERSION 0.2.0 LANGUAGES CXX)
 
+if(EMSCRIPTEN)
+  include(cmake/playground.cmake)
+  return()
+endif()
+
 include(cmake/options.cmake)
 include(cmake/dependencies.cmake)
 include(cmake/prelude.cmake)

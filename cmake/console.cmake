@@ -22,7 +22,7 @@ if(QUORATE_CONSOLE)
   file(GLOB_RECURSE pages CONFIGURE_DEPENDS ${source}/src/*)
   add_custom_command(OUTPUT ${folder}/assets.cpp
     COMMAND ${NODE} ${source}/build.js ${folder}/assets.cpp ${folder}
-    DEPENDS ${folder}/installed ${source}/build.js ${source}/tsconfig.json ${pages} COMMENT "Bundling the console")
+    DEPENDS ${folder}/installed ${source}/build.js ${source}/bundle.js ${source}/tsconfig.json ${pages} COMMENT "Bundling the console")
   add_library(quorate_assets STATIC ${folder}/assets.cpp)
 else()
   file(CONFIGURE OUTPUT ${folder}/no_assets.cpp CONTENT

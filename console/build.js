@@ -2,10 +2,9 @@
 //   node build.js OUTPUT.cpp [DIRECTORY]     DIRECTORY holds node_modules; the default is this one
 
 import { readFileSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { basename, dirname, extname, join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
+import { extname, join, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
+import { bundle, here } from "./bundle.js";
 
 const COMPRESSED_BYTES_MAX = 300_000;
 const PAGES = ["console", "play"];
@@ -17,32 +16,11 @@ const TYPES = {
   ".svg": "image/svg+xml",
 };
 
-const here = dirname(fileURLToPath(import.meta.url));
 const [output, packages = here] = process.argv.slice(2).map((path) => resolve(path));
-const esbuild = createRequire(join(packages, "package.json"))("esbuild");
-
-const bundle = await esbuild.build({
-  absWorkingDir: here,
-  entryPoints: Object.fromEntries(PAGES.map((page) => [page, `src/${page}/main.tsx`])),
-  nodePaths: [join(packages, "node_modules")],
-  bundle: true,
-  minify: true,
-  format: "esm",
-  target: "es2022",
-  outdir: "out",
-  write: false,
-  metafile: true,
-});
-
-// Their licenses require the notice to accompany every copy.
-const bundled = Object.keys(bundle.metafile.inputs).flatMap((input) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input) ?? []);
-const licenses = [...new Set(bundled)].sort().map((folder) => `${folder.replace(/^.*node_modules\//, "")}\n\n${readFileSync(resolve(here, folder, "LICENSE"), "utf8").trim()}\n`);
 
 const files = [
-  ...bundle.outputFiles.map((file) => [basename(file.path), Buffer.from(file.contents)]),
+  ...(await bundle(Object.fromEntries(PAGES.map((page) => [page, `src/${page}/main.tsx`])), packages)),
   ...PAGES.map((page) => [`${page}.html`, readFileSync(join(here, `src/${page}/index.html`))]),
-  ["licenses.txt", Buffer.from(licenses.join(`\n${"-".repeat(80)}\n`))],
-  ["icon.svg", readFileSync(join(here, "src/common/icon.svg"))],
 ].map(([name, bytes]) => ({ name, bytes, gzip: gzipSync(bytes, { level: 9 }) }));
 
 const compressed = files.reduce((sum, file) => sum + file.gzip.length, 0);

@@ -9,6 +9,7 @@
 #   ./check --long differential    500,000 random steps against Debian's ZooKeeper
 #   ./check --long systems         Kafka and SolrCloud through leader kills and a migration; random steps against ZooKeeper 3.9
 #   ./check --long kubernetes      the built image on Podman, and the Helm chart on a real Kubernetes; it needs root
+#   ./check --long playground      the static playground, built with Emscripten: its size, its traces and the browser tests
 #   ./check --long hostile         clients that break the rules, ten times as many
 #   ./check --long fuzz            20 minutes for each fuzz target
 #   ./check --long sanitize        all unit tests with sanitizers, including the searches that the strict tier leaves out
@@ -22,8 +23,8 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-all_parts=(sim explore kill cluster soak differential systems kubernetes hostile fuzz sanitize threads crash mutants headers analyze upgrade bench)
-usage() { sed -n '2,21p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
+all_parts=(sim explore kill cluster soak differential systems kubernetes playground hostile fuzz sanitize threads crash mutants headers analyze upgrade bench)
+usage() { sed -n '2,22p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
 
 # Names are judged before anything is installed or built.
 parts=("$@")
@@ -87,6 +88,11 @@ long_differential() { /usr/bin/python3 test/differential.py --quorate "$quorate"
   /usr/bin/python3 test/differential.py --self --prove; }
 long_systems() { /usr/bin/python3 test/systems.py --quorate "$quorate"; }
 long_kubernetes() { /usr/bin/python3 test/kubernetes.py; }
+long_playground() {
+  local folder
+  folder=$(packaging/build-playground) &&
+    (cd console && npm ci --ignore-scripts --prefer-offline --loglevel=error && PLAYGROUND=$folder npm run test:static)
+}
 long_fuzz() {
   tools/configure.sh asan-ubsan strict || return 1
   ninja -C build/asan-ubsan || return 1

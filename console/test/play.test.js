@@ -1,4 +1,4 @@
-// The playground in Chromium, against `quorate play`. The pages prefer reduced motion, so a run rests until a test moves it.
+// The playground in Chromium, against `quorate play` or the static folder. The pages prefer reduced motion, so a run rests until a test moves it.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -8,10 +8,10 @@ import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, before, describe, test } from "node:test";
-import { launch, open, quorate, screenshot, start } from "./browser.js";
+import { launch, open, quorate, screenshot } from "./browser.js";
+import { folder, startPlayground } from "./playground.js";
 
 const directory = mkdtempSync(join(tmpdir(), "quorate-play-"));
-const startPlayground = () => start(["play", "--port", "0"], /http:\S+\/\n/);
 const run = (...words) => spawnSync(quorate, words, { encoding: "utf8", cwd: directory, maxBuffer: 1 << 26, timeout: 120_000 });
 const labRun = (protocol, ...words) => JSON.parse(run("lab", "run", protocol, "--json", ...words).stdout);
 
@@ -65,14 +65,14 @@ function post(path, headers, body) {
 describe("the playground", () => {
   before(async () => {
     [server, browser] = await Promise.all([startPlayground(), launch()]);
-    url = server.match[0].trim();
+    url = server.url;
     page = await open(browser, url);
     await idle();
   });
   afterEach(() => assert.deepEqual(page.problems.splice(0), []));
   after(async () => {
     await browser?.close();
-    server?.child.kill();
+    server?.stop();
     rmSync(directory, { recursive: true });
   });
 
@@ -105,10 +105,24 @@ describe("the playground", () => {
       await choose("Protocol", protocol.name);
       await click("Go to the end");
       assert.match(await caption(), /^The run went as the scenario expects/, protocol.name);
-      assert.deepEqual(await page.locator(".invariants .good summary :first-child").allTextContents(), protocol.invariants);
-      assert.ok((await page.locator(".pane :is(.entry.committed, .arrow, .beliefs rect.bad)").count()) > 0, protocol.name);
+      assert.deepEqual(await page.locator(".invariants :is(.good, .unchecked) summary :first-child").allTextContents(), protocol.invariants);
+      assert.ok((await page.locator(".pane :is(.entry.committed, .arrow, .beliefs rect.bad, .znodes progress)").count()) > 0, protocol.name);
       await screenshot(page, `play-${protocol.name}`);
     }
+  });
+
+  test("liveness holds only after its check, and otherwise says why it is not checked", async () => {
+    const unchecked = () => page.locator(".invariants .unchecked summary").allInnerTexts();
+    await click("Blocked 2PC");
+    await page.getByLabel("Timeline").fill("60");
+    assert.ok((await nodes()).includes("Node A: blocked"));
+    assert.match((await unchecked()).join(), /^termination\s+not checked\s+Because .* 1 of 4 nodes is down/);
+    await freePlay();
+    assert.match((await unchecked()).join(), /^liveness\s+not checked\s+Because only the command check-liveness/);
+    await command("check-liveness");
+    assert.deepEqual(await unchecked(), []);
+    await command("crash 1-3");
+    assert.match((await unchecked()).join(), /3 of 5 nodes are down/);
   });
 
   test("stepping back shows each earlier state again, and scrubbing goes back to the start", async () => {
@@ -234,27 +248,27 @@ describe("the playground", () => {
     assert.ok((await caption()).includes(violation.words));
   });
 
-  test("each step of the tour ends where its text says", async () => {
-    const lastLines = [
-      /starts an election for term 1/,
-      /becomes leader of term 1/,
-      /commits the log up to index 2/,
-      /commits the log up to index 1\./,
-      /Three servers are still a majority/,
-      /The leader sends the returning servers/,
-      /1 commits the log up to index 11/,
-      /the write of lost fails/,
-      /5 commits the log up to index 3/,
-      /VIOLATED leader-completeness/,
-    ];
-    await click("Tour of Raft");
-    for (const line of lastLines) {
-      assert.match(await page.locator(".story li").first().innerText(), line);
-      await click("Next");
+  test("a refusal says why, and ballots of different proposers look different", async () => {
+    await click("Figure 7");
+    await page.getByLabel("Timeline").fill(await page.getByLabel("Timeline").getAttribute("max"));
+    await page.getByText("7 refuses the append of 1: its entry at index 10 is of term 3, not 6.").click();
+    assert.match(await page.getByLabel("Refusals").innerText(), /7 refuses the append of 1: its entry at index 10/);
+    assert.match(await page.locator(".reasons li").last().innerText(), /of term 3, not 6/);
+
+    await choose("Protocol", "multi-paxos");
+    const looks = new Map();
+    for (const leader of [1, 3]) {
+      await choose("Scenario", "");
+      await command(`timeout ${leader} election`);
+      await click("Go to the end");
+      await command(`write ${leader} x`);
+      await click("Go to the end");
+      const entry = page.locator(".logs tbody .entry.committed").first();
+      looks.set(await entry.locator("b").innerText(), await entry.evaluate((one) => getComputedStyle(one).backgroundColor));
+      await choose("Scenario", "failover");
     }
-    await screenshot(page, "play-tour");
-    await click("Finish");
-    assert.equal(await page.locator(".caption h1").innerText(), "Free play");
+    assert.deepEqual([...looks.keys()], ["1.1", "1.3"]);
+    assert.equal(new Set(looks.values()).size, 2);
   });
 
   test("traces of the lab and of the simulator open", async () => {
@@ -314,7 +328,7 @@ describe("the playground", () => {
     await phone.close();
   });
 
-  test("the server refuses other hosts and origins, reports a taken port, and stops on SIGINT", async () => {
+  test("the server refuses other hosts and origins, reports a taken port, and stops on SIGINT", { skip: !!folder }, async () => {
     const json = { "Content-Type": "application/json" };
     const body = '{"protocol":"2pc"}';
     assert.equal(await post("/api/trace", json, body), 200);

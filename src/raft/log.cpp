@@ -130,7 +130,7 @@ void Log::rows(Index first, Index last, std::vector<Entries>& into) const {
   while (first <= last) {
     const Entries& row = row_of(first);
     const std::size_t offset = raw(first) - raw(row.front().index);
-    const std::size_t count = std::min(row.size() - offset, raw(last) - raw(first) + 1);
+    const std::size_t count = std::min<std::uint64_t>(row.size() - offset, raw(last) - raw(first) + 1);
     into.push_back(row.slice(offset, count));
     first = Index{raw(first) + count};
   }

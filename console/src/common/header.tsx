@@ -12,7 +12,7 @@ function initialTheme(): Theme {
   return matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light";
 }
 
-export function Header({ title, children }: { title: string; children?: ComponentChildren }): JSX.Element {
+export function Header({ title, assets = "/assets", children }: { title: string; assets?: string; children?: ComponentChildren }): JSX.Element {
   const [theme, setTheme] = useState(initialTheme);
   const other: Theme = theme === "dark" ? "light" : "dark";
   useLayoutEffect(() => {
@@ -26,7 +26,7 @@ export function Header({ title, children }: { title: string; children?: Componen
   return (
     <header class="top">
       <span class="brand">
-        <img src="/assets/icon.svg" alt="" width="22" height="22" />
+        <img src={`${assets}/icon.svg`} alt="" width="22" height="22" />
         Quorate <span class="muted">{title}</span>
       </span>
       <div class="top-middle">{children}</div>

@@ -1,12 +1,17 @@
 // The pane next to the stage: the view that suits the protocol, the other views, and each node's whole state.
 
 import type { JSX } from "preact";
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { Logs } from "./logs";
 import { Membership } from "./membership";
+import { hasRoles, Roles } from "./roles";
 import { Sequence } from "./sequence";
-import type { Trace } from "./trace";
-import { termWord, viewOf } from "./views";
+import { countWhile, type Trace } from "./trace";
+import { type Pane as Name, termWord, viewOf } from "./views";
+import { Znodes } from "./znodes";
+
+const REASONS_MAX = 3;
+const REASON_SHOWN_US = 150_000;
 
 function States({ trace, frame }: { trace: Trace; frame: number }): JSX.Element {
   return (
@@ -28,14 +33,22 @@ function States({ trace, frame }: { trace: Trace; frame: number }): JSX.Element 
   );
 }
 
-const PANES = { Logs, Membership, Messages: Sequence, State: States };
-type Name = keyof typeof PANES;
+const PANES = { Logs, Roles, Membership, Znodes, Messages: Sequence, State: States };
 
-export function Details({ trace, frame }: { trace: Trace; frame: number }): JSX.Element {
+/** The latest refusals of the story, which say why. */
+function Reasons({ trace, frame }: { trace: Trace; frame: number }): JSX.Element | null {
+  const since = trace.at(frame).us - REASON_SHOWN_US;
+  const recent = trace.story.slice(countWhile(trace.story, (line) => trace.at(line.frame).us < since), countWhile(trace.story, (line) => line.frame <= frame));
+  const refusals = recent.filter((line) => line.kind !== "narration" && / (refuses|ignores) .*: /.test(line.words)).slice(-REASONS_MAX);
+  return refusals.length > 0 ? <ul class="reasons" aria-label="Refusals">{refusals.map((line, index) => <li key={index}>{line.words}</li>)}</ul> : null;
+}
+
+/** `wanted` is the view that a tour shows. The user can still choose another. */
+export function Details({ trace, frame, wanted }: { trace: Trace; frame: number; wanted?: { pane: Name } }): JSX.Element {
   const [chosen, setChosen] = useState<Name>();
-  useEffect(() => setChosen(undefined), [trace.protocol]);
+  useLayoutEffect(() => setChosen(wanted?.pane), [trace.protocol, wanted]);
   const usual = viewOf(trace).pane;
-  const names = [...new Set<Name>([usual, ...(trace.hasLogs ? ["Logs" as const] : []), "Messages", "State"])];
+  const names = [...new Set<Name>([usual, ...(trace.hasLogs ? ["Logs" as const] : []), ...(hasRoles(trace) ? ["Roles" as const] : []), "Messages", "State"])];
   const name = chosen && names.includes(chosen) ? chosen : usual;
   const Pane = PANES[name];
   // The same element is not rendered again, which spares the pane the frames of the animation.
@@ -46,6 +59,7 @@ export function Details({ trace, frame }: { trace: Trace; frame: number }): JSX.
         {names.map((one) => <button key={one} aria-pressed={one === name} onClick={() => setChosen(one)}>{one}</button>)}
       </div>
       <div class="pane">{pane}</div>
+      {useMemo(() => <Reasons trace={trace} frame={frame} />, [trace, frame])}
     </div>
   );
 }

@@ -1,68 +1,132 @@
-// Each node's log, aligned by index, with entries colored by term.
+// Each node's log, aligned by index, with entries colored by term. For Raft, also snapshots and what the leader knows of
+// each follower.
 
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { State, Trace } from "./trace";
-import { termWord, toneOf } from "./views";
+import { termTone, termWord, toneOf } from "./views";
 import { lastDigits } from "./words";
 
-const COLUMNS_MIN = 8;
+const COLUMNS_MIN = 6;
+const COLUMNS_WIDE = 7;
 const COLUMNS_MAX = 48;
-const TERM_COLORS = 8;
 
-function Entry({ state, index }: { state: State; index: number }): JSX.Element {
+interface Props { trace: Trace; frame: number }
+
+const endOf = (state: State): number => state.logStart + (state.log?.length ?? 0) - 1;
+
+/** A leader's or a committed entry differs from the one that was committed at its index before. */
+function contradicts({ trace, frame }: Props, state: State, index: number): boolean {
+  const first = trace.committed.get(index);
+  if (!first || first.frame > frame || trace.violations.length === 0) return false;
+  const isOther = first.value !== state.values[index - state.logStart] || (!/paxos/.test(trace.protocol) && first.term !== state.log?.[index - state.logStart]);
+  return isOther && (index <= (state.commit ?? 0) || (state.role === "leader" && trace.protocol === "raft"));
+}
+
+function Entry({ state, index, isNext, ...moment }: Props & { state: State; index: number; isNext: boolean }): JSX.Element {
   const term = state.log?.[index - state.logStart];
-  if (term === undefined) return <td>{state.log && index < state.logStart ? <span class="entry compacted" title="Not shown">…</span> : <span class="entry none" />}</td>;
+  const cell = isNext ? "next" : undefined;
+  if (term === undefined) return <td class={cell}>{state.log && index < state.logStart ? <span class="entry compacted" title="Not shown">…</span> : <span class="entry none" />}</td>;
   if (term === null) return <td><span class="entry hole">hole</span></td>;
-  const value = state.values[index - state.logStart];
+  const [value, proposer] = [state.values[index - state.logStart], state.proposers[index - state.logStart]];
   const isCommitted = index <= (state.commit ?? Infinity);
   const fate = state.commit === undefined ? "" : isCommitted ? ", committed" : ", not known to be committed";
+  const classes = `entry ${termTone(term, proposer)} ${isCommitted ? "committed" : ""} ${contradicts(moment, state, index) ? "wrong" : ""}`;
   return (
-    <td>
-      <span class={`entry term-${term % TERM_COLORS} ${isCommitted ? "committed" : ""}`} title={`Index ${index}, term ${term}${value ? `, ${value}` : ""}${fate}`}>
-        <b>{lastDigits(term, 3)}</b>
+    <td class={cell}>
+      <span class={classes} title={`Index ${index}, ${proposer ? `ballot ${term}.${proposer}` : `term ${term}`}${value ? `, ${value}` : ""}${fate}`}>
+        <b>{lastDigits(term, 3)}{proposer ? `.${proposer}` : ""}</b>
         {value && <small>{value}</small>}
       </span>
     </td>
   );
 }
 
-export function Logs({ trace, frame }: { trace: Trace; frame: number }): JSX.Element {
+/** A log's cells. A snapshot spans the entries that it replaces, and one that is arriving fills the rest of the row. */
+function cellsOf(moment: Props, state: State, indexes: number[], next: number): JSX.Element[] {
+  const { snapshot, snapshot_percent: percent } = state.own;
+  const covered = snapshot ? indexes.filter((index) => index < state.logStart).length : 0;
+  const empty = percent ? indexes.filter((index) => index > endOf(state)).length : 0;
+  const cells = indexes.slice(covered, indexes.length - empty).map((index) => <Entry key={index} {...moment} state={state} index={index} isNext={index === next} />);
+  if (covered > 0) {
+    cells.unshift(
+      <td key={`snapshot ${state.logStart}`} colSpan={covered}>
+        <span class="entry snapshot" title={`Snapshot up to index ${state.logStart - 1}, ${snapshot}`}>snapshot<small>value {snapshot}</small></span>
+      </td>,
+    );
+  }
+  if (empty > 0) {
+    cells.push(<td key="arriving" colSpan={empty}><span class="entry arriving" style={{ "--share": `${percent}%` }}>snapshot: {percent} %</span></td>);
+  }
+  return cells;
+}
+
+// Commit indexes are lost in a crash, so no server's row need show what a violation has lost.
+function EverCommitted({ trace, frame, indexes }: Props & { indexes: number[] }): JSX.Element {
+  return (
+    <tfoot>
+      <tr>
+        <th class="who" scope="row">ever<br />committed</th>
+        {indexes.map((index) => {
+          const entry = trace.committed.get(index);
+          const isKnown = entry && entry.frame <= frame;
+          return <td key={index}>{isKnown && <span class={`entry committed ${termTone(entry.term)}`}><b>{lastDigits(entry.term, 3)}</b>{entry.value && <small>{entry.value}</small>}</span>}</td>;
+        })}
+      </tr>
+    </tfoot>
+  );
+}
+
+export function Logs({ trace, frame }: Props): JSX.Element {
   const rows = [...trace.nodes.values()].map((node) => ({ node, state: trace.state(node.id, frame) }));
   const logged = rows.map(({ state }) => state).filter((state) => state.log);
-  const last = Math.max(0, ...logged.map((state) => state.logStart + (state.log?.length ?? 0) - 1));
-  const first = Math.max(1, last - COLUMNS_MAX + 1, Math.min(last, ...logged.map((state) => state.logStart)));
-  const indexes = Array.from({ length: Math.max(COLUMNS_MIN, last - first + 1) }, (_, offset) => first + offset);
+  const isRaft = trace.protocol === "raft" && trace.source === "lab";
+  const leader = rows.filter(({ state }) => state.own.next_index).sort((a, b) => (b.state.term ?? 0) - (a.state.term ?? 0))[0];
+  const [nexts = [], matches = []] = [leader?.state.own.next_index, leader?.state.own.match_index].map((list) => list?.split(",").map(Number));
+  const last = Math.max(0, ...logged.map(endOf));
+  const first = Math.max(1, last - COLUMNS_MAX + 1, isRaft ? 1 : Math.min(last, ...logged.map((state) => state.logStart)));
+  const indexes = Array.from({ length: Math.max(COLUMNS_MIN, last - first + (isRaft ? 2 : 1)) }, (_, offset) => first + offset);
   const hasCommit = logged.some((state) => state.commit !== undefined);
+  const hasFoot = hasCommit && trace.violations.length > 0;
   const scroller = useRef<HTMLDivElement>(null);
-  useLayoutEffect(() => scroller.current?.scrollTo(last > COLUMNS_MIN ? scroller.current.scrollWidth : 0, 0), [last]);
+  useLayoutEffect(() => scroller.current?.scrollTo(last > COLUMNS_WIDE ? scroller.current.scrollWidth : 0, 0), [last]);
   return (
     <>
       <div class="scroll" ref={scroller}>
-        <table class={indexes.length > COLUMNS_MIN ? "logs long" : "logs"} aria-label="Logs" style={{ "--rows": rows.length }}>
+        <table class={indexes.length > COLUMNS_WIDE ? "logs long" : "logs"} aria-label="Logs" style={{ "--rows": rows.length + (hasFoot ? 1 : 0) }}>
           <thead>
             <tr>
               <th class="who" aria-label="Node" />
               {indexes.map((index) => <th key={index} title={String(index)}>{lastDigits(index, 4)}</th>)}
-              {hasCommit && <th class="commit">commit</th>}
+              {hasCommit && <th class="numbers"><span>commit</span>{isRaft && <><span>next</span><span>match</span></>}</th>}
             </tr>
           </thead>
           <tbody>
-            {rows.map(({ node, state }) => (
-              <tr key={node.id} class={toneOf(state)}>
-                <th class="who" scope="row"><span>{node.name}</span></th>
-                {indexes.map((index) => <Entry key={index} state={state} index={index} />)}
-                {hasCommit && <td class="commit">{lastDigits(state.commit, 5)}</td>}
-              </tr>
-            ))}
+            {rows.map(({ node, state }) => {
+              const next = nexts[node.id - 1] ?? 0;
+              return (
+                <tr key={node.id} class={toneOf(state)}>
+                  <th class="who" scope="row"><span>{node.name}</span></th>
+                  {cellsOf({ trace, frame }, state, indexes, next)}
+                  {hasCommit && (
+                    <td class="numbers">
+                      <span class="commit">{lastDigits(state.commit, 5)}</span>
+                      {isRaft && <><span class="next-index">{next || ""}</span><span class="match-index">{next ? matches[node.id - 1] : ""}</span></>}
+                    </td>
+                  )}
+                </tr>
+              );
+            })}
           </tbody>
+          {hasFoot && <EverCommitted trace={trace} frame={frame} indexes={indexes} />}
         </table>
       </div>
       {hasCommit && (
         <p class="legend">
           <span><i class="entry term-1 committed" /> committed</span>
-          <span><i class="entry term-1" /> not known to be committed</span>
+          <span><i class="entry term-1" /> not known to be</span>
           <span>The number is the entry's {termWord(trace)}.</span>
+          {leader && <span>▲ and next: the nextIndex of leader {leader.node.name}. match: its matchIndex.</span>}
         </p>
       )}
     </>

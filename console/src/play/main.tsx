@@ -1,4 +1,4 @@
-// The playground (docs/playground.md). The page holds no protocol logic: it draws the traces that the binary computes.
+// The playground (docs/playground.md). The page holds no protocol logic: it draws the traces that the lab computes.
 
 import { type JSX, render } from "preact";
 import { useEffect, useMemo, useReducer, useState } from "preact/hooks";
@@ -12,30 +12,34 @@ import type { Run } from "./run";
 import { Side } from "./side";
 import { Stage } from "./stage";
 import { Toolbar } from "./toolbar";
-import { playTourStep, Tour } from "./tour";
+import { playStep, type Position, type Stop, TourCaption } from "./tour";
+import { TOURS } from "./tours";
 import { Transport } from "./transport";
 import "./play.css";
 
 function Playground(): JSX.Element {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const [player] = useState(() => new Player(() => redraw(undefined)));
-  const [tourStep, setTourStep] = useState<number>();
-  const goToTourStep = (index?: number): void => {
-    setTourStep(index);
-    if (index !== undefined) playTourStep(player, index);
+  const [stop, setStop] = useState<Stop>();
+  const go = (position?: Position): void => (position ? playStep(player, position, setStop) : setStop(undefined));
+  const startTour = (id: string): void => {
+    const tour = TOURS.find((one) => one.id === id);
+    if (tour) go({ tour, chapter: 0, step: 0 });
+    else player.update({ error: `There is no tour '${id}'. The tours are: ${TOURS.map((one) => one.id).join(", ")}.` });
   };
   const load = (run: Run): void => {
-    setTourStep(undefined);
+    setStop(undefined);
     void player.load(run);
   };
   const open = (file: File): void => {
-    setTourStep(undefined);
+    setStop(undefined);
     void player.open(file);
   };
   useEffect(() => {
     const follow = (): void => {
-      setTourStep(undefined);
-      void player.follow(location.hash, { protocol: "raft", scenario: "election" });
+      const tour = new URLSearchParams(location.hash.slice(1)).get("tour");
+      setStop(undefined);
+      void player.follow(tour === null ? location.hash : "", { protocol: "raft", scenario: "election" }).then(() => tour !== null && startTour(tour));
     };
     follow();
     addEventListener("hashchange", follow);
@@ -50,11 +54,18 @@ function Playground(): JSX.Element {
   const { trace, run, summary, error } = player;
   // Rendering a select again would close its open list in some browsers.
   const toolbar = useMemo(() => <Toolbar player={player} load={load} open={open} />, [trace, error]);
+  const tours = useMemo(() => (
+    <select aria-label="Tours" value="" onChange={({ currentTarget }) => { startTour(currentTarget.value); currentTarget.value = ""; }}>
+      <option value="" disabled>More tours</option>
+      {TOURS.map(({ id, title }) => <option key={id} value={id}>Tour of {title}</option>)}
+    </select>
+  ), []);
   return (
     <>
-      <Header title="playground">{toolbar}</Header>
+      <Header title="playground" assets="assets">{toolbar}</Header>
       <nav class="figures" aria-label="Figures">
-        <button class="primary" onClick={() => goToTourStep(0)}>Tour of Raft</button>
+        <button class="primary" onClick={() => startTour("raft")}>Tour of Raft</button>
+        {tours}
         {FIGURES.map(({ label, ...figure }) => (
           <button key={label} aria-pressed={run?.protocol === figure.protocol && run.scenario === figure.scenario} onClick={() => load(figure)}>{label}</button>
         ))}
@@ -69,12 +80,12 @@ function Playground(): JSX.Element {
         {summary && (
           <>
             <section class="card theatre" aria-label="The run">
-              {tourStep === undefined ? <Caption player={player} /> : <Tour player={player} index={tourStep} go={goToTourStep} />}
+              {stop ? <TourCaption player={player} stop={stop} go={go} /> : <Caption player={player} />}
               <Stage player={player} />
-              <Details trace={trace} frame={player.cursor.frame} />
+              <Details trace={trace} frame={player.cursor.frame} wanted={stop} />
               <Transport player={player} />
             </section>
-            <Actions player={player} />
+            {(!stop || stop.isFree || player.selection) && <Actions player={player} />}
             <Side player={player} />
           </>
         )}

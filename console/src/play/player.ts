@@ -10,8 +10,8 @@ import { plural } from "./words";
 const AHEAD_US = 2_000_000;
 
 export type Selection = { node: number } | { link: [number, number] } | { message: number };
-/** Where a run opens: `from` is shown first, and playback stops at `to`. */
-export type Opening = (trace: Trace, end: Cursor) => { from: Cursor; to?: Cursor };
+/** Where a run opens: `from` is shown first, and playback stops at `to`, and before that at a violation unless `passesViolations`. */
+export type Opening = (trace: Trace, end: Cursor) => { from: Cursor; to?: Cursor; passesViolations?: boolean };
 
 export const prefersStillness = (): boolean => matchMedia("(prefers-reduced-motion: reduce)").matches;
 
@@ -27,6 +27,7 @@ export class Player {
   speed = 1;
   error = "";
   private stopAt?: Cursor;
+  private passesViolations = false;
   private dwell = 0;
   private pending = 0;
   private queue = Promise.resolve();
@@ -194,7 +195,8 @@ export class Player {
   }
 
   private playFor(seconds: number): void {
-    const stops = [this.stopAt, this.end, ...this.trace.violations.map((violation) => this.trace.at(violation.frame))];
+    const violations = this.passesViolations && this.stopAt ? [] : this.trace.violations;
+    const stops = [this.stopAt, this.end, ...violations.map((violation) => this.trace.at(violation.frame))];
     const ahead = stops.filter((stop): stop is Cursor => !!stop && isBefore(this.cursor, stop));
     const limit = ahead.reduce((first, stop) => (isBefore(stop, first) ? stop : first), this.last);
     Object.assign(this, advance(this.trace, this.cursor, this.dwell, seconds * this.speed, limit));
@@ -222,10 +224,11 @@ export class Player {
   }
 
   private begin(opening?: Opening): void {
-    const { from, to } = opening?.(this.trace, this.end ?? this.last) ?? { from: this.trace.at(0), to: undefined };
+    const { from, to, passesViolations = false } = opening?.(this.trace, this.end ?? this.last) ?? ({ from: this.trace.at(0) } as ReturnType<Opening>);
     this.selection = undefined;
     this.stopAt = to;
+    this.passesViolations = passesViolations;
     this.seek(to && prefersStillness() ? to : from);
-    if ((to || !opening) && !prefersStillness()) this.play();
+    if ((to ? isBefore(from, to) : !opening) && !prefersStillness()) this.play();
   }
 }

@@ -1,5 +1,6 @@
 // A run as the server replays it (src/cli/play/run_request.hpp), as a link, and the calls that compute it.
 
+import { ask } from "./backend";
 import { LINES_MAX, linesOf, Trace } from "./trace";
 
 export const RUN_US_MAX = 600_000_000;
@@ -37,6 +38,7 @@ export interface Protocol extends Named {
   servers_min: number;
   servers_max: number;
   invariants: Named[];
+  liveness: string;
   variants: Named[];
   parameters: (Named & { values: string })[];
   commands: (Named & { arguments: string })[];
@@ -48,32 +50,29 @@ function sentence(message: string): string {
   return message.trim().replace(/^(the|there|a|an|line|servers)\b/, (word) => word.charAt(0).toUpperCase() + word.slice(1)).replace(/\.?$/, ".");
 }
 
-async function call(name: string, run?: Run): Promise<Response> {
-  const post = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(run) };
-  const response = await fetch(`/api/${name}`, run && post).catch(() => {
-    throw new Error("The playground's server does not answer. Start `quorate play` again.");
-  });
-  if (!response.ok) throw new Error(sentence(await response.text()));
-  return response;
+async function call(name: string, run?: Run): Promise<string> {
+  const { status, text } = await ask({ name, body: run ? JSON.stringify(run) : "" });
+  if (status !== "ok") throw new Error(sentence(text));
+  return text;
 }
 
 export async function fetchProtocols(): Promise<Protocol[]> {
-  return ((await (await call("protocols")).json()) as { protocols: Protocol[] }).protocols;
+  return (JSON.parse(await call("protocols")) as { protocols: Protocol[] }).protocols;
 }
 
 export async function fetchTrace(run: Run): Promise<{ trace: Trace; summary: Summary }> {
-  const [head = "", ...lines] = (await (await call("trace", run)).text()).trimEnd().split("\n");
+  const [head = "", ...lines] = (await call("trace", run)).trimEnd().split("\n");
   const trace = new Trace();
   for (const line of lines) trace.add(line);
   return { trace, summary: JSON.parse(head) as Summary };
 }
 
 export async function fetchScenario(run: Run): Promise<Blob> {
-  return (await call("save", run)).blob();
+  return new Blob([await call("save", run)], { type: "text/plain" });
 }
 
 export async function searchViolation(run: Run): Promise<{ seeds: number; seed?: string }> {
-  return (await (await call("search", run)).json()) as { seeds: number; seed?: string };
+  return JSON.parse(await call("search", run)) as { seeds: number; seed?: string };
 }
 
 /** Reads a trace file. Of one that is too long or ends within a line, it reads the beginning, and says so in `stopped`. */

@@ -2,31 +2,31 @@
 
 import type { JSX } from "preact";
 import { isRoutine } from "./pacing";
+import { useSize } from "./size";
 import { messageTone } from "./stage";
 import { countWhile, type Message, type Trace } from "./trace";
 import { formatSeconds } from "./words";
 
-const ROWS = 15;
 const ROW_HEIGHT = 25;
 const LOOK_BACK = 4000; // Messages.
-const [WIDTH, LEFT, TOP] = [480, 50, 24];
+const [LEFT, TOP] = [50, 24];
 
 // The type with one telling field. The tooltip has the whole message.
 function labelOf({ type, words }: Message): string {
-  const field = /(?:ballot|transaction|term|zxid|leader|message|event|value)=\S{1,12}(?=\s|$)/.exec(words)?.[0];
+  const field = /(?:ballot|transaction|term|zxid|leader|message|event|value|path|token)=\S{1,12}(?=\s|$)/.exec(words)?.[0];
   return field ? `${type} ${field}` : type;
 }
 
 export function Sequence({ trace, frame }: { trace: Trace; frame: number }): JSX.Element {
+  const [element, { width, height }] = useSize();
   const sent = countWhile(trace.messages, (message) => message.frame <= frame);
   const recent = trace.messages.slice(Math.max(0, sent - LOOK_BACK), sent);
-  const rows = recent.filter((message) => trace.protocol === "gossip" || !isRoutine(message, trace)).slice(-ROWS);
+  const rows = recent.filter((message) => trace.protocol === "gossip" || !isRoutine(message, trace)).slice(-Math.max(1, Math.floor((height - TOP) / ROW_HEIGHT)));
   // Of a large cluster, only the nodes that take part get a lane.
   const ids = [...trace.nodes.keys()].filter((id) => trace.nodes.size <= 12 || rows.some((row) => row.from === id || row.to === id));
-  const lane = (id: number): number => LEFT + ((WIDTH - LEFT - 8) * (ids.indexOf(id) + 0.5)) / ids.length;
-  const height = TOP + ROWS * ROW_HEIGHT + 8;
+  const lane = (id: number): number => LEFT + ((width - LEFT - 8) * (ids.indexOf(id) + 0.5)) / ids.length;
   return (
-    <svg class="sequence" viewBox={`0 0 ${WIDTH} ${height}`} role="img" aria-label="The latest messages">
+    <svg class="sequence" ref={element} role="img" aria-label="The latest messages">
       {ids.map((id) => (
         <g key={id} class={trace.state(id, frame).status === "down" ? "lane down" : "lane"}>
           <text x={lane(id)} y={12}>{trace.name(id)}</text>
@@ -41,7 +41,7 @@ export function Sequence({ trace, frame }: { trace: Trace; frame: number }): JSX
         const tip = isLost ? from + (to - from) * 0.8 : to;
         const back = tip - Math.sign(to - from) * 6;
         const words = labelOf(message);
-        const x = Math.max(LEFT + words.length * 2.8, Math.min(WIDTH - words.length * 2.8, (from + to) / 2));
+        const x = Math.max(LEFT + words.length * 3.1, Math.min(width - words.length * 3.1, (from + to) / 2));
         return (
           <g key={message.id} class={`arrow ${isLost ? "bad" : messageTone(message, trace)}`}>
             <title>{message.words}</title>

@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Player } from "./player";
-import { countWhile } from "./trace";
+import { countWhile, latest } from "./trace";
 import { formatSeconds, formatTime } from "./words";
 
 const STORY_LINES_MAX = 60;
@@ -46,6 +46,20 @@ function WrongVariant({ player }: { player: Player }): JSX.Element | null {
   );
 }
 
+/** Why the run has not checked this invariant at the present moment; nothing if it has. */
+function whyUnchecked({ trace, cursor: { frame }, protocol }: Player, invariant: string): string | undefined {
+  if (invariant !== (trace.liveness || protocol?.liveness)) return trace.inapplicable.get(invariant);
+  const check = latest(trace.checks, frame);
+  if (check && !trace.story.some((line) => line.kind === "fault" && line.frame > check.frame && line.frame <= frame)) return undefined;
+  const statuses = [...trace.nodes.keys()].map((id) => trace.state(id, frame).status);
+  const faults = ["down", "paused"].flatMap((status) => {
+    const count = statuses.filter((one) => one === status).length;
+    return count > 0 ? [`${count} of ${statuses.length} nodes ${count === 1 ? "is" : "are"} ${status}`] : [];
+  });
+  if (trace.cutLinks(frame).length > 0) faults.push("links are cut");
+  return faults.length > 0 ? `it is promised only after the faults end, and ${faults.join(" and ")}` : "only the command check-liveness checks it";
+}
+
 function Invariants({ player }: { player: Player }): JSX.Element {
   const { trace, cursor } = player;
   const known = player.protocol?.invariants ?? [];
@@ -58,9 +72,13 @@ function Invariants({ player }: { player: Player }): JSX.Element {
       {invariants.length === 0 && <p class="muted">This trace does not record its invariant checks. The command that wrote it has printed the result.</p>}
       {invariants.map(({ name, summary }) => {
         const violation = trace.violations.find((one) => one.invariant === name && one.frame <= cursor.frame);
+        const why = violation ? undefined : whyUnchecked(player, name);
         return (
-          <details key={name} class={violation ? "bad" : "good"} open={!!violation}>
-            <summary><span>{name}</span> <span class="badge">{violation ? "violated" : "holds"}</span></summary>
+          <details key={name} class={violation ? "bad" : why ? "unchecked" : "good"} open={!!violation}>
+            <summary>
+              <span>{name}</span> <span class="badge">{violation ? "violated" : why ? "not checked" : "holds"}</span>
+              {why && <span class="why muted">Because {why}.</span>}
+            </summary>
             <p class="muted">{summary}</p>
           </details>
         );

@@ -2,11 +2,13 @@
 
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
+import { Client } from "./client";
 import { useInformed } from "./membership";
 import { isRoutine } from "./pacing";
 import type { Player, Selection } from "./player";
+import { useSize } from "./size";
 import { arrival, latest, type Message, type State, type Trace } from "./trace";
-import { HEIGHT, type Layout, layoutOf, type Place, termWord, toneOf, viewOf, WIDTH } from "./views";
+import { type Layout, layoutOf, LINE_HEIGHT, type Place, termTone, termWord, toneOf, viewOf } from "./views";
 import { lastDigits, plural } from "./words";
 
 const MESSAGES_DRAWN_MAX = 400;
@@ -18,6 +20,7 @@ interface Props { player: Player; layout: Layout }
 export function messageTone(message: Message, trace: Trace): string {
   if (message.isRefusal) return "bad";
   if (isRoutine(message, trace)) return "routine";
+  if (message.ballot) return termTone(message.ballot);
   if (/vote|prepare|promise|notification/.test(message.type)) return "warn";
   return /reply|ack|^(accepted|yes|granted|stored|done|written|reserved|confirmed)$/.test(message.type) ? "good" : "accent";
 }
@@ -79,10 +82,10 @@ function labelsOf(player: Player, { node }: Place, state: State): string[] {
     const states = [...trace.nodes.keys()].map((id) => trace.state(id, cursor.frame));
     role += `, ${plural(states.filter((other) => other.term === state.term && other.own.vote === String(node.id)).length, "vote")}`;
   }
+  if (trace.protocol === "zab" && state.status !== "down" && /^(discovery|synchronisation)$/.test(state.own.phase ?? "")) return [role, state.own.phase ?? ""];
   const facts = viewOf(trace).facts.filter((key) => state.own[key] && state.own[key] !== "none" && !(state.status === "down" && state.own[key] === "0"));
   const title = node.name.length > 2 && node.name !== role ? `${node.name}${role && role !== node.kind ? `, ${role}` : ""}` : role;
-  const line = facts.map((key) => `${key.replace("_", " ")} ${state.own[key]?.slice(0, 20)}`);
-  return [title, ...(line.length > 2 ? line.slice(1) : line)];
+  return [title, ...facts.map((key) => `${key.replace("_", " ")} ${state.own[key]?.slice(0, 20)}`)];
 }
 
 function NodeMark({ player, layout, place }: Props & { place: Place }): JSX.Element {
@@ -94,7 +97,7 @@ function NodeMark({ player, layout, place }: Props & { place: Place }): JSX.Elem
   const isViolated = trace.violations.some((violation) => violation.node === node.id && violation.frame <= cursor.frame);
   const labels = isCrowded ? [] : labelsOf(player, place, state);
   const hasTerm = state.term !== undefined && !isCrowded;
-  const top = isLabelAbove ? -radius - 14 - 13 * (labels.length - 1) : radius + 23;
+  const top = isLabelAbove ? -radius - 12 - LINE_HEIGHT * (labels.length - 1) : radius + 21;
   const name = `Node ${node.name}: ${state.status === "up" ? state.role || "up" : state.status}`;
   return (
     <g
@@ -105,16 +108,16 @@ function NodeMark({ player, layout, place }: Props & { place: Place }): JSX.Elem
       <circle class={isViolated ? "halo violated" : "halo"} r={radius + (isCrowded ? 4 : 10)} />
       {!isCrowded && <TimerArc state={state} radius={radius + 5} us={cursor.us} />}
       <circle class="body" r={radius} />
-      <text class="name" y={hasTerm ? radius * 0.04 : radius * 0.26} font-size={radius * (isCrowded ? 0.8 : 0.68)}>
+      <text class="name" y={hasTerm ? radius * 0.04 : radius * 0.26} font-size={radius * (isCrowded ? 0.9 : 0.68)}>
         {node.name.length > 2 && !isCrowded ? node.name.charAt(0).toUpperCase() + node.name.charAt(1) : node.name}
       </text>
       {hasTerm && (
-        <text class="term" y={radius * 0.52} font-size={radius * 0.36}>
-          {termWord(trace)} {lastDigits(state.term, 3)}
+        <text class="term" y={radius * 0.52}>
+          {trace.protocol === "multi-paxos" ? state.own.promised : `${termWord(trace)} ${lastDigits(state.term, 3)}`}
         </text>
       )}
       {labels.map((label, index) => (
-        <text key={index} class={index === 0 ? "label" : "label fact"} y={top + 13 * index}>{label}</text>
+        <text key={index} class={index === 0 ? "label" : "label fact"} y={top + LINE_HEIGHT * index}>{label}</text>
       ))}
     </g>
   );
@@ -133,7 +136,7 @@ function MessageMark({ player, layout, message, isLabelled }: Props & { message:
   // Messages keep to the right, so that the two directions do not hide each other.
   const transform = `translate(${from.x + dx * along - dy * 5} ${from.y + dy * along + dx * 5})`;
   const tone = messageTone(message, trace);
-  const size = tone === "routine" || layout.isCrowded ? 4 : 6.5;
+  const size = tone === "routine" || layout.isCrowded ? 4 : message.type === "snapshot" ? 10 : 6.5;
   const dot = <path d={`M${size * 1.7} 0L${size * 0.45} ${size * 0.9}A${size} ${size} 0 1 1 ${size * 0.45} ${-size * 0.9}Z`} transform={`rotate(${(Math.atan2(dy, dx) * 180) / Math.PI})`} />;
   if (isDoomed) {
     return <g class={`message doomed ${tone}`} transform={transform}>{progress < 0.45 ? dot : <path class="cross" d="M-4 -4L4 4M4 -4L-4 4" />}</g>;
@@ -143,7 +146,7 @@ function MessageMark({ player, layout, message, isLabelled }: Props & { message:
     <g class={`message ${tone}`} transform={transform} {...selectable(player, { message: message.id }, label)}>
       <circle class="halo" r={13} />
       {dot}
-      {isLabelled && progress > 0.2 && progress < 0.8 && <text class="label" y={-12}>{message.type}</text>}
+      {isLabelled && progress > 0.2 && progress < 0.8 && <text class="label" y={-size - 6}>{message.isRefusal && message.type.endsWith("-reply") ? "refused" : `${message.type} ${message.ballot}`}</text>}
     </g>
   );
 }
@@ -164,7 +167,8 @@ function Rumour({ player: { trace, cursor }, layout }: Props): JSX.Element {
 
 export function Stage({ player }: { player: Player }): JSX.Element {
   const { trace, cursor } = player;
-  const layout = useMemo(() => layoutOf(trace), [trace]);
+  const [element, size] = useSize();
+  const layout = useMemo(() => layoutOf(trace, size), [trace, size]);
   const links = useMemo(() => {
     const cut = trace.cutLinks(cursor.frame).slice(0, MESSAGES_DRAWN_MAX);
     const all = [...layout.links, ...cut.map(([a, b]): [number, number] => [Math.min(a, b), Math.max(a, b)])];
@@ -177,9 +181,10 @@ export function Stage({ player }: { player: Player }): JSX.Element {
   const labelled = oldest.size <= MESSAGES_LABELLED_MAX ? [...oldest.values()] : [];
   const common = { player, layout };
   return (
-    <svg class="stage" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="group" aria-label="The cluster">
+    <svg class="stage" ref={element} role="group" aria-label="The cluster">
       <g>{links.map(([key, link]) => <Link key={key} {...common} link={link} />)}</g>
       {trace.protocol === "gossip" && <Rumour {...common} />}
+      <Client trace={trace} cursor={cursor} layout={layout} />
       <g>{[...layout.places.values()].map((place) => <NodeMark key={place.node.id} {...common} place={place} />)}</g>
       <g>{messages.map((message) => <MessageMark key={message.id} {...common} message={message} isLabelled={labelled.includes(message)} />)}</g>
     </svg>

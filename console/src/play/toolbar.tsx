@@ -2,6 +2,7 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { isStatic } from "./backend";
 import type { Player } from "./player";
 import { fetchScenario, LINK_LENGTH_MAX, type Protocol, type Run, toLink } from "./run";
 import { firstScenario } from "./views";
@@ -77,7 +78,7 @@ function Share({ player }: { player: Player }): JSX.Element {
   if (link.length > LINK_LENGTH_MAX) return <p>This run is too long for a link. Save it as a scenario file instead.</p>;
   return (
     <>
-      <p>The link holds the whole run and this moment of it. It opens on any machine where <code>quorate play</code> is running.</p>
+      <p>The link holds the whole run and this moment of it. {isStatic ? "Anybody who can reach this page can open it." : <>It opens on any machine where <code>quorate play</code> is running.</>}</p>
       <input class="mono wide" aria-label="Link" readOnly value={link} onFocus={(event) => event.currentTarget.select()} />
       <div class="row buttons">
         <span role="status">{note}</span>

@@ -5,13 +5,14 @@ import { causeOf, type Line, simulatorStory, text } from "./words";
 export const LINES_MAX = 1_500_000;
 const LINE_LENGTH_MAX = 4_000_000;
 const NODES_MAX = 512;
+const CLIENT_SECONDS = 0.7; // For which playback rests while a request or its answer is drawn on its way.
 const BLOCK = 128; // Messages that are skipped together when none of them is in flight.
 
 /** A moment: every frame up to `frame` has happened, and the time is `us`. */
 export interface Cursor { frame: number; us: number }
 /** The lines of one step. `dwell` is how many seconds playback rests on it. */
 export interface Frame { step: number; us: number; cause: string; dwell: number }
-export interface Timer { name: string; set: number; deadline: number }
+export interface Timer { name: string; key: number; set: number; deadline: number }
 export interface State {
   frame: number;
   status: string;
@@ -21,6 +22,8 @@ export interface State {
   log?: (number | null)[];
   logStart: number;
   values: string[];
+  /** Of each entry's ballot, in the Paxos protocols. */
+  proposers: number[];
   timers: Timer[];
   /** The protocol's own keys. */
   own: Record<string, string>;
@@ -34,17 +37,23 @@ export interface Message {
   type: string;
   words: string;
   isRefusal: boolean;
+  /** Such as "2.5", in the Paxos protocols. */
+  ballot: string;
   sent: number;
   /** When it reaches the receiver, which may be paused and take it later. */
   due?: number;
   end?: Cursor;
   isLost: boolean;
 }
+/** A client's request. `isTold`: a command made it, and not the workload. */
+export interface Request { frame: number; server: number; kind: string; value: string; isTold: boolean; reply?: Cursor & { isOk: boolean; result: string } }
+/** The entry at an index when any server first knew it to be committed. */
+export interface Committed { frame: number; term: number; value: string }
 export interface StoryLine { frame: number; kind: string; words: string }
 export interface Violation { frame: number; invariant: string; words: string; node: number }
 
-const COMMON_KEYS = new Set(["status", "role", "term", "commit", "log", "log_start", "values", "timers", "pending_writes", "clock_offset"]);
-const UNKNOWN: State = { frame: 0, status: "down", role: "", logStart: 1, values: [], timers: [], own: {} };
+const COMMON_KEYS = new Set(["status", "role", "term", "commit", "log", "log_start", "values", "proposers", "timers", "pending_writes", "clock_offset"]);
+const UNKNOWN: State = { frame: 0, status: "down", role: "", logStart: 1, values: [], proposers: [], timers: [], own: {} };
 
 const number = (value: unknown): number | undefined => (typeof value === "number" ? value : undefined);
 const list = (value: unknown): unknown[] => (Array.isArray(value) ? value : []);
@@ -88,7 +97,7 @@ function parseLine(json: string): unknown {
 }
 
 function parseState(state: Line, frame: number): State {
-  const timer = (one: Line): Timer => ({ name: text(one.name), set: number(one.set) ?? 0, deadline: number(one.deadline) ?? 0 });
+  const timer = (one: Line): Timer => ({ name: text(one.name), key: number(one.key) ?? 0, set: number(one.set) ?? 0, deadline: number(one.deadline) ?? 0 });
   return {
     frame,
     status: text(state.status),
@@ -98,6 +107,7 @@ function parseState(state: Line, frame: number): State {
     log: Array.isArray(state.log) ? state.log.map((term) => number(term) ?? null) : undefined,
     logStart: number(state.log_start) ?? 1,
     values: list(state.values).map(text),
+    proposers: list(state.proposers).map((id) => number(id) ?? 0),
     timers: list(state.timers).map(object).map(timer),
     own: Object.fromEntries(Object.entries(state).flatMap(([key, value]) => (COMMON_KEYS.has(key) ? [] : [[key, text(value)]]))),
   };
@@ -110,6 +120,11 @@ export class Trace {
   seed = "";
   parameters: Record<string, string> = {};
   hasLogs = false;
+  /** The invariant that only `check-liveness` checks, and the frames in which it did. */
+  liveness = "";
+  readonly checks: { frame: number }[] = [];
+  /** The invariants that do not apply to this run, each with the reason. */
+  inapplicable = new Map<string, string>();
   readonly nodes = new Map<number, Node>();
   readonly frames: Frame[] = [];
   readonly messages: Message[] = [];
@@ -117,6 +132,9 @@ export class Trace {
   readonly narration: StoryLine[] = [];
   readonly violations: Violation[] = [];
   readonly writes: { frame: number; value: string }[] = [];
+  readonly requests: Request[] = [];
+  readonly committed = new Map<number, Committed>();
+  private readonly openRequests = new Map<unknown, Request>();
   private readonly cuts = new Map<string, { frame: number; isCut: boolean }[]>();
   private readonly open = new Map<number, Message>();
   private readonly blockEnds: number[] = [];
@@ -194,6 +212,8 @@ export class Trace {
     this.protocol = text(line.protocol);
     this.variant = text(line.variant);
     this.seed = text(line.seed);
+    this.liveness = text(line.liveness);
+    this.inapplicable = new Map(list(line.not_checked).map(object).map((one) => [text(one.invariant), text(one.why)]));
     this.parameters = Object.fromEntries(Object.entries(object(line.parameters)).map(([key, value]) => [key, text(value)]));
   }
 
@@ -202,8 +222,7 @@ export class Trace {
     this.lastActive = server || this.lastActive;
     switch (line.event) {
       case "state":
-        this.nodes.get(server)?.states.push(parseState(object(line.state), now.frame));
-        this.hasLogs ||= "log" in object(line.state);
+        this.readState(server, parseState(object(line.state), now.frame));
         break;
       case "send":
         this.readSend(line, server, now);
@@ -224,10 +243,26 @@ export class Trace {
       }
       case "request":
         if (line.kind === "write") this.writes.push({ frame: now.frame, value: text(line.value) });
+        this.requests.push({ frame: now.frame, server, kind: text(line.kind), value: text(line.value), isTold: false });
+        this.openRequests.set(line.request, this.requests.at(-1) as Request);
         break;
+      case "reply": {
+        const request = this.openRequests.get(line.request);
+        if (request) request.reply = { ...now, isOk: line.ok === true, result: text(line.result) };
+        if (request?.isTold) frame.dwell = Math.max(frame.dwell, CLIENT_SECONDS);
+        this.openRequests.delete(line.request);
+        break;
+      }
       case "command":
         frame.cause = text(line.words).startsWith("say ") ? "The scenario comments on the run." : `Command: ${text(line.words)}`;
         frame.dwell = Math.max(frame.dwell, now.us > 0 ? 0.4 : 0.1);
+        if (this.requests.at(-1)?.frame === now.frame) {
+          (this.requests.at(-1) as Request).isTold = true;
+          frame.dwell = CLIENT_SECONDS;
+        }
+        break;
+      case "checked":
+        this.checks.push({ frame: now.frame });
         break;
       case "violation":
         this.violations.push({ frame: now.frame, invariant: text(line.invariant), words: text(line.words), node: this.lastActive });
@@ -242,11 +277,21 @@ export class Trace {
     }
   }
 
+  private readState(server: number, state: State): void {
+    this.nodes.get(server)?.states.push(state);
+    this.hasLogs ||= !!state.log;
+    if (this.source !== "lab") return;
+    const last = Math.min(state.commit ?? 0, state.logStart + (state.log?.length ?? 0) - 1);
+    for (let index = last; index >= state.logStart && !this.committed.has(index); index--) {
+      this.committed.set(index, { frame: state.frame, term: state.log?.[index - state.logStart] ?? 0, value: state.values[index - state.logStart] ?? "" });
+    }
+  }
+
   private readSend(line: Line, from: number, now: Cursor): void {
     const [id, to, type, fields] = [number(line.id) ?? -1, number(line.to) ?? 0, text(line.type), object(line.fields)];
     if (!this.nodes.has(from) || !this.nodes.has(to)) return;
     const isRefusal = fields.granted === false || fields.accepted === false || /^(refus|reject|no$|failed|taken|abort)/.test(type);
-    const message = { frame: now.frame, id, from, to, type, words: text(line.message), isRefusal, sent: now.us, due: number(line.due), isLost: false };
+    const message = { frame: now.frame, id, from, to, type, words: text(line.message), isRefusal, ballot: text(fields.ballot), sent: now.us, due: number(line.due), isLost: false };
     this.messages.push(message);
     this.open.set(id, message);
   }

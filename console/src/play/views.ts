@@ -1,11 +1,12 @@
 // How each protocol is drawn. A protocol that is not listed gets a ring, and logs if it has them.
 
+import type { Size } from "./size";
 import type { Node, State, Trace } from "./trace";
 
-export const WIDTH = 520;
-export const HEIGHT = 470;
+export const LINE_HEIGHT = 14;
+const CROWD = 12; // More nodes than this are drawn small, without labels and links.
 
-export type Pane = "Logs" | "Membership" | "Messages";
+export type Pane = "Logs" | "Roles" | "Membership" | "Znodes" | "Messages" | "State";
 export interface View {
   layout: "ring" | "hub" | "chain" | "tiers";
   pane: Pane;
@@ -18,8 +19,8 @@ export interface View {
 const VIEWS = new Map<string, View>([
   ["raft", { layout: "ring", pane: "Logs", facts: ["voters"], scenario: "election" }],
   ["paxos", { layout: "ring", pane: "Messages", facts: ["promised", "accepted", "chosen"], scenario: "one-value" }],
-  ["multi-paxos", { layout: "ring", pane: "Logs", facts: ["promised"], scenario: "failover" }],
-  ["zab", { layout: "ring", pane: "Logs", facts: ["vote", "round"], scenario: "broadcast" }],
+  ["multi-paxos", { layout: "ring", pane: "Logs", facts: [], scenario: "failover" }],
+  ["zab", { layout: "ring", pane: "Logs", facts: ["vote"], scenario: "broadcast" }],
   ["gossip", { layout: "ring", pane: "Membership", facts: ["value"], scenario: "crash" }],
   ["2pc", { layout: "hub", pane: "Messages", facts: ["lock", "value"], scenario: "commit" }],
   ["tcc", { layout: "hub", pane: "Messages", facts: ["reserved", "spent"], scenario: "confirm" }],
@@ -27,6 +28,7 @@ const VIEWS = new Map<string, View>([
   ["best-effort", { layout: "chain", pane: "Messages", facts: ["pending", "given_up", "processed"], scenario: "retry" }],
   ["primary-backup", { layout: "ring", pane: "Logs", facts: ["value"], scenario: "sync-failover" }],
   ["redlock", { layout: "tiers", pane: "Messages", facts: ["token", "counter"], scenario: "contention" }],
+  ["zookeeper", { layout: "tiers", pane: "Znodes", facts: ["session", "token", "read", "counter", "fence"], scenario: "paused-holder" }],
 ]);
 
 export const firstScenario = (protocol: string): string | undefined => VIEWS.get(protocol)?.scenario;
@@ -39,50 +41,62 @@ export function termWord({ protocol }: Trace): string {
   return /zab|backup/.test(protocol) ? "epoch" : /paxos/.test(protocol) ? "ballot" : "term";
 }
 
+/** The class that colors a term. A ballot has its proposer's color, so that 1.1 and 1.3 differ. */
+export function termTone(term: number | string, proposer = 0): string {
+  return `term-${(proposer || Number(String(term).split(".").at(-1)) || 0) % 8}`;
+}
+
 export interface Place { node: Node; x: number; y: number; isLabelAbove: boolean }
 export interface Layout { places: Map<number, Place>; radius: number; links: [number, number][]; isCrowded: boolean }
 
-function ring(nodes: Node[], radius: number): Place[] {
-  // Without a node at the bottom, the ring's outline is higher than its center.
-  const lift = nodes.length % 2 === 1 ? (radius * (1 - Math.cos(Math.PI / nodes.length))) / 2 : 0;
+function ring(nodes: Node[], { width, height }: Size, margin: number, side: number): Place[] {
+  // Without a node at the bottom, the ring's outline ends above its lowest point.
+  const depth = nodes.length % 2 === 1 ? Math.cos(Math.PI / nodes.length) : 1;
+  const across = Math.min(width / 2 - side, 260);
+  const down = Math.min((height - 2 * margin) / Math.max(1, 1 + depth), across * 1.05);
   return nodes.map((node, index) => {
     const angle = (2 * Math.PI * index) / nodes.length;
-    const [x, y] = [WIDTH / 2 + radius * 1.12 * Math.sin(angle), HEIGHT / 2 + lift - radius * Math.cos(angle)];
-    return { node, x, y, isLabelAbove: Math.cos(angle) > 0.1 };
+    const y = height / 2 + (down * (1 - depth)) / 2 - down * Math.cos(angle);
+    return { node, x: width / 2 + across * Math.sin(angle), y, isLabelAbove: Math.cos(angle) > 0.1 };
   });
 }
 
-function row(nodes: Node[], y: number): Place[] {
-  return nodes.map((node, index) => ({ node, x: (WIDTH * (index + 0.5)) / nodes.length, y, isLabelAbove: y < HEIGHT / 3 }));
+function row(nodes: Node[], { width, height }: Size, y: number): Place[] {
+  return nodes.map((node, index) => ({ node, x: (width * (index + 0.5)) / nodes.length, y, isLabelAbove: y < height / 3 }));
 }
 
-function arrange(nodes: Node[], layout: View["layout"], isCrowded: boolean): Place[] {
+function arrange(nodes: Node[], { layout, facts }: View, size: Size, radius: number): Place[] {
+  if (nodes.length > CROWD) return ring(nodes, size, radius + 8, radius + 8);
   const [first, ...others] = nodes;
+  const margin = radius + 12 + LINE_HEIGHT * (1 + Math.min(facts.length, layout === "tiers" ? 2 : 3));
   if (layout === "hub" && first) {
-    const outer = ring(others, 175);
-    const y = outer.reduce((sum, place) => sum + place.y, 0) / outer.length;
-    return [{ node: first, x: WIDTH / 2, y: outer.length > 1 ? y : HEIGHT - 110, isLabelAbove: false }, ...outer];
+    return [{ node: first, x: size.width / 2, y: margin, isLabelAbove: true }, ...row(others, size, size.height - margin)];
   }
   if (layout === "tiers") {
     const kinds = [...new Set(nodes.map((node) => node.kind))];
-    return kinds.flatMap((kind, tier) => row(nodes.filter((node) => node.kind === kind), 75 + (310 * tier) / Math.max(1, kinds.length - 1)));
+    const top = radius + 12 + LINE_HEIGHT;
+    const y = (tier: number): number => top + ((size.height - margin - top) * tier) / Math.max(1, kinds.length - 1);
+    return kinds.flatMap((kind, tier) => row(nodes.filter((node) => node.kind === kind), size, y(tier)));
   }
-  return layout === "chain" ? row(nodes, HEIGHT / 2) : ring(nodes, isCrowded ? 205 : nodes.length % 2 === 1 ? 170 : 160);
+  return layout === "chain" ? row(nodes, size, size.height / 2) : ring(nodes, size, margin, radius + 28);
 }
 
-export function layoutOf(trace: Trace): Layout {
-  const { layout } = viewOf(trace);
+export function layoutOf(trace: Trace, size: Size): Layout {
+  const view = viewOf(trace);
+  const { layout } = view;
   const count = trace.nodes.size;
-  const isCrowded = count > 12;
-  const places = arrange([...trace.nodes.values()], layout, isCrowded);
+  const isCrowded = count > CROWD;
+  const shortest = Math.min(size.width, size.height);
+  const radius = isCrowded ? Math.max(2, Math.min(18, (shortest * 1.15) / count)) : count > 5 || layout === "tiers" || shortest < 400 ? 25 : 29;
+  const places = arrange([...trace.nodes.values()], view, size, radius);
   const isLinked = (a: Place, b: Place): boolean => {
     if (layout === "chain") return b.node.id === a.node.id + 1;
+    if (layout === "hub") return a.node.id === 1;
     return layout !== "tiers" || (a.node.kind === "client") !== (b.node.kind === "client");
   };
   const links = (isCrowded ? [] : places).flatMap((a) =>
     places.filter((b) => a.node.id < b.node.id && isLinked(a, b)).map((b): [number, number] => [a.node.id, b.node.id]),
   );
-  const radius = isCrowded ? Math.max(2, Math.min(20, 470 / count)) : count > 8 ? 21 : count > 5 ? 26 : 30;
   return { places: new Map(places.map((place) => [place.node.id, place])), radius, links, isCrowded };
 }
 

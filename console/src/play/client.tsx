@@ -1,0 +1,54 @@
+// The client on the stage: its latest requests with their outcomes, and a line to each server that it is talking to.
+
+import type { JSX } from "preact";
+import { countWhile, type Cursor, type Request, type Trace } from "./trace";
+import { LINE_HEIGHT, type Layout } from "./views";
+
+const ROWS = 3;
+const WIDTH = 124;
+const ANSWER_SHOWN_US = 120_000;
+
+const shortened = (words: string): string => (words.length > 6 ? `${words.slice(0, 5)}…` : words);
+
+function outcomeOf(trace: Trace, { server, frame: sent, reply, kind }: Request, frame: number): { tone: string; words: string } {
+  if (reply && reply.frame <= frame) {
+    return reply.isOk ? { tone: "good", words: kind === "read" ? shortened(reply.result) || "nothing" : "ok" } : { tone: "bad", words: "failed" };
+  }
+  const states = trace.nodes.get(server)?.states ?? [];
+  const since = states.slice(countWhile(states, (state) => state.frame < sent), countWhile(states, (state) => state.frame <= frame));
+  return since.some((state) => state.status === "down") ? { tone: "routine", words: "unknown" } : { tone: "warn", words: "waiting" };
+}
+
+export function Client({ trace, cursor, layout }: { trace: Trace; cursor: Cursor; layout: Layout }): JSX.Element | null {
+  // Some protocols have clients among their nodes, and the simulator's traces have no requests.
+  if (trace.source !== "lab" || [...trace.nodes.values()].some((node) => node.kind === "client")) return null;
+  const made = countWhile(trace.requests, (request) => request.frame <= cursor.frame);
+  const rows = trace.requests.slice(Math.max(0, made - (layout.isCrowded ? 1 : ROWS)), made).map((request) => ({ request, ...outcomeOf(trace, request, cursor.frame) }));
+  const height = 22 + LINE_HEIGHT * rows.length;
+  const start = { x: WIDTH * 0.75, y: height + 1 };
+  return (
+    <g class="client" role="group" aria-label="The client">
+      {rows.map(({ request, tone }) => {
+        const place = layout.places.get(request.server);
+        const isAnswered = tone === "good" || tone === "bad";
+        if (!place || tone === "routine" || (isAnswered && cursor.us - (request.reply?.us ?? 0) > ANSWER_SHOWN_US)) return null;
+        const share = 1 - (layout.radius + 8) / Math.max(1, Math.hypot(place.x - start.x, place.y - start.y));
+        const end = { x: start.x + (place.x - start.x) * share, y: start.y + (place.y - start.y) * share };
+        const [from, to] = isAnswered ? [end, start] : [start, end];
+        return (
+          <g key={`${request.frame} ${isAnswered}`} class={`call ${tone}`}>
+            <line x1={from.x} y1={from.y} x2={to.x} y2={to.y} />
+            <circle r={5} cx={to.x} cy={to.y} style={{ "--dx": `${from.x - to.x}px`, "--dy": `${from.y - to.y}px` }} />
+          </g>
+        );
+      })}
+      <rect x={1} y={1} width={rows.length > 0 ? WIDTH : 52} height={height} rx={7} />
+      <text class="title" x={9} y={16}>client</text>
+      {rows.map(({ request, tone, words }, index) => (
+        <text key={request.frame} class={`request ${tone}`} x={9} y={16 + LINE_HEIGHT * (index + 1)}>
+          {`${request.kind} ${shortened(request.value)}`.trim()}: <tspan>{words}</tspan>
+        </text>
+      ))}
+    </g>
+  );
+}
