@@ -49,6 +49,7 @@ quorate_process_test(cluster cluster 400)
 # And as on machines with more processors: clients have loops of their own.
 quorate_process_test(links links 300 --set clientLoops=2)
 quorate_process_test(far_clients far_clients 240)
+quorate_process_test(sites sites 400)
 quorate_process_test(resume resume 240)
 quorate_process_test(names names 240)
 quorate_process_test(machines machines 240)
