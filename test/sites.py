@@ -15,10 +15,12 @@ from harness import cases, protocol, servers, waiting
 from harness.cases import check, same
 from harness.cluster import Cluster, have_the_same, role, running, synced
 
-SITES = {"A": (1, 2), "B": (3, 4), "C": (5, 6)}
+# The preferred site has high ids, because a tie between followers goes to the lowest.
+SITES = {"A": (5, 4), "B": (2, 3), "C": (1, 6)}
+LEADER, NEIGHBOUR = SITES["A"]
 OBSERVER = 6
 ONE_WAY_MS = {("A", "B"): 20, ("A", "C"): 40, ("B", "C"): 30}
-PRIORITIES = {"A": 100, "B": 50, "C": 1}
+PRIORITIES = {"A": 100, "B": 25, "C": 1}
 FAR_FACTOR = 3  # Round trips of 120 to 240 ms, as between continents.
 SESSION_SECONDS = 30
 NOT_READ_ONLY = -119
@@ -29,7 +31,7 @@ def site_of(member):
 
 
 class Sites:
-    """The cases. Each begins with server 1 leading and all links whole."""
+    """The cases. Each begins with LEADER leading and all links whole."""
 
     def __init__(self, options, cluster):
         self.options, self.cluster, self.members = options, cluster, cluster.members
@@ -102,30 +104,45 @@ class Sites:
         """The observer answers although nothing reaches it, and so with a value that is out of date."""
         reader = synced(self.members[OBSERVER], timeout=1000 * SESSION_SECONDS)
         with self.cut_off(SITES["C"]):
-            self.write(self.members[1])
+            self.write(self.members[LEADER])
             same(sorted(reader.children("/sites").body[0]), sorted(self.written[:-1]), "what the observer returns")
         self.all_have_every_write()
 
     def a_site_without_the_leader_is_lost(self, site):
         with self.cut_off(SITES[site]):
-            self.write(self.members[2])
-            same(role(self.members[1]), "leader", "server 1")
+            self.write(self.members[NEIGHBOUR])
+            same(role(self.members[LEADER]), "leader", "the preferred server")
         self.all_have_every_write()
 
     def the_leader_is_lost(self):
-        """Its neighbour has the highest priority, and takes over."""
-        with self.cut_off([1]) as lost:
-            same(self.cluster.leader(60, besides=lost).number, 2, "the new leader")
-            self.write(self.members[3])
+        """Its neighbour has the highest priority, and takes over. A very short random timeout can cost it its turn."""
+        winners = []
+        while winners.count(NEIGHBOUR) < 2:
+            self.transfer(LEADER)
+            with self.cut_off([LEADER]) as lost:
+                winners.append(self.cluster.leader(60, besides=lost).number)
+                self.write(self.members[3])
+            self.all_have_every_write()
+            check(len(winners) - winners.count(NEIGHBOUR) <= 1, f"the new leaders were {winners}")
+
+    def the_leader_is_stopped(self):
+        """It hands over within its site, although the followers elsewhere have the same log."""
+        leader = self.members[LEADER]
+        self.write(leader)
         self.all_have_every_write()
+        same(leader.stop(), 0, "the exit code")
+        try:
+            same(self.cluster.leader(60, besides=[leader]).number, NEIGHBOUR, "the new leader")
+        finally:
+            leader.start()
 
     def the_leaders_site_is_lost(self):
         """The others go on with every write and session. The leadership does not return by itself."""
-        mover = KazooClient(self.cluster.hosts(self.members[1]), timeout=SESSION_SECONDS, randomize_hosts=False)
+        mover = KazooClient(self.cluster.hosts(self.members[LEADER]), timeout=SESSION_SECONDS, randomize_hosts=False)
         mover.start(60)
         mover.create("/owned", ephemeral=True)
         session = mover.client_id[0]
-        self.write(self.members[1])
+        self.write(self.members[LEADER])
         with self.cut_off(SITES["A"]) as lost:
             leader = self.cluster.leader(60, besides=lost)
             took = self.write(leader)
@@ -145,7 +162,7 @@ class Sites:
 
     def the_observer_does_not_count(self):
         """Two voters and the observer are half of the servers, and no majority of the voters."""
-        with self.cut_off([1, 2, OBSERVER]) as minority:
+        with self.cut_off([LEADER, NEIGHBOUR, OBSERVER]) as minority:
             waiting.until(lambda: all(role(member) == "read-only" for member in minority), 60, "they stop writing")
             self.write(self.cluster.leader(60, besides=minority))
         self.all_have_every_write()
@@ -155,7 +172,7 @@ class Sites:
         self.set_delays(FAR_FACTOR)
         try:
             self.write(self.members[OBSERVER])
-            same(role(self.members[1]), "leader", "server 1")
+            same(role(self.members[LEADER]), "leader", "the preferred server")
             with self.cut_off(SITES["A"]) as lost:
                 self.write(self.cluster.leader(60, besides=lost))
         finally:
@@ -181,11 +198,12 @@ def main():
                 ("site B is lost", lambda: sites.a_site_without_the_leader_is_lost("B")),
                 ("site C is lost", lambda: sites.a_site_without_the_leader_is_lost("C")),
                 ("the leader is lost", sites.the_leader_is_lost),
+                ("the leader is stopped", sites.the_leader_is_stopped),
                 ("the leader's site is lost", sites.the_leaders_site_is_lost),
                 ("the observer does not count", sites.the_observer_does_not_count),
                 ("sites that are far apart", sites.far_sites),
             ):
-                sites.transfer(1)
+                sites.transfer(LEADER)
                 report.run(name, case, before_failure=cluster.log_tails)
     report.finish()
 

@@ -347,5 +347,70 @@ TEST(Cluster, random_worlds_stay_safe_and_come_to_rest) {  // R-002: all inputs,
   EXPECT_GT(replaced, 10U);
 }
 
+// Whom a leader hands over to. `preferred` is the follower with the highest id, which a tie never chooses.
+class Succession : public ::testing::Test {
+ protected:
+  Succession() {
+    cluster.settle();
+    for (unsigned id = 1; id <= 5; ++id) {
+      core().set_priority_of(NodeId{id}, id == preferred ? 60 : 50);
+    }
+  }
+  Core& core() { return cluster.core(leader); }
+  void write_without_preferred(unsigned entries) {
+    cluster.thin_out(leader, preferred);
+    for (unsigned entry = 0; entry < entries; ++entry) {
+      ASSERT_TRUE(cluster.propose(leader, "x"));
+      if (entry % 500 == 0) {
+        cluster.settle();
+      }
+    }
+    cluster.settle();
+  }
+  void remove_leader() {
+    std::vector<unsigned> others = {1, 2, 3, 4, 5};
+    std::erase(others, leader);
+    ASSERT_TRUE(core().change_members(voters(others), true));
+    cluster.collect(cluster.server(leader));
+    cluster.settle();
+  }
+
+  Cluster cluster{{1, 2, 3, 4, 5}, Config{}, 1};
+  unsigned leader = cluster.elect();
+  unsigned preferred = leader == 5 ? 4 : 5;
+};
+
+TEST_F(Succession, prefers_a_higher_priority_unless_it_is_excluded_or_silent) {
+  EXPECT_EQ(core().successor({}), NodeId{preferred});
+  EXPECT_EQ(cluster.core(preferred).successor({}), NodeId{}) << "it does not lead";
+  const NodeId other = core().successor(std::vector{NodeId{preferred}});
+  EXPECT_NE(other, NodeId{preferred});
+  EXPECT_NE(other, NodeId{});
+  cluster.crash(preferred);
+  cluster.run(2 * Config{}.timing.election_us);
+  EXPECT_EQ(core().successor({}), other);
+}
+
+TEST_F(Succession, accepts_a_small_lag_and_not_a_large_one) {
+  write_without_preferred(10);
+  EXPECT_EQ(core().successor({}), NodeId{preferred});
+  write_without_preferred(10'000);
+  EXPECT_NE(core().successor({}), NodeId{preferred});
+}
+
+TEST_F(Succession, a_leader_with_a_stalled_disk_transfers_to_the_higher_priority) {
+  cluster.server(leader).is_stalled = true;
+  ASSERT_TRUE(cluster.propose(leader, "x"));
+  cluster.run(2 * Config{}.timing.stall_us + 4 * Config{}.timing.election_us);
+  EXPECT_EQ(cluster.leader(), preferred);
+}
+
+TEST_F(Succession, a_removed_leader_names_no_server_that_lacks_entries) {
+  write_without_preferred(1);
+  remove_leader();
+  EXPECT_NE(cluster.leader(), 0U) << "no time has passed, so the named server has won";
+  EXPECT_NE(cluster.leader(), preferred);
+}
+
 }  // namespace
 }  // namespace quorate::raft

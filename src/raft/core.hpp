@@ -119,6 +119,9 @@ class Core {
   // The replicated switch; given with each term's no-op, or a snapshot.
   void set_leases(bool are_on) { config_.has_leases = are_on; }
 
+  // The priority that a follower has announced to this leader. It only guides the choice of a successor.
+  void set_priority_of(NodeId peer, unsigned priority);
+
   // ---- Output.
 
   // Takes what there is to do. The caller's buffers are reused.
@@ -164,6 +167,10 @@ class Core {
   [[nodiscard]] const StoredConfiguration& configuration_at(Index index) const { return configurations_.at(index); }
   // Of a leader; empty otherwise.
   [[nodiscard]] std::span<const Progress> peers() const;
+  // The default, if that server has announced none.
+  [[nodiscard]] unsigned priority_of(NodeId peer) const;
+  // The voter that a leader should transfer its leadership to, other than those in `besides`; 0: there is none.
+  [[nodiscard]] NodeId successor(std::span<const NodeId> besides) const;
   // Where the log on disk has to begin for the followers that are alive; `otherwise` at the latest.
   [[nodiscard]] Index first_needed(Index otherwise) const;
   // Whether reads may be answered from the state of commit_index() without a round, at `now`.
@@ -298,7 +305,8 @@ class Core {
 
   // transfer.cpp
   void drive_transfer(Leader& leader);
-  [[nodiscard]] const Progress* find_heir(const Leader& leader) const;
+  [[nodiscard]] const Progress* find_heir(const Leader& leader, std::uint64_t lag_max = 0,
+                                          std::span<const NodeId> besides = {}) const;
   void name_successor(const Leader& leader);
   [[nodiscard]] std::int64_t patience_for_disk(const Leader& leader) const;
   [[nodiscard]] bool is_stalled(const Leader& leader) const;

@@ -73,6 +73,7 @@ class Progress {
   std::optional<Term> agrees_up_to;
   std::optional<SnapshotTransfer> snapshot;  // While state() is snapshot.
   std::optional<MonoTime> departs;           // Removed: served until then, so that it learns of it.
+  unsigned priority = priority_default;      // As it has announced.
 
  private:
   struct InFlight {

@@ -1,6 +1,7 @@
 // Leadership transfer (dissertation 3.10; R-5xx), and the leader that cannot write.
 
 #include <algorithm>
+#include <utility>
 
 #include "base/ensure.hpp"
 #include "raft/core.hpp"
@@ -48,14 +49,47 @@ void Core::drive_transfer(Leader& leader) {
   }
 }
 
-// Whoever has most of the log is likeliest to win.
-const Progress* Core::find_heir(const Leader& leader) const {
+void Core::set_priority_of(NodeId peer, unsigned priority) {
+  ensure(priority <= priority_default, "no priority is above the default (R-220)");
+  if (Progress* progress = find_peer(peer)) {
+    progress->priority = priority;
+  }
+}
+
+unsigned Core::priority_of(NodeId peer) const {
+  const std::span<const Progress> all = peers();
+  const auto found = std::ranges::find(all, peer, &Progress::id);
+  return found == all.end() ? priority_default : found->priority;
+}
+
+// A transfer first sends the target what it lacks, and writes wait meanwhile. So the target may lag, but not by much.
+NodeId Core::successor(std::span<const NodeId> besides) const {
+  constexpr std::uint64_t lag_entries_max = 10'000;
+  const auto* leader = std::get_if<Leader>(&role_);
+  const Progress* heir = leader != nullptr ? find_heir(*leader, lag_entries_max, besides) : nullptr;
+  ensure(heir == nullptr || std::ranges::count(besides, heir->id()) == 0, "an excluded server is not chosen");
+  return heir != nullptr ? heir->id() : NodeId{};
+}
+
+// the longest log is likeliest to win. A higher priority goes first if it is at most `lag_max` entries behind.
+const Progress* Core::find_heir(const Leader& leader, std::uint64_t lag_max, std::span<const NodeId> besides) const {
+  const auto may_lead = [&](const Progress& peer) {
+    return electorate_.incoming().contains(peer.id()) && answers(peer) && std::ranges::count(besides, peer.id()) == 0;
+  };
   const Progress* heir = nullptr;
   for (const Progress& peer : leader.peers) {
-    const bool may_lead = electorate_.incoming().contains(peer.id()) && answers(peer);
-    heir = may_lead && (heir == nullptr || peer.match() > heir->match()) ? &peer : heir;
+    heir = may_lead(peer) && (heir == nullptr || peer.match() > heir->match()) ? &peer : heir;
   }
-  ensure(heir == nullptr || heir->id() != config_.self, "leadership goes to another server (R-502)");
+  if (heir == nullptr) {
+    return nullptr;
+  }
+  const std::uint64_t longest = raw(heir->match());
+  const auto rank = [](const Progress& peer) { return std::pair(peer.priority, peer.match()); };
+  for (const Progress& peer : leader.peers) {
+    const bool is_close = peer.state() != ProgressState::snapshot && raw(peer.match()) + lag_max >= longest;
+    heir = may_lead(peer) && is_close && rank(peer) > rank(*heir) ? &peer : heir;
+  }
+  ensure(heir->id() != config_.self, "leadership goes to another server (R-502)");
   return heir;
 }
 
@@ -105,8 +139,7 @@ void Core::give_up_stalled_leadership(Leader& leader) {
   if (leader.transfer) {
     return;
   }
-  const Progress* heir = find_heir(leader);
-  if (heir == nullptr || !transfer_leadership(heir->id())) {
+  if (!transfer_leadership(successor({}))) {
     become_follower(hard_state_.term, NodeId{});
   }
 }

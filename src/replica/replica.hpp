@@ -127,6 +127,7 @@ class Replica {
     return core_->change_members_at_once(std::move(target));
   }
   Result<void> transfer_leadership(NodeId target) { return core_->transfer_leadership(target); }
+  void set_priority_of(NodeId peer, unsigned priority) { core_->set_priority_of(peer, priority); }
   // This server is the only voter of a cluster that must have more before it serves (docs/internals/import.md). Until
   // it applies a configuration with another voter, it takes no client's write, lets no peer begin to serve, and expires
   // no session or container.

@@ -317,8 +317,9 @@ struct StatusMessage {
   std::optional<Inquiry> inquiry = {};
   std::optional<Report> report = {};
   std::optional<Abdication> abdication = {};
+  std::uint64_t priority = 0;  // The sender's electionPriority; 0: this message does not give it.
 
-  static void fields(auto& it, auto& pass) { pass(it.number, it.inquiry, it.report, it.abdication); }
+  static void fields(auto& it, auto& pass) { pass(it.number, it.inquiry, it.report, it.abdication, it.priority); }
 };
 
 // What came of asking one member. It is not sent.

@@ -192,6 +192,21 @@ TEST(FullDisks, of_one_server_keep_nobody_from_writing_elsewhere) {  // R-902, F
   EXPECT_FALSE(reader.is_closed());
 }
 
+TEST(FullDisks, of_a_leader_pass_the_leadership_to_the_higher_priority) {
+  for (const bool writes_at_leader : {true, false}) {
+    Cluster cluster(3);
+    const unsigned full = cluster.settle();
+    const unsigned preferred = full == 3 ? 2 : 3;
+    const unsigned other = 6 - full - preferred;
+    Client writer = Client::with_session(cluster.server(writes_at_leader ? full : other));
+    cluster.run_ms(100);
+    cluster.replica(full).set_priority_of(NodeId{other}, 1);
+    cluster.replica(full).set_disk_space(DiskSpace::low);
+    writer.post(Opcode::create, create_body("/a"));
+    cluster.run_until([&] { return cluster.leader() == preferred; }, 1000);
+  }
+}
+
 TEST(FullDisks, of_all_let_sessions_end) {
   Cluster cluster(3);
   const unsigned leader = cluster.settle();

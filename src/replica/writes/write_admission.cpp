@@ -100,7 +100,8 @@ bool WriteAdmission::is_essential(const Blob& command) {
   return is_essential_kind(decoded->kind, decoded->opcode);
 }
 
-// A member that has no space either ignores the offer, so the next attempt goes to another one.
+// A member that has no space either ignores the offer, so the next attempt goes to another one. The highest
+// priorities come first.
 void WriteAdmission::transfer_if_full(MonoTime now) {
   if (disk_space_ == DiskSpace::enough || core_.role() != raft::Role::leader || now < next_transfer_ ||
       core_.is_best_left_leading()) {
@@ -110,7 +111,9 @@ void WriteAdmission::transfer_if_full(MonoTime now) {
   const std::vector<raft::Member>& members = core_.configuration().members;
   std::vector<NodeId> ids(members.size());
   std::ranges::transform(members, ids.begin(), &raft::Member::id);
-  std::ranges::rotate(ids, std::ranges::upper_bound(ids, last_transfer_target_));
+  const auto place = [this](NodeId id) { return std::pair(raft::priority_default - core_.priority_of(id), id); };
+  std::ranges::sort(ids, {}, place);
+  std::ranges::rotate(ids, std::ranges::upper_bound(ids, place(last_transfer_target_), {}, place));
   const auto target =
       std::ranges::find_if(ids, [this](NodeId id) { return core_.transfer_leadership(id).has_value(); });
   last_transfer_target_ = target == ids.end() ? last_transfer_target_ : *target;
@@ -119,6 +122,10 @@ void WriteAdmission::transfer_if_full(MonoTime now) {
 void WriteAdmission::transfer_if_full(MonoTime now, NodeId follower, std::span<const Blob> commands) {
   if (disk_space_ != DiskSpace::enough && now >= next_transfer_ &&
       !std::ranges::all_of(commands, [this](const Blob& command) { return is_essential(command); })) {
+    if (core_.priority_of(follower) < core_.priority_of(core_.successor({}))) {
+      transfer_if_full(now);
+      return;
+    }
     next_transfer_ = after_us(now, transfer_interval_timeouts * config_.raft.timing.election_us);
     (void)core_.transfer_leadership(follower);  // If the follower cannot lead, its writes are tried here.
   }

@@ -28,6 +28,7 @@ class WriteAdmission {
   void set_disk_space(DiskSpace space, std::uint64_t free_bytes) {
     disk_space_ = space;
     free_bytes_ = free_bytes;
+    last_transfer_target_ = space == DiskSpace::enough ? NodeId{} : last_transfer_target_;
   }
   [[nodiscard]] DiskSpace disk_space() const { return disk_space_; }
 
@@ -48,7 +49,8 @@ class WriteAdmission {
 
   // A leader that lacks disk space offers its leadership to the next member in turn. Call it after a refusal.
   void transfer_if_full(MonoTime now);
-  // It offers it to a follower that has forwarded `commands`, if these show that the follower has space.
+  // It offers it to a follower that has forwarded `commands`, if these show that the follower has space. If
+  // another voter has a higher priority, the members get their turns instead.
   void transfer_if_full(MonoTime now, NodeId follower, std::span<const Blob> commands);
 
  private:

@@ -272,7 +272,7 @@ constexpr std::array table = std::to_array<Setting>({
     {"electionTimeout", "", Kind::integer, "1000", 10, 600'000, "ms", Effect::active,
      "A follower starts an election when the leader is silent for one to two times this long. A leader whose process has exited is replaced immediately. Quorate only."},
     {"electionPriority", "", Kind::integer, "100", 1, 100, "", Effect::active,
-     "A server with a lower priority waits longer before it starts an election, up to three times as long. It still becomes the leader if no other server can. Quorate only."},
+     "A server with a lower priority waits longer before it starts an election, up to three times as long. It still becomes the leader if no other server can. A leader that hands over prefers a higher priority. Quorate only."},
     {"leaseReads", "", Kind::boolean, "false", 0, 0, "", Effect::active,
      "true: reads at level lease need no quorum round trip while the leader holds a lease. This assumes that clock rates differ by at most 2%. A crashed leader is then replaced after electionTimeout instead of immediately. The leader's value applies to the cluster. electionTimeout must be the same on all servers; change it only while leaseReads is off. Quorate only."},
     {"initLimit", "", Kind::integer, "10", 1, 1'000'000, "ticks", Effect::active,

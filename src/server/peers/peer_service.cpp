@@ -289,17 +289,16 @@ std::uint16_t PeerService::client_port() const {
 
 NodeId PeerService::successor(NodeId last) const {
   const raft::Core& core = replica_.core();
-  NodeId best{};
-  Index most{};
+  std::vector<NodeId> besides;
   for (const raft::Progress& peer : core.peers()) {
-    const raft::Member* member = raft::find_member(core.configuration(), peer.id());
-    const bool can_lead = member != nullptr && member->role == raft::MemberRole::voter && port_.is_connected(peer.id());
-    if (can_lead && (best == NodeId{} || best == last || (peer.match() > most && peer.id() != last))) {
-      best = peer.id();
-      most = peer.match();
+    if (!port_.is_connected(peer.id())) {
+      besides.push_back(peer.id());
     }
   }
-  return best;
+  const NodeId best = core.successor(besides);
+  besides.push_back(last);
+  const NodeId other = core.successor(besides);
+  return other != NodeId{} ? other : best;
 }
 
 }  // namespace quorate::server

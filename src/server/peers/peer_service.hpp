@@ -65,7 +65,7 @@ class PeerService {
   [[nodiscard]] bool may_reconfig_move() const { return membership_.may_reconfig_move(); }
   // Where clients find this server, by the committed configuration; 0: it does not say.
   [[nodiscard]] std::uint16_t client_port() const;
-  // The follower that has most of the log, to hand leadership to; 0: there is none.
+  // The connected follower to hand leadership to; 0: there is none.
   // Not `last`, if there is another one.
   [[nodiscard]] NodeId successor(NodeId last) const;
   // See MembershipManager::must_reset().

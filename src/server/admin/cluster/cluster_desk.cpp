@@ -115,6 +115,9 @@ void ClusterDesk::take_message(NodeId from, ByteView payload, MonoTime now) {
   if (message.abdication) {
     leaders_.note_abdication(*message.abdication, now);
   }
+  if (message.priority > 0 && message.priority <= raft::priority_default) {
+    replica_.set_priority_of(from, static_cast<unsigned>(message.priority));
+  }
   if (message.report) {
     take_report(message.number, from, std::move(*message.report));
   }
@@ -220,6 +223,18 @@ void ClusterDesk::watch_leader(MonoTime now) {
   }
 }
 
+// The announcement is repeated, because a status frame can be lost with its connection.
+void ClusterDesk::announce_priority(MonoTime now) {
+  constexpr std::int64_t interval_ms = 5000;
+  const raft::Core& core = replica_.core();
+  const bool is_due = core.term() != announced_term_ || now >= announce_again_;
+  if (is_due && core.leader() != NodeId{} && core.leader() != config_.node &&
+      peers_->send_status(core.leader(), admin::encode_status({.priority = config_.cluster.priority}))) {
+    announced_term_ = core.term();
+    announce_again_ = after_ms(now, interval_ms);
+  }
+}
+
 void ClusterDesk::turn(MonoTime now) {
   outages_.turn(peers_.get(), now);
   if (peers_) {
@@ -230,6 +245,7 @@ void ClusterDesk::turn(MonoTime now) {
     for (const auto& [from, payload] : peers_->take_status()) {
       take_message(from, payload.view(), now);
     }
+    announce_priority(now);
   }
   watch_leader(now);
   reporter_.keep_time(now);

@@ -24,7 +24,7 @@ namespace quorate::server {
 
 // Lets one server speak for the whole cluster: it asks the other members for their reports over the peer connections,
 // answers theirs, and keeps the history of leader changes and outages. Nothing in consensus depends on it: a message
-// that is lost or malformed only leaves a gap in an answer. Main loop only.
+// that is lost or malformed only leaves a gap in an answer, or a leader unaware of a priority. Main loop only.
 class ClusterDesk {
  public:
   static constexpr std::int64_t answer_ms_max = 750;  // A member that takes longer is reported as not answering.
@@ -63,6 +63,7 @@ class ClusterDesk {
   void take_report(std::uint64_t number, NodeId from, admin::Report report);
   void finish_surveys(MonoTime now);
   void watch_leader(MonoTime now);
+  void announce_priority(MonoTime now);
   void abdicate(admin::LeaderCause cause, NodeId successor);
 
   const Config& config_;
@@ -79,6 +80,8 @@ class ClusterDesk {
   MonoTime explained_until_{};             // The other members know why this leader is handing over.
   std::optional<MonoTime> stop_deadline_;  // A stop waits no longer for another leader.
   NodeId last_successor_{};                // The server that was last asked to take over before the stop.
+  Term announced_term_{};                  // The leader of this term was told this server's priority,
+  MonoTime announce_again_{};              // and is told again then.
 };
 
 }  // namespace quorate::server
