@@ -101,7 +101,9 @@ def scenarios(lab, protocol):
     def play(name):
         done = lab.run_once("run", protocol["name"], "--scenario", name)
         check("The run went as the scenario expects." in done.stdout, f"{name}: {done.stdout}")
-        same(done.returncode, 0 if "All invariants held." in done.stdout else 1, f"the exit code of {name}")
+        same(done.returncode, 1 if "VIOLATED" in done.stdout else 0, f"the exit code of {name}")
+        verdict = "The other invariants held." if "Not checked: " in done.stdout else "All invariants held."
+        same(done.stdout.endswith(verdict + "\n"), done.returncode == 0, f"whether {name} ends with: {verdict}")
 
     check(protocol["scenarios"], "no scenarios")
     each(play, protocol["scenarios"])
@@ -222,6 +224,21 @@ def reserved_value(lab):
     lab.run("run", "multi-paxos", "--scenario", "mine.txt")
 
 
+def reads_under_faults(lab):
+    for name in ("multi-paxos", "zab"):
+        check(lab.result(name, "--set", "reads=on")["facts"]["reads"] > 0, f"{name} answered no read")
+        same(lab.result(name, "--set", "reads=on", "--seeds", "1..30")["violations"], [], name)
+
+
+def unchecked_liveness(lab):
+    lab.write("mine.txt", b"protocol raft\ncrash 1-3\nrun 2s\n")
+    output = lab.run("run", "raft", "--scenario", "mine.txt").stdout
+    check("3 of 5 nodes are down" in output and "All invariants held" not in output, output)
+    unchecked = lab.result("raft", "--scenario", "mine.txt")["not_checked"]
+    same([one["invariant"] for one in unchecked], ["liveness"], "what the JSON lists as not checked")
+    same(lab.result("raft")["not_checked"], [], "what a random run leaves unchecked")
+
+
 def replay_keeps_the_flags(lab):
     found = lab.run("run", "raft", "--variant", "ack-before-sync", "--servers", "3", "--set", "batch=2", "--loss",
                     "0.05", "--faults", "random", "--seeds", "1..1000", codes=(1,)).stdout
@@ -259,7 +276,8 @@ def main():
         for path in sorted(glob.glob(os.path.join(ROOT, "docs/lab/*.md"))):
             report.run(f"page {os.path.basename(path)}", page, lab, path)
         report.run("scripts of the Raft core", scripts, lab, protocols["raft"])
-        for case in (fault_flags, reserved_value, replay_keeps_the_flags, unmet_expectation, bad_input):
+        for case in (fault_flags, reserved_value, reads_under_faults, unchecked_liveness, replay_keeps_the_flags,
+                     unmet_expectation, bad_input):
             report.run("command: " + case.__name__.replace("_", " "), case, lab)
     report.finish()
 

@@ -7,7 +7,8 @@ Every source is compiled with the common standard headers before it (cmake/prelu
 import re
 
 NAMES = {
-    "algorithm": "max min clamp equal ranges::find ranges::count_if ranges::lower_bound ranges::mismatch ranges::move ranges::sort",
+    "algorithm": "max min clamp equal ranges::find ranges::count_if ranges::lower_bound ranges::mismatch ranges::move ranges::sort "
+                 "find_if ranges::upper_bound",
     "array": "array",
     "atomic": "atomic memory_order_relaxed memory_order_acquire memory_order_release memory_order_acq_rel",
     "bit": "bit_width endian byteswap bit_cast countl_zero rotl",
@@ -33,6 +34,7 @@ NAMES = {
     "memory": "unique_ptr shared_ptr weak_ptr make_unique make_shared enable_shared_from_this construct_at destroy_at",
     "mutex": "scoped_lock mutex lock_guard unique_lock",
     "new": "launder",
+    "numeric": "accumulate",
     "optional": "optional nullopt",
     "ranges": "views::reverse",
     "set": "set",
@@ -43,7 +45,7 @@ NAMES = {
     "string_view": "string_view",
     "thread": "thread jthread this_thread",
     "tuple": "tuple ignore get",
-    "type_traits": "make_unsigned_t remove_cvref_t remove_const_t is_trivially_copyable_v is_enum_v",
+    "type_traits": "make_unsigned_t remove_cvref_t remove_const_t is_trivially_copyable_v is_enum_v is_convertible_v",
     "unordered_map": "unordered_map",
     "unordered_set": "unordered_set",
     "variant": "variant variant_size_v visit get_if holds_alternative monostate",

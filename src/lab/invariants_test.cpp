@@ -58,7 +58,7 @@ Words unchecked_after(std::string_view text) {
   return lines;
 }
 
-TEST(LabInvariants, each_is_violated_by_a_scenario_or_a_wrong_variant) {
+TEST(LabInvariants, each_is_violated_by_a_scenario_or_a_wrong_variant) {  // L-505
   for (const Protocol& protocol : protocols()) {
     EXPECT_EQ(never_violated(protocol, tripping_seeds_max), std::set<std::string>()) << protocol.name;
     EXPECT_EQ(std::ranges::count(protocol.invariants, protocol.liveness, &Named::name), 1) << protocol.name;
@@ -75,9 +75,9 @@ TEST(LabInvariants, liveness_counts_as_checked_only_after_its_check) {
   EXPECT_EQ(unchecked_after("protocol raft\nrun 2s\ncheck-liveness\n"), Words());
   EXPECT_EQ(unchecked_after("protocol raft\nrun 2s\n"), Words{"liveness: the run does not end with `check-liveness`"});
   EXPECT_EQ(unchecked_after("protocol raft\nrun 2s\ncheck-liveness\ncrash 1-3\n"),
-            Words{"liveness: liveness is promised only after the faults end, and 3 of 5 nodes are down"});
+            Words{"liveness: it is promised only after the faults end, and 3 of 5 nodes are down"});
   EXPECT_EQ(unchecked_after("protocol 2pc\ncut coordinator all commit\nwrite 1 x\nrun 2s\n"),
-            Words{"termination: liveness is promised only after the faults end, and links are cut or held"});
+            Words{"termination: it is promised only after the faults end, and links are cut or held"});
 }
 
 TEST(LabInvariants, one_that_does_not_apply_is_not_checked) {

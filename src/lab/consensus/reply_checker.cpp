@@ -83,4 +83,13 @@ void ReplyChecker::check_read(const Operation& read) {
                            : "which is not committed"));
 }
 
+Parameter reads_parameter() {
+  return {"reads", "off", "on|off",
+          "Whether the workload also reads. It always does with a variant that reads wrongly."};
+}
+
+std::string read_or_nothing(std::uint64_t operation, Id servers) {
+  return operation % 3 == 0 ? fmt::format("read {}", operation / 3 % servers + 1) : "";
+}
+
 }  // namespace quorate::lab

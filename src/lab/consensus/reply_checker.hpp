@@ -62,4 +62,9 @@ class ReplyChecker {
   std::vector<Operation> answered_;
 };
 
+// The parameter `reads`. It is off by default, so that a seed gives the run that it gave in earlier releases.
+[[nodiscard]] Parameter reads_parameter();
+// For Cluster::workload() with that parameter on: every third operation is a read, at each server in turn.
+[[nodiscard]] std::string read_or_nothing(std::uint64_t operation, Id servers);
+
 }  // namespace quorate::lab

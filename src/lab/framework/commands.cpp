@@ -87,7 +87,6 @@ const Commands::Entry* Commands::find(std::string_view name) {
       {"write", "NODE VALUE", &Commands::request},
       {"read", "NODE", &Commands::request},
       {"workload", "INTERVAL|off", &Commands::workload},
-      {"reads", "INTERVAL|off", &Commands::workload},
       {"crash", "NODES [DURATION]", &Commands::change_status},
       {"start", "NODES", &Commands::change_status},
       {"restart", "NODES", &Commands::change_status},
@@ -252,32 +251,30 @@ Result<void> Commands::request(const Words& words) {
 }
 
 Result<void> Commands::workload(const Words& words) {
-  const bool is_read = words[0] == "reads";
   if (words[1] == "off") {
-    ++workload_rounds_[is_read ? 1 : 0];
+    ++workload_round_;
     return {};
   }
   const auto interval = parse_duration(words[1]);
   if (!interval || *interval < workload_interval_min) {
     return invalid(fmt::format("'{}' is neither `off` nor an interval of at least 100us, such as 200ms", words[1]));
   }
-  ++workload_rounds_[is_read ? 1 : 0];
-  schedule_operation(*interval, is_read);
+  ++workload_round_;
+  schedule_operation(*interval);
   return {};
 }
 
-void Commands::schedule_operation(Time interval, bool is_read) {
-  simulation_.after(interval, [this, interval, is_read, round = workload_rounds_[is_read ? 1 : 0]] {
-    if (round == workload_rounds_[is_read ? 1 : 0]) {
-      run_operation(is_read);
-      schedule_operation(interval, is_read);
+void Commands::schedule_operation(Time interval) {
+  simulation_.after(interval, [this, interval, round = workload_round_] {
+    if (round == workload_round_) {
+      run_operation();
+      schedule_operation(interval);
     }
   });
 }
 
-void Commands::run_operation(bool is_read) {
-  std::string command = is_read ? fmt::format("read {}", workload_random_.between(1, simulation_.size()))
-                                : simulation_.cluster().workload(++operations_);
+void Commands::run_operation() {
+  std::string command = simulation_.cluster().workload(++operations_);
   if (command.empty()) {
     Id target = simulation_.cluster().leader();
     // Stray writes find leaders that have been deposed and do not know it. Without faults there are none to find.

@@ -4,7 +4,6 @@
 // files, command-line flags, random faults and the playground all act through these. A command that fails has no
 // effect.
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -66,13 +65,13 @@ class Commands {
   [[nodiscard]] Result<Route> parse_route(const Words& words, std::size_t from, bool is_both_ways) const;
   [[nodiscard]] std::string names(const std::vector<Id>& ids) const;
   void tell(Id id, std::string sentence);
-  void schedule_operation(Time interval, bool is_read);
-  void run_operation(bool is_read);
+  void schedule_operation(Time interval);
+  void run_operation();
 
   Simulation& simulation_;
   Nemesis nemesis_;
   Prng workload_random_;
-  std::array<std::uint64_t, 2> workload_rounds_{};  // They change with every `workload` and every `reads` command.
+  std::uint64_t workload_round_ = 0;  // Changes with every `workload` command.
   std::uint64_t operations_ = 0;
   bool is_in_workload_ = false;
   Result<void> late_error_;

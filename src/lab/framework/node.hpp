@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -214,6 +215,8 @@ class TypedNode : public Node {
             if constexpr (requires { one.bytes(); }) {
               return one.bytes();
             } else {
+              static_assert(std::is_trivially_copyable_v<std::remove_cvref_t<decltype(one)>>,
+                            "the size of a string or container differs between platforms, so define bytes()");
               return sizeof(one);
             }
           },

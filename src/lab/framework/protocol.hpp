@@ -124,7 +124,6 @@ struct RandomRun {
   Time quiet = seconds(5);
   Time request_interval = ms(200);  // 0 for no workload.
   Time fault_interval = ms(600);    // On average. A fault lasts up to three times as long.
-  Time read_interval = 0;           // 0 for no reads.
 };
 
 struct Protocol {

@@ -91,15 +91,9 @@ Scenario random_scenario(const RandomRun& run) {
   if (run.request_interval > 0) {
     scenario.add("workload " + format_duration(run.request_interval));
   }
-  if (run.read_interval > 0) {
-    scenario.add("reads " + format_duration(run.read_interval));
-  }
   scenario.add("run " + format_duration(run.busy));
   scenario.add("faults off");
   scenario.add("workload off");
-  if (run.read_interval > 0) {
-    scenario.add("reads off");
-  }
   scenario.add("recover");
   scenario.add("run " + format_duration(run.quiet));
   scenario.add("check-liveness");

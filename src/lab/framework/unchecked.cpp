@@ -35,7 +35,7 @@ std::string why_liveness_is_unchecked(const Simulation& simulation) {
   }
   const Words faults = present_faults(simulation);
   if (!faults.empty()) {
-    return "liveness is promised only after the faults end, and " + join(faults, 0, " and ");
+    return "it is promised only after the faults end, and " + join(faults, 0, " and ");
   }
   return "the run does not end with `check-liveness`";
 }

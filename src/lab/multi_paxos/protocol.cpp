@@ -29,7 +29,8 @@ class Parliament final : public Cluster {
         disks_(setup.servers),
         checked_(setup.servers),
         ledger_(world, options_.quorum()),
-        replies_(world, ReplyChecker::Reads::linearizable, "") {
+        replies_(world, ReplyChecker::Reads::linearizable, ""),
+        has_reads_(setup.is_on("reads") || setup.variant == "local-reads") {
     ledger_.requested(std::string(no_op));
   }
 
@@ -60,6 +61,9 @@ class Parliament final : public Cluster {
     replies_.check();
   }
 
+  [[nodiscard]] std::string workload(std::uint64_t number) override {
+    return has_reads_ ? read_or_nothing(number, options_.servers) : "";
+  }
   void requested(Id id, const Request& request) override { replies_.requested(id, request); }
   void replied(std::uint64_t request, bool is_ok, std::string_view result) override {
     replies_.replied(request, is_ok, result);
@@ -102,6 +106,7 @@ class Parliament final : public Cluster {
   std::vector<Progress> checked_;
   Ledger ledger_;
   ReplyChecker replies_;
+  bool has_reads_;
 };
 
 }  // namespace
@@ -140,13 +145,11 @@ Protocol multi_paxos_protocol() {
       {"checkpoint", "25", "1..1000000", "The number of instances from one checkpoint to the next."},
       {"announce", "off", "on|off", "Whether the leader announces each choice at once, or with its next message."},
       {"heartbeat-replies", "off", "on|off", "Whether followers answer heartbeats, as those of Raft and Zab do."},
+      reads_parameter(),
       {"detail", "off", "on|off", "Whether the story tells what happens in each instance."}};
   protocol.survives = all_faults;
-  protocol.random_run = {.busy = seconds(6),
-                         .quiet = seconds(3),
-                         .request_interval = ms(60),
-                         .fault_interval = ms(500),
-                         .read_interval = ms(130)};
+  protocol.random_run = {
+      .busy = seconds(6), .quiet = seconds(3), .request_interval = ms(60), .fault_interval = ms(500)};
   protocol.create = create_cluster<multi_paxos::Parliament>;
   return protocol;
 }

@@ -136,7 +136,11 @@ class LocalReads final : public Checked {
   using Checked::Checked;
 
   void on_request(const Request& request) override {
-    request.is_read&& is_leader() ? reply(request.id, true, last_write(applied_)) : Checked::on_request(request);
+    if (request.is_read && is_leader()) {
+      reply(request.id, true, last_write(applied_));
+    } else {
+      Checked::on_request(request);
+    }
   }
 };
 

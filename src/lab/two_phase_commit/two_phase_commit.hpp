@@ -23,6 +23,7 @@ struct About {
 struct Prepare : About {
   static constexpr std::string_view type = "prepare";
   std::string value;
+  static std::size_t bytes() { return 40; }
 };
 using Yes = Tagged<"yes", About>;
 using No = Tagged<"no", About>;

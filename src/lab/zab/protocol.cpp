@@ -51,7 +51,8 @@ class Ensemble final : public Cluster {
                  .is_detailed = setup.is_on("detail")},
         disks_(setup.servers),
         checker_(world, options_, disks_),
-        replies_(world, ReplyChecker::Reads::ordered, "") {}
+        replies_(world, ReplyChecker::Reads::ordered, ""),
+        has_reads_(setup.is_on("reads") || setup.variant == "read-uncommitted") {}
 
   [[nodiscard]] std::vector<NodeInfo> nodes() const override { return std::vector<NodeInfo>(disks_.size()); }
 
@@ -68,6 +69,9 @@ class Ensemble final : public Cluster {
     replies_.check();
   }
 
+  [[nodiscard]] std::string workload(std::uint64_t number) override {
+    return has_reads_ ? read_or_nothing(number, options_.servers) : "";
+  }
   void requested(Id id, const Request& request) override { replies_.requested(id, request); }
   void replied(std::uint64_t request, bool is_ok, std::string_view result) override {
     replies_.replied(request, is_ok, result);
@@ -103,6 +107,7 @@ class Ensemble final : public Cluster {
   std::vector<Disk> disks_;
   Checker checker_;
   ReplyChecker replies_;
+  bool has_reads_;
 };
 
 Result<std::unique_ptr<Cluster>> create_ensemble(World& world, const Setup& setup) {
@@ -145,14 +150,12 @@ Protocol zab_protocol() {
       {"batch", "64", "1..10000", "The most transactions in one DIFF message."},
       {"diff-limit", "20", "0..1000000", "A follower that lacks more committed transactions than this gets a SNAP."},
       {"counter-max", "4294967295", "1..4294967295", "The highest counter of a zxid."},
+      reads_parameter(),
       {"detail", "off", "on|off", "Whether the story tells each vote, proposal and acknowledgement."}};
   protocol.survives = all_faults;
   protocol.has_fifo_links = true;
-  protocol.random_run = {.busy = seconds(6),
-                         .quiet = seconds(4),
-                         .request_interval = ms(60),
-                         .fault_interval = ms(500),
-                         .read_interval = ms(130)};
+  protocol.random_run = {
+      .busy = seconds(6), .quiet = seconds(4), .request_interval = ms(60), .fault_interval = ms(500)};
   protocol.create = zab::create_ensemble;
   return protocol;
 }
