@@ -113,7 +113,7 @@ function assertConsistent({ nodes, roles, znodes, requests, story }) {
 /** Runs in the page. The texts that are too small, and the parts that do not fit. */
 function findFlaws(pixelsMin) {
   const small = [...document.querySelectorAll(".theatre svg text")].filter((text) => Number.parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a < pixelsMin - 0.1);
-  const cramped = [document.documentElement, ...document.querySelectorAll(".pane, .pane .scroll")].filter((box) => box.scrollHeight > box.clientHeight + 2 || box.scrollWidth > box.clientWidth + 2);
+  const cramped = [document.documentElement, ...document.querySelectorAll(".figures, .pane, .pane .scroll")].filter((box) => box.scrollHeight > box.clientHeight + 2 || box.scrollWidth > box.clientWidth + 2);
   return [...small.map((text) => `small: ${text.textContent}`), ...cramped.map((box) => `scrolls: ${box.className || box.tagName}`)];
 }
 
@@ -157,6 +157,13 @@ describe("the tours", () => {
     assert.deepEqual([...visited].sort(), [...chapters.keys()].sort());
   });
 
+  test("a candidate's label counts only the votes that have reached it", async () => {
+    await click("Tour of Raft");
+    for (const name of ["Next", "Next"]) await click(name);
+    assert.equal(await page.locator('.message[aria-label^="Message vote-reply"]').count(), 4);
+    assert.equal(await page.locator('.node[aria-label^="Node 2:"] .label').textContent(), "candidate, 1 vote");
+  });
+
   test("in the last step of Raft's tour, firing a timer starts an election", async () => {
     await click("Tour of Raft");
     while (await page.getByRole("button", { name: "Next" }).isVisible()) await click("Next");
@@ -171,14 +178,18 @@ describe("the tours", () => {
 
   test("a link opens a tour, and with motion each step plays up to its caption and stops", async () => {
     const moving = await open(browser, `${server.url}#tour=paxos`, { viewport, reducedMotion: "no-preference" });
-    const last = () => moving.locator(".story li").first().innerText();
+    const clock = (on) => on.locator(".clock").innerText();
+    await page.getByLabel("Tours").selectOption("paxos").then(() => idle());
     await moving.locator(".tour").waitFor();
     await moving.getByLabel("Speed").selectOption("4");
     for (const step of chapters.get("paxos tour-one-value").slice(0, 3)) {
-      await moving.locator(".story li", { hasText: step.caption }).waitFor();
+      // The page without motion jumps to the step at which the caption stands.
+      const stop = /step \d+/.exec(await clock(page))[0];
+      await moving.locator(".clock", { hasText: new RegExp(`${stop}$`) }).waitFor();
       await moving.getByRole("button", { name: "Play", exact: true }).waitFor();
-      assert.ok((await last()).includes(step.caption));
-      await click("Next", moving);
+      assert.ok((await clock(moving)).endsWith(stop));
+      assert.equal(await caption(moving), step.caption);
+      await Promise.all([click("Next"), click("Next", moving)]);
     }
     await moving.goto(`${server.url}#tour=chess`);
     await moving.getByText("There is no tour 'chess'").waitFor();

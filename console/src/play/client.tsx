@@ -5,7 +5,7 @@ import { countWhile, type Cursor, type Request, type Trace } from "./trace";
 import { LINE_HEIGHT, type Layout } from "./views";
 
 const ROWS = 3;
-const WIDTH = 124;
+const WIDTH = 140;
 const ANSWER_SHOWN_US = 120_000;
 
 const shortened = (words: string): string => (words.length > 6 ? `${words.slice(0, 5)}…` : words);
@@ -25,10 +25,12 @@ export function Client({ trace, cursor, layout }: { trace: Trace; cursor: Cursor
   const made = countWhile(trace.requests, (request) => request.frame <= cursor.frame);
   const rows = trace.requests.slice(Math.max(0, made - (layout.isCrowded ? 1 : ROWS)), made).map((request) => ({ request, ...outcomeOf(trace, request, cursor.frame) }));
   const height = 22 + LINE_HEIGHT * rows.length;
-  const start = { x: WIDTH * 0.75, y: height + 1 };
+  const start = { x: WIDTH * 0.66, y: height + 1 };
   return (
     <g class="client" role="group" aria-label="The client">
-      {rows.map(({ request, tone }) => {
+      {rows.map(({ request, tone }, index) => {
+        const isSuperseded = rows.slice(index + 1).some((later) => later.request.server === request.server);
+        if (isSuperseded || trace.state(request.server, cursor.frame).status === "down") return null;
         const place = layout.places.get(request.server);
         const isAnswered = tone === "good" || tone === "bad";
         if (!place || tone === "routine" || (isAnswered && cursor.us - (request.reply?.us ?? 0) > ANSWER_SHOWN_US)) return null;

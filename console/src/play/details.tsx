@@ -39,7 +39,9 @@ const PANES = { Logs, Roles, Membership, Znodes, Messages: Sequence, State: Stat
 function Reasons({ trace, frame }: { trace: Trace; frame: number }): JSX.Element | null {
   const since = trace.at(frame).us - REASON_SHOWN_US;
   const recent = trace.story.slice(countWhile(trace.story, (line) => trace.at(line.frame).us < since), countWhile(trace.story, (line) => line.frame <= frame));
-  const refusals = recent.filter((line) => line.kind !== "narration" && / (refuses|ignores) .*: /.test(line.words)).slice(-REASONS_MAX);
+  // A caption closes what came before it, once the run has gone on.
+  const closed = recent.filter((line) => line.kind === "narration" && line.frame < frame).at(-1)?.frame ?? -1;
+  const refusals = recent.filter((line) => line.frame > closed && line.kind !== "narration" && / (refuses|ignores) .*: /.test(line.words)).slice(-REASONS_MAX);
   return refusals.length > 0 ? <ul class="reasons" aria-label="Refusals">{refusals.map((line, index) => <li key={index}>{line.words}</li>)}</ul> : null;
 }
 

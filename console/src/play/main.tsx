@@ -86,7 +86,7 @@ function Playground(): JSX.Element {
               <Transport player={player} />
             </section>
             {(!stop || stop.isFree || player.selection) && <Actions player={player} />}
-            <Side player={player} />
+            <Side player={player} isTour={!!stop} />
           </>
         )}
       </main>

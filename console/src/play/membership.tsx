@@ -23,7 +23,7 @@ export function useInformed(trace: Trace, frame: number): Map<number, number> {
 function Spread({ trace, frame }: { trace: Trace; frame: number }): JSX.Element {
   const write = latest(trace.writes, frame);
   const arrivals = [...useInformed(trace, frame).values()].sort((a, b) => a - b);
-  if (!write) return <p class="muted">Send a write to see how it spreads.</p>;
+  if (!write) return <p class="muted">Nothing has been written yet.</p>;
   const start = trace.at(write.frame).us;
   const span = Math.max(100_000, trace.at(arrivals.at(-1) ?? 0).us - start);
   const x = (at: number): number => Math.min(478, 2 + (470 * (trace.at(at).us - start)) / span);

@@ -96,7 +96,7 @@ function TimeLine({ trace, frame, us, width, height, histories }: Props & { heig
   const bottom = top + lane * histories.length + 13;
   return (
     <g class="terms" role="group" aria-label="Terms over time">
-      <text class="title" x={0} y={top - 7}>Each server's {termWord(trace)} over time. Solid: it leads. Grey: it is down.</text>
+      <text class="title" x={0} y={top - 7}>Each server's {termWord(trace)} over time. Solid: it leads. Dark grey: it is down.</text>
       {[...trace.nodes.values()].map((node, row) => {
         const shown = (histories[row] ?? []).filter((stretch) => stretch.frame <= frame).slice(-STRETCHES_MAX);
         const y = top + row * lane;

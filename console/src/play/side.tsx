@@ -8,25 +8,28 @@ import { formatSeconds, formatTime } from "./words";
 
 const STORY_LINES_MAX = 60;
 
-function Story({ player }: { player: Player }): JSX.Element {
+interface Props { player: Player; isTour: boolean }
+
+// A tour shows the narration as its captions, so the story leaves it out.
+function Story({ player, isTour }: Props): JSX.Element {
   const { trace, cursor } = player;
   const told = countWhile(trace.story, (line) => line.frame <= cursor.frame);
   const first = Math.max(0, told - STORY_LINES_MAX);
   // The lines are no tab stops: there are too many, and the timeline does the same for the keyboard.
   const lines = useMemo(
     () =>
-      trace.story.slice(first, told).map((line, index) => (
+      trace.story.slice(first, told).map((line, index) => !(isTour && line.kind === "narration") && (
         <li key={first + index} data-kind={line.kind} onClick={() => player.seek(trace.at(line.frame))}>
           <time>{formatSeconds(trace.at(line.frame).us)}</time>
           <span>{line.words}</span>
         </li>
       )).reverse(),
-    [trace, told],
+    [trace, told, isTour],
   );
   return (
     <section class="card story" aria-label="What happened">
       <h2>What happened</h2>
-      <p class="cause" aria-live={player.isPlaying ? "off" : "polite"}>{trace.frames[cursor.frame]?.cause || "A node's state changes."}</p>
+      {!isTour && <p class="cause" aria-live={player.isPlaying ? "off" : "polite"}>{trace.frames[cursor.frame]?.cause || "A node's state changes."}</p>}
       <ol tabindex={0}>{lines}</ol>
     </section>
   );
@@ -87,10 +90,10 @@ function Invariants({ player }: { player: Player }): JSX.Element {
   );
 }
 
-export function Side({ player }: { player: Player }): JSX.Element {
+export function Side({ player, isTour }: Props): JSX.Element {
   return (
     <aside>
-      <Story player={player} />
+      <Story player={player} isTour={isTour} />
       <Invariants player={player} />
     </aside>
   );

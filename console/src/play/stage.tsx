@@ -7,12 +7,13 @@ import { useInformed } from "./membership";
 import { isRoutine } from "./pacing";
 import type { Player, Selection } from "./player";
 import { useSize } from "./size";
-import { arrival, latest, type Message, type State, type Trace } from "./trace";
+import { arrival, countWhile, latest, type Message, type State, type Trace } from "./trace";
 import { type Layout, layoutOf, LINE_HEIGHT, type Place, termTone, termWord, toneOf, viewOf } from "./views";
 import { lastDigits, plural } from "./words";
 
 const MESSAGES_DRAWN_MAX = 400;
 const MESSAGES_LABELLED_MAX = 6;
+const VOTES_LOOK_BACK = 2000; // Messages.
 
 interface Props { player: Player; layout: Layout }
 
@@ -22,7 +23,7 @@ export function messageTone(message: Message, trace: Trace): string {
   if (isRoutine(message, trace)) return "routine";
   if (message.ballot) return termTone(message.ballot);
   if (/vote|prepare|promise|notification/.test(message.type)) return "warn";
-  return /reply|ack|^(accepted|yes|granted|stored|done|written|reserved|confirmed)$/.test(message.type) ? "good" : "accent";
+  return /reply|\back|^(accepted|yes|granted|stored|done|written|reserved|confirmed)$/.test(message.type) ? "good" : "accent";
 }
 
 // A message moves, so it is selected when the button goes down, and playback pauses.
@@ -75,13 +76,19 @@ function TimerArc({ state, radius, us }: { state: State; radius: number; us: num
   );
 }
 
+/** A candidate's own vote, and those that have reached it. */
+function votesOf(trace: Trace, frame: number, candidate: number, term?: number): number {
+  const sent = countWhile(trace.messages, (message) => message.frame <= frame);
+  const granted = trace.messages.slice(Math.max(0, sent - VOTES_LOOK_BACK), sent).filter(({ type, to, isRefusal, isLost, end }) =>
+    type === "vote-reply" && to === candidate && !isRefusal && !isLost && end && end.frame <= frame);
+  const current = granted.filter(({ words }) => Number(/(?:term=| t)(\d+)/.exec(words)?.[1]) === term);
+  return 1 + new Set(current.map(({ from }) => from)).size;
+}
+
 function labelsOf(player: Player, { node }: Place, state: State): string[] {
   const { trace, cursor } = player;
   let role = state.status === "down" ? "down" : [state.role, state.status === "paused" && "paused"].filter(Boolean).join(", ");
-  if (role === "candidate" && "vote" in state.own) {
-    const states = [...trace.nodes.keys()].map((id) => trace.state(id, cursor.frame));
-    role += `, ${plural(states.filter((other) => other.term === state.term && other.own.vote === String(node.id)).length, "vote")}`;
-  }
+  if (role === "candidate" && "vote" in state.own) role += `, ${plural(votesOf(trace, cursor.frame, node.id, state.term), "vote")}`;
   if (trace.protocol === "zab" && state.status !== "down" && /^(discovery|synchronisation)$/.test(state.own.phase ?? "")) return [role, state.own.phase ?? ""];
   const facts = viewOf(trace).facts.filter((key) => state.own[key] && state.own[key] !== "none" && !(state.status === "down" && state.own[key] === "0"));
   const title = node.name.length > 2 && node.name !== role ? `${node.name}${role && role !== node.kind ? `, ${role}` : ""}` : role;
