@@ -235,8 +235,18 @@ def unchecked_liveness(lab):
     output = lab.run("run", "raft", "--scenario", "mine.txt").stdout
     check("3 of 5 nodes are down" in output and "All invariants held" not in output, output)
     unchecked = lab.result("raft", "--scenario", "mine.txt")["not_checked"]
-    same([one["invariant"] for one in unchecked], ["liveness"], "what the JSON lists as not checked")
-    same(lab.result("raft")["not_checked"], [], "what a random run leaves unchecked")
+    same([one["invariant"] for one in unchecked], ["liveness", "linearizable-reads"],
+         "what the JSON lists as not checked")
+    same(lab.result("multi-paxos", "--set", "reads=on")["not_checked"], [], "what a random run leaves unchecked")
+    for ending in ("partition 1/2/3/4/5\ncheck-liveness", "check-liveness\ntimeout 1", "check-liveness\ncampaign 1"):
+        lab.write("mine.txt", f"protocol raft\nrun 1s\n{ending}\n".encode())
+        check("Not checked: liveness" in lab.run("run", "raft", "--scenario", "mine.txt").stdout, ending)
+    lab.write("mine.txt", b"protocol raft\nrun 1s\ncrash 1-3\nrun 1s\ncheck-liveness\n")
+    output = lab.run("run", "raft", "--scenario", "mine.txt", codes=(1,)).stdout
+    check("promises this only after the faults end" in output, output)
+    lab.write("mine.txt", b"run 100ms\ncreate A /c v\nrun 100ms\nget C /c watch\nrun 50ms\ncut C ensemble\n"
+                          b"put A /c v2\nrun 20ms\nheal\nrun 3s\n")
+    check("forgets its watch on /c" in lab.run("run", "zookeeper", "--scenario", "mine.txt").stdout, "a lost watch")
 
 
 def replay_keeps_the_flags(lab):

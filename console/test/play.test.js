@@ -118,9 +118,9 @@ describe("the playground", () => {
     assert.ok((await nodes()).includes("Node A: blocked"));
     assert.match((await unchecked()).join(), /^termination\s+not checked\s+Because .* 1 of 4 nodes is down/);
     await freePlay();
-    assert.match((await unchecked()).join(), /^liveness\s+not checked\s+Because only the command check-liveness/);
+    assert.match((await unchecked()).join(), /liveness\s+not checked\s+Because only the command check-liveness/);
     await command("check-liveness");
-    assert.deepEqual(await unchecked(), []);
+    assert.match((await unchecked()).join(), /^linearizable-reads\s+not checked\s+Because no read has been answered[^,]*$/);
     await command("crash 1-3");
     assert.match((await unchecked()).join(), /3 of 5 nodes are down/);
   });

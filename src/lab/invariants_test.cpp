@@ -72,9 +72,12 @@ TEST(LabInvariants, one_that_nothing_violates_is_found) {
 }
 
 TEST(LabInvariants, liveness_counts_as_checked_only_after_its_check) {
-  EXPECT_EQ(unchecked_after("protocol raft\nrun 2s\ncheck-liveness\n"), Words());
-  EXPECT_EQ(unchecked_after("protocol raft\nrun 2s\n"), Words{"liveness: the run does not end with `check-liveness`"});
-  EXPECT_EQ(unchecked_after("protocol raft\nrun 2s\ncheck-liveness\ncrash 1-3\n"),
+  EXPECT_EQ(unchecked_after("protocol raft\nrun 2s\ncheck-liveness\n"),
+            Words{"linearizable-reads: no read was answered"});
+  const std::string with_read = "protocol raft\nrun 1s\nread leader\nrun 1s\n";
+  EXPECT_EQ(unchecked_after(with_read + "check-liveness\n"), Words());
+  EXPECT_EQ(unchecked_after(with_read), Words{"liveness: the run does not end with `check-liveness`"});
+  EXPECT_EQ(unchecked_after(with_read + "check-liveness\ncrash 1-3\n"),
             Words{"liveness: it is promised only after the faults end, and 3 of 5 nodes are down"});
   EXPECT_EQ(unchecked_after("protocol 2pc\ncut coordinator all commit\nwrite 1 x\nrun 2s\n"),
             Words{"termination: it is promised only after the faults end, and links are cut or held"});

@@ -51,6 +51,10 @@ function WrongVariant({ player }: { player: Player }): JSX.Element | null {
 
 /** Why the run has not checked this invariant at the present moment; nothing if it has. */
 function whyUnchecked({ trace, cursor: { frame }, protocol }: Player, invariant: string): string | undefined {
+  if (invariant === "linearizable-reads" || invariant === "ordered-reads") {
+    const hasRead = trace.requests.some(({ kind, reply }) => kind === "read" && reply?.isOk && reply.frame <= frame);
+    return trace.inapplicable.get(invariant) ?? (hasRead ? undefined : "no read has been answered");
+  }
   if (invariant !== (trace.liveness || protocol?.liveness)) return trace.inapplicable.get(invariant);
   const check = latest(trace.checks, frame);
   if (check && !trace.story.some((line) => line.kind === "fault" && line.frame > check.frame && line.frame <= frame)) return undefined;

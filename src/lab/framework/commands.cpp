@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "lab/framework/picture.hpp"
+#include "lab/framework/unchecked.hpp"
 
 namespace quorate::lab {
 namespace {
@@ -147,7 +148,11 @@ Result<void> Commands::execute(const Words& words) {
   if (auto checked = check(protocol, words); !checked) {
     return checked;
   }
-  if (std::ranges::find(protocol.commands, words[0], &Command::name) == protocol.commands.end()) {
+  const bool is_general = std::ranges::find(protocol.commands, words[0], &Command::name) == protocol.commands.end();
+  if (!is_general || words[0] == "timeout") {
+    simulation_.recorder().note_disturbance();
+  }
+  if (is_general) {
     return (this->*find(words[0])->run)(words);
   }
   auto result = simulation_.cluster().command(words);
@@ -548,8 +553,18 @@ Result<void> Commands::recover(const Words& /*words*/) {
 }
 
 Result<void> Commands::check_liveness(const Words& /*words*/) {
-  simulation_.recorder().note_liveness_check(simulation_.protocol().liveness);
+  // With faults in place the checkers leave out the nodes that are affected, so finding nothing proves nothing.
+  Recorder& recorder = simulation_.recorder();
+  const Words faults = present_faults(simulation_);
+  if (faults.empty()) {
+    recorder.note_liveness_check(simulation_.protocol().liveness);
+  }
+  const std::size_t violations = recorder.violations().size();
   simulation_.cluster().check_liveness();
+  if (!faults.empty() && recorder.violations().size() > violations) {
+    recorder.tell(StoryLine::Kind::narration, 0,
+                  "The protocol promises this only after the faults end, and " + join(faults, 0, " and ") + ".");
+  }
   return {};
 }
 

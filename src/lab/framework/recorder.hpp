@@ -78,7 +78,9 @@ class Recorder {
   void violate(std::string_view invariant, std::string details);
 
   void note_liveness_check(std::string_view invariant);
-  // Liveness was checked, and no fault or request has come since.
+  // A command has changed a node without a line in the story.
+  void note_disturbance() { is_liveness_checked_ = false; }
+  // Liveness was checked, and no fault, request or other disturbance has come since.
   [[nodiscard]] bool is_liveness_checked() const { return is_liveness_checked_; }
 
   // Returns the request's id.

@@ -5,6 +5,20 @@
 namespace quorate::lab {
 namespace {
 
+// Empty if it was checked.
+std::string why_liveness_is_unchecked(const Simulation& simulation) {
+  if (simulation.recorder().is_liveness_checked()) {
+    return {};
+  }
+  const Words faults = present_faults(simulation);
+  if (!faults.empty()) {
+    return "it is promised only after the faults end, and " + join(faults, 0, " and ");
+  }
+  return "the run does not end with `check-liveness`";
+}
+
+}  // namespace
+
 Words present_faults(const Simulation& simulation) {
   Id down = 0;
   Id paused = 0;
@@ -28,26 +42,18 @@ Words present_faults(const Simulation& simulation) {
   return faults;
 }
 
-// Empty if it was checked.
-std::string why_liveness_is_unchecked(const Simulation& simulation) {
-  if (simulation.recorder().is_liveness_checked()) {
-    return {};
-  }
-  const Words faults = present_faults(simulation);
-  if (!faults.empty()) {
-    return "it is promised only after the faults end, and " + join(faults, 0, " and ");
-  }
-  return "the run does not end with `check-liveness`";
-}
-
-}  // namespace
-
 std::vector<Named> unchecked_invariants(const Simulation& simulation) {
   std::vector<Named> unchecked = simulation.cluster().inapplicable();
   const std::string& liveness = simulation.protocol().liveness;
   const bool is_violated = std::ranges::count(simulation.recorder().violations(), liveness, &Violation::invariant) > 0;
   if (std::string why = why_liveness_is_unchecked(simulation); !why.empty() && !is_violated) {
     unchecked.push_back({liveness, std::move(why)});
+  }
+  for (const Named& invariant : simulation.protocol().invariants) {
+    if (simulation.recorder().counters().reads == 0 &&
+        (invariant.name == "linearizable-reads" || invariant.name == "ordered-reads")) {
+      unchecked.push_back({invariant.name, "no read was answered"});
+    }
   }
   return unchecked;
 }

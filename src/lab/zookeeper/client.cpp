@@ -65,7 +65,15 @@ void Client::on_frame(const Message& message, const Frame& frame) {
     is_connected_ = true;
     session_ = frame.session;
     set_timer("ping", options_.session_timeout / 3);
+    for (const std::string& path : std::exchange(watched_, {})) {
+      say("{} has reconnected. This model forgets its watch on {}. A real client sets the watch again, and gets the "
+          "event "
+          "that it has missed.",
+          name(), path);
+    }
     resume_recipe();
+  } else if (std::holds_alternative<Event>(message) && !frame.path.starts_with(lock_prefix)) {
+    watched_.erase(frame.path);
   } else if (std::holds_alternative<Reply>(message)) {
     on_reply(frame);
   } else if (std::holds_alternative<Event>(message) && frame.path.starts_with(lock_prefix) &&
@@ -83,6 +91,7 @@ void Client::on_expired() {
   }
   stage_ = stage_ == Stage::releasing ? Stage::idle : stage_;
   session_ = 0;
+  watched_.clear();
   own_ = {};
   connect();
 }
@@ -118,6 +127,9 @@ void Client::on_reply(const Frame& answer) {
       say("The {} of {} by {} fails: {}.", answer.about, answer.path, name(), answer.error);
     } else if (answer.about == Get::type) {
       last_read_ = answer.data;
+      if (answer.sets_watch) {
+        watched_.insert(answer.path);
+      }
       say("{} reads {} from {}.", name(), answer.data, answer.path);
     }
   } else if (answer.about == Delete::type) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "lab/zookeeper/messages.hpp"
@@ -52,6 +53,7 @@ class Client final : public TypedNode<Message> {
   Child own_;  // Its znode below the lock, if it knows of one. The czxid is its fencing token.
   std::uint64_t counter_ = 0;
   std::string last_read_;
+  std::set<std::string> watched_;  // Outside the lock recipe.
 };
 
 }  // namespace quorate::lab::zookeeper
