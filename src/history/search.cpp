@@ -52,8 +52,13 @@ class BlockSearch {
   // If the time may lie in a gap, the result makes the search run into that gap at once.
   zk::Position position_of_time() {
     const std::int64_t time = std::max<std::int64_t>(query_.time_ms, 0);
-    const auto in_gap_before = [this](std::int64_t zxid) { return zk::Position{query_.backwards ? zxid : zxid - 1}; };
     const std::size_t block = first_block_without([time](const auto& span) { return span.last_time <= time; });
+    // While the log is replayed, the gap may end beyond what has been applied.
+    const auto in_gap_before = [this, block](std::int64_t zxid) {
+      const std::int64_t known = block == 0 ? 0 : blocks_.span_of(block - 1).last;
+      const std::int64_t gap_end = known < bounds_.applied ? std::min(zxid, end().zxid) : zxid;
+      return zk::Position{query_.backwards ? gap_end : gap_end - 1};
+    };
     if (block == blocks_.block_count()) {
       const bool reaches_end = block > 0 && blocks_.span_of(block - 1).last + 1 >= bounds_.resumes;
       return reaches_end ? std::min(zk::Position{.zxid = bounds_.resumes}, end()) : in_gap_before(bounds_.resumes);

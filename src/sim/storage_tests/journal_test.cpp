@@ -67,6 +67,14 @@ TEST_F(StorageJournal, a_power_loss_after_expiry_keeps_the_end) {
   }
 }
 
+// H-402
+TEST_F(StorageJournal, an_expired_time_is_not_kept_while_the_log_is_replayed) {
+  open();
+  ASSERT_TRUE(append(1, 9) && journal->expire(100'000));
+  const wire::ChangesRequest request{.path = "/a", .query = {.time_ms = 2000}};
+  EXPECT_EQ(journal->find(request, {.applied = 5, .resumes = 10}).state, zk::ChangePage::State::not_kept);
+}
+
 TEST_F(StorageJournal, large_blocks_end_at_a_page_border) {
   config.page_bytes = 16;
   open();
