@@ -158,8 +158,13 @@ Diagnoses diagnose(const Survey& survey, const LargeZnodes& large) {
   check_configuration(survey, findings);
   check_sizes(large, findings);
   check_expiries(survey, findings);
-  std::ranges::stable_sort(findings, {}, &Diagnosis::severity);
-  return findings;
+  // Clang does not compile the std::stable_sort of libstdc++ 12 without a warning.
+  std::vector<Diagnosis> sorted;
+  for (Diagnosis& finding : findings) {
+    const auto place = std::ranges::upper_bound(sorted, finding.severity, {}, &Diagnosis::severity);
+    sorted.insert(place, std::move(finding));
+  }
+  return sorted;
 }
 
 JsonWriter doctor_json(const Survey& survey, const Diagnoses& findings) {

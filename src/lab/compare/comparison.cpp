@@ -217,7 +217,11 @@ Result<Comparison> measure(std::uint64_t seeds) {
     }
     comparison.windows.push_back(*window);
   }
-  std::ranges::stable_sort(comparison.windows, {}, [](const Window& window) { return window.ms.mean(); });
+  const auto mean_of = [](const Window& window) { return window.ms.mean(); };
+  for (Window& window : std::exchange(comparison.windows, {})) {
+    const auto place = std::ranges::upper_bound(comparison.windows, mean_of(window), {}, mean_of);
+    comparison.windows.insert(place, std::move(window));
+  }
   for (unsigned members = 8; members <= gossip::members_max; members *= 2) {
     const auto plain = gossip::measure_spread({.members = members, .loss_percent = 0, .last_seed = seeds});
     const auto lossy = gossip::measure_spread({.members = members, .loss_percent = 10, .last_seed = seeds});
