@@ -7,6 +7,11 @@ set(QUORATE_TESTS_TOGETHER 16)  # Tests are long, and are edited more often.
 # A module is one batch, except for these groups of folders. The largest modules are divided, so that their parts compile in parallel
 # and within 1.5 GB of memory each. A file belongs to the first pattern that matches its path below src/.
 set(QUORATE_BATCHES
+  "migration=((wire|server|lab)/migration/|server/admin/console/migration_|server/config/migration_)"
+  "mirror=replica/state/zookeeper_copy"
+  "migrate=cli/migrate/"
+  "live=migrate/live/"
+  "io=migrate/io/"
   "front=replica/front/"
   "recipes=client/recipes/"
   "api=client/api/"
@@ -24,7 +29,7 @@ set(QUORATE_BATCHES
   "tools=cli/(lab|play|up|manual)/")
 
 # These batches are on no hot path. They are optimized for size, which takes a third less time.
-set(QUORATE_COLD "^(cli|lab|admin|dump)|^server_(config|console|admin)")
+set(QUORATE_COLD "^(cli|lab|admin|dump)|^server_(config|console|admin|migration)")
 
 # The fuzzing tree optimizes this batch, although its module is not BUSY. Otherwise its fuzz target gets through ten inputs a second.
 set(QUORATE_FUZZED "^client_[0-9]")

@@ -203,8 +203,9 @@ def dashboard_and_alerts(names):
         same(checked.returncode, 0, f"the dashboard's queries: {checked.stderr}")
     queries += re.findall(r"expr: (.*)", (MONITORING / "alerts.yml").read_text())
     used = set(re.findall(r"\b[a-z]+_\w+", " ".join(queries))) - {"histogram_quantile"}
-    # A server without TLS has no certificates to report.
-    same({name for name in used - names if "_tls_" not in name}, set(), "metrics that are used and not exported")
+    # A server without TLS has no certificates to report. live_migration.py checks the metrics of a migration.
+    missing = {name for name in used - names if "_tls_" not in name and "_migration_" not in name}
+    same(missing, set(), "metrics that are used and not exported")
 
 
 def force(server, level):

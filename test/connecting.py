@@ -13,6 +13,7 @@ import up
 from harness import cases, certificates, kdc, servers, waiting, web
 from harness.cases import check, same
 
+MIGRATING = ("status", "verify", "switch", "abort", "resync")
 # Each command with arguments that succeed when the commands run in this order. The connection flags go at the `@`.
 CONNECTING = {
     "create": "@ -p /t/a x", "set": "@ /t/a y", "get": "@ /t/a", "stat": "@ /t/a", "acl": "@ /t/a", "ls": "@ /t",
@@ -26,7 +27,7 @@ CONNECTING = {
     "members add": "@ server.1=127.0.0.1:{}:{};{}".format(*(servers.free_port() for _ in range(3))),
     "members remove": "@ 1", "why leader": "@", "why session": "@ 0x1",
     "backup": "@ saved", "sessions": "@", "sessions show": "@ 0x1", "sessions end": "@ 0x1", "locks": "@",
-    "doctor": "@",
+    "doctor": "@", **{f"migrate {name}": "@" for name in MIGRATING},
 }
 OFFLINE = {"serve", "up", "check-config", "restore", "verify", "repair", "rescue", "import", "export", "sim", "lab",
            "play", "generate", "help"}
@@ -37,8 +38,9 @@ ANSWERS = {
     "members add": "reconfigEnabled|standalone|participants|only the role",
     "members remove": "reconfigEnabled|standalone|participants", "why session": "does not exist",
     "sessions show": "does not exist", "sessions end": "does not exist", "doctor": "in a cluster of",
+    **{f"migrate {name}": "has no migration.source" for name in MIGRATING},
 }
-NO_LOGIN = "(requires|demands) authentication|requires a login|needs the super user|-124"
+NO_LOGIN = "(requires|demands) authentication|requires a login|needs (the|Quorate's) super user|-124"
 JAAS = "java.security.auth.login.config"
 
 
@@ -105,6 +107,7 @@ class Site:
 def no_command_is_left_out(site):
     names = [name.removeprefix("quorate").strip() for name, _ in messages.help_texts(site.options)]
     leaves = {name for name in names if name and not any(other.startswith(name + " ") for other in names)}
+    leaves -= {"migrate seal", "migrate unseal"}  # They need a ZooKeeper server; see live_migration.py.
     same({name for name in leaves if name.split()[0] not in OFFLINE} | {"sessions"}, set(CONNECTING),
          "the commands that connect")
 

@@ -279,27 +279,63 @@ def java_stores() -> list[bytes]:
     return [path.read_bytes() for path in sorted((ROOT / "src/auth/testdata").glob("*.jks"))]
 
 
-def zookeeper_files() -> Iterator[bytes]:
-    """A mode byte, a snapshot and log contents: as ZooKeeper wrote them, and without their checksums."""
-    def sized(part: bytes) -> bytes:
-        return struct.pack(">i", len(part)) + part
+def jute_buffer(part: bytes) -> bytes:
+    return struct.pack(">i", len(part)) + part
 
+
+def zookeeper_samples() -> dict[str, bytes]:
     with tarfile.open(ROOT / "test/testdata/zookeeper/3.8-samples.tar.xz") as archive:
-        files = {member.name: file.read() for member in archive
-                 if re.search(r"/(snapshot\.0|log\.1$)", member.name) and (file := archive.extractfile(member))}
-    log = files["plain/version-2/log.1"]
-    for mode, name in enumerate(("plain/version-2/snapshot.0", "gz/version-2/snapshot.0.gz",
-                                 "snappy/version-2/snapshot.0.snappy")):
-        yield bytes([mode]) + sized(files[name]) + sized(log[:2000])
+        return {member.name: file.read() for member in archive
+                if re.search(r"/(snapshot\.(0|dc)|log\.(1|de)$)", member.name) and (file := archive.extractfile(member))}
+
+
+def transactions_in(log: bytes) -> list[bytes]:
     payloads, at = [], 16
     while length := int.from_bytes(log[at + 8:at + 12], "big"):
         payloads.append(log[at + 12:at + 12 + length])
         at += 13 + length
+    return payloads
+
+
+def leader_packets() -> Iterator[bytes]:
+    """A mode byte and what a leader sends to an observer, made from ZooKeeper's files; and the sealers' messages."""
+    def packet(kind: int, zxid: int = 0, data: bytes = b"") -> bytes:
+        return struct.pack(">iq", kind, zxid) + jute_buffer(data) + struct.pack(">i", -1)
+
+    def zxid_of(transaction: bytes) -> int:
+        return int.from_bytes(transaction[12:20], "big")
+
+    def link(start: bytes, early: list[bytes], late: list[bytes]) -> bytes:
+        committed = b"".join(packet(2, zxid_of(each), each) + packet(4, zxid_of(each)) for each in early)
+        synced = packet(10, 1 << 32, b"server.1=a:1:2:participant\nversion=0") + packet(12, -1) + packet(5)
+        return b"\6" + packet(17, 1 << 32) + start + committed + synced + b"".join(
+            packet(8, zxid_of(each), each) for each in late)
+
+    files = zookeeper_samples()
+    for snapshot, log in (("0", "1"), ("dc", "de")):
+        transactions = transactions_in(files[f"plain/version-2/log.{log}"])
+        contents = files[f"plain/version-2/snapshot.{snapshot}"][16:-46] + jute_buffer(b"BenWasHere")
+        for early, late in ((0, 3), (2, 10), (5, 40), (30, 120)):
+            for start in (packet(15, zxid_of(transactions[0]) - 1) + contents, packet(13)):
+                yield link(start, transactions[:early], transactions[early:late])
+        yield b"\0" + b"".join(map(jute_buffer, transactions[:5]))
+    yield b"\0\1\1" + bytes(8) + b"\1\1\0\3\1\1x\0" + bytes(8) + b"\0\0\1\1x"
+    yield b"\0\1\2c1\3\1\2\2\2\2\0"
+
+
+def zookeeper_files() -> Iterator[bytes]:
+    """A mode byte, a snapshot and log contents: as ZooKeeper wrote them, and without their checksums."""
+    files = zookeeper_samples()
+    log = files["plain/version-2/log.1"]
+    for mode, name in enumerate(("plain/version-2/snapshot.0", "gz/version-2/snapshot.0.gz",
+                                 "snappy/version-2/snapshot.0.snappy")):
+        yield bytes([mode]) + jute_buffer(files[name]) + jute_buffer(log[:2000])
+    payloads = transactions_in(log)
     unsealed = files["plain/version-2/snapshot.0"][:-46]
     for first in range(0, len(payloads), 10):
         renumbered = (payload[:12] + struct.pack(">q", zxid) + payload[20:]
                       for zxid, payload in enumerate(payloads[first:first + 20], 1))
-        yield bytes([12]) + sized(unsealed) + b"".join(map(sized, renumbered))
+        yield bytes([12]) + jute_buffer(unsealed) + b"".join(map(jute_buffer, renumbered))
 
 
 def status_frames() -> Iterator[bytes]:
@@ -334,6 +370,7 @@ def journal_blocks() -> Iterator[bytes]:
 
 SEEDS = {
     "history_block_fuzz": journal_blocks,
+    "migrate_link_fuzz": leader_packets,
     "migrate_reader_fuzz": zookeeper_files,
     "auth_jks_fuzz": java_stores,
     "wire_request_fuzz": requests,

@@ -89,3 +89,22 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The servers of {{ $labels.job }} disagree about their state and refuse writes."
+
+      - alert: QuorateMigrationBehind
+        expr: quorate_migration_lag_milliseconds > 60000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The copy of ZooKeeper on {{ $labels.instance }} is more than a minute behind."
+
+      - alert: QuorateMigrationCopyDiffers
+        expr: quorate_migration_blocked == 1 or quorate_migration_verify_failed == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The copy on {{ $labels.instance }} differs from ZooKeeper. Run quorate migrate status."
+
+      - alert: QuorateZooKeeperRunningAgain
+        expr: quorate_migration_zookeeper_leader == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "ZooKeeper has a leader, although {{ $labels.job }} has taken over from it."

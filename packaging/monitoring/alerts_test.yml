@@ -160,3 +160,28 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: quorate, instance: a}
             exp_annotations: {summary: "A certificate of a expires within two weeks."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_migration_lag_milliseconds{job="quorate", instance="a"}', values: 90000x20}
+      - {series: 'quorate_migration_lag_milliseconds{job="other", instance="b"}', values: 20x20}
+      - {series: 'quorate_migration_blocked{job="quorate", instance="a"}', values: 0x20}
+      - {series: 'quorate_migration_verify_failed{job="quorate", instance="a"}', values: 1x20}
+      - {series: 'quorate_migration_zookeeper_leader{job="quorate", instance="a"}', values: 0x20}
+      - {series: 'quorate_migration_zookeeper_leader{job="other", instance="b"}', values: 1x20}
+    alert_rule_test:
+      - alertname: QuorateMigrationBehind
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a}
+            exp_annotations: {summary: "The copy of ZooKeeper on a is more than a minute behind."}
+      - alertname: QuorateMigrationCopyDiffers
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a}
+            exp_annotations: {summary: "The copy on a differs from ZooKeeper. Run quorate migrate status."}
+      - alertname: QuorateZooKeeperRunningAgain
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: other, instance: b}
+            exp_annotations: {summary: "ZooKeeper has a leader, although other has taken over from it."}

@@ -152,6 +152,21 @@ void list_summaries(const Metrics& metrics, List& list) {
   list.histogram("updatelatency", Kind::detailed, metrics.update_latency_us, milliseconds);
 }
 
+void list_migration(const MigrationStatus& migration, List& list) {
+  list.gauge("migration_phase", migration.phase);
+  list.number("migration_zxid", Kind::gauge, migration.zxid);
+  list.gauge("migration_blocked", migration.is_blocked ? 1 : 0);
+  list.number("migration_verified_time_seconds", Kind::gauge, migration.verified_ms / 1000);
+  list.gauge("migration_verify_failed", migration.has_differences ? 1 : 0);
+  if (const auto& leader = migration.leader) {
+    list.gauge("migration_linked", leader->is_linked ? 1 : 0);
+    list.number("migration_lag_transactions", Kind::gauge, leader->lag_transactions);
+    list.number("migration_lag_milliseconds", Kind::gauge, leader->lag_ms);
+    list.gauge("migration_sealers_ready", leader->sealers_ready);
+    list.gauge("migration_zookeeper_leader", leader->has_seen_zookeeper ? 1 : 0);
+  }
+}
+
 void list_certificates(const Metrics& metrics, List& list) {
   const auto expiry = [&list](std::string_view name, const std::optional<std::int64_t>& seconds) {
     if (seconds) {
@@ -197,6 +212,9 @@ void list_own(const ServerStatus& server, const Metrics* metrics, List& list) {
       list.gauge("history_gaps", history->gaps);
       list.number("history_oldest_zxid", Kind::gauge, history->oldest_zxid);
       list.number("history_oldest_time_seconds", Kind::gauge, history->oldest_time_ms / 1000);
+    }
+    if (metrics->migration) {
+      list_migration(*metrics->migration, list);
     }
     list_certificates(*metrics, list);
     list.histogram("readlatency_us", Kind::quantiles, metrics->read_latency_us, 1);

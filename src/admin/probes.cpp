@@ -39,12 +39,17 @@ std::vector<ProbeCheck> checks_of(Probe probe, const Vitals& vitals) {
   if (vitals.is_removed) {
     return {{"membership", "removed from the cluster; waiting to be admitted again"}};
   }
-  return {{"running", ""},
-          {"membership", vitals.is_leaving ? "leaving the cluster, because its server line was removed" : ""},
-          check_event_loop(vitals, stall_until_unready_ms),
-          {"caught-up", vitals.is_caught_up ? "" : "has not caught up with the cluster yet"},
-          {"leader", vitals.has_leader ? "" : "no contact with a leader that has a quorum"},
-          {"degradation", vitals.degradation}};
+  std::vector<ProbeCheck> checks = {
+      {"running", ""},
+      {"membership", vitals.is_leaving ? "leaving the cluster, because its server line was removed" : ""},
+      check_event_loop(vitals, stall_until_unready_ms),
+      {"caught-up", vitals.is_caught_up ? "" : "has not caught up with the cluster yet"},
+      {"leader", vitals.has_leader ? "" : "no contact with a leader that has a quorum"},
+      {"degradation", vitals.degradation}};
+  if (vitals.is_mirroring) {
+    checks.push_back({"migration", "following ZooKeeper; the client port opens at the switch"});
+  }
+  return checks;
 }
 
 }  // namespace

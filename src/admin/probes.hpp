@@ -30,6 +30,7 @@ struct Vitals {
   bool has_leader = false;
   bool is_removed = false;       // From the cluster, so that it must be admitted again.
   bool is_leaving = false;       // Its own server line was removed.
+  bool is_mirroring = false;     // It follows ZooKeeper, so its client port is closed.
   std::string degradation = {};  // The level and its reason; empty: normal.
 };
 

@@ -89,6 +89,23 @@ struct HistoryStatus {
   std::int64_t oldest_time_ms = 0;
 };
 
+// Of a server with migration.source. Only the leader knows the link and the lag.
+struct MigrationStatus {
+  struct Leader {
+    bool is_linked = false;
+    std::int64_t lag_transactions = 0;
+    std::int64_t lag_ms = 0;
+    std::uint64_t sealers_ready = 0;
+    bool has_seen_zookeeper = false;  // An old server has led since the switch.
+  };
+  std::uint64_t phase = 0;  // wire::MigrationPhase
+  std::int64_t zxid = 0;
+  bool is_blocked = false;       // By a wrong digest, or by data that Quorate cannot hold.
+  std::int64_t verified_ms = 0;  // The time of the last comparison; 0: there has been none.
+  bool has_differences = false;  // In that comparison.
+  std::optional<Leader> leader = {};
+};
+
 // Where time goes and what happened since the start; `srst` does not touch them (operations 4.1).
 struct Metrics {
   Histogram read_latency_us;    // From a request's arrival to its answer: reads.
@@ -133,7 +150,8 @@ struct Metrics {
   std::uint64_t watch_bytes = 0;
   std::uint64_t requests_throttled = 0;
   std::uint64_t stale_requests_dropped = 0;
-  std::optional<HistoryStatus> history;         // Unless history.enabled is false.
+  std::optional<HistoryStatus> history;  // Unless history.enabled is false.
+  std::optional<MigrationStatus> migration;
   bool is_disk_full = false;                    // Writes are refused until there is space again.
   std::uint64_t writes_refused = 0;             // For whatever reason, before the log had them.
   std::uint64_t writes_refused_for_memory = 0;  // Those for the tree's budget.

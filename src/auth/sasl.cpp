@@ -222,7 +222,9 @@ Result<SaslExchange> SaslExchange::initiate(const SaslClientOptions& options) {
     state->credentials = *std::move(credentials);
   }
   const Result<void> opened = options.kerberos ? open_sasl_connection(*state, options.service, options.host)
-                                               : open_sasl_connection(*state, "zookeeper", digest_host);
+                              : options.is_for_quorum
+                                  ? open_sasl_connection(*state, "zookeeper-quorum", "zk-quorum-sasl-md5")
+                                  : open_sasl_connection(*state, "zookeeper", digest_host);
   if (!opened) {
     return std::unexpected(opened.error());
   }

@@ -25,6 +25,7 @@ struct SaslClientOptions {
   std::optional<KerberosLogin> kerberos = {};  // If set, the mechanism is GSSAPI ...
   std::string service = "zookeeper";           // ... and the server's principal is service/host.
   std::string host = {};
+  bool is_for_quorum = false;  // With DIGEST-MD5: the server is a ZooKeeper's quorum port, which has other names.
 };
 
 // One side of one exchange. With GSSAPI its creation and its steps read files, and a client's may wait for the KDC, so

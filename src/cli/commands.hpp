@@ -16,6 +16,7 @@ void add_serve(CLI::App& app, int& exit_code);
 void add_check_config(CLI::App& app, int& exit_code);
 void add_bench(CLI::App& app, int& exit_code);
 void add_data_commands(CLI::App& app, int& exit_code);  // backup, verify, import and the like.
+void add_migrate(CLI::App& app, int& exit_code);
 void add_sim(CLI::App& app, int& exit_code);
 void add_up(CLI::App& app, int& exit_code);
 void add_members(CLI::App& app, int& exit_code);

@@ -95,6 +95,7 @@ int run(int count, char** arguments) {
   quorate::cli::add_check_config(app, exit_code);
   quorate::cli::add_bench(app, exit_code);
   quorate::cli::add_data_commands(app, exit_code);
+  quorate::cli::add_migrate(app, exit_code);
   quorate::cli::add_sim(app, exit_code);
   quorate::cli::add_lab(app, exit_code);
   quorate::cli::add_play(app, exit_code);

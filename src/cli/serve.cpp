@@ -57,6 +57,17 @@ void log_findings(const server::ConfigReading& reading) {
 
 // Where a person looks first: standard output, beside the log on standard error.
 void say_how_to_use(const server::Config& config, std::uint16_t port) {
+  if (config.migration) {
+    std::fputs(
+        fmt::format("Quorate {} follows ZooKeeper until the switch, and serves clients after it; its data is in {}.\n"
+                    "  status: quorate migrate status --admin HOSTS\n"
+                    "  stop:   Ctrl-C, or kill {}\n",
+                    server::version(), config.data_directory, ::getpid())
+            .c_str(),
+        stdout);
+    std::fflush(stdout);
+    return;
+  }
   const std::string& listen_host = config.has_plain_port ? config.listen_host : config.client_tls->listen_host;
   const std::string host = listen_host.empty() ? "127.0.0.1" : listen_host;
   port = config.has_plain_port ? port : config.client_tls->port;

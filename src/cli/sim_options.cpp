@@ -49,7 +49,7 @@ std::string judge_profile(const std::string& text) {
 std::map<std::string, sim::ProgramKind> programs() {
   std::map<std::string, sim::ProgramKind> all;
   for (const auto program : {sim::ProgramKind::registers, sim::ProgramKind::replica, sim::ProgramKind::founding,
-                             sim::ProgramKind::recipes, sim::ProgramKind::history}) {
+                             sim::ProgramKind::recipes, sim::ProgramKind::history, sim::ProgramKind::migration}) {
     all.emplace(sim::name_of(program), program);
   }
   return all;
@@ -65,6 +65,7 @@ void add_plan_options(CLI::App& command, SimOptions& options, CLI::Option* seed)
           "replica: a whole server except its sockets, with ZooKeeper protocol clients\n"
           "recipes: the same servers, with the C++ client library and its recipes\n"
           "history: the same servers with their journals, and clients that read, follow and undo\n"
+          "migration: a cluster that follows Zab and takes over from it; ignores the profile\n"
           "founding: cluster bootstrap; uses the same faults in every profile")
       ->check(CLI::IsMember(programs()))
       ->default_str(std::string(sim::name_of(options.plan.program)));

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/ensure.hpp"
+#include "lab/migration/program.hpp"
 #include "net/descriptor.hpp"
 
 namespace quorate::cli {
@@ -321,6 +322,11 @@ class Pool {
 };
 
 }  // namespace
+
+sim::Report run_program(const sim::Plan& plan, sim::Trace::Sink sink) {
+  return plan.program == sim::ProgramKind::migration ? lab::migration::run(plan, sink)
+                                                     : sim::run(plan, std::move(sink));
+}
 
 bool is_same(const RunFailure& one, const RunFailure& other) {
   return one.invariant == other.invariant && (one.invariant != assertion || one.words == other.words);

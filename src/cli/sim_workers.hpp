@@ -33,13 +33,16 @@ struct SeedRange {
   std::uint64_t last = 1;
 };
 
+// sim::run(), and the program that needs the lab.
+[[nodiscard]] sim::Report run_program(const sim::Plan& plan, sim::Trace::Sink sink);
+
 struct Runs {
   SeedRange seeds;
   unsigned jobs = 1;
   std::function<sim::Plan(std::uint64_t seed)> plan_of;
   // Of processor time, for each run; one more for each second that it simulates.
   std::int64_t limit_s = 600;
-  std::function<sim::Report(const sim::Plan&, sim::Trace::Sink)> run = sim::run;
+  std::function<sim::Report(const sim::Plan&, sim::Trace::Sink)> run = run_program;
 };
 
 // Each says whether to go on.

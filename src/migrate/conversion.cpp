@@ -11,13 +11,10 @@
 #include "tree/digest.hpp"
 #include "tree/quota.hpp"
 #include "tree/state.hpp"
-#include "wire/packing.hpp"
 
 namespace quorate::migrate {
 
 namespace {
-
-constexpr std::uint32_t epoch_max = INT32_MAX - 2;
 
 std::string path_in_message(const Znode& znode) {
   return znode.path.empty() ? "/" : printable(znode.path);
@@ -170,7 +167,7 @@ std::int64_t highest_zxid(const Loaded& loaded) {
 
 Result<void> normalize(Loaded& loaded, const LoadOptions& options) {
   loaded.tree->add_system_znodes();
-  if (epoch_of(highest_zxid(loaded)) > epoch_max) {
+  if (epoch_of(highest_zxid(loaded)) > wire::last_usable_epoch) {
     return failure(ErrorCode::refused, "no zxids are left above ZooKeeper's last one");
   }
   if (loaded.tree->sessions().contains(0) || loaded.tree->sessions().contains(tree::container_owner)) {
@@ -185,20 +182,9 @@ Result<void> normalize(Loaded& loaded, const LoadOptions& options) {
   return done;
 }
 
-tree::Password derived_password(std::int64_t session) {
-  constexpr std::uint64_t multiplier = 0x5DEECE66D;
-  constexpr std::uint64_t mask = (std::uint64_t{1} << 48U) - 1;
-  std::uint64_t seed = (static_cast<std::uint64_t>(session) ^ 0xB3415C00 ^ multiplier) & mask;
-  tree::Password password{};
-  for (char* at = password.data(); at != password.data() + password.size();) {
-    seed = (seed * multiplier + 0xB) & mask;
-    at = wire::put_little(at, static_cast<std::uint32_t>(seed >> 16U));
-  }
-  return password;
-}
-
 Zxid zxid_base_after(const Loaded& loaded, std::uint32_t accepted_epoch) {
-  const std::uint32_t epoch = std::max(epoch_of(highest_zxid(loaded)), std::min(accepted_epoch, epoch_max));
+  const std::uint32_t epoch =
+      std::max(epoch_of(highest_zxid(loaded)), std::min(accepted_epoch, wire::last_usable_epoch));
   return Zxid{(std::int64_t{epoch} + 1) << 32U};
 }
 
@@ -219,7 +205,7 @@ void convert(const DataTree& data, const Conversion& conversion,
   sessions.reserve(data.sessions().size());
   for (const auto& [id, timeout_ms] : data.sessions()) {
     const tree::Session session{.id = SessionId{id},
-                                .password = derived_password(id),
+                                .password = wire::derived_password(id),
                                 .timeout_ms = std::max(timeout_ms, 1),
                                 .owner = conversion.server,
                                 .generation = 1};

@@ -19,9 +19,6 @@ namespace quorate::migrate {
 // what Quorate requires of a tree. Errors: corrupt; refused for data that Quorate cannot hold.
 Result<void> normalize(Loaded& loaded, const LoadOptions& options);
 
-// The password that ZooKeeper derives from a session's id (zookeeper-files.md 5.8).
-[[nodiscard]] tree::Password derived_password(std::int64_t session);
-
 // The zxid base of the imported state: the start of an epoch that ZooKeeper has not used.
 [[nodiscard]] Zxid zxid_base_after(const Loaded& loaded, std::uint32_t accepted_epoch);
 

@@ -1,23 +1,18 @@
 #include "migrate/data_tree.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
-#include <zlib.h>
 
 #include "base/checksum.hpp"
-#include "base/limits.hpp"
 #include "base/text.hpp"
 #include "tree/common/path.hpp"
 #include "tree/tree.hpp"
-#include "wire/packing.hpp"
 
 namespace quorate::migrate {
 
 namespace {
 
 constexpr std::size_t chunk_bytes = 64U << 10;
-constexpr std::size_t acl_entry_bytes_min = 12;
 
 bool is_child_path(std::string_view path) {
   return path.starts_with('/') && !path.ends_with('/') && !path.contains("//");
@@ -27,55 +22,7 @@ std::string_view parent_path(std::string_view path) {
   return path.substr(0, path.rfind('/'));
 }
 
-uLong extend_crc(uLong crc, ByteView bytes) {
-  // zlib starts over when it is given a null pointer.
-  return bytes.empty() ? crc : ::crc32_z(crc, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size());
-}
-
-// The UTF-8 `path` in `charset`. The result may view `storage`.
-std::string_view encode_path(std::string_view path, Charset charset, std::string& storage) {
-  if (charset == Charset::utf8) {
-    return path;
-  }
-  storage.clear();
-  for (std::size_t at = 0; at < path.size(); ++at) {
-    const unsigned byte = static_cast<unsigned char>(path[at]);
-    if (byte < 0x80) {
-      storage += path[at];
-    } else if (charset == Charset::latin1 && (byte == 0xC2 || byte == 0xC3) && at + 1 < path.size()) {
-      storage += static_cast<char>((byte << 6U) | (static_cast<unsigned char>(path[at + 1]) & 0x3FU));
-    } else if (byte >= 0xC0) {
-      storage += '?';
-    }
-  }
-  return storage;
-}
-
 }  // namespace
-
-std::uint32_t znode_digest(std::string_view path, ByteView data, const StoredStat& stat) {
-  if (path.starts_with("/zookeeper/")) {
-    return 0;
-  }
-  // zlib is several times faster on one long piece than on three short ones.
-  constexpr std::size_t stat_bytes = 60;
-  std::array<char, 1024> buffer;
-  char* at = buffer.data();
-  uLong crc = 0;
-  if (path.size() + data.size() + stat_bytes <= buffer.size()) {
-    at = wire::put_bytes(wire::put_bytes(at, path), data);
-  } else {
-    crc = extend_crc(extend_crc(crc, path), data);
-  }
-  for (const std::int64_t field : {stat.czxid, stat.mzxid, stat.pzxid, stat.ctime, stat.mtime}) {
-    at = wire::put_big(at, field);
-  }
-  for (const std::int32_t field : {stat.version, stat.cversion, stat.aversion}) {
-    at = wire::put_big(at, field);
-  }
-  at = wire::put_big(at, stat.owner);
-  return static_cast<std::uint32_t>(extend_crc(crc, ByteView(buffer.data(), at)));
-}
 
 ByteView DataTree::adopt(std::string&& bytes) {
   return storage_.emplace_back(std::move(bytes));
@@ -97,18 +44,8 @@ ByteView DataTree::keep(ByteView bytes) {
 }
 
 tree::AclId DataTree::read_acl(wire::Reader& reader) {
-  const std::size_t start = reader.position();
-  acl_scratch_.clear();
-  for (std::int32_t left = reader.read_count(acl_entry_bytes_min); left > 0 && reader.ok(); --left) {
-    const std::int32_t permissions = reader.read_int();
-    const std::string_view scheme = reader.read_string();
-    acl_scratch_.push_back({.permissions = permissions, .identity = {.scheme = scheme, .id = reader.read_string()}});
-    if (reader.position() - start > limits::frame_bytes_ceiling) {
-      reader.fail();
-    }
-  }
-  // ZooKeeper allows everything under a null or empty list.
-  return acl_scratch_.empty() || !reader.ok() ? tree::open_acl : acls_.intern(acl_scratch_);
+  wire::read_stored_acl(reader, acl_scratch_);
+  return reader.ok() ? intern(acl_scratch_) : tree::open_acl;
 }
 
 DataTree::Child DataTree::child(std::uint32_t parent, std::string_view name) const {
@@ -261,17 +198,15 @@ void DataTree::prune() {
 
 std::uint64_t DataTree::digest(Charset charset) const {
   std::uint64_t sum = 0;
-  std::string storage;
   for (const Znode& znode : znodes_) {
-    sum += znode.is_deleted ? 0 : znode_digest(encode_path(znode.path, charset, storage), znode.data, znode.stat);
+    sum += znode.is_deleted ? 0 : wire::znode_digest(znode.path, znode.data, znode.stat, charset);
   }
   return sum;
 }
 
 bool DataTree::has_only_ascii_paths() const {
-  return std::ranges::all_of(znodes_, [](const Znode& znode) {
-    return znode.is_deleted || std::ranges::all_of(znode.path, [](unsigned char byte) { return byte < 0x80; });
-  });
+  return std::ranges::all_of(znodes_,
+                             [](const Znode& znode) { return znode.is_deleted || wire::is_ascii_path(znode.path); });
 }
 
 }  // namespace quorate::migrate

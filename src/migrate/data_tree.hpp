@@ -17,29 +17,16 @@
 #include "base/bytes.hpp"
 #include "base/result.hpp"
 #include "tree/acl/acl.hpp"
+#include "wire/migration/transaction.hpp"
+#include "wire/migration/tree_digest.hpp"
 #include "wire/zookeeper/jute.hpp"
 
 namespace quorate::migrate {
 
-// StatPersisted (zookeeper-files.md 1).
-struct StoredStat {
-  std::int64_t czxid = 0;
-  std::int64_t mzxid = 0;
-  std::int64_t ctime = 0;
-  std::int64_t mtime = 0;
-  std::int32_t version = 0;
-  std::int32_t cversion = 0;  // Counts creations of children only.
-  std::int32_t aversion = 0;
-  std::int64_t owner = 0;
-  std::int64_t pzxid = 0;
-};
-
-// The CRC-32 that a znode adds to ZooKeeper's tree digest (zookeeper-files.md 6). The root's path is empty.
-[[nodiscard]] std::uint32_t znode_digest(std::string_view path, ByteView data, const StoredStat& stat);
-
-// ZooKeeper hashes a path in its JVM's default charset, which follows the locale before Java 18. A character that the
-// charset lacks is hashed as '?'.
-enum class Charset : std::uint8_t { utf8, ascii, latin1 };
+using tree::StoredStat;
+using wire::Charset;
+using wire::epoch_of;
+using wire::Stamp;
 
 // The ACL of a znode whose id is missing from its snapshot's table (zookeeper-files.md 5.4).
 inline constexpr tree::AclId unknown_acl{UINT32_MAX};
@@ -53,12 +40,6 @@ struct Znode {
   bool is_deleted = false;
 };
 
-// When a transaction happened.
-struct Stamp {
-  std::int64_t zxid = 0;
-  std::int64_t time = 0;
-};
-
 // Znodes view the bytes of their snapshot instead of copying them, and a deleted znode keeps its position, so that
 // loading allocates nothing per znode.
 class DataTree {
@@ -70,6 +51,8 @@ class DataTree {
   ByteView adopt(std::string&& bytes);
   // Reads a vector<ACL>. A list that is too large for Quorate fails the reader.
   tree::AclId read_acl(wire::Reader& reader);
+  // ZooKeeper allows everything under a null or empty list.
+  tree::AclId intern(tree::AclView acl) { return acl.empty() ? tree::open_acl : acls_.intern(acl); }
 
   // Adds a znode of a snapshot, whose views must outlive the tree. Parents come first. Errors: corrupt.
   Result<void> add(std::string_view path, ByteView data, tree::AclId acl, const StoredStat& stat);

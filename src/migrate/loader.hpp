@@ -16,10 +16,6 @@
 
 namespace quorate::migrate {
 
-[[nodiscard]] constexpr std::uint32_t epoch_of(std::int64_t zxid) {
-  return static_cast<std::uint32_t>(static_cast<std::uint64_t>(zxid) >> 32U);
-}
-
 struct DataFile {
   std::string path;
   std::int64_t zxid = 0;  // The one in its name; not negative.

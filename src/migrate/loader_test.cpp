@@ -14,6 +14,7 @@
 #include "migrate/compression.hpp"
 #include "migrate/conversion.hpp"
 #include "migrate/snapshot_file.hpp"
+#include "migrate/testing/zookeeper_bytes.hpp"
 #include "tree/state.hpp"
 #include "tree/tree.hpp"
 
@@ -23,30 +24,8 @@ namespace {
 using ::testing::Contains;
 using ::testing::HasSubstr;
 
-std::string jint(std::int32_t value) {
-  std::string out;
-  wire::Writer(out).write_int(value);
-  return out;
-}
-std::string jlong(std::int64_t value) {
-  std::string out;
-  wire::Writer(out).write_long(value);
-  return out;
-}
-std::string jtext(std::string_view text) {
-  return jint(static_cast<std::int32_t>(text.size())).append(text);
-}
-std::string jacl(std::string_view scheme = "world", std::string_view id = "anyone") {
-  return jint(1) + jint(31) + jtext(scheme) + jtext(id);
-}
 std::string sealed(const std::string& bytes) {
   return bytes + jlong(adler(bytes)) + jtext("/");
-}
-
-std::string stored(std::string_view path, const StoredStat& stat = {}, std::int64_t acl = -1) {
-  return jtext(path) + jtext("") + jlong(acl) + jlong(stat.czxid) + jlong(stat.mzxid) + jlong(stat.ctime) +
-         jlong(stat.mtime) + jint(stat.version) + jint(stat.cversion) + jint(stat.aversion) + jlong(stat.owner) +
-         jlong(stat.pzxid);
 }
 
 // As ZooKeeper 3.4 writes it: without /zookeeper/config, and with one seal.
@@ -55,15 +34,12 @@ std::string snapshot_with(const std::string& znodes = "", const std::string& ses
                 stored("/zookeeper/quota") + znodes + jtext("/"));
 }
 
-constexpr std::int64_t session = 0x1000022c3950000;
+constexpr std::int64_t session = sample_session;
 const std::string log_header = "ZKLG" + jint(2) + jlong(0);
 
 std::string transaction(std::int64_t zxid, std::int32_t type, const std::string& body) {
-  const std::string payload = jlong(session) + jint(0) + jlong(zxid) + jlong(1000 + zxid) + jint(type) + body;
+  const std::string payload = bare_transaction(zxid, type, body);
   return jlong(adler(payload)) + jtext(payload) + "B";
-}
-std::string create_body(std::string_view path, bool is_ephemeral = false, const std::string& acl = jacl()) {
-  return jtext(path) + jtext("data") + acl + std::string(1, is_ephemeral ? '\1' : '\0') + jint(-1);
 }
 std::string creates(std::int64_t first, std::int64_t last) {
   std::string log;
@@ -135,7 +111,7 @@ TEST_F(ZooKeeperFiles, may_end_with_any_of_the_optional_sections) {
   const std::string base = snapshot_with(stored("/a"));
   std::uint64_t digest = 0;
   for (const char* path : {"", "/zookeeper", "/a"}) {
-    digest += znode_digest(path, "", {});
+    digest += wire::znode_digest(path, "", {});
   }
   const std::string with_digest = sealed(base + jlong(9) + jint(2) + jlong(static_cast<std::int64_t>(digest)));
   const std::string old_digest = sealed(base + jlong(9) + jint(1) + jtext("1f"));

@@ -4,23 +4,19 @@
 #include <array>
 #include <fmt/format.h>
 #include <utility>
-#include <vector>
 
 #include "migrate/compression.hpp"
-#include "migrate/snapshot_file.hpp"
-#include "tree/state.hpp"
 #include "wire/zookeeper/jute.hpp"
 
 namespace quorate::migrate {
 
 namespace {
 
+using wire::TransactionType;
+
 constexpr std::int32_t log_magic = 0x5a4b4c47;
 constexpr std::int32_t log_version = 2;
-constexpr std::size_t log_header_bytes = 16;
-constexpr std::size_t record_prefix_bytes = 12;
-constexpr std::size_t transaction_header_bytes = 32;
-constexpr std::size_t digest_bytes = 12;
+constexpr std::size_t transaction_header_bytes = wire::TransactionHeader::bytes;
 constexpr char end_mark = 'B';
 // ZooKeeper extends the file before it writes a record that would begin closer than this to the end.
 constexpr std::size_t padding_margin_bytes = 4096;
@@ -33,27 +29,6 @@ ByteView framed_payload(ByteView bytes, std::size_t offset) {
   const bool is_framed = reader.remaining() > 0 && payload.size() >= transaction_header_bytes &&
                          bytes[offset + reader.position()] == end_mark;
   return is_framed ? payload : ByteView{};
-}
-
-std::optional<LogRecord> record_at(ByteView bytes, std::size_t offset) {
-  const ByteView payload = framed_payload(bytes, offset);
-  const std::uint32_t sum = adler(payload);
-  if (payload.empty() || wire::Reader(bytes.substr(offset)).read_long() != std::int64_t{sum}) {
-    return std::nullopt;
-  }
-  wire::Reader reader(payload);
-  const std::int64_t session = reader.read_long();
-  (void)reader.read_int();  // cxid
-  return LogRecord{.offset = offset,
-                   .checksum = sum,
-                   .session = session,
-                   .stamp = {.zxid = reader.read_long(), .time = reader.read_long()},
-                   .type = reader.read_int(),
-                   .body = payload.substr(transaction_header_bytes)};
-}
-
-std::size_t bytes_of(const LogRecord& record) {
-  return record_prefix_bytes + transaction_header_bytes + record.body.size() + 1;
 }
 
 // Where the padding begins, which is usually most of the file.
@@ -90,125 +65,16 @@ SearchResult search_records(ByteView bytes, std::size_t from) {
   return result;
 }
 
-// zookeeper-files.md 4.2.
-enum class TransactionType : std::int32_t {
-  close_session = -11,
-  create_session = -10,
-  error = -1,
-  create = 1,
-  remove = 2,
-  set_data = 5,
-  set_acl = 7,
-  check = 13,
-  multi = 14,
-  create2 = 15,
-  reconfig = 16,
-  create_container = 19,
-  delete_container = 20,
-  create_ttl = 21,
-};
-
-// A decoded transaction, or one element of a multi. All creates have the type `create`, and so on.
-struct Change {
-  TransactionType type{};
-  std::string_view path = {};
-  ByteView data = {};
-  tree::AclId acl{};
-  std::int32_t number = 0;  // The parent's cversion, the new version, the timeout or the error code.
-  std::int64_t owner = 0;
-};
-
-Change read_create(TransactionType type, std::int64_t session, wire::Reader& reader, DataTree& tree) {
-  Change change{.type = TransactionType::create,
-                .path = reader.read_string(),
-                .data = reader.read_buffer(),
-                .acl = tree.read_acl(reader)};
-  if (type == TransactionType::create || type == TransactionType::create2) {
-    change.owner = reader.read_bool() ? session : 0;
-    change.number = reader.remaining() == 0 ? -1 : reader.read_int();  // Releases before 3.4 did not write it.
-    return change;
-  }
-  change.number = reader.read_int();
-  change.owner =
-      type == TransactionType::create_container ? tree::container_owner : tree::ttl_owner(reader.read_long());
-  return change;
-}
-
-// Any type but multi and closeSession; an unknown one fails the reader.
-Change read_change(TransactionType type, std::int64_t session, wire::Reader& reader, DataTree& tree) {
-  using enum TransactionType;
-  switch (type) {
-    case create:
-    case create2:
-    case create_container:
-    case create_ttl:
-      return read_create(type, session, reader, tree);
-    case remove:
-    case delete_container:
-      return {.type = remove, .path = reader.read_string()};
-    case set_data:
-    case reconfig:
-      return {
-          .type = set_data, .path = reader.read_string(), .data = reader.read_buffer(), .number = reader.read_int()};
-    case set_acl:
-      return {.type = type, .path = reader.read_string(), .acl = tree.read_acl(reader), .number = reader.read_int()};
-    case check:
-      return {.type = type, .path = reader.read_string(), .number = reader.read_int()};
-    case error:
-    case create_session:
-      return {.type = type, .number = reader.read_int()};
-    default:
-      reader.fail();
-      return {.type = error};
-  }
-}
-
-std::vector<Change> read_multi(std::int64_t session, wire::Reader& reader, DataTree& tree) {
-  constexpr std::size_t element_bytes_min = 8;
-  std::vector<Change> changes;
-  for (std::int32_t left = reader.read_count(element_bytes_min); left > 0 && reader.ok(); --left) {
-    const TransactionType type{reader.read_int()};
-    wire::Reader element(reader.read_buffer());
-    changes.push_back(read_change(type, session, element, tree));
-    if (!element.ok()) {
-      reader.fail();
-    }
-  }
-  if (std::ranges::find(changes, TransactionType::error, &Change::type) != changes.end()) {
-    changes.clear();
-  }
-  return changes;
-}
-
-// The list of paths is optional, and so is the digest after it: only their lengths tell them apart.
-std::vector<Change> read_close_session(wire::Reader& reader) {
-  std::vector<Change> changes;
-  wire::Reader attempt = reader;
-  for (std::int32_t left = attempt.read_count(sizeof(std::int32_t)); left > 0 && attempt.ok(); --left) {
-    changes.push_back({.type = TransactionType::remove, .path = attempt.read_string()});
-    if (!changes.back().path.starts_with('/')) {
-      attempt.fail();
-    }
-  }
-  if (attempt.ok() && (attempt.remaining() == 0 || attempt.remaining() == digest_bytes)) {
-    reader = attempt;
-  } else {
-    changes.clear();
-  }
-  changes.push_back({.type = TransactionType::close_session});
-  return changes;
-}
-
-void apply_change(const Change& change, const LogRecord& record, DataTree& tree) {
+void apply_change(const wire::TransactionChange& change, const LogRecord& record, DataTree& tree) {
   switch (change.type) {
     case TransactionType::create:
-      return tree.create(change.path, change.data, change.acl, change.owner, change.number, record.stamp);
+      return tree.create(change.path, change.data, tree.intern(change.acl), change.owner, change.number, record.stamp);
     case TransactionType::remove:
       return tree.remove(change.path, record.stamp.zxid);
     case TransactionType::set_data:
       return tree.set_data(change.path, change.data, change.number, record.stamp);
     case TransactionType::set_acl:
-      return tree.set_acl(change.path, change.acl, change.number);
+      return tree.set_acl(change.path, tree.intern(change.acl), change.number);
     case TransactionType::create_session:
       return tree.open_session(record.session, change.number);
     case TransactionType::close_session:
@@ -219,6 +85,25 @@ void apply_change(const Change& change, const LogRecord& record, DataTree& tree)
 }
 
 }  // namespace
+
+std::optional<LogRecord> record_at(ByteView bytes, std::size_t offset) {
+  const ByteView payload = framed_payload(bytes, offset);
+  const std::uint32_t sum = adler(payload);
+  if (payload.empty() || wire::Reader(bytes.substr(offset)).read_long() != std::int64_t{sum}) {
+    return std::nullopt;
+  }
+  const wire::TransactionHeader header = *wire::decode_transaction_header(payload);
+  return LogRecord{.offset = offset,
+                   .checksum = sum,
+                   .session = header.session,
+                   .stamp = header.stamp,
+                   .type = std::to_underlying(header.type),
+                   .body = payload.substr(transaction_header_bytes)};
+}
+
+std::size_t bytes_of(const LogRecord& record) {
+  return record_prefix_bytes + transaction_header_bytes + record.body.size() + 1;
+}
 
 LogFile::LogFile(ByteView bytes) : bytes_(bytes) {
   wire::Reader reader(bytes);
@@ -277,25 +162,18 @@ std::int64_t LogFile::last_zxid_ahead() const {
 
 Result<Applied> apply_transaction(const LogRecord& record, DataTree& tree) {
   const TransactionType type{record.type};
-  wire::Reader reader(record.body);
-  const std::vector<Change> changes = type == TransactionType::multi ? read_multi(record.session, reader, tree)
-                                      : type == TransactionType::close_session
-                                          ? read_close_session(reader)
-                                          : std::vector{read_change(type, record.session, reader, tree)};
-  if (!reader.ok() || (reader.remaining() > 0 && reader.remaining() < digest_bytes)) {
+  const std::optional<wire::TransactionBody> body =
+      wire::decode_transaction_body({.session = record.session, .stamp = record.stamp, .type = type}, record.body);
+  if (!body) {
     return failure(ErrorCode::corrupt, fmt::format("transaction 0x{:x} of type {} cannot be decoded",
                                                    static_cast<std::uint64_t>(record.stamp.zxid), record.type));
   }
-  for (const Change& change : changes) {
+  for (const wire::TransactionChange& change : body->changes) {
     apply_change(change, record, tree);
   }
-  Applied applied{
-      .digest = std::nullopt,
-      .may_change_tree = !changes.empty() && type != TransactionType::error && type != TransactionType::create_session};
-  if (reader.remaining() == digest_bytes && reader.read_int() == digest_version) {
-    applied.digest = static_cast<std::uint64_t>(reader.read_long());
-  }
-  return applied;
+  return Applied{.digest = body->digest,
+                 .may_change_tree = !body->changes.empty() && type != TransactionType::error &&
+                                    type != TransactionType::create_session};
 }
 
 }  // namespace quorate::migrate

@@ -22,6 +22,13 @@ struct LogRecord {
   ByteView body;
 };
 
+inline constexpr std::size_t log_header_bytes = 16;
+inline constexpr std::size_t record_prefix_bytes = 12;  // The checksum and the length, which the transaction follows.
+
+// The record at `offset`, if it is complete and its checksum matches.
+[[nodiscard]] std::optional<LogRecord> record_at(ByteView bytes, std::size_t offset);
+[[nodiscard]] std::size_t bytes_of(const LogRecord& record);
+
 // Why a file yields no further record.
 enum class LogEnd : std::uint8_t {
   clean,     // Nothing but padding follows.

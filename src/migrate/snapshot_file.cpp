@@ -34,8 +34,7 @@ class SnapshotReader {
       return damage(0, "it does not begin like a ZooKeeper snapshot");
     }
     (void)reader_.read_long();
-    read_tables();
-    if (Result<void> znodes = read_znodes(); !znodes) {
+    if (Result<void> znodes = read_contents(); !znodes) {
       return std::unexpected(znodes.error());
     }
     std::optional<RecordedDigest> recorded;
@@ -52,6 +51,11 @@ class SnapshotReader {
       return damage(reader_.position(), is_sealed ? "unknown bytes follow its end" : "the checksum does not match");
     }
     return recorded;
+  }
+
+  Result<void> read_contents() {
+    read_tables();
+    return read_znodes();
   }
 
  private:
@@ -81,15 +85,7 @@ class SnapshotReader {
       }
       const ByteView data = reader_.read_buffer();
       const auto acl = acls_.find(reader_.read_long());
-      const StoredStat stat{.czxid = reader_.read_long(),
-                            .mzxid = reader_.read_long(),
-                            .ctime = reader_.read_long(),
-                            .mtime = reader_.read_long(),
-                            .version = reader_.read_int(),
-                            .cversion = reader_.read_int(),
-                            .aversion = reader_.read_int(),
-                            .owner = reader_.read_long(),
-                            .pzxid = reader_.read_long()};
+      const StoredStat stat = wire::read_stored_stat(reader_);
       if (!reader_.ok()) {
         return damage(offset, "");
       }
@@ -171,12 +167,7 @@ class SnapshotExport {
     out_.write_int(static_cast<std::int32_t>(acls_.size()));
     for (const tree::AclImage* acl : acls_) {
       out_.write_long(std::to_underlying(acl->id));
-      out_.write_int(static_cast<std::int32_t>(acl->acl.size()));
-      for (const tree::AclEntry& entry : acl->acl) {
-        out_.write_int(entry.permissions);
-        out_.write_buffer(entry.identity.scheme);
-        out_.write_buffer(entry.identity.id);
-      }
+      wire::write_stored_acl(out_, acl->acl);
     }
   }
 
@@ -213,14 +204,7 @@ class SnapshotExport {
     out_.write_string(path);
     out_.write_buffer(znode.data);
     out_.write_long(znode.acl == tree::open_acl ? open_acl_id : std::int64_t{std::to_underlying(znode.acl)});
-    for (const std::int64_t field : {stat.czxid, stat.mzxid, stat.ctime, stat.mtime}) {
-      out_.write_long(field);
-    }
-    for (const std::int32_t field : {stat.version, stat.cversion, stat.aversion}) {
-      out_.write_int(field);
-    }
-    out_.write_long(stat.owner);
-    out_.write_long(stat.pzxid);
+    wire::write_stored_stat(out_, stat);
   }
 
   void seal() {
@@ -252,6 +236,10 @@ class SnapshotExport {
 
 Result<std::optional<RecordedDigest>> read_snapshot(ByteView bytes, DataTree& tree) {
   return SnapshotReader(bytes, tree).read();
+}
+
+Result<void> read_snapshot_stream(ByteView bytes, DataTree& tree) {
+  return SnapshotReader(bytes, tree).read_contents();
 }
 
 bool is_export(ByteView bytes) {

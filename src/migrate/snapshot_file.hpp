@@ -19,11 +19,14 @@ struct RecordedDigest {
   std::int64_t zxid = 0;
   std::uint64_t digest = 0;
 };
-inline constexpr std::int32_t digest_version = 2;
+using wire::digest_version;
 
 // Loads the uncompressed `bytes` of a snapshot into the empty `tree`, which views them, and returns the digest if the
 // file has one. Errors: corrupt, with the offset; the tree is then unusable.
 Result<std::optional<RecordedDigest>> read_snapshot(ByteView bytes, DataTree& tree);
+
+// The same for the sessions, ACLs and znodes alone, as a leader sends them (zookeeper-files.md 7.5).
+Result<void> read_snapshot_stream(ByteView bytes, DataTree& tree);
 
 // Whether write_snapshot() wrote these uncompressed bytes, and not ZooKeeper.
 [[nodiscard]] bool is_export(ByteView bytes);

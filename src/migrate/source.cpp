@@ -52,6 +52,8 @@ class ReadOnlyFile {
     return static_cast<std::size_t>(facts.st_size);
   }
 
+  void seek(std::size_t offset) const { (void)::lseek(number_, static_cast<off_t>(offset), SEEK_SET); }
+
   // Fewer bytes only at the end of the file.
   Result<std::size_t> read(std::span<char> into) const {
     std::size_t filled = 0;
@@ -84,25 +86,6 @@ void prefer_huge_pages(std::span<char> memory) {
   }
 }
 
-Result<std::string> read_whole(const std::string& path, std::size_t bytes_max) {
-  const ReadOnlyFile file(path);
-  const Result<std::size_t> size = file.size();
-  if (!size) {
-    return std::unexpected(size.error());
-  }
-  if (*size > bytes_max) {
-    return failure(ErrorCode::refused, fmt::format("{} has {} bytes; the limit is {}", path, *size, bytes_max));
-  }
-  std::string bytes;
-  Result<std::size_t> got;
-  bytes.resize_and_overwrite(*size, [&](char* into, std::size_t /*capacity*/) {
-    prefer_huge_pages({into, *size});
-    got = file.read({into, *size});
-    return got.value_or(0);
-  });
-  return got ? Result<std::string>(std::move(bytes)) : std::unexpected(got.error());
-}
-
 Result<std::uint64_t> hash_contents(const std::string& path, std::uint64_t hash) {
   const ReadOnlyFile file(path);
   std::string piece(256U << 10, '\0');
@@ -112,33 +95,6 @@ Result<std::uint64_t> hash_contents(const std::string& path, std::uint64_t hash)
     hash = checksum(ByteView(piece).substr(0, got.value_or(0)), hash);
   }
   return got ? Result<std::uint64_t>(hash) : std::unexpected(got.error());
-}
-
-// The files named `prefix`, a hexadecimal zxid and perhaps an extension, ascending.
-Result<std::vector<DataFile>> list_files(const std::string& directory, std::string_view prefix) {
-  std::vector<DataFile> files;
-  const auto close = [](DIR* open) { ::closedir(open); };
-  const std::unique_ptr<DIR, decltype(close)> listing(::opendir(directory.c_str()), close);
-  if (!listing) {
-    return errno == ENOENT ? Result<std::vector<DataFile>>(files) : cannot_read(directory, errno);
-  }
-  for (const dirent* entry = nullptr; errno = 0, (entry = ::readdir(listing.get())) != nullptr;) {
-    const std::string_view name = entry->d_name;
-    if (!name.starts_with(prefix)) {
-      continue;
-    }
-    std::int64_t zxid = -1;
-    const char* const end = name.data() + name.size();
-    const std::string_view extension(std::from_chars(name.data() + prefix.size(), end, zxid, 16).ptr, end);
-    if (zxid >= 0 && (extension.empty() || (prefix != "log." && (extension == ".gz" || extension == ".snappy")))) {
-      files.push_back({.path = fmt::format("{}/{}", directory, name), .zxid = zxid});
-    }
-  }
-  if (errno != 0) {
-    return cannot_read(directory, errno);
-  }
-  std::ranges::sort(files, {}, [](const DataFile& file) { return std::tie(file.zxid, file.path); });
-  return files;
 }
 
 Result<std::optional<std::uint32_t>> read_epoch(const std::string& path) {
@@ -181,6 +137,73 @@ Result<void> refuse_misplaced(const std::string& directory, std::string_view pre
 
 }  // namespace
 
+Result<std::string> read_whole(const std::string& path, std::size_t bytes_max) {
+  const ReadOnlyFile file(path);
+  const Result<std::size_t> size = file.size();
+  if (!size) {
+    return std::unexpected(size.error());
+  }
+  if (*size > bytes_max) {
+    return failure(ErrorCode::refused, fmt::format("{} has {} bytes; the limit is {}", path, *size, bytes_max));
+  }
+  std::string bytes;
+  Result<std::size_t> got;
+  bytes.resize_and_overwrite(*size, [&](char* into, std::size_t /*capacity*/) {
+    prefer_huge_pages({into, *size});
+    got = file.read({into, *size});
+    return got.value_or(0);
+  });
+  return got ? Result<std::string>(std::move(bytes)) : std::unexpected(got.error());
+}
+
+Result<std::string> read_part(const std::string& path, std::size_t offset, std::size_t bytes) {
+  const ReadOnlyFile file(path);
+  Result<std::size_t> got = file.size();
+  std::string part(got && *got > offset ? std::min(bytes, *got - offset) : 0, '\0');
+  if (!part.empty()) {
+    file.seek(offset);
+    got = file.read(part);
+    part.resize(got.value_or(0));
+  }
+  return got ? Result<std::string>(std::move(part)) : std::unexpected(got.error());
+}
+
+Result<std::vector<DataFile>> list_files(const std::string& directory, std::string_view prefix) {
+  std::vector<DataFile> files;
+  const auto close = [](DIR* open) { ::closedir(open); };
+  const std::unique_ptr<DIR, decltype(close)> listing(::opendir(directory.c_str()), close);
+  if (!listing) {
+    return errno == ENOENT ? Result<std::vector<DataFile>>(files) : cannot_read(directory, errno);
+  }
+  for (const dirent* entry = nullptr; errno = 0, (entry = ::readdir(listing.get())) != nullptr;) {
+    const std::string_view name = entry->d_name;
+    if (!name.starts_with(prefix)) {
+      continue;
+    }
+    std::int64_t zxid = -1;
+    const char* const end = name.data() + name.size();
+    const std::string_view extension(std::from_chars(name.data() + prefix.size(), end, zxid, 16).ptr, end);
+    if (zxid >= 0 && (extension.empty() || (prefix != "log." && (extension == ".gz" || extension == ".snappy")))) {
+      files.push_back({.path = fmt::format("{}/{}", directory, name), .zxid = zxid});
+    }
+  }
+  if (errno != 0) {
+    return cannot_read(directory, errno);
+  }
+  std::ranges::sort(files, {}, [](const DataFile& file) { return std::tie(file.zxid, file.path); });
+  return files;
+}
+
+Result<Epochs> read_epochs(const std::string& directory) {
+  const bool is_sealed = read_part(directory + "/acceptedEpoch", 0, seal_opening.size()).value_or("") == seal_opening;
+  const auto current = read_epoch(directory + "/currentEpoch");
+  const auto accepted = read_epoch(fmt::format("{}/{}", directory, is_sealed ? sealed_epoch_name : "acceptedEpoch"));
+  if (!current || !accepted) {
+    return std::unexpected(current ? accepted.error() : current.error());
+  }
+  return Epochs{.current = *current, .accepted = std::max(accepted->value_or(0), current->value_or(0))};
+}
+
 Result<Source> open_source(const std::string& data_directory, const std::string& log_directory, std::size_t bytes_max) {
   const std::string data = data_directory + "/version-2";
   const std::string log = log_directory + "/version-2";
@@ -189,10 +212,9 @@ Result<Source> open_source(const std::string& data_directory, const std::string&
   if (!snapshots || !logs) {
     return std::unexpected(snapshots ? logs.error() : snapshots.error());
   }
-  const auto current = read_epoch(data + "/currentEpoch");
-  const auto accepted = read_epoch(data + "/acceptedEpoch");
-  if (!current || !accepted) {
-    return std::unexpected(current ? accepted.error() : current.error());
+  const Result<Epochs> epochs = read_epochs(data);
+  if (!epochs) {
+    return std::unexpected(epochs.error());
   }
   if (data != log) {
     const Result<void> placed = refuse_misplaced(data, "log.");
@@ -205,12 +227,12 @@ Result<Source> open_source(const std::string& data_directory, const std::string&
                           .read = [bytes_max](const std::string& path) { return read_whole(path, bytes_max); },
                           .missing_data_directory = if_missing(data),
                           .missing_log_directory = if_missing(log)},
-                .current_epoch = *current,
-                .accepted_epoch = std::max(accepted->value_or(0), current->value_or(0)),
+                .current_epoch = epochs->current,
+                .accepted_epoch = epochs->accepted,
                 .fingerprint = {}};
   if (!source.files.snapshots.empty()) {
-    const std::string epochs = fmt::format("{} {}", current->value_or(0), source.accepted_epoch);
-    source.fingerprint.snapshots = checksum(epochs, hash_name(source.files.snapshots.back())) | 1U;
+    const std::string both = fmt::format("{} {}", epochs->current.value_or(0), source.accepted_epoch);
+    source.fingerprint.snapshots = checksum(both, hash_name(source.files.snapshots.back())) | 1U;
   }
   if (!source.files.logs.empty()) {
     const DataFile& newest = source.files.logs.back();

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "base/result.hpp"
 #include "migrate/loader.hpp"
@@ -33,6 +35,23 @@ struct Source {
 
   [[nodiscard]] bool is_empty() const { return files.snapshots.empty() && files.logs.empty(); }
 };
+
+// A sealed server's acceptedEpoch holds a sentence that begins like this, and the epoch is in a file beside it (M-303).
+inline constexpr std::string_view seal_opening = "Sealed by Quorate";
+inline constexpr const char* sealed_epoch_name = "acceptedEpoch.quorate";
+
+struct Epochs {
+  std::optional<std::uint32_t> current;
+  std::uint32_t accepted = 0;  // No lower than `current`.
+};
+// `directory` is a version-2. Errors: io, corrupt.
+Result<Epochs> read_epochs(const std::string& directory);
+// The files named `prefix`, a hexadecimal zxid and perhaps an extension, ascending. Errors: io.
+Result<std::vector<DataFile>> list_files(const std::string& directory, std::string_view prefix);
+// Errors: not_found, io; refused above `bytes_max`.
+Result<std::string> read_whole(const std::string& path, std::size_t bytes_max);
+// Up to `bytes` from `offset` on; fewer only at the end of the file. Errors: not_found, io.
+Result<std::string> read_part(const std::string& path, std::size_t offset, std::size_t bytes);
 
 // Lists version-2 in `data_directory` (dataDir) and `log_directory` (dataLogDir, or the same string); either may be
 // missing. A file above `bytes_max` is refused when it is read. Errors: io; corrupt for an epoch file; invalid if the

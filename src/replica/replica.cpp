@@ -16,6 +16,7 @@
 #include "replica/state/state_digests.hpp"
 #include "replica/writes/write_admission.hpp"
 #include "wire/entry/configuration.hpp"
+#include "wire/migration/step.hpp"
 
 namespace quorate::replica {
 namespace {
@@ -56,7 +57,8 @@ wire::SnapshotHeader restored_header(const Restored& restored) {
                               .configuration = restored.log.configuration,
                               .configuration_entry = restored.log.configuration_entry,
                               .streams = restored.streams,
-                              .pending_change = restored.pending_change};
+                              .pending_change = restored.pending_change,
+                              .migration = restored.migration};
 }
 
 }  // namespace
@@ -106,7 +108,7 @@ bool Replica::submit(std::uint32_t front, const Submission& submission) {
                 .connection = submission.connection,
                 .with_read_only_flag = submission.with_read_only_flag,
                 .reads = std::string(submission.reads)};
-  if (!admission_->admit(submission, is_serving_, is_halted(), origin.growth)) {
+  if (!admission_->admit(submission, is_serving_ && !migration().is_mirroring(), is_halted(), origin.growth)) {
     admission_->transfer_if_full(clock_->now());
     return false;
   }
@@ -138,8 +140,9 @@ bool Replica::close_for_operator(SessionId session, tree::CredentialsView creden
   std::vector<tree::Identity> marked(credentials.begin(), credentials.end());
   marked.push_back(operator_mark);
   const std::size_t bytes = wire::credentials_bytes(marked);
-  if (found == nullptr || !is_serving_ || is_halted() || admission_->disk_space() == DiskSpace::none ||
-      bytes > limits::credentials_bytes_max || !forwarder_->has_room(bytes)) {
+  if (found == nullptr || !is_serving_ || is_halted() || migration().is_mirroring() ||
+      admission_->disk_space() == DiskSpace::none || bytes > limits::credentials_bytes_max ||
+      !forwarder_->has_room(bytes)) {
     return false;
   }
   wire::Command command{.kind = wire::CommandKind::client_request,
@@ -170,7 +173,8 @@ void Replica::tick(MonoTime now, WallTime wall) {
     return;
   }
   if (is_ready_leader_) {
-    expirer_->tick_as_leader(!is_forming_);
+    expirer_->tick_as_leader(!is_forming_ && !migration().is_mirroring() &&
+                             raw(clock_->log_time()) >= migration().timers_from_ms);
     reconfig_->tick_as_leader(now);
     contact_->report_lag(outbox_);
     return;
@@ -457,14 +461,45 @@ void Replica::begin_snapshot(std::function<void(const tree::SnapshotItem&)> writ
   snapshots_->on_begun();
 }
 
+bool Replica::step_snapshot(std::size_t items) {
+  return machine_->step_snapshot(items);
+}
+
 void Replica::abandon_snapshot() {
-  tree().abandon_snapshot();
+  machine_->abandon_snapshot();
   snapshots_->on_failed(clock_->now());
 }
 
 void Replica::snapshot_durable(raft::LogId point) {
   snapshots_->on_durable();
   core_->compacted(point);
+}
+
+bool Replica::prepare_migration() {
+  return feature_level() >= wire::migration_level ||
+         (has_applied_own() && reconfig_->require_level(wire::migration_level));
+}
+
+void Replica::propose_migration(wire::MigrationStep step) {
+  step.term = term_;
+  std::string request;
+  wire::encode_migration_step(request, step);
+  forwarder_->decide(wire::CommandKind::migration, request);
+}
+
+bool Replica::has_migration_room() const {
+  constexpr std::size_t unapplied_max = 16;
+  return forwarder_->unapplied() < unapplied_max && admission_->disk_space() == DiskSpace::enough;
+}
+
+bool Replica::is_ready_leader() const {
+  return is_ready_leader_ && core_->term() == term_ && core_->leader() == leader_ && !is_halted();
+}
+bool Replica::has_applied_own() const {
+  return forwarder_->unapplied() == 0;
+}
+const wire::MigrationState& Replica::migration() const {
+  return machine_->migration();
 }
 
 void Replica::set_candidate(NodeId server, raft::Incarnation incarnation) {

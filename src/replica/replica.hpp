@@ -32,6 +32,10 @@
 #include "wire/peer/peer_message.hpp"
 #include "wire/zookeeper/server_line.hpp"
 
+namespace quorate::wire {
+struct MigrationStep;
+}  // namespace quorate::wire
+
 namespace quorate::replica {
 
 class EndedSessions;
@@ -155,6 +159,20 @@ class Replica {
   // The cluster's feature level at the applied index.
   [[nodiscard]] std::uint32_t feature_level() const;
 
+  // ---- A live migration (docs/internals/spec/live-migration.md).
+
+  [[nodiscard]] const wire::MigrationState& migration() const;
+  // This server leads, and has applied all that earlier leaders committed.
+  [[nodiscard]] bool is_ready_leader() const;
+  // On a ready leader: whether steps can be proposed. If not, it proposes the feature level once all members have it.
+  [[nodiscard]] bool prepare_migration();
+  // Proposes a step, which is void unless it is committed in the present term.
+  void propose_migration(wire::MigrationStep step);
+  // Whether more of the copy may be proposed now. Little waits at a time, so that a switch does not queue behind it.
+  [[nodiscard]] bool has_migration_room() const;
+  // Whether everything that this server has submitted or proposed has been applied here.
+  [[nodiscard]] bool has_applied_own() const;
+
   // ---- The state machine.
 
   // Applies up to `entries` committed entries, posts their replies and events, and returns whether more are waiting.
@@ -174,7 +192,7 @@ class Replica {
   // Snapshots: header and state are those of the applied index now; items follow from step_snapshot().
   [[nodiscard]] wire::SnapshotHeader snapshot_header() const;
   void begin_snapshot(std::function<void(const tree::SnapshotItem&)> write);
-  bool step_snapshot(std::size_t items) { return tree().step_snapshot(items); }
+  bool step_snapshot(std::size_t items);
   void abandon_snapshot();
   void snapshot_durable(raft::LogId point);
   // The log since the newest snapshot is longer than what a start has memory for: writes wait for the next one.

@@ -11,6 +11,7 @@
 #include "net/clock.hpp"
 #include "net/http/limits.hpp"
 #include "server/config/loop_config.hpp"
+#include "server/migration/migration_service.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
 #include "server/process/true_random.hpp"
@@ -67,8 +68,12 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                }),
       degradation_(config_, replica_, storage_.log(), clients_),
       service_log_(config_, replica_, data.figures),
+      migration_(config_.migration
+                     ? std::make_unique<MigrationService>(config_, replica_, clients_, inbox_, data.cluster.id)
+                     : nullptr),
       admin_(config_,
-             {replica_, clients_, storage_, service_log_.figures(), peers_, degradation_, inbox_, data.cluster.id}),
+             {replica_, clients_, storage_, service_log_.figures(), peers_, degradation_, inbox_, data.cluster.id,
+              [this] { return migration_ ? std::optional(migration_->metrics()) : std::nullopt; }}),
       cluster_(config_, {replica_, storage_.log(), degradation_, admin_, inbox_}, peers_) {
   ensure(poller_.add(inbox_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
          "the inbox is watched before anything else");
@@ -83,6 +88,10 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
     replica_.set_common_level(wire::level_to_use(
         wire::known_feature_level(), false, config_.sasl_scheme || config_.x509_scheme, config_.keeper_extensions));
   }
+}
+
+Loop::~Loop() {
+  storage_.stop();
 }
 
 ExitCode Loop::run(LoopLink& link) {
@@ -163,7 +172,7 @@ bool Loop::replay_log() {
 }
 
 void Loop::announce_service() {
-  if (was_forming_) {
+  if (start_.was_forming) {
     storage_.post([this] { end_forming(storage_.directory()); });
   }
   service_log_.announce();
@@ -181,6 +190,7 @@ LoopView Loop::view() {
           .history = storage_.history(),
           .directory = storage_.directory(),
           .peers = peers_.get(),
+          .migration = migration_.get(),
           .inbox = inbox_,
           .now = now_,
           .admit_client = [this](NewClient&& client) { return clients_.admit(std::move(client)); }};
@@ -223,7 +233,8 @@ bool Loop::was_woken_by_work() const {
 }
 
 MonoTime Loop::deadline() const {
-  const MonoTime regular = after_ms(now_, was_woken_by_work() ? busy_wait_ms : idle_wait_ms);
+  const bool is_busy = was_woken_by_work() || (migration_ && migration_->is_busy());
+  const MonoTime regular = after_ms(now_, is_busy ? busy_wait_ms : idle_wait_ms);
   const MonoTime next =
       std::min({regular, clients_.front().next_login_turn().value_or(regular), admin_.deadline().value_or(regular)});
   return peers_ ? std::min(next, peers_->deadline(now_, now_ >= idle_from_)) : next;
@@ -390,6 +401,7 @@ bool Loop::apply_entries() {
 }
 
 void Loop::end_turn() {
+  work_left_ = (migration_ && migration_->turn(now_)) || work_left_;
   ask_history(0, clients_.front().take_history_requests());
   work_left_ = storage_.history().step() || work_left_;
   work_left_ = admin_.answer_words(now_) || work_left_;
@@ -427,7 +439,7 @@ void Loop::tick() {
     storage_.release_segments();
   }
   // The log that the start replayed was in memory all at once, and the allocator would keep that space for good.
-  if (service_log_.has_announced() && !std::exchange(has_trimmed_, true)) {
+  if (service_log_.has_announced() && !std::exchange(start_.has_trimmed, true)) {
     (void)::malloc_trim(0);
   }
   degradation_.tick(now_);

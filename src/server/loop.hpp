@@ -39,7 +39,7 @@ class Loop {
   Loop(const Config& config, OpenedData data, std::vector<net::Listener> clients, SecurePort secure,
        std::vector<net::Listener> peers, Signals* signals, std::size_t descriptors_max);
   // The disk's threads end first, because their last reports may refer to any member.
-  ~Loop() { storage_.stop(); }
+  ~Loop();
 
   // Serves until a stop is requested, the disk fails or the server has to start again. `link` is attached meanwhile.
   ExitCode run(LoopLink& link);
@@ -97,14 +97,17 @@ class Loop {
   replica::FullDiskEviction eviction_;
   DegradationControl degradation_;
   ServiceLog service_log_;
+  std::unique_ptr<MigrationService> migration_;  // Null without migration.source.
   AdminDesk admin_;
   ClusterDesk cluster_;
 
-  const bool was_forming_ = replica_.is_forming();  // At this start.
+  struct {
+    bool was_forming = false;
+    bool has_trimmed = false;  // The memory that the start needed has been returned to the system.
+  } start_{.was_forming = replica_.is_forming()};
   MonoTime next_tick_{};
-  MonoTime idle_from_{};      // The server counts as idle from then on, unless more than heartbeats arrive.
-  bool work_left_ = false;    // The next turn must not wait.
-  bool has_trimmed_ = false;  // The memory that the start needed has been returned to the system.
+  MonoTime idle_from_{};    // The server counts as idle from then on, unless more than heartbeats arrive.
+  bool work_left_ = false;  // The next turn must not wait.
   std::optional<std::string> divergence_;
   replica::Output output_;
   std::vector<net::Ready> ready_;

@@ -218,7 +218,7 @@ Started<SecurePort> take_secure_port(const Config& config, Signals* signals) {
     return start_failure(ExitCode::invalid_config, context.error().message);
   }
   secure.context = std::move(*context);
-  if (config.client_tls->port != 0) {
+  if (config.client_tls->port != 0 && !config.migration) {
     Taken taken = take_client_port(config, config.client_tls->listen_host, config.client_tls->port, signals);
     if (!taken) {
       return std::unexpected(std::move(taken.error()));
@@ -272,9 +272,11 @@ Started<std::unique_ptr<Server>> Server::start(Config config, storage::Disk& dis
                     descriptors, descriptors_min));
   }
   // Who connects while data is read would wait without a word, where a refusal sends it to another server, or to a
-  // retry: so the clients' port is taken now, and opened afterwards.
-  Taken taken = config.has_plain_port ? take_client_port(config, config.listen_host, config.port, signals)
-                                      : Taken(std::vector<net::Listener>());
+  // retry: so the clients' port is taken now, and opened afterwards. In a migration it may still be ZooKeeper's
+  // (M-207).
+  Taken taken = config.has_plain_port && !config.migration
+                    ? take_client_port(config, config.listen_host, config.port, signals)
+                    : Taken(std::vector<net::Listener>());
   if (!taken) {
     return std::unexpected(std::move(taken.error()));
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <utility>
 
 #include "net/clock.hpp"
 #include "replica/front/keeper/keeper_tree.hpp"
@@ -26,6 +27,11 @@ void ServiceLog::announce() {
 void ServiceLog::tick() {
   if (!has_announced_) {
     return;
+  }
+  if (!config_.migration && replica_.migration().is_mirroring() && !std::exchange(has_missed_source_, true)) {
+    log_error(
+        "the cluster's data is a copy of ZooKeeper's, but this server has no migration.source, so it takes no writes "
+        "and cannot follow ZooKeeper as the leader; set migration.source until the switch, or empty all directories");
   }
   const replica::ReplicaStats& stats = replica_.stats();
   const raft::Core& core = replica_.core();

@@ -33,6 +33,7 @@ class ServiceLog {
   ChangeLines changes_;
   MonoTime started_{};
   bool has_announced_ = false;
+  bool has_missed_source_ = false;
 };
 
 }  // namespace quorate::server

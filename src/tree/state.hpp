@@ -144,8 +144,8 @@ struct TreeState {
   [[nodiscard]] std::size_t path_length_of(SlotNumber slot) const;  // 0 for the root.
   [[nodiscard]] std::uint64_t key_of(SlotNumber slot) const;
 
-  // The imported session ids of ZooKeeper 3.4.5 and of server 255 look like TTL markers. No such session is ever
-  // created here, and its ephemerals are deleted before it is, so the answer for a znode never changes.
+  // The imported session ids of ZooKeeper 3.4.5 and of server 255 look like TTL markers. Such a session exists
+  // before its ephemerals do, and they are deleted before it is, so the answer for a znode never changes.
   [[nodiscard]] bool is_ephemeral(std::int64_t owner) const {
     return is_ephemeral_owner(owner) ||
            (switches.has_ff_sessions && is_ttl_owner(owner) && sessions.find(SessionId{owner}) != nullptr);

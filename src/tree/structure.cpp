@@ -163,7 +163,7 @@ void TreeState::link(SlotNumber slot, std::uint64_t key, SlotNumber parent) {
   znode_count += 1;
   if (const std::int64_t owner = owner_of(slot); owner != 0) {
     enlist(slot, owner);
-    if (is_ephemeral_owner(owner)) {
+    if (is_ephemeral(owner)) {
       ephemerals.at(owner).path_bytes += path_length_of(slot);
     }
   }

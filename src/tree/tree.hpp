@@ -209,6 +209,8 @@ class Tree {
   Result<void> finish_loading(const Executor& executor = {});
 
  private:
+  friend class Mirror;
+
   explicit Tree(std::unique_ptr<TreeState> state);
 
   std::unique_ptr<TreeState> state_;

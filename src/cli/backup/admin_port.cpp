@@ -127,10 +127,12 @@ Result<AdminPort> AdminPort::without_login(const ClusterTarget& target, std::str
   return port;
 }
 
-Result<void> AdminPort::run_command(std::string_view command, const BodyReceiver& take) {
+Result<void> AdminPort::run_command(std::string_view command, const BodyReceiver& take,
+                                    const std::optional<std::string>& post) {
   const auto attempt = [&](const std::string& authorization, unsigned& status) {
     Download request = port_;
     request.target = fmt::format("{}/{}", port_.target.empty() ? "/commands" : port_.target, command);
+    request.post = post;
     request.authorization = authorization;
     return send(std::move(request), take, status);
   };
@@ -139,6 +141,14 @@ Result<void> AdminPort::run_command(std::string_view command, const BodyReceiver
     done.error().message += fmt::format(" ({})", refusals_);
   }
   return done;
+}
+
+Result<std::string> AdminPort::post_command(std::string_view command, const std::string& body, std::int64_t wait_ms) {
+  constexpr std::size_t answer_bytes_max = 4U << 20;
+  port_.silence_ms = wait_ms;
+  std::string answer;
+  const Result<void> done = run_command(command, collect_answer(answer, answer_bytes_max), body);
+  return done ? Result<std::string>(std::move(answer)) : std::unexpected(done.error());
 }
 
 Result<std::string> AdminPort::call_api(std::string_view route, const std::optional<std::string>& body,

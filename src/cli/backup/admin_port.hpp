@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -34,7 +35,10 @@ class AdminPort {
   [[nodiscard]] const std::string& name() const { return name_; }
 
   // Runs an admin command that needs a login. Errors: those of download(), with the refusal of each login.
-  Result<void> run_command(std::string_view command, const BodyReceiver& take);
+  Result<void> run_command(std::string_view command, const BodyReceiver& take,
+                           const std::optional<std::string>& post = std::nullopt);
+  // Posts to such a command and returns its whole answer, which must begin within `wait_ms`.
+  Result<std::string> post_command(std::string_view command, const std::string& body, std::int64_t wait_ms);
   // The answer of a route under /api/v1/, whatever its status; with a `body`, of a POST. If no SASL login or
   // certificate is accepted, it asks without one, because most servers need none. Errors: those of download().
   Result<std::string> call_api(std::string_view route, const std::optional<std::string>& body, std::size_t bytes_max);

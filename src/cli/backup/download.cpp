@@ -19,13 +19,13 @@ namespace {
 namespace beast = boost::beast;
 
 constexpr std::int64_t download_send_ms = 10'000;
-constexpr std::int64_t download_silence_ms = 90'000;  // Longer than the server waits for its snapshot.
 constexpr std::size_t download_piece_bytes = 256U << 10;
 constexpr std::size_t refusal_bytes_max = 300;
 
 // Appends at least one byte, by way of `buffer`.
-Result<void> receive_more(net::BlockingStream& stream, std::span<char> buffer, std::string& into) {
-  const Result<std::size_t> got = stream.read(buffer, {.idle_ms = download_silence_ms});
+Result<void> receive_more(net::BlockingStream& stream, std::int64_t silence_ms, std::span<char> buffer,
+                          std::string& into) {
+  const Result<std::size_t> got = stream.read(buffer, {.idle_ms = silence_ms});
   if (!got) {
     return std::unexpected(got.error());
   }
@@ -45,8 +45,9 @@ std::unexpected<Error> refusal(unsigned status, std::string body) {
   return failure(ErrorCode::refused, fmt::format("HTTP status {}: {}", status, body));
 }
 
-Result<void> read_response(net::BlockingStream& stream, bool takes_any_status, const BodyReceiver& take,
+Result<void> read_response(net::BlockingStream& stream, const Download& request, const BodyReceiver& take,
                            unsigned& status) {
+  const bool takes_any_status = request.takes_any_status;
   beast::http::response_parser<beast::http::buffer_body> parser;
   parser.body_limit(UINT64_MAX);
   std::vector<char> body(download_piece_bytes);
@@ -54,7 +55,8 @@ Result<void> read_response(net::BlockingStream& stream, bool takes_any_status, c
   std::string excuse;
   bool needs_input = true;
   while (!parser.is_done() && excuse.size() < refusal_bytes_max) {
-    if (Result<void> received = needs_input ? receive_more(stream, body, input) : Result<void>(); !received) {
+    if (Result<void> received = needs_input ? receive_more(stream, request.silence_ms, body, input) : Result<void>();
+        !received) {
       return received;
     }
     parser.get().body().data = body.data();
@@ -105,7 +107,7 @@ Result<void> download(const Download& request, const BodyReceiver& take, unsigne
     net::BlockingStream stream(std::move(*opened));
     if (outcome = stream.connect(client::establish_stream, {.idle_ms = request.connect_ms}); outcome) {
       outcome = stream.send(message, {.idle_ms = download_send_ms});
-      return outcome ? read_response(stream, request.takes_any_status, take, status) : outcome;
+      return outcome ? read_response(stream, request, take, status) : outcome;
     }
   }
   return outcome;

@@ -49,6 +49,7 @@ struct Restored {
   std::uint64_t cluster_low = 0;
   std::optional<wire::PendingChange> pending_change = {};
   bool is_forming = false;  // See Replica::is_forming().
+  wire::MigrationState migration = {};
 };
 
 // Figures that admin shows (operations 2.4, 2.9).

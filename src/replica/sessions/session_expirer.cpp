@@ -42,6 +42,8 @@ void SessionExpirer::on_applied(const Outcome& outcome, bool is_own) {
     expiry_.remove(command.session);
   } else if (outcome.kind == container_checked && is_own && !forwarder_.is_of_earlier_term(command.number)) {
     cleaner_.settled();
+  } else if (outcome.kind == state_replaced) {
+    load_sessions();
   }
 }
 
@@ -97,6 +99,9 @@ void SessionExpirer::begin_tick(std::int64_t interval_us) {
 }
 
 void SessionExpirer::tick_as_leader(bool may_expire) {
+  if (std::exchange(is_held_, !may_expire) && may_expire) {
+    restart_timeouts();
+  }
   discount_pauses();
   if (may_expire) {
     if (!is_deferred_) {

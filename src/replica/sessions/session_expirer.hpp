@@ -45,6 +45,7 @@ class SessionExpirer {
 
   // Call begin_tick() on every tick, with the microseconds since the previous one, and then the function for the role.
   void begin_tick(std::int64_t interval_us);
+  // Time in which nothing may expire does not count: all timeouts restart after it.
   void tick_as_leader(bool may_expire);
   void tick_as_follower();
 
@@ -68,6 +69,7 @@ class SessionExpirer {
   std::vector<SessionId> touched_;  // Not reported yet.
   MonoTime reported_at_{};
   bool must_restart_ = false;
+  bool is_held_ = false;         // The previous tick as leader could expire nothing.
   bool is_deferred_ = false;     // No session expires on this tick.
   bool has_discounted_ = false;  // The previous tick discounted a pause.
   MonoTime responsive_at_{};     // The last tick at which clients could be heard and answered.

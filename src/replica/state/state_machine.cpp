@@ -6,6 +6,7 @@
 
 #include "base/ensure.hpp"
 #include "raft/membership.hpp"
+#include "tree/mirror.hpp"
 #include "wire/entry/configuration.hpp"
 
 namespace quorate::replica {
@@ -77,6 +78,7 @@ void StateMachine::load(const wire::SnapshotHeader& header) {
   zxid_base_ = header.zxid_base;
   cluster_high_ = header.cluster_high;
   cluster_low_ = header.cluster_low;
+  copy_.load(header.migration);
 }
 
 wire::SnapshotHeader StateMachine::snapshot_header() const {
@@ -88,7 +90,21 @@ wire::SnapshotHeader StateMachine::snapshot_header() const {
                               .configuration = configuration_,
                               .configuration_entry = configuration_entry_,
                               .streams = streams_.positions(),
-                              .pending_change = pending_change_};
+                              .pending_change = pending_change_,
+                              .migration = migration()};
+}
+
+bool StateMachine::step_snapshot(std::size_t items) {
+  const bool has_ended = (snapshot_tree_ ? *snapshot_tree_ : tree_).step_snapshot(items);
+  if (has_ended) {
+    snapshot_tree_.reset();
+  }
+  return has_ended;
+}
+
+void StateMachine::abandon_snapshot() {
+  snapshot_tree_.reset();
+  tree_.abandon_snapshot();
 }
 
 tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
@@ -106,6 +122,10 @@ const Outcome& StateMachine::apply(const raft::Entry& entry) {
   outcome_.zxid = context_.zxid = zxid_of(entry.index);
   outcome_.removal_work = 0;
   context_.time = entry.time;
+  if (migration().is_mirroring()) [[unlikely]] {
+    apply_while_mirroring(entry);
+    return outcome_;
+  }
   if (entry.kind == raft::EntryKind::noop) {
     start_term(entry);  // It may replace the tree, so it precedes advance().
   }
@@ -129,6 +149,52 @@ const Outcome& StateMachine::apply(const raft::Entry& entry) {
     tree_digests_.push_back({context_.zxid, tree_.digest()});
   }
   return outcome_;
+}
+
+// Only ZooKeeper's transactions move the zxid then (M-204), and the history begins after them.
+void StateMachine::apply_while_mirroring(const raft::Entry& entry) {
+  tree::ChangeSink* const changes = std::exchange(context_.changes, nullptr);
+  tree::Mirror(tree_).advance_time(entry.time);  // A start from a snapshot takes the log's clock from the tree.
+  if (entry.kind == raft::EntryKind::noop) {
+    start_term(entry);
+  } else if (entry.kind == raft::EntryKind::command) {
+    outcome_.kind = apply_command(entry);
+  } else {
+    apply_configuration(entry);
+  }
+  context_.changes = changes;
+  outcome_.zxid = tree_.last_zxid();
+  zxid_base_ = Zxid{raw(outcome_.zxid) - static_cast<std::int64_t>(raw(entry.index))};
+  if (changes != nullptr && !migration().is_mirroring()) {
+    changes->skip_to(outcome_.zxid, tree_.last_time());
+  }
+}
+
+Outcome::Kind StateMachine::apply_migration(const wire::Command& command) {
+  const Result<wire::MigrationStep> step = wire::decode_migration_step(command.request);
+  ensure(step.has_value(), "a migration's step in the log is of this program's making");
+  if (step->term != applied_.term || feature_level_ < wire::migration_level) {
+    return skip();
+  }
+  ZooKeeperCopy::Effect effect = copy_.apply(*step, command.stream.server, context_.time);
+  outcome_.removal_work = effect.work;
+  if (effect.new_tree) {
+    if (tree::Tree replaced = replace_tree(std::move(*effect.new_tree)); replaced.snapshot_running()) {
+      snapshot_tree_ = std::move(replaced);
+    }
+    zxid_base_ = Zxid{raw(tree_.last_zxid()) - static_cast<std::int64_t>(raw(applied_.index))};
+  } else if (effect.own_zxid) {
+    end_mirroring(*effect.own_zxid);
+  }
+  return effect.new_tree || effect.own_zxid ? Outcome::Kind::state_replaced : Outcome::Kind::none;
+}
+
+// /zookeeper/config has named ZooKeeper's servers until now (M-306).
+void StateMachine::end_mirroring(Zxid zxid) {
+  context_.zxid = zxid;
+  tree_.advance(zxid, context_.time);
+  const std::string servers = raw(configuration_entry_.index) == 0 ? "" : describe(final_servers(configuration_));
+  tree_.publish_members(context_, servers.empty() ? std::string() : with_version(servers, zxid));
 }
 
 void StateMachine::set_author(const tree::ChangeAuthor& author) const {
@@ -159,7 +225,8 @@ void StateMachine::apply_configuration(const raft::Entry& entry) {
   outcome_.ended_change.reset();
   configuration_entry_ = applied_;
   streams_.keep_members(configuration_);
-  const std::string servers = raft::is_joint(configuration_) ? std::string() : describe(servers_of(configuration_));
+  const bool is_hidden = raft::is_joint(configuration_) || migration().is_mirroring();
+  const std::string servers = is_hidden ? std::string() : describe(servers_of(configuration_));
   const bool is_requested = pending_change_ && pending_change_->servers == servers;
   if (!servers.empty() && (is_requested || split_version(tree_.find(tree::members_path)->data).servers != servers)) {
     outcome_.result.stat = tree_.publish_members(context_, with_version(servers, context_.zxid));
@@ -179,6 +246,11 @@ Outcome::Kind StateMachine::apply_command(const raft::Entry& entry) {
   // Before the first configuration entry, no server can have been removed.
   const bool is_member = raw(configuration_entry_.index) == 0 || is_of_member(configuration_, command.stream);
   if (!is_member || streams_.judge(command.stream, command.number) != StreamVerdict::execute) {
+    return skip();
+  }
+  // At no moment may both systems take writes. A client's command gets here if it was under way at the first reset.
+  if (migration().is_mirroring() && command.kind != wire::CommandKind::migration &&
+      command.kind != wire::CommandKind::raise_level) [[unlikely]] {
     return skip();
   }
   context_.session = command.session;
@@ -203,6 +275,8 @@ Outcome::Kind StateMachine::apply_command(const raft::Entry& entry) {
       return Outcome::Kind::container_checked;
     case wire::CommandKind::refuse_change:
       return refuse_change(command);
+    case wire::CommandKind::migration:
+      return apply_migration(command);
     case wire::CommandKind::raise_level: {
       const Result<std::uint32_t> level = wire::decode_feature_level(command.request);
       ensure(level.has_value(), "a feature level in the log is one that this program knows (R-121)");

@@ -19,6 +19,7 @@
 #include "replica/common/replica_types.hpp"
 #include "replica/state/server_list.hpp"
 #include "replica/state/streams.hpp"
+#include "replica/state/zookeeper_copy.hpp"
 #include "wire/peer/peer_message.hpp"
 
 namespace quorate::replica {
@@ -42,13 +43,14 @@ struct Outcome {
     reconfig_accepted,  // `change`, which is now pending.
     change_refused,     // `ended_change` and `status`: the leader gave up the pending change.
     configuration,      // `former` and `ended_change`; with the latter, `status` and `result.stat`.
+    state_replaced,     // A migration has emptied the tree, or has ended. The clients of the copy must go.
   };
 
   Kind kind = Kind::none;
   Zxid zxid{};
   wire::Command command;  // Set for every entry that carries a command.
   tree::Status status = tree::Status::ok;
-  std::int64_t removal_work = 0;  // How many znodes the entry's recursive deletes may have visited.
+  std::int64_t removal_work = 0;  // How many znodes its recursive deletes, or a migration's step, may have visited.
   wire::Request request;
   tree::OperationResult result;
   std::vector<tree::OperationResult> results;
@@ -77,6 +79,9 @@ class StateMachine {
   [[nodiscard]] tree::Tree install(const wire::SnapshotHeader& header, tree::Tree tree);
   // Everything that a snapshot of the current state holds besides the tree.
   [[nodiscard]] wire::SnapshotHeader snapshot_header() const;
+  // As in tree::Tree. A running snapshot goes on with its tree if a migration has replaced that meanwhile.
+  bool step_snapshot(std::size_t items);
+  void abandon_snapshot();
   // Validates a reconfig against the current state, and changes nothing.
   [[nodiscard]] Reconfiguration check_reconfig(const wire::Command& command, AddressRule rule) const;
 
@@ -90,6 +95,7 @@ class StateMachine {
   // The entry that configuration() came from. Its index is 0 while the bootstrap configuration is in force.
   [[nodiscard]] raft::LogId configuration_entry() const { return configuration_entry_; }
   [[nodiscard]] const std::optional<wire::PendingChange>& pending_change() const { return pending_change_; }
+  [[nodiscard]] const wire::MigrationState& migration() const { return copy_.state(); }
   // It never decreases.
   [[nodiscard]] std::uint32_t feature_level() const { return feature_level_; }
   // What servers compare to detect divergence.
@@ -103,6 +109,9 @@ class StateMachine {
   void set_author(const tree::ChangeAuthor& author) const;
   void start_term(const raft::Entry& entry);
   void apply_configuration(const raft::Entry& entry);
+  void apply_while_mirroring(const raft::Entry& entry);
+  Outcome::Kind apply_migration(const wire::Command& command);
+  void end_mirroring(Zxid zxid);
   Outcome::Kind apply_command(const raft::Entry& entry);
   Outcome::Kind execute_request(const wire::Command& command);
   tree::Status execute_write(const wire::Command& command);
@@ -124,11 +133,13 @@ class StateMachine {
   Zxid zxid_base_{};
   std::uint64_t cluster_high_ = 0;
   std::uint64_t cluster_low_ = 0;
+  ZooKeeperCopy copy_{tree_};
 
   // The rest is not replicated, and no outcome depends on it.
   ReplicaStats& stats_;
   std::vector<tree::WatchTable*> watch_tables_;
   std::function<void(const wire::Command&)> before_session_end_;
+  std::optional<tree::Tree> snapshot_tree_;  // Replaced while its snapshot was running.
   Ring<std::pair<Zxid, std::uint64_t>> tree_digests_;
   // These describe the current entry, and are members so that applying a write reuses their memory.
   Outcome outcome_;

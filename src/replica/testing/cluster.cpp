@@ -54,7 +54,8 @@ Restored restore(const Machine& machine) {
                   .zxid_base = header.zxid_base,
                   .streams = header.streams,
                   .feature_level = header.feature_level,
-                  .pending_change = header.pending_change};
+                  .pending_change = header.pending_change,
+                  .migration = header.migration};
 }
 
 // As bytes, and back: what a link would not carry fails here.

@@ -94,6 +94,7 @@ class OwnStream {
 
   [[nodiscard]] std::uint64_t first_unresolved() const { return first_unresolved_; }
   [[nodiscard]] bool has_unresolved() const { return !origins_.empty(); }
+  [[nodiscard]] std::size_t unresolved() const { return origins_.size(); }
   // The oldest one is applied.
   Origin resolve();
 

@@ -34,7 +34,7 @@ Histogram& watchers_notified(ReplicaStats& stats, tree::EventType type) {
 
 void ReplyRouter::attach(Mailbox& mailbox, tree::WatchTable& watches) {
   fronts_.push_back(Recipient{.mailbox = &mailbox, .watches = &watches});
-  mailbox.feature_level = machine_.feature_level();
+  publish_feature_level();
 }
 
 bool ReplyRouter::is_full() const {
@@ -85,6 +85,9 @@ void ReplyRouter::route(const Outcome& outcome, const Origin& origin) {
       break;
     case Outcome::Kind::feature_level:
       publish_feature_level();
+      break;
+    case Outcome::Kind::state_replaced:
+      on_installed();
       break;
     default:
       break;
@@ -185,6 +188,7 @@ void ReplyRouter::post_to_all(const MailItem& item) {
 void ReplyRouter::publish_feature_level() {
   for (const Recipient& front : fronts_) {
     front.mailbox->feature_level = machine_.feature_level();
+    front.mailbox->is_mirroring = machine_.migration().is_mirroring();
   }
 }
 

@@ -11,9 +11,10 @@ namespace {
 
 constexpr std::int64_t transfer_interval_timeouts = 10;  // Election timeouts between two attempts.
 
-// Whether a command is written even when disk space is low: all are, except new sessions and clients' changes.
+// Whether a command is written even when disk space is low: all are, except new sessions, clients' changes and the copy
+// of a migration.
 bool is_essential_kind(wire::CommandKind kind, wire::Opcode opcode) {
-  return kind != wire::CommandKind::create_session &&
+  return kind != wire::CommandKind::create_session && kind != wire::CommandKind::migration &&
          (kind != wire::CommandKind::client_request || opcode == wire::Opcode::close_session);
 }
 

@@ -35,6 +35,8 @@ class WriteForwarder {
   void withdraw(std::uint32_t front, ConnectionRef connection) { own_.withdraw(front, connection); }
   // How many bytes the writes that are not applied yet may add to the tree.
   [[nodiscard]] std::size_t pending_growth() const { return pending_growth_; }
+  // How many of this server's writes are not applied yet.
+  [[nodiscard]] std::size_t unapplied() const { return own_.unresolved(); }
   // Whether any write, local or forwarded, waits to be proposed.
   [[nodiscard]] bool has_waiting() const { return own_.waiting() > 0 || intake_.has_waiting(); }
 

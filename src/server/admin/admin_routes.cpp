@@ -9,6 +9,7 @@ void add_all_routes(AdminRouter& router) {
   add_admin_commands(router);
   add_monitoring_routes(router);
   add_snapshot_command(router);
+  add_migration_commands(router);
   add_sasl_login(router);
   if (router.config().admin.has_console) {
     ConsoleApi& api = ConsoleApi::install(router);
@@ -19,6 +20,7 @@ void add_all_routes(AdminRouter& router) {
     add_subtree_routes(api);
     add_lock_routes(api);
     add_history_routes(api);
+    add_migration_route(api);
   }
 }
 

@@ -27,7 +27,7 @@ TEST(AdminRoutes, every_route_is_classified_by_what_it_shows) {
        "configuration conf config connections cons degradation dirs environment env envi get_trace_mask gtmk hash "
        "initial_configuration icfg is_read_only isro last_snapshot lsnp leader lead monitor mntr observers obsr ruok "
        "server_stats srvr stats stat system_properties sysp voting_view watch_summary wchs zabstate");
-  list(Access::clients, "/api/v1/", "cluster leader/changes");
+  list(Access::clients, "/api/v1/", "cluster leader/changes migration");
   list(Access::znodes, "/commands/", "dump watches wchc watches_by_path wchp");
   list(Access::znodes, "/api/v1/",
        "znode children search locks sessions sessions/ended session traffic znode/create znode/set znode/delete "
@@ -35,7 +35,8 @@ TEST(AdminRoutes, every_route_is_classified_by_what_it_shows) {
        "subtree/export subtree/import subtree/copy subtree/move");
   list(Access::super_user, "/commands/",
        "stat_reset srst connection_stat_reset crst observer_connection_stat_reset orst set_trace_mask stmk "
-       "set_degradation drop_history snapshot snap restore rest");
+       "set_degradation drop_history snapshot snap restore rest migration migration_verify migration_resync "
+       "migration_abort migration_switch migration_sealer");
 
   ConfigReading reading;
   reading.config.sasl = std::make_shared<SaslConfig>();

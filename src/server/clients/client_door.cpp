@@ -49,11 +49,18 @@ Result<void> ClientDoor::move(std::uint16_t port, int backlog) {
     }
     moved.push_back(std::move(*opened));
   }
-  if (!watch(moved)) {
+  if (!replace(std::move(moved))) {
     return failure(ErrorCode::io, "cannot add the listening socket to epoll");
   }
-  listeners_ = std::move(moved);
   return {};
+}
+
+bool ClientDoor::replace(std::vector<net::Listener> listeners) {
+  if (!watch(listeners)) {
+    return false;
+  }
+  listeners_ = std::move(listeners);
+  return true;
 }
 
 // Level-triggered reports of clients that cannot be accepted would keep the loop from waiting. A change, unlike

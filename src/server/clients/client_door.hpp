@@ -28,6 +28,8 @@ class ClientDoor {
   void close() { listeners_.clear(); }
   // The same addresses with another port. Who is connected stays; if it cannot be had, so does everything else.
   Result<void> move(std::uint16_t port, int backlog);
+  // Takes these listeners in place of the present ones. False: they cannot be watched, and nothing has changed.
+  [[nodiscard]] bool replace(std::vector<net::Listener> listeners);
   // A report whose tag is a listener.
   void on_ready(const net::Ready& ready, MonoTime now);
   // Once every few hundred milliseconds.

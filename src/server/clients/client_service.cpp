@@ -192,7 +192,7 @@ void ClientService::follow_port(std::uint16_t port) {
     return;  // A server that has only a secure port never opens a plaintext one.
   }
   const std::uint16_t present = door_.listeners().front().address().port();
-  if (port == 0 || port == present || !replica_.is_serving()) {
+  if (port == 0 || port == present || !replica_.is_serving() || replica_.migration().is_mirroring()) {
     return;
   }
   if (const Result<void> moved = door_.move(port, client_backlog(config_)); moved) {
@@ -204,6 +204,16 @@ void ClientService::follow_port(std::uint16_t port) {
     log_error(fmt::format("cannot listen on client port {} from the cluster configuration; retrying: {}", port,
                           moved.error().message));
   }
+}
+
+bool ClientService::replace_listeners(std::vector<net::Listener> plain, std::vector<net::Listener> secure) {
+  if (!door_.replace(std::move(plain))) {
+    return false;
+  }
+  if (tls_) {
+    tls_->replace_listeners(std::move(secure));
+  }
+  return true;
 }
 
 void ClientService::discard_mail() {

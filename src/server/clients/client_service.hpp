@@ -70,6 +70,8 @@ class ClientService {
   // Moves the plaintext listeners to `port`, which the cluster configuration assigns to this server (protocol 12); 0
   // means that it assigns none. A failure is logged once for each port, and the next call tries again.
   void follow_port(std::uint16_t port);
+  // Listens on these from now on, in place of the present ones. False: they cannot be watched.
+  [[nodiscard]] bool replace_listeners(std::vector<net::Listener> plain, std::vector<net::Listener> secure);
   // Drops the replies and events of all fronts. Only before start().
   void discard_mail();
 

@@ -54,6 +54,21 @@ void TlsAcceptor::note_plaintext(const NewClient& client) {
   ++(address && address->is_loopback() ? figures_.plaintext_local : figures_.plaintext_remote);
 }
 
+void TlsAcceptor::replace_listeners(std::vector<net::Listener> listeners) {
+  new_listeners_.post(std::move(listeners));
+  undecided_.waker().wake();  // The only waker that the thread watches.
+}
+
+void TlsAcceptor::take_new_listeners() {
+  std::vector<std::vector<net::Listener>> arrived;
+  new_listeners_.take_all(arrived);
+  for (std::vector<net::Listener>& listeners : arrived) {
+    if (!door_.replace(std::move(listeners))) {
+      log_error("cannot watch the TLS client port; restart this server");
+    }
+  }
+}
+
 void TlsAcceptor::run() {
   (void)::pthread_setname_np(::pthread_self(), "tls-accept");
   std::vector<net::Ready> reports;
@@ -65,6 +80,7 @@ void TlsAcceptor::run() {
     for (const net::Ready& ready : reports) {
       if (kind_of(ready.tag) == TagKind::inbox) {
         undecided_.waker().drain();
+        take_new_listeners();
         undecided_.take_all(arrived);
         for (NewClient& client : arrived) {
           add(std::move(client), true);

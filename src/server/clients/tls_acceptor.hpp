@@ -43,6 +43,9 @@ class TlsAcceptor {
   // Takes a client of the unified port, and lets it in after its first byte, or after its handshake. Any thread.
   void take_undecided(NewClient&& client) { undecided_.post(std::move(client)); }
 
+  // Listens on these from now on, in place of the present ones. Any thread.
+  void replace_listeners(std::vector<net::Listener> listeners);
+
   // Counts a client that is served without TLS. Any thread.
   void note_plaintext(const NewClient& client);
 
@@ -70,6 +73,7 @@ class TlsAcceptor {
   using Position = std::map<std::uint64_t, Pending>::iterator;
 
   void run();
+  void take_new_listeners();
   void add(NewClient&& client, bool may_be_plaintext);
   void proceed(Position position);
   [[nodiscard]] bool begin_handshake(Position position);
@@ -90,6 +94,7 @@ class TlsAcceptor {
   net::Poller poller_;
   ClientDoor door_;
   net::Mailbox<NewClient> undecided_;
+  net::Mailbox<std::vector<net::Listener>> new_listeners_;
   std::map<std::uint64_t, Pending> pending_;  // By a serial number, and so the oldest first.
   std::uint64_t serial_ = 0;
   net::tls::HandshakeLimit limit_{25};

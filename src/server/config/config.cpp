@@ -15,6 +15,7 @@
 #include "server/config/client_tls_config.hpp"
 #include "server/config/config_servers.hpp"
 #include "server/config/config_values.hpp"
+#include "server/config/migration_config.hpp"
 #include "server/config/peer_security_config.hpp"
 #include "server/config/properties.hpp"
 #include "server/config/protection_check.hpp"
@@ -49,6 +50,7 @@ class Reader {
     fill_config();
     protections_.finish(values_, findings_max, reading_);
     list_effective();
+    read_migration_config(values_, input_, reading_);
     reading_.config.admin.shared_settings = shared_settings(reading_.effective);
     return std::move(reading_);
   }

@@ -28,6 +28,7 @@ namespace quorate::server {
 
 class AuditLog;
 class PeerSecurity;
+struct MigrationConfig;
 struct PeerSecurityConfig;
 struct SaslConfig;
 struct ClientTlsConfig;
@@ -52,6 +53,7 @@ struct Config {
   std::shared_ptr<const PeerSecurity> peer_security;               // Opened from it by Server::start(); not a setting.
   AdminConfig admin;
   HistoryConfig history;
+  std::shared_ptr<const MigrationConfig> migration;  // Null without migration.source.
   std::int32_t tick_ms = 3000;
   std::int32_t min_session_timeout_ms = 6000;
   std::int32_t max_session_timeout_ms = 60000;

@@ -9,6 +9,7 @@
 #include "server/config/auth_config.hpp"
 #include "server/config/client_tls_config.hpp"
 #include "server/config/config.hpp"
+#include "server/config/migration_config.hpp"
 #include "server/config/peer_security_config.hpp"
 
 namespace quorate::server {
@@ -55,6 +56,7 @@ ConfigReading load_config(const std::string& path, std::vector<FlagValue> flags)
   ConfigReading reading = read_config(input);
   check_auth(reading);
   check_peer_security(reading);
+  check_migration_source(reading);
   if (reading.is_usable() && reading.config.client_tls) {
     check_tls_stores(reading.config.client_tls->tls, reading.findings);
   }

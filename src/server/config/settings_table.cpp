@@ -264,6 +264,11 @@ constexpr std::array table = std::to_array<Setting>({
      "The most disk space that the history takes. It also takes no more than a tenth of the free space. Quorate only."},
     {"history.exclude", "", Kind::text, "", 0, 0, "list", Effect::active,
      "Subtrees whose changes are not recorded, such as secrets or busy counters, separated by commas. Quorate only."},
+    // Live migration.
+    {"migration.source", "", Kind::text, "", 0, 0, "path", Effect::active,
+     "The zoo.cfg of a running ZooKeeper ensemble, which this empty cluster follows until quorate migrate switch. The client ports stay closed until then. Quorate only."},
+    {"migration.trialPort", "", Kind::integer, "0", 0, 65535, "", Effect::active,
+     "A port on which clients can read the copy while the cluster follows ZooKeeper; 0: none. It uses TLS if there is only a secureClientPort. Quorate only."},
     // Among several servers.
     {"myid", "", Kind::integer, "", 0, INT64_MAX, "", Effect::active,
      "This server's id, the N of its server.N line. Default: the contents of the file myid in dataDir."},

@@ -75,7 +75,8 @@ Result<std::string> export_for_zookeeper(storage::Disk& disk, const storage::Pat
   const raft::LogId last = last_of(recovery->log.recovered);
   Survivor state(assemble(*directory, paxos::Cluster{}, *recovery, std::move(tree)));
   const std::string name = fmt::format("snapshot.{:x}", raw(state.tree().last_zxid()));
-  Result<void> done = disk.make_directory(to);
+  Result<void> done = state.check_complete();
+  done = done ? disk.make_directory(to) : done;
   done = done ? write_zookeeper_snapshot(disk, to, name, state.items()) : done;
   if (done && !disk.exists(to + "/myid").value_or(true)) {
     const auto written =

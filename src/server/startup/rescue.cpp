@@ -275,7 +275,8 @@ Result<replica::Restored> read_backup(const std::string& file, const RestoreProg
                            .streams = std::move(header->streams),
                            .feature_level = header->feature_level,
                            .cluster_high = header->cluster_high,
-                           .cluster_low = header->cluster_low};
+                           .cluster_low = header->cluster_low,
+                           .migration = std::move(header->migration)};
 }
 
 Result<std::string> restore(storage::Disk& disk, const std::string& file, std::string to, NodeId node,

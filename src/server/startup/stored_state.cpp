@@ -83,6 +83,7 @@ replica::Restored assemble(const storage::DataDirectory& directory, const paxos:
     restored.streams = recovery.header->streams;
     restored.feature_level = recovery.header->feature_level;
     restored.pending_change = recovery.header->pending_change;
+    restored.migration = recovery.header->migration;
   }
   if (restored.log.configuration_entry == raft::LogId{}) {
     restored.log.configuration = founders_configuration(cluster);

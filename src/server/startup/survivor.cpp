@@ -12,6 +12,7 @@
 #include "server/process/true_random.hpp"
 #include "storage/snapshots.hpp"
 #include "wire/entry/configuration.hpp"
+#include "wire/migration/step.hpp"
 
 namespace quorate::server {
 
@@ -68,6 +69,21 @@ Survivor::Survivor(replica::Restored restored)
   replica_.tick(net::monotonic_now(), WallTime{});
   settle();
   ensure(replica_.is_serving(), "who votes alone leads");
+  // A copy of ZooKeeper's tree becomes an ordinary one, on which writes can be tried (M-207).
+  if (replica_.migration().is_mirroring()) {
+    is_partial_copy_ = replica_.migration().phase == wire::MigrationPhase::copying;
+    replica_.propose_migration({.kind = wire::MigrationStep::Kind::detach});
+    settle();
+  }
+}
+
+Result<void> Survivor::check_complete() const {
+  if (is_partial_copy_) {
+    return failure(ErrorCode::refused,
+                   "the data is an unfinished copy of ZooKeeper's; use data from a time when quorate migrate status "
+                   "showed the phase following");
+  }
+  return {};
 }
 
 void Survivor::settle() {
@@ -84,6 +100,9 @@ void Survivor::settle() {
 }
 
 Result<std::size_t> Survivor::end_sessions() {
+  if (const Result<void> complete = check_complete(); !complete) {
+    return std::unexpected(complete.error());
+  }
   std::vector<tree::Session> sessions;
   replica_.tree().sessions().for_each([&](const tree::Session& session) { sessions.push_back(session); });
   for (const tree::Session& session : sessions) {

@@ -19,6 +19,8 @@ class Survivor {
   // Carries out all that the log holds.
   explicit Survivor(replica::Restored restored);
 
+  // Errors: refused if the state is a migration's unfinished copy.
+  [[nodiscard]] Result<void> check_complete() const;
   // Every session, with its ephemerals; how many they were.
   Result<std::size_t> end_sessions();
   // The state as the first snapshot of the cluster that `directory` belongs to, whose only voter is that server.
@@ -35,6 +37,7 @@ class Survivor {
   replica::Mailbox mail_;
   replica::Replica replica_;
   replica::Output output_;
+  bool is_partial_copy_ = false;
 };
 
 }  // namespace quorate::server

@@ -497,6 +497,8 @@ std::string_view name_of(ProgramKind program) {
       return "founding";
     case ProgramKind::recipes:
       return "recipes";
+    case ProgramKind::migration:
+      return "migration";
     case ProgramKind::history:
       return "history";
   }
@@ -552,7 +554,7 @@ Plan make_plan(std::uint64_t seed, const PlanOptions& options) {
   ensure(options.servers <= 7, "a cluster has up to seven voters (R-414)");
   if (options.program == ProgramKind::founding) {
     draw_founding(prng, plan);
-  } else {
+  } else if (options.program != ProgramKind::migration) {  // That one draws its faults as it runs.
     // The client library meets the same servers and faults as the replica's own users.
     plan.program = options.program == ProgramKind::registers ? options.program : ProgramKind::replica;
     draw_cluster(prng, plan);

@@ -117,6 +117,7 @@ enum class ProgramKind : std::uint8_t {
   founding,   // What comes before a log: who the members of a new cluster are.
   recipes,    // The whole replica, used by the real client library and its recipes.
   history,    // The same with a journal on each server, and clients that read it, follow it and undo.
+  migration,  // A cluster that follows the lab's Zab and takes over from it (lab/migration/).
 };
 [[nodiscard]] std::string_view name_of(ProgramKind program);
 

@@ -149,6 +149,7 @@ void Chronicle::carry_out(const raft::Entry& entry, Written& written) {
   context_.credentials = command.credentials;
   switch (command.kind) {
     case wire::CommandKind::abandoned:
+    case wire::CommandKind::migration:  // No program with a chronicle migrates.
       break;
     case wire::CommandKind::refuse_change:
       return end_change(members_.refuse(*wire::decode_change_refusal(command.request), entry.term), written);

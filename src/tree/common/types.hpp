@@ -72,8 +72,8 @@ struct Switches {
   bool extended_types = false;  // TTL nodes.
   bool reconfig_enabled = false;
   bool leases = false;  // R-707; changes no result, but what servers promise each other.
-  // Sessions whose ids begin with 0xff own ephemerals (TreeState::is_ephemeral()). Only an import sets it, and no term
-  // changes it.
+  // Sessions whose ids begin with 0xff own ephemerals (TreeState::is_ephemeral()). Only a migration sets it, and no
+  // term changes it.
   bool has_ff_sessions = false;
 
   friend bool operator==(const Switches&, const Switches&) = default;

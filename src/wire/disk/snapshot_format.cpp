@@ -18,6 +18,7 @@ constexpr std::uint32_t first_header_version = 1;  // Members were listed in the
 constexpr std::size_t header_fixed_bytes = 24;     // Mark, version, length of the rest, checksum.
 
 constexpr std::uint64_t pending_change_tag = 1;  // Among the header's extensions.
+constexpr std::uint64_t migration_tag = 2;
 
 constexpr std::uint32_t block_mark = 0x4B4C4251;  // "QBLK". Its layout goes with the header's version.
 constexpr std::size_t block_checked_from = 8;     // Behind the checksum itself.
@@ -61,26 +62,42 @@ void pack_header_body(Packer& packer, const SnapshotHeader& header) {
     packer.write_varint(pending_change_tag);
     packer.write_sized(change);
   }
+  if (header.migration.phase != MigrationPhase::none) {
+    std::string state;
+    encode_migration_state(state, header.migration);
+    packer.write_varint(migration_tag);
+    packer.write_sized(state);
+  }
+}
+
+// The bytes of the next extension, if it has this tag.
+std::optional<ByteView> take_extension(Unpacker& unpacker, std::uint64_t tag) {
+  if (Unpacker ahead = unpacker; ahead.read_varint() != tag) {
+    return std::nullopt;
+  }
+  unpacker.read_varint();
+  return unpacker.read_sized();
 }
 
 void read_extensions(Unpacker& unpacker, SnapshotHeader& header) {
-  constexpr const char* unknown = "an extension of the header";
-  if (!unpacker.ok() || unpacker.remaining() == 0) {
-    return;
+  if (const std::optional<ByteView> bytes = take_extension(unpacker, pending_change_tag)) {
+    Unpacker extension(*bytes);
+    wire::PendingChange& change = header.pending_change.emplace();
+    change.asked = Index{extension.read_varint()};
+    change.servers = extension.read_raw(extension.remaining());
+    if (!extension.ok()) {
+      unpacker.fail();
+    }
   }
-  const std::uint64_t tag = unpacker.read_varint();
-  Unpacker extension(unpacker.read_sized());
-  if (tag != pending_change_tag) {
-    unpacker.fail_unknown(unknown);
-    return;
+  // Below its feature level the tag means nothing, as in the releases that do not know it.
+  if (const auto bytes =
+          header.feature_level >= migration_level ? take_extension(unpacker, migration_tag) : std::nullopt) {
+    header.migration = decode_migration_state(*bytes).value_or(MigrationState{});
+    if (header.migration.phase == MigrationPhase::none) {
+      unpacker.fail();
+    }
   }
-  wire::PendingChange& change = header.pending_change.emplace();
-  change.asked = Index{extension.read_varint()};
-  change.servers = extension.read_raw(extension.remaining());
-  if (!extension.ok()) {
-    unpacker.fail();
-  }
-  read_no_extensions(unpacker, unknown);
+  read_no_extensions(unpacker, "an extension of the header");
 }
 
 // As version 1 had it.

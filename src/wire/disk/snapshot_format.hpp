@@ -18,6 +18,7 @@
 #include "raft/types.hpp"
 #include "tree/snapshot.hpp"
 #include "wire/entry/command.hpp"
+#include "wire/migration/state.hpp"
 
 namespace quorate::wire {
 
@@ -37,6 +38,7 @@ struct SnapshotHeader {
   raft::LogId configuration_entry{};  // The entry that it came from; zero: from founding.
   std::vector<StreamPosition> streams;
   std::optional<PendingChange> pending_change = {};
+  MigrationState migration = {};
 };
 
 // A header is never longer; a reader that takes this much of the file has all of it.

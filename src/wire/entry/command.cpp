@@ -14,7 +14,7 @@ namespace quorate::wire {
 namespace {
 
 constexpr std::uint8_t command_version = 1;  // In the high half of the first byte; the kind is in the low half.
-constexpr auto last_kind = CommandKind::raise_level;
+constexpr auto last_kind = CommandKind::migration;
 constexpr std::uint8_t term_start_version = 1;
 
 // The second byte: which of the fields that are often zero are there, in this order.

@@ -36,6 +36,7 @@ enum class CommandKind : std::uint8_t {
   delete_container = 5,  // request: the path.
   refuse_change = 6,     // request: which change of the members came to nothing (ChangeRefusal).
   raise_level = 7,       // request: what every member can read from now on (encode_feature_level).
+  migration = 8,         // request: a step of a live migration (MigrationStep).
 };
 
 struct Command {

@@ -4,6 +4,7 @@
 
 #include "base/ensure.hpp"
 #include "wire/entry/configuration.hpp"
+#include "wire/migration/step.hpp"
 #include "wire/packing.hpp"
 #include "wire/zookeeper/opcodes.hpp"
 
@@ -32,6 +33,8 @@ Result<void> check_request(const Command& command) {
       return without_value(decode_change_refusal(command.request));
     case CommandKind::raise_level:
       return without_value(decode_feature_level(command.request));
+    case CommandKind::migration:
+      return without_value(decode_migration_step(command.request));
     case CommandKind::client_request:
       if (find_opcode(std::to_underlying(command.opcode), Dialect::keeper) == nullptr) {
         return newer_than_known("log entry", "opcode " + std::to_string(std::to_underlying(command.opcode)));

@@ -9,6 +9,7 @@ import { Chart } from "./chart";
 import { Findings } from "./findings";
 import { SECONDS_KEPT, useHistory, valueAt } from "./history";
 import { Members } from "./members";
+import { MigrationPanel } from "./migration";
 import type { Cluster, LeaderChange, Measure } from "./model";
 import { type Column, compact, Figure, FoldingTable, latency, NONE, Segments, Time } from "./survey";
 import "./cluster.css";
@@ -140,6 +141,7 @@ export function ClusterPage(): JSX.Element {
       )}
       <div class={error ? "stack stale" : "stack"}>
         <Figures cluster={cluster} />
+        <MigrationPanel cluster={cluster} />
         <Members cluster={cluster} onChange={reload} />
         {!error && <Findings state={`${cluster.state} ${cluster.unreachable.join()}`} />}
         <Charts cluster={cluster} changes={changes} />

@@ -102,11 +102,12 @@ void ReadBarriers::tick() {
       closer_.close(*waiter, CloseReason::no_leader);
     }
   });
-  if (!config_.serves_read_only) {
+  if (!config_.serves_read_only && !is_mirroring_) {
     return;
   }
   // Unlike is_read_only(), this ignores stalls: a stall is no sign that a leader is back.
-  const bool has_leader = !leader_contact_ || now < deadline(*leader_contact_, config_.min_session_timeout_ms);
+  const bool has_leader =
+      !is_mirroring_ && (!leader_contact_ || now < deadline(*leader_contact_, config_.min_session_timeout_ms));
   for (const auto& connection : table_.slots()) {
     if (connection->session.is_read_only && connection->is_serving() &&
         (has_leader || after_ms(connection->queued.touched, connection->session.timeout_ms) < now)) {

@@ -35,6 +35,9 @@ class ReadBarriers {
   [[nodiscard]] bool is_cut_off(const Connection& connection) const;
   // Whether clients that ask for it get read-only sessions now (protocol 8.7).
   [[nodiscard]] bool is_read_only() const;
+  // While the tree is a copy of ZooKeeper's, every client gets a read-only session (M-207).
+  void set_mirroring(bool is_mirroring) { is_mirroring_ = is_mirroring; }
+  [[nodiscard]] bool is_mirroring() const { return is_mirroring_; }
   // Every turn: disconnects the clients that are cut off.
   void close_cut_off();
   // Once a second: disconnects clients whose barrier is overdue, and read-only sessions that are over.
@@ -58,6 +61,7 @@ class ReadBarriers {
   std::vector<ConnectionRef> released_;     // Scratch space.
   std::optional<MonoTime> leader_contact_;  // Unset if this server depends on no other.
   MonoTime flushing_contact_{};
+  bool is_mirroring_ = false;
   MonoTime next_check_{};                   // For connections that are cut off.
   std::optional<MonoTime> disk_low_since_;  // No write has been applied since.
 };

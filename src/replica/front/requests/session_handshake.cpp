@@ -96,7 +96,7 @@ bool SessionHandshake::handle_connect(Connection& connection, ByteView frame, De
   connection.session.timeout_ms = std::max(
       1, std::min(std::max(wanted->timeout_ms, config_.min_session_timeout_ms), config_.max_session_timeout_ms));
   connection.session.with_read_only_flag = wanted->read_only.has_value();
-  if (barriers_.is_read_only() && wanted->read_only.value_or(false)) {
+  if (barriers_.is_mirroring() || (barriers_.is_read_only() && wanted->read_only.value_or(false))) {
     begin_read_only(connection, *wanted);
     return true;
   }
@@ -172,7 +172,9 @@ void SessionHandshake::begin_read_only(Connection& connection, const wire::Conne
   }
   const bool is_new = wanted.session == SessionId{};
   const SessionId id = is_new ? local_session_from(next_password()) : wanted.session;
-  if (static_cast<std::uint64_t>(raw(id)) > local_session_bits) {
+  // The sessions of ZooKeeper's server 0 look like local ones.
+  if (static_cast<std::uint64_t>(raw(id)) > local_session_bits ||
+      (barriers_.is_mirroring() && tree_.sessions().find(id) != nullptr)) {
     closer_.close(connection, CloseReason::no_leader);  // A replicated session can continue on another server.
     return;
   }
@@ -188,8 +190,11 @@ void SessionHandshake::begin_read_only(Connection& connection, const wire::Conne
   connection.last_zxid = tree_.last_zxid();
   connection.phase = Phase::serving;
   table_.touch(connection);
-  const wire::ConnectReply reply{
-      .timeout_ms = connection.session.timeout_ms, .session = id, .password = password, .is_read_only = true};
+  const wire::ConnectReply reply{.timeout_ms = connection.session.timeout_ms,
+                                 .session = id,
+                                 .password = password,
+                                 .with_read_only_flag = connection.session.with_read_only_flag,
+                                 .is_read_only = wanted.read_only.value_or(false)};
   replies_.send_encoded(connection, [&reply](std::string& out) { wire::encode_connect_reply(out, reply); });
   begin_serving(connection);
 }

@@ -72,5 +72,7 @@ void add_subtree_routes(ConsoleApi& api);
 void add_lock_routes(ConsoleApi& api);
 // GET changes, history and undo/plan, and POST undo.
 void add_history_routes(ConsoleApi& api);
+// GET migration.
+void add_migration_route(ConsoleApi& api);
 
 }  // namespace quorate::server

@@ -111,7 +111,9 @@ void AdminRouter::run_for_super_user(const AdminCommand& command, const Request&
   const SuperUserCheck decision = check_super_user(config(), request);
   const auto conclude = [this, &command, decision, kept = std::make_shared<const Request>(request), responder] {
     if (decision.status == 200) {
-      audit(command.names.front(), decision.user, *kept);
+      if (command.is_audited) {
+        audit(command.names.front(), decision.user, *kept);
+      }
       command.handler(*kept, responder);
     } else {
       refuse(command.names.front(), *kept, responder, decision.status, decision.error);

@@ -27,6 +27,7 @@ struct AdminCommand {
   std::string_view method = "GET";      // A GET command also takes POST, and HEAD unless it is the super user's.
   Access access = Access::super_user;
   net::http::Handler handler;
+  bool is_audited = true;  // False for a command of the super user that is polled and changes nothing by itself.
 };
 
 // The answer of a command: the keys in `data`, then "command" and "error", which is null if `error` is empty.
@@ -105,5 +106,7 @@ void add_admin_commands(AdminRouter& router);
 void add_monitoring_routes(AdminRouter& router);
 // The admin command `snapshot` (operations 3.3): has a snapshot written and streams its file to the super user.
 void add_snapshot_command(AdminRouter& router);
+// The admin commands of `quorate migrate`.
+void add_migration_commands(AdminRouter& router);
 
 }  // namespace quorate::server

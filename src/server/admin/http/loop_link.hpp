@@ -23,6 +23,7 @@ namespace quorate::server {
 
 class ClusterDesk;
 class HistoryService;
+class MigrationService;
 
 // How clients can reach a running server.
 struct ClientPorts {
@@ -42,7 +43,8 @@ struct LoopView {
   SnapshotOrder& snapshot_order;
   HistoryService& history;
   storage::DataDirectory& directory;
-  PeerService* peers;  // Null on a standalone server.
+  PeerService* peers;           // Null on a standalone server.
+  MigrationService* migration;  // Null without migration.source.
   Inbox& inbox;
   const MonoTime& now;
   // Serves a connection as if the client port had accepted it. False: a limit on connections refuses it.

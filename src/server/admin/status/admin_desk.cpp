@@ -336,6 +336,7 @@ std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontSt
   metrics->watch_bytes = front.event_bytes;
   metrics->stale_requests_dropped = front.late_requests_dropped;
   metrics->history = sources_.storage.history().status();
+  metrics->migration = sources_.migration ? sources_.migration() : std::nullopt;
   metrics->is_disk_full = sources_.storage.log().is_disk_full();
   metrics->writes_refused = replica.refused;
   metrics->writes_refused_for_memory = replica.refused_for_memory;

@@ -38,6 +38,7 @@ class AdminDesk {
     const DegradationControl& degradation;
     Inbox& inbox;
     paxos::ClusterId cluster;
+    std::function<std::optional<admin::MigrationStatus>()> migration = {};
   };
   AdminDesk(const Config& config, const Sources& sources);
 

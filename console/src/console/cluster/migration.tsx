@@ -1,0 +1,63 @@
+// The state of a live migration from ZooKeeper, on the Cluster page. It is absent on a server without migration.source.
+
+import type { JSX } from "preact";
+import { usePoll } from "../shell/api";
+import { count, duration } from "../shell/format";
+import type { Cluster } from "./model";
+import { Figure, NONE, Time } from "./survey";
+
+/** The answer of /api/v1/migration. Only the leader has `link`. */
+interface Migration {
+  phase: "none" | "copying" | "following" | "switching" | "done";
+  zxid: string;
+  blocked: boolean;
+  switched_ms: number;
+  comparison: { time_ms: number; zxid: string; identical: boolean } | null;
+  link: { zookeeper: string | null; lag_transactions: number; lag_ms: number; copy_percent: number | null; old_leader: string | null } | null;
+}
+
+const SEE_STATUS = "Run quorate migrate status for the cause.";
+
+function headline({ phase, blocked, link, switched_ms }: Migration): [title: string, tone: string, text: string | JSX.Element] {
+  if (link?.old_leader) return ["ZooKeeper is running again", "bad", `It has a leader at ${link.old_leader}. Run quorate migrate seal --now on each of its servers.`];
+  if (phase === "done") return ["Taken over", "good", <>Quorate has served ZooKeeper's clients since <Time ms={switched_ms} />.</>];
+  if (blocked) return ["The copy is wrong", "bad", SEE_STATUS];
+  if (phase === "switching") return ["Switching", "warn", "ZooKeeper's servers are being sealed and stopped."];
+  if (link && link.zookeeper === null) return ["Not following ZooKeeper", "warn", SEE_STATUS];
+  if (phase !== "following") return ["Copying", "warn", link?.copy_percent == null ? "ZooKeeper's snapshot is on its way." : `${link.copy_percent} % of ZooKeeper's snapshot is copied.`];
+  return [link ? `Following ${link.zookeeper}` : "Following ZooKeeper", "good", "The tree is a read-only copy, and the client port is closed until the switch."];
+}
+
+function Lag({ link, cluster }: Pick<Migration, "link"> & { cluster: Cluster }): JSX.Element {
+  if (link) return <>{link.lag_ms < 10_000 ? `${count(link.lag_ms)} ms` : duration(link.lag_ms)}</>;
+  const url = cluster.members.find((member) => member.id === cluster.leader)?.console_url;
+  return url ? <a href={url}>See server {cluster.leader}</a> : <>{NONE}</>;
+}
+
+export function MigrationPanel({ cluster }: { cluster: Cluster }): JSX.Element | null {
+  const { data } = usePoll<Migration | { phase: null }>("migration", {}, ({ phase }) => (phase === null ? Infinity : 1000));
+  if (!data?.phase) return null;
+  const [title, tone, text] = headline(data);
+  const { link, comparison } = data;
+  return (
+    <section class="stack" aria-label="Migration from ZooKeeper">
+      <h2>Migration from ZooKeeper</h2>
+      <p class={`notice health ${tone}`}>
+        <strong>{title}</strong> <span>{text}</span>
+      </p>
+      {data.phase !== "done" && (
+        <dl class="figures">
+          <Figure label="Lag">
+            <Lag link={link} cluster={cluster} />
+          </Figure>
+          <Figure label="Transactions behind">{link ? count(link.lag_transactions) : NONE}</Figure>
+          <Figure label="Last zxid">{data.zxid}</Figure>
+          <Figure label="Last comparison">{comparison ? (comparison.identical ? "Identical" : "Different") : "None yet"}</Figure>
+          <Figure label="Compared at">
+            <Time ms={comparison?.time_ms ?? null} />
+          </Figure>
+        </dl>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,39 @@
+#pragma once
+
+// The commands of `quorate migrate`. Each prints what it has found and what comes next, and returns its exit code.
+
+#include <string>
+#include <string_view>
+
+#include "cli/connect/cluster_target.hpp"
+#include "migrate/live/attempt.hpp"
+
+namespace quorate::cli::migration {
+
+struct Options {
+  ConnectionOptions connection{};
+  bool is_json = false;
+  bool is_confirmed = false;  // --yes
+  migrate::SwitchOptions switching{};
+  std::string config{};  // ZooKeeper's zoo.cfg.
+  std::string start_command{};
+  bool seals_now = false;
+};
+
+// steering.cpp: on any machine.
+int run_status(const Options& options);
+int run_verify(const Options& options);
+int run_resync(const Options& options);
+int run_switch(const Options& options);
+int run_abort(const Options& options);
+
+// sealing.cpp: on a machine of ZooKeeper's.
+int run_seal(const Options& options);
+int run_unseal(const Options& options);
+
+// Prints a line at once, so that it also shows in a file or a pipe.
+void say(const std::string& line);
+// Prints the error and returns its exit code.
+int fail(std::string_view command, const Error& error);
+
+}  // namespace quorate::cli::migration

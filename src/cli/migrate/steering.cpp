@@ -1,0 +1,272 @@
+// The commands of `quorate migrate` that talk to Quorate's leader.
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <fmt/format.h>
+#include <functional>
+#include <thread>
+
+#include "cli/connect/terminal.hpp"
+#include "cli/migrate/cluster_admin.hpp"
+#include "cli/migrate/commands.hpp"
+#include "net/clock.hpp"
+
+namespace quorate::cli::migration {
+namespace {
+
+constexpr std::int64_t outcome_wait_ms = 30'000;  // For a new leader of Quorate.
+constexpr std::int64_t restart_wait_ms = 60'000;  // For ZooKeeper, after an abort.
+
+bool has_passed(const Status& status, std::string_view name) {
+  return std::ranges::any_of(status.checks,
+                             [name](const migrate::Check& each) { return each.name == name && each.has_passed; });
+}
+
+std::string without_leader(const Status& status) {
+  return !status.leader.empty()
+             ? fmt::format(
+                   "only the leader knows more and takes commands: add the admin port of server {} to "
+                   "--admin, which should list all servers",
+                   status.leader)
+             : "Quorate has no leader: start a majority of its servers. Sealed ZooKeeper servers stay sealed "
+               "until then";
+}
+
+std::string next_step(const Status& status) {
+  if (status.phase == "done") {
+    return status.old_leader.empty()
+               ? "run quorate migrate seal on any ZooKeeper server that was left out, or remove it; then remove "
+                 "migration.source from Quorate's files"
+               : "run quorate migrate seal --now on every ZooKeeper server, at once";
+  }
+  if (!status.is_from_leader) {
+    return without_leader(status);
+  }
+  if (status.phase == "switching") {
+    return "wait for the outcome, or run quorate migrate abort";
+  }
+  if (!has_passed(status, "link") || !has_passed(status, "digest") || !has_passed(status, "cluster")) {
+    return "wait, or do what the checks above say";
+  }
+  if (!has_passed(status, "comparison")) {
+    return status.difference.empty() ? "quorate migrate verify" : "quorate migrate resync";
+  }
+  return has_passed(status, "sealers") ? "quorate migrate switch"
+                                       : "quorate migrate seal --config zoo.cfg, on each ZooKeeper machine";
+}
+
+void print_status(const Status& status) {
+  const bool is_done = status.phase == "done";
+  say(is_done ? fmt::format("phase: done; Quorate took over after zxid {}", status.zxid)
+              : fmt::format("phase: {}; the copy has {} znodes and {} sessions, at zxid {}", status.phase,
+                            status.znodes, status.sessions, status.zxid));
+  if (!status.abort_reason.empty()) {
+    say(fmt::format("last attempt: number {} was aborted: {}", status.attempt, status.abort_reason));
+  }
+  if (!status.port_trouble.empty()) {
+    say("warning: " + status.port_trouble);
+  }
+  if (!status.old_leader.empty()) {
+    say(fmt::format("WARNING: ZooKeeper has a leader at {}, and takes writes that Quorate never sees",
+                    status.old_leader));
+  }
+  if (is_done) {
+    return;
+  }
+  for (const migrate::Check& check : status.checks) {
+    say(fmt::format("{:<4} {}: {}", check.has_passed ? "ok" : "NO", check.name, check.text));
+  }
+  say(status.differences.empty() ? "differences after the switch: none found" : "differences after the switch:");
+  for (const std::string& line : status.differences) {
+    say("  " + line);
+  }
+}
+
+// Asks until the leader's status satisfies `is_reached`. It gives up after `wait_ms` in all, or, if `is_idle_limit`,
+// after that long without the leader's answer.
+Result<Status> await_status(ClusterAdmin& admin, const std::function<bool(const Status&)>& is_reached,
+                            std::int64_t wait_ms, bool is_idle_limit = false) {
+  MonoTime end = after_ms(net::monotonic_now(), wait_ms);
+  for (;;) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    Result<Status> status = admin.status();
+    const bool is_led = status && status->is_from_leader;
+    if (status && is_reached(*status)) {
+      return status;
+    }
+    end = is_led && is_idle_limit ? after_ms(net::monotonic_now(), wait_ms) : end;
+    if (net::monotonic_now() >= end) {
+      return !status ? status : failure(ErrorCode::refused, is_led ? "it is taking too long" : without_leader(*status));
+    }
+  }
+}
+
+// Runs `body` with the leader's status.
+int with_leader(std::string_view name, const Options& options, const std::string& query,
+                const std::function<Result<int>(ClusterAdmin&, const Status&)>& body) {
+  Result<ClusterAdmin> admin = ClusterAdmin::open(options.connection);
+  const Result<Status> status = admin ? admin->status(query) : std::unexpected(admin.error());
+  const Result<int> code = !status                  ? std::unexpected(status.error())
+                           : status->is_from_leader ? body(*admin, *status)
+                                                    : failure(ErrorCode::refused, without_leader(*status));
+  return code ? *code : fail(name, code.error());
+}
+
+Result<Status> run_command(ClusterAdmin& admin, const std::string& command) {
+  Result<Status> status = admin.run(command);
+  return status && !status->error.empty() ? failure(ErrorCode::refused, status->error) : status;
+}
+
+// ZooKeeper is known to serve again when a leader of its has synchronized the link.
+bool report_abort(ClusterAdmin& admin, const Status& aborted) {
+  say(fmt::format("aborted: {}", aborted.abort_reason));
+  say("the sealers remove their seals, and start the servers that they had stopped");
+  const auto is_back = [](const Status& status) { return status.is_linked && !status.is_switching; };
+  const Result<Status> status = await_status(admin, is_back, restart_wait_ms);
+  if (!status) {
+    say("ZooKeeper is NOT known to be serving again");
+    say("next: on each ZooKeeper machine, make sure that quorate migrate seal is running, so that it removes the seal, "
+        "and start ZooKeeper if it is down");
+    return false;
+  }
+  say("ZooKeeper is serving, and Quorate follows it");
+  say("next: quorate migrate status, which shows any server that is still sealed or down");
+  return true;
+}
+
+// The request may have been carried out even if its answer was lost, so only the replicated state tells the outcome.
+Result<int> carry_out_switch(ClusterAdmin& admin, const Options& options, const Status& before,
+                             const std::string& query) {
+  const Result<Status> begun = admin.run("migration_switch" + query);
+  if (begun && !begun->error.empty()) {
+    return failure(ErrorCode::refused, "nothing was changed: " + begun->error);
+  }
+  const auto has_ended = [&](const Status& status) {
+    const bool is_sure =
+        status.is_from_leader && (begun || status.term != before.term || status.attempt > before.attempt);
+    return status.phase == "done" || (is_sure && !status.is_switching && status.phase != "switching");
+  };
+  const Result<Status> end = await_status(admin, has_ended, 2 * options.switching.timeout_ms + outcome_wait_ms);
+  if (!end) {
+    return failure(
+        ErrorCode::refused,
+        fmt::format("the outcome is not known: {}\nZooKeeper may be sealed and stopped. Leave the sealers "
+                    "running, and bring back a majority of Quorate's servers: they then finish or abort the "
+                    "switch, as quorate migrate status will show. Only if Quorate is lost for good, erase its "
+                    "data on every server, and run quorate migrate unseal on each ZooKeeper machine.",
+                    end.error().message));
+  }
+  if (end->phase == "done") {
+    say(fmt::format("OK: Quorate has taken over after zxid {}, with {} znodes and {} sessions", end->zxid, end->znodes,
+                    end->sessions));
+    say("next: " + next_step(*end));
+    return 0;
+  }
+  if (end->attempt == before.attempt) {
+    return failure(ErrorCode::refused,
+                   "nothing was changed: Quorate's leader changed before the switch began; try again");
+  }
+  report_abort(admin, *end);
+  return 1;
+}
+
+}  // namespace
+
+int run_status(const Options& options) {
+  Result<ClusterAdmin> admin = ClusterAdmin::open(options.connection);
+  const Result<Status> status = admin ? admin->status() : std::unexpected(admin.error());
+  if (!status) {
+    return fail("status", status.error());
+  }
+  if (options.is_json) {
+    std::fputs(for_stdout(status->json, Lines::keep).c_str(), stdout);
+  } else {
+    print_status(*status);
+    say("next: " + next_step(*status));
+  }
+  return 0;
+}
+
+int run_verify(const Options& options) {
+  return with_leader("verify", options, "", [](ClusterAdmin& admin, const Status& /*before*/) -> Result<int> {
+    const Result<Status> begun = run_command(admin, "migration_verify");
+    if (!begun) {
+      return std::unexpected(begun.error());
+    }
+    say("comparing the copy with a second snapshot of ZooKeeper");
+    const auto has_ended = [&begun](const Status& status) {
+      return status.is_from_leader &&
+             (status.term != begun->term || status.comparisons.ended >= begun->comparisons.begun);
+    };
+    const Result<Status> end = await_status(admin, has_ended, outcome_wait_ms, /*is_idle_limit=*/true);
+    if (!end) {
+      return std::unexpected(end.error());
+    }
+    if (end->term != begun->term || !end->comparisons.trouble.empty()) {
+      const std::string why = end->term != begun->term ? "Quorate's leader changed" : end->comparisons.trouble;
+      return failure(ErrorCode::refused, fmt::format("nothing was compared: {}; try again", why));
+    }
+    say(end->difference.empty() ? "OK: all znodes, ACLs and sessions are identical at zxid " + end->compared_zxid
+                                : fmt::format("FAILED: at zxid {}, {}", end->compared_zxid, end->difference));
+    say("next: " + next_step(*end));
+    return end->difference.empty() ? 0 : 1;
+  });
+}
+
+int run_resync(const Options& options) {
+  return with_leader("resync", options, "", [](ClusterAdmin& admin, const Status& /*before*/) -> Result<int> {
+    if (const Result<Status> begun = run_command(admin, "migration_resync"); !begun) {
+      return std::unexpected(begun.error());
+    }
+    say("OK: the copy will be replaced with a new snapshot of ZooKeeper");
+    say("next: quorate migrate status until the link is ok, and then quorate migrate verify");
+    return 0;
+  });
+}
+
+int run_switch(const Options& options) {
+  const migrate::SwitchOptions& wanted = options.switching;
+  const std::string query = fmt::format("?majority={}&ignoreDigest={}&timeout={}", wanted.takes_majority,
+                                        wanted.ignores_digest, wanted.timeout_ms);
+  return with_leader("switch", options, query, [&](ClusterAdmin& admin, const Status& before) -> Result<int> {
+    print_status(before);
+    if (before.phase == "done") {
+      say("next: " + next_step(before));
+      return 0;
+    }
+    if (!std::ranges::all_of(before.checks, &migrate::Check::has_passed)) {
+      say("next: " + next_step(before));
+      return failure(ErrorCode::refused, "nothing was changed, because a check has failed");
+    }
+    if (!options.is_confirmed) {
+      say("next: add --yes to seal and kill ZooKeeper's servers, and to take over; nothing was changed");
+      return 0;
+    }
+    return carry_out_switch(admin, options, before, query);
+  });
+}
+
+int run_abort(const Options& options) {
+  return with_leader("abort", options, "", [](ClusterAdmin& admin, const Status& /*before*/) -> Result<int> {
+    const Result<Status> begun = run_command(admin, "migration_abort");
+    if (!begun) {
+      return std::unexpected(begun.error());
+    }
+    if (!begun->is_switching && begun->phase != "switching") {
+      say("OK: no switch is under way, and ZooKeeper's data is unchanged");
+      say("next: to give up the migration, stop Quorate and the sealers");
+      return 0;
+    }
+    const auto has_ended = [](const Status& status) {
+      return status.is_from_leader && !status.is_switching && status.phase != "switching";
+    };
+    const Result<Status> end = await_status(admin, has_ended, outcome_wait_ms);
+    if (!end || end->phase == "done") {
+      return end ? failure(ErrorCode::refused, "too late: Quorate has taken over") : std::unexpected(end.error());
+    }
+    return report_abort(admin, *end) ? 0 : 1;
+  });
+}
+
+}  // namespace quorate::cli::migration

@@ -1,0 +1,63 @@
+#pragma once
+
+// QuorateNode is one Quorate server in a simulated migration: the real Replica and, while it leads, the real
+// migrate::Coordinator. Its disk keeps the whole log, and now and then a snapshot, from which the next start goes on.
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "lab/migration/stage.hpp"
+#include "migrate/live/coordinator.hpp"
+#include "replica/replica.hpp"
+
+namespace quorate::lab::migration {
+
+struct QuorateDisk {
+  raft::HardState hard_state;
+  std::vector<raft::Entry> log;
+  std::string snapshot;  // Its header and items; empty if there is none.
+  std::uint64_t starts = 0;
+};
+
+class QuorateNode final : public Node {
+ public:
+  QuorateNode(Stage& stage, Id number, QuorateDisk& disk)
+      : Node(stage.world, stage.server(number)), stage_(stage), number_(number), disk_(disk) {}
+
+  void start() override;
+  void on_payload(Id from, const Payload& payload) override;
+  void on_timer(std::string_view name, std::uint64_t key) override;
+  void describe(NodeState& /*state*/) const override {}
+
+  // These are for a node that is up.
+  [[nodiscard]] const replica::Replica& replica() const { return *replica_; }
+  [[nodiscard]] migrate::Coordinator* coordinator();
+  // Submits a client's write, and returns whether the server takes it.
+  bool try_write();
+
+ private:
+  void turn();
+  void coordinate();
+  void carry_out(const replica::Output& output);
+  void note_steps(const raft::Entries& entries, bool is_durable);
+  void read_log(const raft::LogRead& read);
+  void step_snapshot();
+
+  Stage& stage_;
+  const Id number_;
+  QuorateDisk& disk_;
+  tree::WatchTable watches_;
+  replica::Mailbox mail_;
+  std::unique_ptr<replica::Replica> replica_;
+  std::unique_ptr<migrate::Coordinator> coordinator_;
+  Term term_{};                                                 // Of the coordinator.
+  std::map<Id, std::pair<migrate::SealerReport, Time>> polls_;  // By sealer, each with its deadline.
+  std::optional<std::string> snapshot_;                         // While one is being taken.
+};
+
+}  // namespace quorate::lab::migration

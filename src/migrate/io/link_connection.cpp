@@ -1,0 +1,193 @@
+#include "migrate/io/link_connection.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/text.hpp"
+#include "migrate/live/observer.hpp"
+#include "net/address.hpp"
+#include "net/blocking_stream.hpp"
+#include "net/tls/session.hpp"
+#include "wire/zookeeper/jute.hpp"
+
+namespace quorate::migrate {
+namespace {
+
+constexpr std::int64_t quorum_connect_ms = 3000;
+constexpr std::int64_t quorum_sasl_magic = 0x5f2435013501edcc;
+constexpr std::size_t link_read_bytes = 256U << 10;
+
+// One connection to one quorum port. ErrorCode::not_found means that nobody leads there.
+class QuorumConnection {
+ public:
+  QuorumConnection(const QuorumAccess& access, const std::function<bool()>& is_cancelled)
+      : access_(access), is_cancelled_(is_cancelled) {}
+
+  Result<void> open(const net::Address& address, const std::string& host, const net::tls::ContextPtr& tls) {
+    Result<net::Stream> socket = net::Stream::connect(address);
+    if (!socket) {
+      return failure(ErrorCode::not_found, std::move(socket.error().message));
+    }
+    if (tls) {
+      net::tls::connect(*socket, tls, host, access_.verifies_host);
+    }
+    stream_ = net::BlockingStream(std::move(*socket), is_cancelled_);
+    bool is_connected = false;
+    const auto establish = [&is_connected](net::Stream& stream) -> Result<bool> {
+      if (const Result<void> outcome = is_connected ? Result<void>() : stream.connect_outcome(); !outcome) {
+        return std::unexpected(outcome.error());
+      }
+      is_connected = true;
+      return stream.is_encrypted() ? net::tls::handshake(stream) : Result<bool>(true);
+    };
+    const Result<void> opened = stream_.connect(establish, {.idle_ms = quorum_connect_ms});
+    return opened || is_connected ? opened : failure(ErrorCode::not_found, opened.error().message);
+  }
+
+  // The exchange is prepared beforehand, because the leader admits nobody else while it lasts (M-108).
+  Result<void> log_in(auth::SaslExchange& exchange) {
+    constexpr int rounds_max = 3;
+    constexpr std::size_t head_bytes = 16;
+    constexpr std::int32_t token_bytes_max = 4096;
+    Result<std::string> token = std::string();
+    for (int round = 0; token && round < rounds_max; ++round) {
+      std::string message;
+      wire::Writer writer(message);
+      writer.write_long(quorum_sasl_magic);
+      writer.write_int(0);
+      writer.write_buffer(*token);
+      const Result<std::string> head = exchange_bytes(message, head_bytes);
+      if (!head) {
+        return failure(ErrorCode::refused, "the SASL login failed: " + head.error().message);
+      }
+      wire::Reader reader(*head);
+      const bool is_sasl = reader.read_long() == quorum_sasl_magic;
+      const std::int32_t status = reader.read_int();
+      const std::int32_t length = reader.read_int();
+      if (!is_sasl || (status != 0 && status != 1) || length > token_bytes_max) {
+        break;
+      }
+      token = exchange_bytes(empty_bytes, static_cast<std::size_t>(std::max(length, 0)));
+      token = token ? exchange.step(*token) : token;
+      if (status == 1 && token && exchange.is_complete()) {
+        return {};
+      }
+    }
+    return failure(ErrorCode::refused, token
+                                           ? "ZooKeeper refused the user or password of the JAAS section QuorumLearner"
+                                           : "the SASL login failed: " + token.error().message);
+  }
+
+  Error observe(const LinkRequest& request, const std::string& name, const std::function<void(LinkNews)>& tell) {
+    std::string out;
+    Observer observer(request, access_.snapshot_bytes_max, out);
+    std::string piece(link_read_bytes, '\0');
+    while (!is_cancelled_()) {
+      const std::int64_t limit_ms = observer.is_synced() ? access_.sync_limit_ms : access_.init_limit_ms;
+      const Result<std::size_t> got = send_and_read(std::exchange(out, {}), piece, limit_ms);
+      if (!got) {
+        return got.error();
+      }
+      const bool had_leader = observer.has_leader();
+      const Result<void> received = observer.receive(ByteView(piece).substr(0, *got), out);
+      LinkNews news = observer.take();
+      if (observer.has_leader() && !had_leader) {
+        news.leader = name;
+      }
+      tell(std::move(news));
+      if (!received || (request.is_probe && observer.has_leader())) {
+        return received ? Error{.code = ErrorCode::busy, .message = "it leads"} : received.error();
+      }
+    }
+    return {.code = ErrorCode::busy, .message = "the link was closed"};
+  }
+
+ private:
+  Result<std::size_t> send_and_read(ByteView out, std::span<char> into, std::int64_t limit_ms) {
+    const Result<void> sent = out.empty() ? Result<void>() : stream_.send(out, {.idle_ms = limit_ms});
+    Result<std::size_t> got = sent ? stream_.read(into, {.idle_ms = limit_ms}) : std::unexpected(sent.error());
+    if (got && *got == 0) {
+      const std::string why = net::tls::failure_of(stream_.stream());
+      return failure(ErrorCode::refused, !why.empty()    ? why
+                                         : has_answered_ ? "ZooKeeper closed the connection"
+                                                         : "ZooKeeper closed the connection at once; compare sslQuorum "
+                                                           "and quorum.auth with its settings, and see its log");
+    }
+    has_answered_ = true;
+    return got;
+  }
+
+  // Sends `out`, and reads exactly `count` bytes.
+  Result<std::string> exchange_bytes(ByteView out, std::size_t count) {
+    std::string bytes(count, '\0');
+    for (std::size_t filled = 0; filled < count;) {
+      const Result<std::size_t> got =
+          send_and_read(std::exchange(out, empty_bytes), std::span(bytes).subspan(filled), quorum_connect_ms);
+      if (!got) {
+        return std::unexpected(got.error());
+      }
+      filled += *got;
+    }
+    return bytes;
+  }
+
+  const QuorumAccess& access_;
+  const std::function<bool()>& is_cancelled_;
+  net::BlockingStream stream_;
+  bool has_answered_ = false;
+};
+
+Result<std::optional<auth::SaslExchange>> prepare_login(const QuorumAccess& access) {
+  if (!access.login) {
+    return std::nullopt;
+  }
+  Result<auth::SaslExchange> exchange = auth::SaslExchange::initiate(*access.login);
+  const Result<std::string> begun = exchange ? exchange->step("") : std::unexpected(exchange.error());
+  if (!begun) {
+    return std::unexpected(begun.error());
+  }
+  return std::move(*exchange);
+}
+
+}  // namespace
+
+Error run_link(const LinkRequest& request, const QuorumAccess& access, const std::function<void(LinkNews)>& tell,
+               const std::function<bool()>& is_cancelled) {
+  const Result<net::tls::ContextPtr> tls = access.tls ? access.tls() : Result<net::tls::ContextPtr>(nullptr);
+  if (!tls) {
+    return tls.error();
+  }
+  Error outcome{.code = ErrorCode::not_found,
+                .message = "no server of ZooKeeper listens on its quorum port, so it is down or has no leader"};
+  bool has_leader = false;
+  const auto tell_noting = [&](LinkNews news) {
+    has_leader = has_leader || !news.leader.empty();
+    tell(std::move(news));
+  };
+  for (const wire::ServerAddress& server : request.addresses) {
+    const std::string name = host_and_port(server.host, server.quorum_port);
+    for (const net::Address& address :
+         net::resolve(server.host, server.quorum_port).value_or(std::vector<net::Address>())) {
+      Result<std::optional<auth::SaslExchange>> login = prepare_login(access);
+      if (!login || is_cancelled()) {
+        return login ? outcome : login.error();
+      }
+      QuorumConnection connection(access, is_cancelled);
+      Result<void> opened = connection.open(address, server.host, *tls);
+      opened = opened && *login ? connection.log_in(**login) : opened;
+      const Error end = opened ? connection.observe(request, name, tell_noting) : opened.error();
+      if (end.code != ErrorCode::not_found) {
+        outcome = {.code = end.code, .message = fmt::format("{}: {}", name, end.message)};
+      }
+      if (has_leader || end.code == ErrorCode::diverged) {
+        return outcome;
+      }
+    }
+  }
+  return outcome;
+}
+
+}  // namespace quorate::migrate

@@ -1,0 +1,107 @@
+#include "migrate/io/seal_files.hpp"
+
+#include <cerrno>
+#include <cstdio>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <system_error>
+#include <unistd.h>
+#include <vector>
+
+#include "base/text.hpp"
+#include "migrate/source.hpp"
+#include "net/descriptor.hpp"
+#include "storage/posix_disk.hpp"
+
+namespace quorate::migrate {
+namespace {
+
+constexpr std::size_t sentence_bytes_max = 1024;
+
+std::string epoch_path(const std::string& directory) {
+  return directory + "/acceptedEpoch";
+}
+
+std::string trace_path(const std::string& directory) {
+  return fmt::format("{}/{}", directory, sealed_epoch_name);
+}
+
+std::unexpected<Error> cannot(std::string_view verb, const std::string& path) {
+  return failure(ErrorCode::io, fmt::format("cannot {} {}: {}", verb, path, std::generic_category().message(errno)));
+}
+
+bool holds_sentence(const std::string& path) {
+  return read_part(path, 0, seal_opening.size()).value_or("") == seal_opening;
+}
+
+Result<void> exchange_seal(const std::string& directory) {
+  const std::string epoch = epoch_path(directory);
+  if (::renameat2(AT_FDCWD, trace_path(directory).c_str(), AT_FDCWD, epoch.c_str(), RENAME_EXCHANGE) != 0) {
+    return cannot("exchange", epoch);
+  }
+  return storage::PosixDisk().sync_directory(directory);
+}
+
+}  // namespace
+
+Result<VoterHost::SealState> read_seal_files(const std::string& directory) {
+  const Result<std::string> text = read_whole(epoch_path(directory), sentence_bytes_max);
+  if (!text) {
+    return failure(ErrorCode::io, text.error().message + "; is this the dataDir of a member of an ensemble?");
+  }
+  if (::access(directory.c_str(), W_OK) != 0) {
+    return cannot("write to", directory);
+  }
+  VoterHost::SealState state{.is_sealed = text->starts_with(seal_opening)};
+  state.has_trace = state.is_sealed || ::access(trace_path(directory).c_str(), F_OK) == 0;
+  // "Sealed by Quorate cluster ID in attempt N ..."
+  const std::vector<std::string_view> words = split(*text, ' ');
+  if (state.is_sealed && words.size() > 7 && words[3] == "cluster") {
+    if (const std::optional<std::uint64_t> attempt = parse_number<std::uint64_t>(words[7])) {
+      state.seal = Seal{.cluster_id = std::string(words[4]), .attempt = *attempt};
+    }
+  }
+  return state;
+}
+
+Result<void> seal_directory(const std::string& directory, const Seal& seal) {
+  if (holds_sentence(epoch_path(directory))) {
+    return {};
+  }
+  const std::string whose = seal.cluster_id.empty()
+                                ? "at an operator's request"
+                                : fmt::format("cluster {} in attempt {}", seal.cluster_id, seal.attempt);
+  const std::string sentence = fmt::format(
+      "{} {} of a migration: this ZooKeeper server must not start, because Quorate may have taken over "
+      "its data. See quorate migrate status.\n",
+      seal_opening, whose);
+  // The directory is ZooKeeper's, and the sealer may be root, so no link that is found there is followed.
+  const std::string path = trace_path(directory);
+  (void)::unlink(path.c_str());
+  const net::Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
+  if (!file.is_open() || ::fchmod(file.number(), 0644) != 0 ||
+      ::write(file.number(), sentence.data(), sentence.size()) != std::ssize(sentence) || ::fsync(file.number()) != 0) {
+    return cannot("write", path);
+  }
+  return exchange_seal(directory);
+}
+
+Result<void> unseal_directory(const std::string& directory) {
+  if (!holds_sentence(epoch_path(directory))) {
+    return {};
+  }
+  const Result<void> exchanged = exchange_seal(directory);
+  // An election may have replaced the seal just before. Its epoch is the newer one, and goes back.
+  return !exchanged || holds_sentence(trace_path(directory)) ? exchanged : exchange_seal(directory);
+}
+
+Result<void> remove_seal_trace(const std::string& directory) {
+  const std::string path = trace_path(directory);
+  if (::unlink(path.c_str()) != 0 && errno != ENOENT) {
+    return cannot("remove", path);
+  }
+  return storage::PosixDisk().sync_directory(directory);
+}
+
+}  // namespace quorate::migrate

@@ -1,0 +1,21 @@
+#pragma once
+
+// The seal in a ZooKeeper server's version-2 (M-303): a sentence in the place of acceptedEpoch, on which ZooKeeper
+// refuses to start. The two files are exchanged in one step, so there is always an acceptedEpoch. Without one,
+// ZooKeeper would make up its own and start.
+
+#include <string>
+
+#include "migrate/live/sealer.hpp"
+
+namespace quorate::migrate {
+
+// Errors: io, with what to do.
+Result<VoterHost::SealState> read_seal_files(const std::string& directory);
+// These do nothing if the directory is in that state already. A seal without a cluster id is one made by hand.
+Result<void> seal_directory(const std::string& directory, const Seal& seal);
+Result<void> unseal_directory(const std::string& directory);
+// Of a directory that is not sealed.
+Result<void> remove_seal_trace(const std::string& directory);
+
+}  // namespace quorate::migrate

@@ -1,0 +1,197 @@
+#include "migrate/live/attempt.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "base/text.hpp"
+#include "migrate/live/tail.hpp"
+#include "wire/migration/step.hpp"
+
+namespace quorate::migrate {
+
+Attempt::Attempt(const FollowSettings& settings, replica::Replica& replica, Follower& follower, Ensemble ensemble,
+                 const std::map<std::uint64_t, std::uint64_t>& sealers, const SwitchOptions& options)
+    : settings_(settings),
+      replica_(replica),
+      follower_(follower),
+      ensemble_(std::move(ensemble)),
+      ensemble_text_(replica.migration().ensemble),
+      options_(options),
+      number_(replica.migration().attempt + 1),
+      epoch_(follower.current_epoch().value_or(0)) {
+  for (const auto& [server, instance] : sealers) {
+    participants_[server].instance = instance;
+  }
+  replica_.propose_migration(
+      {.kind = wire::MigrationStep::Kind::attempt, .attempt = number_, .number = options.ignores_digest ? 1U : 0U});
+}
+
+void Attempt::receive(const SealerReport& report) {
+  const auto found = participants_.find(report.server);
+  if (found == participants_.end() || found->second.has_reported || stage_ == Stage::decided) {
+    return;
+  }
+  Participant& participant = found->second;
+  if (report.instance != participant.instance) {
+    participant.stage = std::max(participant.stage, SealerReport::Stage::failed);
+    participant.trouble = "its sealer was restarted";
+    return;
+  }
+  if (report.attempt != number_ || report.stage < participant.stage) {
+    return;
+  }
+  participant.stage = report.stage;
+  participant.trouble = report.trouble;
+  if (report.stage == SealerReport::Stage::stopped && report.tail_offset == participant.remains.tail.size() &&
+      report.tail_offset + report.remains.tail.size() <= report.tail_bytes) {
+    std::string tail = std::move(participant.remains.tail);
+    participant.remains = report.remains;
+    participant.remains.tail = std::move(tail.append(report.remains.tail));
+    participant.has_reported = participant.remains.tail.size() == report.tail_bytes;
+  }
+}
+
+void Attempt::instruct(const SealerReport& report, SealerOrder& order) const {
+  const auto found = participants_.find(report.server);
+  if (found == participants_.end() || found->second.instance != report.instance || order.attempt != number_) {
+    return;
+  }
+  order.action = stage_ == Stage::sealing    ? SealerOrder::Action::seal
+                 : stage_ == Stage::stopping ? SealerOrder::Action::stop
+                                             : SealerOrder::Action::none;
+  order.tail_received = found->second.remains.tail.size();
+}
+
+bool Attempt::turn(MonoTime now) {
+  if (stage_ == Stage::decided) {
+    return false;
+  }
+  const wire::MigrationState& state = replica_.migration();
+  if (state.ensemble != ensemble_text_) {
+    abort("ZooKeeper's configuration has changed");
+  } else if (stage_ == Stage::proposed && state.attempt == number_) {
+    stage_ = Stage::sealing;
+    deadline_ = after_ms(now, options_.timeout_ms);
+  } else if (stage_ == Stage::sealing) {
+    await_seals(now);
+  } else if (stage_ == Stage::stopping) {
+    await_reports(now);
+  }
+  if (std::ranges::any_of(participants_,
+                          [](const auto& each) { return each.second.stage == SealerReport::Stage::broken; })) {
+    abort("a seal has gone: ZooKeeper has held an election");
+  }
+  return stage_ == Stage::decided;
+}
+
+// Under load the follower always has further entries under way, so it is not enough to wait for all of them.
+bool Attempt::is_over() const {
+  const wire::MigrationState& state = replica_.migration();
+  const bool has_ended = state.attempt == number_ && state.phase != wire::MigrationPhase::switching;
+  return stage_ == Stage::decided && (has_ended || replica_.has_applied_own());
+}
+
+// ZooKeeper still serves, so it is the cheapest time to give up.
+void Attempt::await_seals(MonoTime now) {
+  std::vector<std::uint64_t> sealed;
+  bool is_waiting = false;
+  for (const auto& [server, participant] : participants_) {
+    is_waiting = is_waiting || participant.stage == SealerReport::Stage::ready;
+    if (participant.stage == SealerReport::Stage::sealed) {
+      sealed.push_back(server);
+    }
+  }
+  const bool is_enough =
+      ensemble_.is_blocked_by(sealed) && (options_.takes_majority || sealed.size() == participants_.size());
+  if (!follower_.current_epoch()) {
+    abort("the link to ZooKeeper ended before its servers were stopped");
+  } else if (is_waiting && now < deadline_) {
+    return;
+  } else if (is_enough) {
+    stage_ = Stage::stopping;
+    deadline_ = after_ms(now, options_.timeout_ms);
+  } else {
+    abort(describe_others(sealed, "was not sealed"));
+  }
+}
+
+void Attempt::await_reports(MonoTime now) {
+  // The others are worth a short wait: with all of them, sessions can expire and ports be taken without delay.
+  constexpr std::int64_t straggler_ms = 250;
+  std::vector<std::uint64_t> stopped;
+  bool is_waiting = false;
+  for (const auto& [server, participant] : participants_) {
+    if (participant.has_reported) {
+      stopped.push_back(server);
+    } else if (participant.stage == SealerReport::Stage::broken) {
+      return;
+    } else {
+      is_waiting = is_waiting || participant.stage < SealerReport::Stage::failed;
+    }
+  }
+  const bool is_enough = ensemble_.is_blocked_by(stopped);
+  if (is_enough) {
+    deadline_ = std::min(deadline_, after_ms(now, straggler_ms));
+  }
+  if (is_waiting && now < deadline_) {
+    return;
+  }
+  is_enough ? take_over(stopped) : abort(describe_others(stopped, "did not report"));
+}
+
+void Attempt::take_over(const std::vector<std::uint64_t>& stopped) {
+  using Kind = wire::MigrationStep::Kind;
+  // A reconfig among the follower's last proposals shows only when they are applied.
+  follower_.drop();
+  if (!replica_.has_applied_own()) {
+    return;
+  }
+  std::map<std::uint64_t, const Remains*> remains;
+  for (const std::uint64_t server : stopped) {
+    remains[server] = &participants_.at(server).remains;
+  }
+  const Result<Tail> tail = merge_tails(remains, epoch_, replica_.migration().zxid);
+  if (!tail) {
+    abort(tail.error().message);
+    return;
+  }
+  for (auto next = tail->transactions.begin(); next != tail->transactions.end();) {
+    std::string payload;
+    while (next != tail->transactions.end() && add_to_payload(payload, *next)) {
+      ++next;
+    }
+    replica_.propose_migration({.kind = Kind::tail, .attempt = number_, .payload = payload});
+  }
+  // A server that still runs keeps its clients until it misses its quorum (M-308).
+  const bool has_survivors = stopped.size() < ensemble_.servers.size();
+  const std::int64_t delay_ms = has_survivors ? settings_.sync_limit_ms + 2 * settings_.tick_ms : 0;
+  replica_.propose_migration({.kind = Kind::take_over,
+                              .attempt = number_,
+                              .zxid = wire::start_of_epoch(tail->highest_epoch),
+                              .number = static_cast<std::uint64_t>(delay_ms)});
+  stage_ = Stage::decided;
+}
+
+void Attempt::abort(std::string_view reason) {
+  if (stage_ == Stage::stopping) {
+    follower_.drop();  // So that an open link shows that ZooKeeper is back.
+  }
+  if (std::exchange(stage_, Stage::decided) != Stage::decided) {
+    replica_.propose_migration({.kind = wire::MigrationStep::Kind::abort, .attempt = number_, .payload = reason});
+  }
+}
+
+std::string Attempt::describe_others(const std::vector<std::uint64_t>& done, std::string_view what) const {
+  std::string text;
+  for (const auto& [server, participant] : participants_) {
+    if (std::ranges::count(done, server) == 0) {
+      const std::string why =
+          participant.trouble.empty() ? fmt::format(" within {} ms", options_.timeout_ms) : ": " + participant.trouble;
+      append_item(text, fmt::format("server {} {}{}", server, what, why), "; ");
+    }
+  }
+  return text;
+}
+
+}  // namespace quorate::migrate

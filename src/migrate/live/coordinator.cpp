@@ -1,0 +1,317 @@
+#include "migrate/live/coordinator.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "base/limits.hpp"
+#include "base/text.hpp"
+#include "replica/state/zookeeper_copy.hpp"
+
+namespace quorate::migrate {
+namespace {
+
+Check check_digest(const wire::MigrationState& state, const SwitchOptions& options) {
+  const std::string zxid = hex_id(state.digest.compared);
+  if (!state.fault.empty()) {
+    return {"digest", false, fmt::format("the copy has stopped: {}. Run quorate migrate resync", state.fault)};
+  }
+  if (state.digest.differs()) {
+    return {"digest", options.ignores_digest,
+            fmt::format("the copy differs from ZooKeeper's digest since {}. Run quorate migrate resync; if the "
+                        "difference returns and verify finds none, switch with --ignore-digest",
+                        zxid)};
+  }
+  return {"digest", true,
+          state.digest.compared == 0 ? "no transaction with a digest has come since the copy was made"
+                                     : "equal to ZooKeeper's at " + zxid};
+}
+
+Check check_comparison(const wire::MigrationState::Verification& last) {
+  if (last.time_ms == 0) {
+    return {"comparison", false, "this copy has not been compared with ZooKeeper: run quorate migrate verify"};
+  }
+  if (!last.difference.empty()) {
+    return {"comparison", false,
+            fmt::format("at {}, {}. Run quorate migrate resync, and verify again", hex_id(last.zxid), last.difference)};
+  }
+  return {"comparison", true, "all znodes, ACLs and sessions were identical at " + hex_id(last.zxid)};
+}
+
+}  // namespace
+
+Coordinator::Coordinator(FollowSettings settings, replica::Replica& replica, LinkOpener open, MonoTime now)
+    : settings_(std::move(settings)),
+      replica_(replica),
+      open_(std::move(open)),
+      follower_(settings_, replica, open_, now) {
+  if (const wire::MigrationState& state = replica_.migration(); state.phase == wire::MigrationPhase::switching) {
+    replica_.propose_migration(
+        {.kind = wire::MigrationStep::Kind::abort, .attempt = state.attempt, .payload = "Quorate's leader changed"});
+  }
+}
+
+bool Coordinator::turn(MonoTime now) {
+  const wire::MigrationPhase phase = replica_.migration().phase;
+  if (attempt_ && attempt_->is_over()) {
+    attempt_.reset();
+  }
+  if (phase == wire::MigrationPhase::none) {
+    return begin();
+  }
+  if (phase == wire::MigrationPhase::done) {
+    probe(now);
+    return false;
+  }
+  const bool has_decided = attempt_ && attempt_->turn(now);
+  const bool has_proposed = follower_.turn(now);
+  return compare() || has_proposed || has_decided;
+}
+
+// The first reset closes the tree to clients, long before a snapshot has arrived.
+bool Coordinator::begin() {
+  if (!replica::ZooKeeperCopy::is_unused(replica_.tree())) {
+    obstacle_ =
+        "this cluster has znodes or sessions of its own: remove migration.source, or start with empty directories";
+    return false;
+  }
+  obstacle_ = "waiting until all servers have connected with a version that can follow ZooKeeper";
+  if (!replica_.has_applied_own()) {
+    return false;
+  }
+  if (replica_.prepare_migration()) {
+    replica_.propose_migration({.kind = wire::MigrationStep::Kind::reset, .number = settings_.hash_secret});
+  }
+  return !replica_.has_applied_own();
+}
+
+bool Coordinator::compare() {
+  if (!verifier_) {
+    return false;
+  }
+  const Result<bool> is_done = verifier_->turn();
+  if (is_done && !*is_done) {
+    return verifier_->has_work();
+  }
+  verifier_.reset();
+  comparisons_.ended = comparisons_.begun;
+  comparisons_.trouble = is_done ? "" : is_done.error().message;
+  return true;
+}
+
+void Coordinator::probe(MonoTime now) {
+  constexpr std::int64_t probe_interval_ms = 5000;
+  constexpr std::int64_t watch_ms = 86'400'000;
+  if (probe_) {
+    if (LinkNews news = probe_->take(); news.end || !news.leader.empty()) {
+      old_leader_ = std::move(news.leader);
+      probe_.reset();
+      next_probe_ = after_ms(now, probe_interval_ms);
+    }
+  } else if (raw(replica_.log_time()) - replica_.migration().switched_ms > watch_ms) {
+    old_leader_.clear();
+  } else if (next_probe_ == MonoTime{}) {
+    next_probe_ = after_ms(now, settings_.sync_limit_ms + 2 * settings_.tick_ms);  // A surviving leader gives up.
+  } else if (now >= next_probe_) {
+    LinkRequest request = link_request(settings_, replica_.migration(), 0);
+    request.is_probe = true;
+    probe_ = open_(request);
+  }
+}
+
+Result<void> Coordinator::verify() {
+  if (verifier_) {
+    return {};
+  }
+  if (attempt_ || replica_.migration().phase != wire::MigrationPhase::following || !follower_.current_epoch()) {
+    return failure(ErrorCode::refused, "the cluster is not following ZooKeeper at present; see quorate migrate status");
+  }
+  ++comparisons_.begun;
+  verifier_.emplace(settings_, replica_, follower_, open_);
+  return {};
+}
+
+Result<void> Coordinator::resync() {
+  const wire::MigrationState& state = replica_.migration();
+  if (attempt_ || !state.is_mirroring() || state.phase == wire::MigrationPhase::switching) {
+    return failure(ErrorCode::refused,
+                   "the cluster has not begun to follow ZooKeeper, is switching, or has taken over");
+  }
+  follower_.resync();
+  return {};
+}
+
+std::vector<Check> Coordinator::checks(const SwitchOptions& options, MonoTime now) const {
+  const wire::MigrationState& state = replica_.migration();
+  return {check_link(now), check_digest(state, options), check_comparison(state.verification), check_cluster(now),
+          check_sealers(options, now)};
+}
+
+Check Coordinator::check_link(MonoTime now) const {
+  constexpr std::size_t waiting_bytes_max = 8U << 20;  // More would lengthen the pause.
+  const Follower::Status status = link(now);
+  const wire::MigrationPhase phase = replica_.migration().phase;
+  if (attempt_ || phase == wire::MigrationPhase::switching || phase == wire::MigrationPhase::done) {
+    return {"link", false, phase == wire::MigrationPhase::done ? "Quorate has taken over" : "a switch is under way"};
+  }
+  if (status.copy_percent) {
+    return {"link", false, fmt::format("copying ZooKeeper's snapshot, {} % done", *status.copy_percent)};
+  }
+  if (status.leader.empty()) {
+    return {"link", false,
+            status.trouble.empty() ? "connecting to ZooKeeper, or receiving its snapshot" : status.trouble};
+  }
+  if (verifier_) {
+    return {"link", false, "the copy is held for a comparison"};
+  }
+  const bool is_current = follower_.current_epoch() && follower_.backlog_bytes() <= waiting_bytes_max;
+  return {
+      "link", is_current,
+      fmt::format("{} {} in epoch {}, {} transactions and {} ms behind", is_current ? "following" : "catching up with",
+                  status.leader, status.epoch, status.lag_transactions, status.lag_ms)};
+}
+
+// A failure of one more voter during the switch must not leave both systems down.
+Check Coordinator::check_cluster(MonoTime now) const {
+  constexpr std::uint64_t lag_entries_max = 256;
+  const raft::Core& core = replica_.core();
+  std::string behind;
+  for (const raft::Progress& peer : core.peers()) {
+    const bool is_well = peer.state() == raft::ProgressState::replicate &&
+                         elapsed_us(peer.heard, now) < core.config().timing.election_us &&
+                         raw(peer.match()) + lag_entries_max >= raw(core.commit_index());
+    if (!is_well && raft::is_voter(core.configuration(), peer.id())) {
+      append_item(behind, std::to_string(raw(peer.id())));
+    }
+  }
+  if (!behind.empty()) {
+    return {"cluster", false, "these Quorate servers are down or behind: " + behind};
+  }
+  if (raft::is_joint(core.configuration())) {
+    return {"cluster", false, "Quorate's members are changing"};
+  }
+  return {"cluster", true, "all of Quorate's voters are up to date"};
+}
+
+Ensemble Coordinator::ensemble() const {
+  Ensemble known = parse_ensemble(replica_.migration().ensemble).value_or(settings_.ensemble);
+  // An oracle is only in the servers' own files.
+  known.needs_all_voters =
+      known.needs_all_voters || settings_.ensemble.needs_all_voters ||
+      std::ranges::any_of(sealers_, [](const auto& each) { return each.second.report.needs_all_voters; });
+  return known;
+}
+
+std::string Coordinator::sealer_trouble(const Ensemble& ensemble, std::uint64_t server, MonoTime now) const {
+  constexpr std::int64_t silence_us_max = 4'000'000;
+  const auto found = sealers_.find(server);
+  if (found == sealers_.end() || elapsed_us(found->second.heard, now) > silence_us_max) {
+    return "run quorate migrate seal there";
+  }
+  const SealerReport& report = found->second.report;
+  if (report.stage != SealerReport::Stage::ready) {
+    return report.trouble.empty() ? fmt::format("it is still sealed for attempt {}", report.attempt) : report.trouble;
+  }
+  // NEWLEADER may name the voters of a reconfig that is not committed.
+  return report.voters == ensemble.voters() ? "" : "its configuration has other voters than ZooKeeper's leader";
+}
+
+std::map<std::uint64_t, std::uint64_t> Coordinator::ready_sealers(MonoTime now) const {
+  const Ensemble known = ensemble();
+  std::map<std::uint64_t, std::uint64_t> ready;
+  for (const wire::ServerLine& line : known.servers) {
+    if (sealer_trouble(known, line.id, now).empty()) {
+      ready[line.id] = sealers_.at(line.id).report.instance;
+    }
+  }
+  return ready;
+}
+
+Check Coordinator::check_sealers(const SwitchOptions& options, MonoTime now) const {
+  const Ensemble known = ensemble();
+  std::vector<std::uint64_t> ready;
+  std::string others;
+  bool lacks_voter = false;
+  for (const wire::ServerLine& line : known.servers) {
+    if (const std::string trouble = sealer_trouble(known, line.id, now); trouble.empty()) {
+      ready.push_back(line.id);
+    } else {
+      others += fmt::format("; {} {}: {}", line.observer ? "observer" : "server", line.id, trouble);
+      lacks_voter = lacks_voter || !line.observer;
+    }
+  }
+  const bool is_enough = known.is_blocked_by(ready);
+  const char* const hint =
+      lacks_voter && is_enough && !options.takes_majority ? "; --majority switches without them" : "";
+  return {"sealers", is_enough && (options.takes_majority || !lacks_voter),
+          fmt::format("ready on {} of {} servers{}{}", ready.size(), known.servers.size(), others, hint)};
+}
+
+Result<void> Coordinator::begin_switch(const SwitchOptions& options, MonoTime now) {
+  for (const Check& check : checks(options, now)) {
+    if (!check.has_passed) {
+      return failure(ErrorCode::refused, fmt::format("{}: {}", check.name, check.text));
+    }
+  }
+  attempt_.emplace(settings_, replica_, follower_, ensemble(), ready_sealers(now), options);
+  return {};
+}
+
+Result<void> Coordinator::abort() {
+  if (replica_.migration().phase == wire::MigrationPhase::done) {
+    return failure(ErrorCode::refused,
+                   "Quorate has taken over, and ZooKeeper's files are out of date; the way back is quorate export");
+  }
+  if (attempt_) {
+    attempt_->abort("an operator aborted it");
+  }
+  return {};
+}
+
+void Coordinator::receive(const SealerReport& report, MonoTime now) {
+  if (attempt_) {
+    attempt_->receive(report);
+  }
+  if (sealers_.size() < limits::servers_max || sealers_.contains(report.server)) {
+    KnownSealer& known = sealers_[report.server] = {.report = report, .heard = now};
+    known.report.remains = {};
+  }
+}
+
+SealerOrder Coordinator::order_for(const SealerReport& report) const {
+  const wire::MigrationState& state = replica_.migration();
+  SealerOrder order{.cluster_id = settings_.cluster_id,
+                    .phase = state.phase,
+                    .attempt = state.attempt,
+                    .zxid = state.zxid,
+                    .anchor = {.zxid = state.anchor_zxid, .time = state.anchor_time}};
+  if (attempt_) {
+    attempt_->instruct(report, order);
+  }
+  return order;
+}
+
+bool Coordinator::has_news_for(const SealerReport& report) const {
+  using Stage = SealerReport::Stage;
+  const SealerOrder order = order_for(report);
+  if (report.is_urgent || order.phase == wire::MigrationPhase::done) {
+    return true;
+  }
+  if (report.stage < Stage::sealed) {
+    return report.stage == Stage::ready && order.action == SealerOrder::Action::seal;
+  }
+  const bool is_open = order.phase == wire::MigrationPhase::switching && order.attempt == report.attempt;
+  return !is_open || (order.action == SealerOrder::Action::stop &&
+                      (report.stage == Stage::sealed ||
+                       (report.stage == Stage::stopped && order.tail_received < report.tail_bytes)));
+}
+
+Follower::Status Coordinator::link(MonoTime now) const {
+  Follower::Status status = follower_.status(now);
+  if (replica_.migration().phase == wire::MigrationPhase::none) {
+    status.trouble = obstacle_;
+  }
+  return replica_.migration().phase == wire::MigrationPhase::done ? Follower::Status{} : status;
+}
+
+}  // namespace quorate::migrate

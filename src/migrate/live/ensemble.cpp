@@ -1,0 +1,62 @@
+#include "migrate/live/ensemble.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/limits.hpp"
+#include "base/text.hpp"
+#include "wire/migration/state.hpp"
+
+namespace quorate::migrate {
+
+const wire::ServerLine* Ensemble::find(std::uint64_t id) const {
+  const auto found = std::ranges::find(servers, id, &wire::ServerLine::id);
+  return found == servers.end() ? nullptr : &*found;
+}
+
+std::vector<std::uint64_t> Ensemble::voters() const {
+  std::vector<std::uint64_t> ids;
+  for (const wire::ServerLine& line : servers) {
+    if (!line.observer) {
+      ids.push_back(line.id);
+    }
+  }
+  return ids;
+}
+
+bool Ensemble::is_blocked_by(const std::vector<std::uint64_t>& stopped) const {
+  const std::vector<std::uint64_t> all = voters();
+  const auto count = static_cast<std::size_t>(
+      std::ranges::count_if(stopped, [&all](std::uint64_t id) { return std::ranges::binary_search(all, id); }));
+  return count >= (needs_all_voters ? all.size() : all.size() / 2 + 1);
+}
+
+Result<Ensemble> parse_ensemble(std::string_view text) {
+  if (text.size() > wire::migration_text_bytes_max) {
+    return failure(ErrorCode::invalid, "ZooKeeper's server lines are longer than 64 KiB");
+  }
+  Ensemble ensemble;
+  for (const std::string_view line : split_nonempty(text, '\n')) {
+    if (line.starts_with("server.")) {
+      Result<wire::ServerLine> server = wire::parse_server_line(trimmed(line));
+      if (!server) {
+        return std::unexpected(std::move(server.error()));
+      }
+      if (ensemble.find(server->id) != nullptr || ensemble.servers.size() == limits::servers_max) {
+        return failure(ErrorCode::invalid, "ZooKeeper's server lines repeat an id, or are too many");
+      }
+      ensemble.servers.push_back(std::move(*server));
+    } else if (line.starts_with("group.") || line.starts_with("weight.") || line.starts_with("oraclePath=")) {
+      ensemble.needs_all_voters = true;
+    }
+  }
+  std::ranges::sort(ensemble.servers, {}, &wire::ServerLine::id);
+  if (ensemble.voters().empty()) {
+    return failure(
+        ErrorCode::invalid,
+        "there are no server lines: a standalone ZooKeeper has no quorum port to follow, so use quorate import");
+  }
+  return ensemble;
+}
+
+}  // namespace quorate::migrate

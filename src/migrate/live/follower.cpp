@@ -1,0 +1,259 @@
+#include "migrate/live/follower.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <iterator>
+
+#include "migrate/live/source_copy.hpp"
+#include "wire/migration/transaction.hpp"
+
+namespace quorate::migrate {
+namespace {
+
+using Step = wire::MigrationStep;
+using wire::MigrationPhase;
+
+constexpr std::size_t payload_bytes = 256U << 10;  // A replica applies that in a few milliseconds.
+
+std::int64_t zxid_in(ByteView transaction) {
+  return wire::decode_transaction_header(transaction)->stamp.zxid;
+}
+
+}  // namespace
+
+bool add_to_payload(std::string& payload, ByteView transaction) {
+  const bool fits = payload.empty() || payload.size() + transaction.size() <= payload_bytes;
+  if (fits) {
+    wire::Writer(payload).write_buffer(transaction);
+  }
+  return fits;
+}
+
+// ZooKeeper keeps metrics for each id that it has ever seen, so the ids are not drawn.
+LinkRequest link_request(const FollowSettings& settings, const wire::MigrationState& state, std::uint64_t number) {
+  constexpr std::uint64_t first_id = 1'000'000;
+  constexpr std::uint64_t id_step = 10;
+  const Ensemble known = parse_ensemble(state.ensemble).value_or(Ensemble{});
+  LinkRequest request{.observer_id = first_id + number};
+  while (known.find(request.observer_id) != nullptr || settings.ensemble.find(request.observer_id) != nullptr) {
+    request.observer_id += id_step;
+  }
+  for (const Ensemble* ensemble : {&settings.ensemble, &known}) {
+    for (const wire::ServerLine& line : ensemble->servers) {
+      for (const wire::ServerAddress& address : line.addresses) {
+        // A leader may name itself by a wildcard, which would lead to this machine.
+        const bool is_usable = !line.observer && (ensemble != &known || !wire::is_wildcard(address.host));
+        if (is_usable && std::ranges::count(request.addresses, address) == 0) {
+          request.addresses.push_back(address);
+        }
+      }
+    }
+  }
+  return request;
+}
+
+bool Follower::turn(MonoTime now) {
+  constexpr int steps_a_turn = 4;
+  if (link_) {
+    take_news(now);
+  }
+  if (!replica_.migration().fault.empty() && !wants_snapshot_ && replica_.has_applied_own()) {
+    drop();
+    return false;
+  }
+  if (exceeds_memory() && !wants_snapshot_) {
+    drop();
+    is_stopped_ = true;
+    trouble_ = "the copy exceeds treeMemoryLimitInMb; add memory or raise the limit, and restart the servers";
+  }
+  is_settled_ = is_settled_ || (synced_ && !synced_->copy && replica_.has_applied_own());
+  int steps = 0;
+  while (steps < steps_a_turn && replica_.has_migration_room() && propose_next()) {
+    ++steps;
+  }
+  update_lag();
+  if (!link_) {
+    open_if_due(now);
+  }
+  return steps > 0;
+}
+
+bool Follower::exceeds_memory() const {
+  return settings_.tree_bytes_max > 0 && replica_.tree().live_bytes() > settings_.tree_bytes_max;
+}
+
+void Follower::open_if_due(MonoTime now) {
+  const wire::MigrationState& state = replica_.migration();
+  const bool is_drained = queue_.empty() && !(synced_ && synced_->copy) && replica_.has_applied_own();
+  if (!is_drained || is_stopped_ || now < retry_at_ || state.phase == MigrationPhase::switching) {
+    return;
+  }
+  LinkRequest request = link_request(settings_, state, 0);
+  request.last_zxid = state.phase == MigrationPhase::following && !wants_snapshot_ ? state.zxid : 0;
+  proposed_ = state.zxid;
+  synced_.reset();
+  link_ = open_(request);
+}
+
+void Follower::take_news(MonoTime now) {
+  LinkNews news = link_->take();
+  if (!news.leader.empty()) {
+    leader_ = std::move(news.leader);
+  }
+  if (news.has_begun_snapshot) {
+    snapshot_at_ = now;
+  }
+  if (news.synced) {
+    synced_ = std::move(news.synced);
+    has_reset_ = is_settled_ = false;
+    behind_since_.reset();
+    trouble_.clear();
+    lag_.received_zxid = synced_->zxid;
+    lag_.sample.reset();
+    propose_ensemble(synced_->ensemble);
+  }
+  if (!news.transactions.empty()) {
+    lag_.received_zxid = zxid_in(news.transactions.back());
+    queue_bytes_ += news.bytes;
+    std::ranges::move(news.transactions, std::back_inserter(queue_));
+  }
+  if (news.heard) {
+    lag_.heard_at = now;
+    lag_.heard_zxid = *news.heard;
+    lag_.sample = lag_.sample.value_or(std::pair(lag_.received_zxid, now));
+  }
+  if (news.end) {
+    end_link(*news.end, now);
+  } else if (queue_bytes_ > backlog_bytes_max) {
+    end_link({.code = ErrorCode::busy, .message = "the link was closed, because 256 MiB of transactions were waiting"},
+             now);
+  }
+}
+
+void Follower::end_link(const Error& error, MonoTime now) {
+  constexpr std::int64_t retry_ms = 200;
+  constexpr std::int64_t snapshot_wait_ms_min = 1000;
+  constexpr std::int64_t snapshot_wait_ms_max = 300'000;
+  link_.reset();
+  trouble_ = error.message;
+  // Every snapshot costs ZooKeeper's leader a walk through its tree, so they must not follow each other closely
+  // (M-106).
+  const std::optional<MonoTime> snapshot_at = std::exchange(snapshot_at_, std::nullopt);
+  const bool was_costly =
+      (snapshot_at && elapsed_us(*snapshot_at, now) < snapshot_wait_ms_max * 1000) || error.code == ErrorCode::no_space;
+  if (was_costly) {
+    snapshot_wait_ms_ = std::clamp(2 * snapshot_wait_ms_, snapshot_wait_ms_min, snapshot_wait_ms_max);
+  } else if (synced_) {
+    snapshot_wait_ms_ = 0;
+  }
+  retry_at_ = after_ms(now, was_costly ? snapshot_wait_ms_ : retry_ms);
+  wants_snapshot_ = wants_snapshot_ || error.code == ErrorCode::no_space;  // The same transactions would come again.
+  if (error.code != ErrorCode::diverged) {
+    behind_since_.reset();
+    return;
+  }
+  // For a moment a leader may not have applied what it has told the copy (M-103).
+  behind_since_ = behind_since_.value_or(now);
+  if (elapsed_us(*behind_since_, now) > settings_.sync_limit_ms * 1000) {
+    is_stopped_ = true;
+    trouble_ += ": ZooKeeper has lost writes, or is another ensemble. To copy it as it is, run quorate migrate resync";
+  }
+}
+
+void Follower::drop() {
+  link_.reset();
+  synced_.reset();
+  snapshot_at_.reset();
+  queue_.clear();
+  queue_bytes_ = 0;
+}
+
+void Follower::resync() {
+  drop();
+  is_stopped_ = false;
+  behind_since_.reset();
+  wants_snapshot_ = true;
+}
+
+bool Follower::propose_next() {
+  if (!synced_ || !synced_->copy) {
+    if (!is_settled_ || has_proposed_up_to(hold_.value_or(INT64_MAX))) {
+      return false;
+    }
+    propose_transactions();
+    return true;
+  }
+  SourceCopy& copy = *synced_->copy;
+  if (!std::exchange(has_reset_, true)) {
+    proposed_ = copy.zxid();
+    replica_.propose_migration({.kind = Step::Kind::reset, .zxid = proposed_, .number = settings_.hash_secret});
+    wants_snapshot_ = false;
+  } else if (!copy.is_walked()) {
+    std::string payload;
+    copy.write_items(payload, payload_bytes);
+    replica_.propose_migration({.kind = Step::Kind::items, .payload = payload});
+  } else {
+    replica_.propose_migration({.kind = Step::Kind::copied});
+    synced_->copy.reset();  // Its memory is never released otherwise (M-203).
+  }
+  return true;
+}
+
+bool Follower::has_proposed_up_to(std::int64_t zxid) const {
+  return queue_.empty() || zxid_in(queue_.front()) > zxid;
+}
+
+void Follower::propose_transactions() {
+  std::string payload;
+  std::optional<std::string> ensemble;
+  while (!ensemble && !has_proposed_up_to(hold_.value_or(INT64_MAX)) && add_to_payload(payload, queue_.front())) {
+    const ByteView transaction = queue_.front();
+    const wire::TransactionHeader header = *wire::decode_transaction_header(transaction);
+    proposed_ = header.stamp.zxid;
+    // NEWLEADER is later than the reconfigs of earlier epochs (M-105).
+    if (header.type == wire::TransactionType::reconfig && wire::epoch_of(proposed_) == synced_->epoch) {
+      ensemble.emplace(
+          wire::decode_transaction_body(header, transaction.substr(wire::TransactionHeader::bytes))->changes[0].data);
+    }
+    queue_bytes_ -= transaction.size();
+    queue_.pop_front();
+  }
+  if (ensemble) {
+    propose_ensemble(*ensemble);  // First, so that no state has the reconfig together with the old voters.
+  }
+  replica_.propose_migration({.kind = Step::Kind::transactions, .payload = payload});
+}
+
+void Follower::propose_ensemble(ByteView text) {
+  replica_.propose_migration({.kind = Step::Kind::ensemble, .payload = text.substr(0, wire::migration_text_bytes_max)});
+}
+
+void Follower::update_lag() {
+  const wire::MigrationState& state = replica_.migration();
+  if (lag_.sample && state.phase != MigrationPhase::copying && state.zxid >= lag_.sample->first) {
+    lag_.current_at = state.zxid >= lag_.received_zxid ? lag_.heard_at : lag_.sample->second;
+    lag_.sample.reset();
+  }
+}
+
+std::optional<std::uint32_t> Follower::current_epoch() const {
+  const wire::MigrationState& state = replica_.migration();
+  const bool is_current =
+      link_ && synced_ && is_settled_ && state.phase != MigrationPhase::copying && state.zxid >= synced_->zxid;
+  return is_current ? std::optional(synced_->epoch) : std::nullopt;
+}
+
+Follower::Status Follower::status(MonoTime now) const {
+  const std::int64_t zxid = replica_.migration().zxid;
+  const bool is_linked = link_ && synced_;
+  const bool is_idle = is_linked && !lag_.sample && elapsed_us(lag_.heard_at, now) < settings_.tick_ms * 1000;
+  const std::int64_t epoch_start = wire::start_of_epoch(wire::epoch_of(lag_.heard_zxid));
+  return {.leader = is_linked ? leader_ : "",
+          .epoch = is_linked ? synced_->epoch : 0,
+          .trouble = trouble_,
+          .copy_percent = synced_ && synced_->copy ? std::optional(synced_->copy->percent()) : std::nullopt,
+          .lag_transactions = std::max(lag_.heard_zxid - std::max(zxid, epoch_start), std::ssize(queue_)),
+          .lag_ms = is_idle ? 0 : elapsed_us(lag_.current_at, now) / 1000};
+}
+
+}  // namespace quorate::migrate

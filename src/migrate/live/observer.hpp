@@ -1,0 +1,85 @@
+#pragma once
+
+// Observer is the protocol of a link, on bytes (M-101 to M-105). It reports a transaction only when a majority of
+// ZooKeeper's voters is known to have it, and in an unbroken order. It sends nothing that could change ZooKeeper or
+// count in one of its quorums.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/bytes.hpp"
+#include "base/result.hpp"
+#include "migrate/live/link.hpp"
+#include "migrate/live/snapshot_scanner.hpp"
+
+namespace quorate::migrate {
+
+// zookeeper-files.md 7.3.
+enum class PacketType : std::int32_t {
+  proposal = 2,
+  ack = 3,
+  commit = 4,
+  ping = 5,
+  inform = 8,
+  commit_and_activate = 9,
+  new_leader = 10,
+  up_to_date = 12,
+  diff = 13,
+  trunc = 14,
+  snap = 15,
+  observer_info = 16,
+  leader_info = 17,
+  ack_epoch = 18,
+  inform_and_activate = 19,
+};
+void write_packet(std::string& out, PacketType type, std::int64_t zxid, ByteView data = null_bytes);
+
+class Observer {
+ public:
+  // Appends the first packet to `out`.
+  Observer(const LinkRequest& request, std::size_t snapshot_bytes_max, std::string& out);
+
+  // Takes the leader's next bytes, and appends the answers to `out`. After an error the link must be closed; what
+  // take() then returns is still valid.
+  Result<void> receive(ByteView bytes, std::string& out);
+  // A copy in the result has yet to be built.
+  [[nodiscard]] LinkNews take();
+
+  [[nodiscard]] bool has_leader() const { return stage_ != Stage::leader_info; }
+  [[nodiscard]] bool is_synced() const { return stage_ == Stage::streaming; }
+
+ private:
+  enum class Stage : std::uint8_t { leader_info, sync_kind, snapshot, new_leader, up_to_date, streaming };
+  struct Packet {
+    PacketType type{};
+    std::int64_t zxid = 0;
+    ByteView data;
+  };
+
+  // These return false if more bytes are needed.
+  Result<bool> read_packets(std::string& out);
+  Result<bool> read_snapshot();
+  Result<void> greet(const Packet& packet, std::string& out);
+  Result<void> begin_sync(const Packet& packet);
+  Result<void> follow(const Packet& packet, std::string& out);
+  Result<void> end_sync(const Packet& packet, std::string& out);
+  Result<void> commit(std::int64_t zxid, ByteView transaction);
+
+  const std::int64_t copy_zxid_;
+  const std::size_t snapshot_bytes_max_;
+  Stage stage_ = Stage::leader_info;
+  std::string input_;
+  SnapshotScanner scanner_;
+  std::int64_t last_zxid_;    // Of the last transaction that the copy or the snapshot will have.
+  std::int64_t highest_ = 0;  // In any packet.
+  std::deque<std::pair<std::int64_t, std::string>> proposals_;
+  std::size_t early_bytes_ = 0;  // Of all proposals, and all transactions before UPTODATE.
+  Synced synced_;
+  LinkNews news_;
+};
+
+}  // namespace quorate::migrate

@@ -1,0 +1,63 @@
+#pragma once
+
+// ZooKeeperCopy applies the steps of a live migration for the StateMachine: it builds the tree from ZooKeeper's
+// snapshot, applies ZooKeeper's transactions, keeps ZooKeeper's digest, and decides whether a take-over counts.
+//
+// The payloads come from ZooKeeper and are not trusted. One that does not decode, or does not fit the tree, stops the
+// copy with a fault that names it. Every replica reaches the same state either way. An attempt ends exactly once, so an
+// abort and a take-over exclude each other (M-306, M-307).
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "tree/tree.hpp"
+#include "wire/migration/step.hpp"
+#include "wire/migration/transaction.hpp"
+
+namespace quorate::replica {
+
+class ZooKeeperCopy {
+ public:
+  // What the StateMachine has to do after a step.
+  struct Effect {
+    std::optional<tree::Tree> new_tree = {};  // It takes the place of the present one.
+    std::optional<Zxid> own_zxid = {};        // The tree is the cluster's own from this zxid on.
+    std::int64_t work = 0;                    // How many znodes and sessions the step has changed.
+  };
+
+  explicit ZooKeeperCopy(tree::Tree& tree) : tree_(tree) {}
+
+  // Whether a first copy may replace this tree.
+  [[nodiscard]] static bool is_unused(const tree::Tree& tree);
+
+  void load(const wire::MigrationState& state) { state_ = state; }
+  [[nodiscard]] const wire::MigrationState& state() const { return state_; }
+  // `leader` has proposed the step at `time`. A step that does not fit the phase has no effect.
+  [[nodiscard]] Effect apply(const wire::MigrationStep& step, NodeId leader, WallTime time);
+
+ private:
+  [[nodiscard]] std::optional<tree::Tree> reset(const wire::MigrationStep& step, WallTime time);
+  void load_items(ByteView items);
+  void apply_transactions(ByteView transactions);
+  void apply_transaction(ByteView transaction);
+  tree::Status apply_change(const wire::TransactionHeader& header, const wire::TransactionChange& change);
+  tree::Status open_session(std::int64_t id, std::int32_t timeout_ms);
+  void close_session(std::int64_t id);
+  void compare_digest(std::uint64_t expected);
+  void abort(std::string_view reason);
+  [[nodiscard]] std::optional<Zxid> take_over(const wire::MigrationStep& step, WallTime time);
+  // Runs `change`, and updates the digest for the znode and, if asked, for its parent.
+  template <class Change>
+  tree::Status with_digest(std::string_view path, bool changes_parent, Change change);
+  void add_to_digest(std::string_view path, bool is_added);
+  void survey(std::string_view path, ByteView data, tree::AclView acl, std::int64_t owner);
+
+  tree::Tree& tree_;
+  wire::MigrationState state_;
+  NodeId leader_{};  // This and `work_` are of the current step.
+  std::int64_t work_ = 0;
+};
+
+}  // namespace quorate::replica

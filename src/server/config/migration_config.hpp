@@ -1,0 +1,51 @@
+#pragma once
+
+// The settings migration.*, and what is read from the zoo.cfg that migration.source names (docs/live-migration.md).
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "auth/sasl.hpp"
+#include "base/result.hpp"
+#include "migrate/live/ensemble.hpp"
+#include "server/config/tls_config.hpp"
+
+namespace quorate::server {
+
+class GivenValues;
+struct ConfigInput;
+struct ConfigReading;
+
+// A zoo.cfg of ZooKeeper's, with its dynamicConfigFile. Unlike read_config(), it takes groups and weights.
+struct ZooKeeperFile {
+  std::string text;
+  std::map<std::string, std::string> values;
+  migrate::Ensemble ensemble;
+};
+Result<ZooKeeperFile> read_zookeeper_file(const std::string& path,
+                                          const std::function<Result<std::string>(const std::string&)>& read);
+
+struct MigrationConfig {
+  std::uint16_t trial_port = 0;
+  // Why ZooKeeper cannot be followed with that file. It does not prevent a start, because after the switch the file
+  // may be gone.
+  std::string trouble = {};
+  migrate::Ensemble ensemble = {};
+  std::int64_t tick_ms = 2000;
+  std::int64_t init_limit_ms = 20'000;
+  std::int64_t sync_limit_ms = 10'000;
+  std::optional<TlsConfig> tls = {};
+  std::optional<auth::SaslClientOptions> login = {};
+  std::vector<std::string> differences = {};  // Settings that clients would notice after the switch, as sentences.
+};
+
+// Sets Config::migration if migration.source is given. Call it when the rest of `reading` is complete.
+void read_migration_config(const GivenValues& values, const ConfigInput& input, ConfigReading& reading);
+// For load_config(): warns if the key stores for ZooKeeper's quorum port cannot be used.
+void check_migration_source(ConfigReading& reading);
+
+}  // namespace quorate::server

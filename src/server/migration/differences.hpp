@@ -1,0 +1,18 @@
+#pragma once
+
+// What clients would notice after the switch, because of ZooKeeper's data or its settings.
+
+#include <string>
+#include <vector>
+
+#include "server/config/config.hpp"
+#include "tree/tree.hpp"
+#include "wire/migration/state.hpp"
+
+namespace quorate::server {
+
+// One sentence each. `config` has a migration.
+[[nodiscard]] std::vector<std::string> differences_after_switch(const Config& config, const tree::Tree& tree,
+                                                                const wire::MigrationState::Survey& survey);
+
+}  // namespace quorate::server

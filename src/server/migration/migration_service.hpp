@@ -1,0 +1,72 @@
+#pragma once
+
+// MigrationService is the main loop's part of a live migration, on a server with migration.source. It runs a
+// migrate::Coordinator for as long as this server leads, keeps the sealers' requests until there is an answer worth
+// sending, opens the ports, and logs what changes. It decides nothing about the migration itself.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "admin/status.hpp"
+#include "migrate/live/coordinator.hpp"
+#include "paxos/cluster.hpp"
+#include "server/migration/migration_ports.hpp"
+#include "server/process/worker.hpp"
+
+namespace quorate::server {
+
+class MigrationService {
+ public:
+  // Gets the order, or null if this server does not lead or has too many requests.
+  using SealerAnswer = std::function<void(const migrate::SealerOrder*)>;
+
+  MigrationService(const Config& config, replica::Replica& replica, ClientService& clients, Inbox& inbox,
+                   paxos::ClusterId cluster);
+
+  // Call it every turn, after entries were applied. True: the next turn must not wait.
+  bool turn(MonoTime now);
+  // Whether it has deadlines that an idle loop would miss.
+  [[nodiscard]] bool is_busy() const;
+
+  void poll(migrate::SealerReport report, SealerAnswer answer, MonoTime now);
+  // Null unless this server leads.
+  [[nodiscard]] migrate::Coordinator* coordinator();
+  [[nodiscard]] const MigrationPorts& ports() const { return ports_; }
+  [[nodiscard]] admin::MigrationStatus metrics() const;
+
+ private:
+  struct Poll {
+    migrate::SealerReport report;
+    SealerAnswer answer;
+    MonoTime deadline{};
+  };
+  // What the log has said last.
+  struct Said {
+    wire::MigrationPhase phase{};
+    std::uint64_t ended_attempt = 0;
+    bool is_blocked = false;
+    std::int64_t verified_ms = 0;
+    std::string link = {};
+    std::string old_leader = {};
+    MonoTime next_link_line{};
+  };
+
+  void answer_polls(MonoTime now);
+  void log_state();
+  void log_link(MonoTime now);
+
+  const Config& config_;
+  replica::Replica& replica_;
+  Inbox& inbox_;
+  const std::string cluster_id_;
+  MigrationPorts ports_;
+  std::unique_ptr<migrate::Coordinator> coordinator_;
+  Term term_{};  // Of the coordinator.
+  std::vector<Poll> polls_;
+  Said said_;
+};
+
+}  // namespace quorate::server
