@@ -7,17 +7,20 @@ cluster of three <name>-1.tar.gz and <name>-2.tar.gz, which are enough to go on.
     python3 test/landings.py --make NAME --keeper      with ClickHouse Keeper's writes, at feature level 4
     python3 test/landings.py --make NAME --servers 3 --loopback   with a reconfig that needs feature level 5
     python3 test/landings.py --make NAME --counters    with a raised sequence counter, at feature level 6
+    python3 test/landings.py --make NAME --migrated    after a live migration from ZooKeeper, at feature level 7
 """
 
 import base64
+import contextlib
 import json
 import pathlib
 import shutil
 import subprocess
 import tarfile
 import tempfile
+import types
 
-from harness import cases, cluster, protocol, servers, waiting
+from harness import cases, cluster, protocol, servers, takeover, waiting
 
 HERE = pathlib.Path(__file__).resolve().parent / "landings"
 SETTINGS = {"preAllocSize": "1024", "snapCount": "60", "autopurge.snapRetainCount": "3", "history.maxAge": "36500d"}
@@ -120,14 +123,34 @@ def begin(options, count, directories=()):
     return members
 
 
-def make(options, name):
+def fill_by_migration(move):
+    """The snapshot is taken while the server follows, so opening the sample replays transactions and the switch."""
+    server = move.quorate.members[1]
+    del server.settings["server.1"]
+    server.settings.update(SETTINGS)
+    move.start_zookeeper()
+    move.start_quorate()
+    move.await_checks("link")
+    old = fill(types.SimpleNamespace(port=move.zookeeper.leader(60).port, data=server.data)).session
+    move.switch()
+    move.finish()
+    owner = protocol.opened(server.port, TIMEOUT, session=old.id, password=old.password)
+    owner.set("/empty", b"")
+    return [server], owner
+
+
+def make(options, name, stack):
     if options.keeper:
         SETTINGS["keeperExtensions"] = "true"
     if options.loopback:
         SETTINGS["reconfigEnabled"] = "true"
-    members = begin(options, options.servers)
+    if options.migrated:
+        move = stack.enter_context(takeover.Takeover(options, 2, same_ports=False, quorate_servers=1))
+        members, owner = fill_by_migration(move)
+    else:
+        members = begin(options, options.servers)
+        owner = fill(members[0])
     server = members[0]
-    owner = fill(server)
     if options.keeper:
         fill_keeper(owner)
     if options.loopback:
@@ -192,9 +215,11 @@ def main():
     parser.add_argument("--keeper", action="store_true", help="with --make: use ClickHouse Keeper's writes too")
     parser.add_argument("--loopback", action="store_true", help="with --make and --servers 3: use feature level 5 too")
     parser.add_argument("--counters", action="store_true", help="with --make: use feature level 6 too")
+    parser.add_argument("--migrated", action="store_true", help="with --make: take the data over from ZooKeeper")
     options = parser.parse_args()
     if options.make:
-        make(options, options.make)
+        with contextlib.ExitStack() as stack:
+            make(options, options.make, stack)
         return
     report = cases.Report(options.only)
     for sample in sorted(HERE.glob("*.json")):

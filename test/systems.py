@@ -18,8 +18,9 @@ from harness.cases import check, same
 from harness.cluster import Cluster, figures, have_the_same_digests, role, running
 from harness.conda import Unavailable
 from harness.java_systems import SOLR_9, SOLR_10
-from harness.kafka import Kafka
+from harness.kafka import CHROOT, Kafka
 from harness.solr import Solr
+from harness.takeover import Takeover
 
 SOLR_WORDS = "ruok,mntr,conf"
 # The test itself reads cons and hash. Frequent snapshots make restarts and the import use them.
@@ -191,6 +192,34 @@ def migration(options, system):
     return summary
 
 
+def live_migration(options):
+    """docs/live-migration.md. The producer never stops, and the brokers do not even elect another controller."""
+
+    def controller_epoch():
+        with kafka.reader() as client:
+            return client.get(f"{CHROOT}/controller_epoch").body[0]
+
+    with Takeover(options, oracle=java_systems.ZooKeeper39, settings=SETTINGS) as move:
+        move.start_zookeeper()
+        kafka = move.enter_context(entered(Kafka(move.quorate)))
+        kafka.start(options.keep)
+        kafka.await_progress(metadata=5)
+        sessions, epoch = kafka.sessions(), controller_epoch()
+        move.start_quorate()
+        move.prepare()
+        before = len(kafka.acknowledged()[0])
+        move.switch()
+        during = len(kafka.acknowledged()[0]) - before
+        move.finish()
+        kafka.await_progress()
+        check_nothing_is_lost(kafka, sessions)
+        same(controller_epoch(), epoch, "the epoch of Kafka's controller")
+        kill_leader(options, kafka, coordinators_server)
+        summary = check_nothing_is_lost(kafka, sessions)
+        have_the_same_digests(move.quorate)
+    return f"{summary}; {during} records during the switch"
+
+
 def green_page(solr):
     """Checks that Solr's status page is green and has every row. Returns the rows with settings, by server."""
     try:
@@ -247,6 +276,7 @@ def main():
     if not options.zookeeper:
         selected += [
             ("kafka: migration", migration, Kafka),
+            ("kafka: live migration", live_migration),
             (f"solr {options.solr}: migration", migration, solr),
             (f"solr {SOLR_10}: kills of a leader that it is not connected to", unnoticed_leader_kills, 4),
             (f"solr {SOLR_10}: status page", solr_status_page),

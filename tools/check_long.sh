@@ -8,6 +8,7 @@
 #   ./check --long soak            an hour of writes: disk and memory of three servers stay bounded
 #   ./check --long differential    500,000 random steps against Debian's ZooKeeper
 #   ./check --long systems         Kafka and SolrCloud through leader kills and a migration; random steps against ZooKeeper 3.9
+#   ./check --long migration       50 live migrations from ZooKeeper 3.8 and 3.9, under load and with faults
 #   ./check --long kubernetes      the built image on Podman, and the Helm chart on a real Kubernetes; it needs root
 #   ./check --long playground      the static playground, built with Emscripten: its size, its traces and the browser tests
 #   ./check --long hostile         clients that break the rules, ten times as many
@@ -23,7 +24,7 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-all_parts=(sim explore kill cluster soak differential systems kubernetes playground hostile fuzz sanitize threads crash mutants headers analyze upgrade bench)
+all_parts=(sim explore kill cluster soak differential systems migration kubernetes playground hostile fuzz sanitize threads crash mutants headers analyze upgrade bench)
 usage() { sed -n '2,22p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
 
 # Names are judged before anything is installed or built.
@@ -53,7 +54,7 @@ long_sim() {
   # I-403: a million ticks without a fault, and without another leader.
   "$quorate" sim --profile calm --seeds "$first..$((first + 3))" --seconds 10000 --jobs "$(nproc)" || status=1
   while [ "$SECONDS" -lt "$end" ]; do
-    for program in registers "replica --seconds 20" founding recipes "history --seconds 20"; do
+    for program in registers "replica --seconds 20" founding recipes "history --seconds 20" "migration --seconds 10"; do
       # shellcheck disable=SC2086  # An option of its own may follow the name.
       "$quorate" sim --seeds "$first..$((first + 1999))" --jobs "$(nproc)" --program $program || status=1
     done
@@ -87,6 +88,7 @@ long_differential() { /usr/bin/python3 test/differential.py --quorate "$quorate"
   /usr/bin/python3 test/differential.py --quorate "$quorate" --servers 3 --steps 100000 --seed "$RANDOM" &&
   /usr/bin/python3 test/differential.py --self --prove; }
 long_systems() { /usr/bin/python3 test/systems.py --quorate "$quorate"; }
+long_migration() { /usr/bin/python3 test/live_migration.py --quorate "$quorate" --long; }
 long_kubernetes() { /usr/bin/python3 test/kubernetes.py; }
 long_playground() {
   local folder
@@ -140,7 +142,7 @@ long_upgrade() {
     /usr/bin/python3 test/doctor.py --quorate "$quorate" --older "$tree/build/release/quorate" --only older || return 1
   done
 }
-long_bench() { bench/compare && bench/compare --servers 3 && bench/history; }
+long_bench() { bench/compare && bench/compare --servers 3 && bench/history && bench/takeover; }
 
 status=0
 for name in "${parts[@]}"; do

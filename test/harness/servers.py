@@ -51,7 +51,7 @@ def _port_range():
 def free_port():
     """Below the ports that the system gives to outgoing connections: a stopped server finds its own free when it returns."""
     _, ports = _port_range()
-    while True:
+    for _ in range(100 * len(ports)):
         port = random.choice(ports)
         if port in _given:
             continue
@@ -62,6 +62,12 @@ def free_port():
                 continue
         _given.add(port)
         return port
+    sys.exit("this test has used up its ports; see forget_ports()")
+
+
+def forget_ports():
+    """For a long test, between its cases: the servers that had the ports are gone for good."""
+    _given.clear()
 
 
 _started = []
