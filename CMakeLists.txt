@@ -33,6 +33,10 @@ target_include_directories(quorate_wire PUBLIC ${CMAKE_SOURCE_DIR}/include)  # F
 quorate_room(history PURE DEPENDS base tree wire)
 quorate_room(dump DEPENDS base tree history LINK json crypto fmt)
 quorate_room(replica PURE DEPENDS base raft tree wire LINK crypto)
+if(BUILD_TESTING)  # The workload of bench/instructions.
+  add_executable(replica_instructions EXCLUDE_FROM_ALL test/instructions/main.cpp)
+  target_link_libraries(replica_instructions PRIVATE quorate_replica)
+endif()
 quorate_room(storage BUSY DEPENDS base raft paxos tree wire history LINK fmt)
 quorate_room(migrate DEPENDS base raft paxos tree wire replica storage net auth LINK zlib snappy)
 quorate_room(net DEPENDS base LINK ssl)

@@ -142,7 +142,7 @@ long_upgrade() {
     /usr/bin/python3 test/doctor.py --quorate "$quorate" --older "$tree/build/release/quorate" --only older || return 1
   done
 }
-long_bench() { bench/compare && bench/compare --servers 3 && bench/history && bench/takeover; }
+long_bench() { bench/compare && bench/compare --servers 3 && bench/history && bench/takeover && bench/neighbours; }
 
 status=0
 for name in "${parts[@]}"; do

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/ensure.hpp"
+
 namespace quorate {
 
 // Borrowed bytes. The protocol tells null from empty: a view without a pointer is null, an empty one has a pointer.
@@ -39,7 +41,13 @@ class Blob {
   [[nodiscard]] ByteView view() const { return view_; }
   [[nodiscard]] std::size_t size() const { return view_.size(); }
   // A part of the same bytes. offset + length must lie inside.
-  [[nodiscard]] Blob slice(std::size_t offset, std::size_t length) const;
+  [[nodiscard]] Blob slice(std::size_t offset, std::size_t length) const {
+    ensure(offset <= view_.size(), "a slice starts inside its blob");
+    ensure(length <= view_.size() - offset, "a slice ends inside its blob");
+    Blob part = *this;
+    part.view_ = ByteView(view_.data() + offset, length);
+    return part;
+  }
 
   friend bool operator==(const Blob& a, const Blob& b) { return a.view_ == b.view_; }
 

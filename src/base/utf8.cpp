@@ -62,7 +62,10 @@ Sequence first_of(std::string_view text) {
 
 std::string_view as_utf8(std::string_view text, std::string& storage) {
   std::size_t sound = 0;
-  for (std::string_view rest = text; !rest.empty(); rest = text.substr(sound)) {
+  while (sound < text.size() && static_cast<unsigned char>(text[sound]) < 0x80) {
+    ++sound;
+  }
+  for (std::string_view rest = text.substr(sound); !rest.empty(); rest = text.substr(sound)) {
     const Sequence sequence = first_of(rest);
     if (!sequence.is_character) {
       break;

@@ -9,7 +9,6 @@
 #include "base/ensure.hpp"
 #include "base/limits.hpp"
 #include "replica/common/entry_credentials.hpp"
-#include "replica/common/prefetch.hpp"
 #include "replica/members/reconfig_driver.hpp"
 #include "replica/sessions/leader_contact.hpp"
 #include "replica/sessions/session_expirer.hpp"
@@ -372,14 +371,15 @@ bool Replica::apply(std::size_t entries) {
     const std::span<const raft::Entry> row = committed.first(std::min(committed.size(), entries));
     std::size_t done = 0;
     for (; done < row.size() && (done == 0 || !must_yield()) && !divergence_; ++done) {
-      if (done % tree::PathPrefetch::paths_max == 0) {
-        prefetch_writes(tree(), row.subspan(done));
+      if (done % Lookahead::entries_max == 0) {
+        machine_->prepare(row.subspan(done));
       }
       removal_work += apply_entry(row[done]);
     }
     pump_->applied(done);
     entries -= done;
   } while (entries > 0 && pump_->has_committed() && !must_yield() && !divergence_);
+  router_->publish_demand(clock_->now());      // Mailboxes change only under the lock.
   contact_->update(admission_->disk_space());  // Fronts may ask before the next tick.
   return pump_->has_committed() && !divergence_;
 }

@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "base/checksum.hpp"
+#include "base/inline_checksum.hpp"
 
 namespace quorate::tree {
 
@@ -35,7 +35,7 @@ std::uint64_t root_key(std::uint64_t hash_secret) {
 }
 
 std::uint64_t child_key(std::uint64_t parent_key, std::string_view name) {
-  return checksum(name, parent_key);
+  return inline_checksum<16>(name, parent_key);
 }
 
 std::uint64_t stat_term(const DigestStat& stat) {
@@ -47,11 +47,11 @@ std::uint64_t stat_term(const DigestStat& stat) {
   return fold(times + zxids * 3 + salt[4], (counters ^ rest * 5) + salt[5]) ^ fold(stat.key ^ salt[5], rest ^ counters);
 }
 
-std::uint64_t data_term(std::uint64_t key, ByteView data) {
+[[gnu::flatten, gnu::noinline]] std::uint64_t data_term(std::uint64_t key, ByteView data) {
   if (is_null(data)) {
     return fold(key ^ salt[0], salt[1]);  // Null differs from empty (protocol 3.1).
   }
-  return fold(checksum(data, key) ^ salt[2], key ^ salt[3]);
+  return fold(inline_checksum<128>(data, key) ^ salt[2], key ^ salt[3]);
 }
 
 std::uint64_t session_term(const Session& session) {

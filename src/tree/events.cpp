@@ -15,9 +15,13 @@ bool TreeState::has_watchers() const {
 
 // The events of a multi wait until all of it has succeeded; ids of ACLs stay valid until then (see commit).
 void TreeState::announce(EventType type, std::string_view path, AclId acl, AclId parent_acl, Zxid zxid) {
-  if (!has_watchers()) {
-    return;
+  if (has_watchers()) {
+    announce_to_watchers(type, path, acl, parent_acl, zxid);
   }
+}
+
+[[gnu::noinline]] void TreeState::announce_to_watchers(EventType type, std::string_view path, AclId acl,
+                                                       AclId parent_acl, Zxid zxid) {
   if (undoing) {
     pending_events.push_back(
         {.type = type, .path = std::string(path), .acl = acl, .parent_acl = parent_acl, .zxid = zxid});

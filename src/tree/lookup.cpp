@@ -2,36 +2,63 @@
 // memory; what the index then offers is verified name by name up to the root, so equal keys never give a wrong answer.
 
 #include <algorithm>
+#include <bit>
+#include <cstring>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/ensure.hpp"
 #include "tree/state.hpp"
 
 namespace quorate::tree {
+namespace {
 
-bool TreeState::key_of_path(std::string_view path, std::uint64_t& key) const {
-  key = root_path_key;
-  if (path.empty() || path == "/") {
-    return true;
+// The length of the name that starts at `start`. Most names are too short to pay for a call of memchr.
+std::size_t name_bytes_at(std::string_view path, std::size_t start) {
+  constexpr std::uint64_t ones = 0x0101010101010101;
+  if (std::endian::native != std::endian::little || path.size() < sizeof ones) {
+    return std::min(path.find('/', start), path.size()) - start;
   }
-  if (path.front() != '/') {
-    return false;
+  for (std::size_t at = start; at < path.size(); at += sizeof ones) {
+    const std::size_t loaded_at = std::min(at, path.size() - sizeof ones);  // The last word overlaps the one before.
+    std::uint64_t word = 0;
+    std::memcpy(&word, path.data() + loaded_at, sizeof word);
+    word = (word >> (8 * (at - loaded_at))) ^ (ones * '/');
+    if (const std::uint64_t zeros = (word - ones) & ~word & (ones * 0x80); zeros != 0) {
+      return at - start + static_cast<std::size_t>(std::countr_zero(zeros)) / 8;
+    }
   }
-  std::size_t start = 1;
-  while (true) {
-    const std::size_t slash = path.find('/', start);
-    const std::string_view name = path.substr(start, slash - start);
+  return path.size() - start;
+}
+
+}  // namespace
+
+bool TreeState::hash_path(std::string_view path, PathHint& hashed) const {
+  std::uint64_t key = hashed.key = root_path_key;
+  if (!path.starts_with('/') || path.size() == 1) {
+    return path.empty() || path == "/";
+  }
+  for (std::size_t slash = 0;;) {
+    const std::string_view name(path.data() + slash + 1, name_bytes_at(path, slash + 1));
     if (name.empty()) {
       return false;  // "//" or a '/' at the end: no znode has such a path.
     }
-    key = child_key(key, name);
-    if (slash == std::string_view::npos) {
+    const std::uint64_t parent_key = std::exchange(key, child_key(key, name));
+    if (slash + 1 + name.size() == path.size()) {
+      hashed = {.path = path, .key = key, .parent_bytes = slash, .parent_key = parent_key};
       return true;
     }
-    start = slash + 1;
+    slash += 1 + name.size();
   }
+}
+
+[[gnu::flatten, gnu::noinline]] bool TreeState::key_of_path(std::string_view path, std::uint64_t& key) const {
+  PathHint hashed;
+  const bool is_possible = hash_path(path, hashed);
+  key = hashed.key;
+  return is_possible;
 }
 
 // The path is well-formed, or empty, or "/".
@@ -53,21 +80,22 @@ bool TreeState::stands_at(SlotNumber slot, std::string_view path) const {
   return slot == root;
 }
 
-Located TreeState::find(std::string_view path) const {
-  Located located;
-  if (key_of_path(path, located.key)) {
-    located.slot = index.find(located.key, [&](SlotNumber slot) { return stands_at(slot, path); });
-  }
-  return located;
+Located TreeState::find_by_key(std::string_view path, std::uint64_t key) const {
+  return {.slot = index.find(key, [this, path](SlotNumber slot) { return stands_at(slot, path); }), .key = key};
+}
+
+[[gnu::flatten, gnu::noinline]] Located TreeState::find(std::string_view path) const {
+  PathHint hashed;
+  return hash_path(path, hashed) ? find_by_key(path, hashed.key) : Located();
 }
 
 SlotNumber TreeState::find_child(SlotNumber parent, std::uint64_t key, std::string_view name) const {
-  return index.find(key, [&](SlotNumber slot) {
+  return index.find(key, [this, parent, name](SlotNumber slot) {
     return slot != root && znodes.at(slot).parent == parent && znodes.name(slot) == name;
   });
 }
 
-std::size_t TreeState::path_length_of(SlotNumber slot) const {
+[[gnu::noinline]] std::size_t TreeState::path_length_of(SlotNumber slot) const {
   std::size_t length = 0;
   for (SlotNumber at = slot; at != root; at = znodes.at(at).parent) {
     length += znodes.name(at).size() + 1;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/ensure.hpp"
+#include "base/scratch.hpp"
 #include "tree/path_prefetch.hpp"
 #include "tree/state.hpp"
 #include "tree/tree.hpp"
@@ -17,9 +18,10 @@ namespace quorate::tree {
 void TreeState::begin_undo() {
   ensure(!undoing && undo_log.empty() && pending_events.empty(), "multis do not nest");
   undoing = true;
-  undone_data.clear();
-  undo_digest = znode_digest;
-  undo_data_size = data_size;
+  if (!undone_data.empty()) {
+    undone_data = {};
+  }
+  before_multi = {.digest = znode_digest, .data_size = data_size};
   multi_removals = {};
 }
 
@@ -39,6 +41,7 @@ void TreeState::commit() {
     }
   }
   undo_log.clear();
+  clear_scratch(undo_texts);
 }
 
 void TreeState::roll_back() {
@@ -48,11 +51,20 @@ void TreeState::roll_back() {
     undo(undo_log[i - 1]);
   }
   undo_log.clear();
-  znode_digest = undo_digest;
-  data_size = undo_data_size;
+  clear_scratch(undo_texts);
+  znode_digest = before_multi.digest;
+  data_size = before_multi.data_size;
 }
 
-void TreeState::undo(Undo& entry) {
+void TreeState::log_undo(const Undo& entry, std::string_view text) {
+  Undo& logged = undo_log.emplace_back(entry);
+  logged.text_at = undo_texts.size();
+  logged.text_bytes = text.size();
+  undo_texts += text;
+}
+
+void TreeState::undo(const Undo& entry) {
+  const std::string_view text = std::string_view(undo_texts).substr(entry.text_at, entry.text_bytes);
   switch (entry.kind) {
     case Undo::Kind::created: {
       unlink(entry.slot, entry.key);
@@ -65,10 +77,11 @@ void TreeState::undo(Undo& entry) {
     }
     case Undo::Kind::erased:
       link(entry.slot, entry.key, entry.parent);
+      ++reorderings;
       znodes.extra(entry.parent).pzxid = entry.zxid;
       break;
     case Undo::Kind::data: {
-      exchange_data(entry.slot, entry.null_data ? null_bytes : ByteView(entry.text));
+      exchange_data(entry.slot, entry.null_data ? null_bytes : text);
       Znode& znode = znodes.at(entry.slot);
       znode.mzxid = entry.zxid;
       znode.mtime = entry.mtime;
@@ -84,10 +97,10 @@ void TreeState::undo(Undo& entry) {
       znodes.extra(entry.slot).create_counter = entry.counter;
       break;
     case Undo::Kind::quota_added:
-      remove_quota_root(entry.text);
+      remove_quota_root(text);
       break;
     case Undo::Kind::quota_removed:
-      add_quota_root(entry.text);
+      add_quota_root(text);
       break;
   }
 }
@@ -120,17 +133,20 @@ void Tree::multi(const ApplyContext& context, std::span<const Operation> operati
                  std::vector<OperationResult>& results) {
   TreeState& state = *state_;
   results.clear();
+  results.reserve(operations.size());
   state.multi_paths.clear();
-  state.multi_offsets.clear();
-  if (PathPrefetch ahead(*this); ahead.is_worthwhile()) {
+  PathPrefetch ahead(*this);
+  if (PathPrefetch::is_worthwhile(*this)) {
     for (const Operation& operation : operations) {
       std::visit([&ahead](const auto& one) { ahead.add(one.path); }, operation);
     }
     ahead.finish();
   }
   state.begin_undo();
+  ApplyContext hinted = context;
   for (const Operation& operation : operations) {
-    const OperationResult result = std::visit(RunOne{state, context}, operation);
+    hinted.hint = ahead.hint(results.size());
+    const OperationResult result = std::visit(RunOne{state, hinted}, operation);
     if (result.status != Status::ok) {
       state.roll_back();
       if (context.changes != nullptr) {
@@ -139,15 +155,16 @@ void Tree::multi(const ApplyContext& context, std::span<const Operation> operati
       report_failure(results.size(), result.status, operations.size(), results);
       return;
     }
-    state.multi_offsets.push_back(state.multi_paths.size());
-    state.multi_paths += result.path;
+    if (!result.path.empty()) {
+      state.multi_paths += result.path;
+    }
     results.push_back(result);
   }
-  state.multi_offsets.push_back(state.multi_paths.size());
   state.commit();
-  for (std::size_t i = 0; i < results.size(); ++i) {
-    const std::size_t offset = state.multi_offsets[i];
-    results[i].path = std::string_view(state.multi_paths).substr(offset, state.multi_offsets[i + 1] - offset);
+  std::string_view paths = state.multi_paths;
+  for (OperationResult& result : results) {  // Only their lengths are still valid.
+    result.path = {paths.data(), result.path.size()};
+    paths.remove_prefix(result.path.size());
   }
 }
 

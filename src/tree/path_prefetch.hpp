@@ -1,12 +1,11 @@
 #pragma once
 
 // Finding a znode costs two cache misses, one after the other: its place in the index, and then the znode. Where the
-// paths of the next operations are known, this class lets their misses overlap. It has no other effect, so a path may
+// paths of the next operations are known, this class lets their misses overlap. No result depends on it, so a path may
 // be wrong or outdated.
 
-#include <array>
+#include <boost/container/static_vector.hpp>
 #include <cstddef>
-#include <span>
 #include <string_view>
 
 #include "tree/tree.hpp"
@@ -19,20 +18,22 @@ class PathPrefetch {
 
   explicit PathPrefetch(const Tree& tree) : tree_(tree) {}
 
-  // A smaller tree stays in the processor's caches, and prefetching would only hash its paths twice.
-  [[nodiscard]] bool is_worthwhile() const { return tree_.znode_count() >= znodes_min; }
-  [[nodiscard]] std::size_t size() const { return count_; }
+  // A smaller tree stays in the processor's caches, so prefetching would gain nothing.
+  [[nodiscard]] static bool is_worthwhile(const Tree& tree) { return tree.znode_count() >= znodes_min; }
+  [[nodiscard]] std::size_t size() const { return hints_.size(); }
+  // For the path that was added as number `at`, counted from 0. Null if there is none.
+  [[nodiscard]] const PathHint* hint(std::size_t at) const { return at < hints_.size() ? &hints_[at] : nullptr; }
 
   // Starts loading the path's place in the index. Paths beyond `paths_max` are ignored.
   void add(std::string_view path) {
-    if (count_ < paths_max) {
-      hints_[count_++] = tree_.prefetch(path);
+    if (hints_.size() < paths_max) {
+      tree_.prefetch(path, hints_.emplace_back());
     }
   }
 
   // Starts loading the znodes.
   void finish() const {
-    for (const PathHint hint : std::span(hints_).first(count_)) {
+    for (const PathHint& hint : hints_) {
       tree_.prefetch(hint);
     }
   }
@@ -41,8 +42,7 @@ class PathPrefetch {
   static constexpr std::size_t znodes_min = 1024;
 
   const Tree& tree_;
-  std::array<PathHint, paths_max> hints_{};
-  std::size_t count_ = 0;
+  boost::container::static_vector<PathHint, paths_max> hints_;
 };
 
 }  // namespace quorate::tree

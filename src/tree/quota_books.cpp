@@ -52,7 +52,7 @@ void TreeState::add_quota_root(std::string_view path) {
   }
   quota_roots.emplace(key, path);
   if (undoing) {
-    undo_log.push_back({.kind = Undo::Kind::quota_added, .text = std::string(path)});
+    log_undo({.kind = Undo::Kind::quota_added}, path);
   }
 }
 
@@ -66,7 +66,7 @@ void TreeState::remove_quota_root(std::string_view path) {
     if (root_entry->second == path) {
       quota_roots.erase(root_entry);
       if (undoing) {
-        undo_log.push_back({.kind = Undo::Kind::quota_removed, .text = std::string(path)});
+        log_undo({.kind = Undo::Kind::quota_removed}, path);
       }
       return;
     }
@@ -74,6 +74,13 @@ void TreeState::remove_quota_root(std::string_view path) {
 }
 
 void TreeState::quota_created(std::string_view path, std::int64_t data_bytes) {
+  if (path.starts_with(quota_root_path)) {
+    note_quota_znode(path);
+  }
+  quota_changed(path, 1, data_bytes);
+}
+
+[[gnu::noinline]] void TreeState::note_quota_znode(std::string_view path) {
   if (const std::string_view subject = quota_subject(parent_of(path)); !is_null(subject)) {
     const std::string_view name = name_of(path);
     if (name == quota_limits_name) {
@@ -82,7 +89,6 @@ void TreeState::quota_created(std::string_view path, std::int64_t data_bytes) {
       count_into_stats(subject);
     }
   }
-  quota_changed(path, 1, data_bytes);
 }
 
 void TreeState::quota_erased(std::string_view path, std::int64_t data_bytes) {
@@ -94,8 +100,14 @@ void TreeState::quota_erased(std::string_view path, std::int64_t data_bytes) {
   quota_changed(path, -1, -data_bytes);
 }
 
-// In place: no version, no mzxid, no watch.
 void TreeState::quota_changed(std::string_view path, std::int64_t count, std::int64_t bytes) {
+  if (!quota_roots.empty()) {
+    book(path, count, bytes);
+  }
+}
+
+// In place: no version, no mzxid, no watch.
+[[gnu::noinline]] void TreeState::book(std::string_view path, std::int64_t count, std::int64_t bytes) {
   const std::string_view subject = find_quota_root(path);
   if (is_null(subject)) {
     return;
@@ -155,9 +167,11 @@ void TreeState::count_into_stats(std::string_view subject) {
 }
 
 Status TreeState::check_quota(std::string_view path, std::int64_t count, std::int64_t bytes) const {
-  if (!switches.enforce_quota) {
-    return Status::ok;
-  }
+  return switches.enforce_quota ? check_hard_limits(path, count, bytes) : Status::ok;
+}
+
+[[gnu::noinline]] Status TreeState::check_hard_limits(std::string_view path, std::int64_t count,
+                                                      std::int64_t bytes) const {
   const std::string_view subject = find_quota_root(path);
   if (is_null(subject)) {
     return Status::ok;

@@ -72,18 +72,14 @@ std::optional<ZnodeView> Tree::find(std::string_view path) const {
   return view_at(*state_, slot);
 }
 
-PathHint Tree::prefetch(std::string_view path) const {
-  std::uint64_t key = 0;
-  if (!state_->key_of_path(path, key)) {
-    key = state_->root_path_key;
-  }
-  state_->index.prefetch(key);
-  return PathHint{key};
+[[gnu::flatten]] void Tree::prefetch(std::string_view path, PathHint& hint) const {
+  hint.path = state_->hash_path(path, hint) && path.size() > 1 ? path : std::string_view();
+  state_->index.prefetch(hint.key);
 }
 
 // Whatever stands under the hint's tag is fetched, right or wrong.
-void Tree::prefetch(PathHint hint) const {
-  const SlotNumber slot = state_->index.find(std::to_underlying(hint), [](SlotNumber) { return true; });
+[[gnu::flatten]] void Tree::prefetch(const PathHint& hint) const {
+  const SlotNumber slot = state_->index.find(hint.key, [](SlotNumber) { return true; });
   if (slot != no_slot) {
     state_->znodes.prefetch(slot);
   }
@@ -138,6 +134,10 @@ bool Tree::for_each_child_after(std::string_view path, std::string_view after,
     child = znodes.at(child).next;
   }
   return true;
+}
+
+std::uint64_t Tree::reorderings() const {
+  return state_->reorderings;
 }
 
 std::optional<std::int64_t> Tree::count_descendants(std::string_view path) const {

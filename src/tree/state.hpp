@@ -78,7 +78,8 @@ struct Undo {
   WallTime mtime{};
   std::int32_t counter = 0;  // The parent's create counter, the version, or the aversion, before.
   AclId acl{};
-  std::string text{};  // Data, or a quota root's path.
+  std::size_t text_at = 0;  // Data, or a quota root's path, in TreeState::undo_texts.
+  std::size_t text_bytes = 0;
 };
 
 // An intrusive list through Extra's links.
@@ -136,9 +137,11 @@ struct TreeState {
   // --- lookup.cpp
   // The znode at exactly this path; "" is an alias of the root (protocol 3.3).
   [[nodiscard]] Located find(std::string_view path) const;
+  [[nodiscard]] Located find_by_key(std::string_view path, std::uint64_t key) const;
   [[nodiscard]] SlotNumber find_child(SlotNumber parent, std::uint64_t key, std::string_view name) const;
   // The path's key, or false if no znode can have this path.
   [[nodiscard]] bool key_of_path(std::string_view path, std::uint64_t& key) const;
+  [[nodiscard]] bool hash_path(std::string_view path, PathHint& hashed) const;  // The same, with its parent's key.
   [[nodiscard]] bool stands_at(SlotNumber slot, std::string_view path) const;
   [[nodiscard]] std::string path_of(SlotNumber slot) const;
   [[nodiscard]] std::size_t path_length_of(SlotNumber slot) const;  // 0 for the root.
@@ -165,6 +168,7 @@ struct TreeState {
   void replace_data(const Located& znode, ByteView data);
   // Data with version, mzxid and mtime.
   void write_data(const Located& znode, ByteView data, std::int32_t version, Zxid zxid, WallTime time);
+  void log_data(SlotNumber slot);
   void replace_acl(const Located& znode, AclId acl);
   void set_counter(const Located& znode, std::int32_t counter);
   [[nodiscard]] ZnodeState state_of(SlotNumber slot) const;
@@ -184,14 +188,17 @@ struct TreeState {
   void begin_undo();
   void commit();
   void roll_back();
-  void undo(Undo& entry);
+  void undo(const Undo& entry);
+  void log_undo(const Undo& entry, std::string_view text);
 
   // --- events: fired at once, or after a multi has succeeded.
   void announce(EventType type, std::string_view path, AclId acl, AclId parent_acl, Zxid zxid);
+  void announce_to_watchers(EventType type, std::string_view path, AclId acl, AclId parent_acl, Zxid zxid);
   void fire(const Change& change);
   [[nodiscard]] bool has_watchers() const;
 
-  // --- writes.cpp: what the single operations and multi share
+  // --- writes.cpp: what the single operations and multi share. Every replica runs create() and set_data() for most
+  // entries, so all that they call is inlined, except for the rare paths that are marked `noinline`.
   [[nodiscard]] bool allows(AclId acl, std::int32_t wanted, CredentialsView credentials) const;
   // The ACL of a request: open_acl without work for what nearly everybody sends, else normalised into acl_scratch.
   [[nodiscard]] Status judge_acl(AclView acl, CredentialsView credentials, bool& open);
@@ -209,7 +216,7 @@ struct TreeState {
   void remove_checked(SlotNumber slot, std::uint64_t key, const Located& parent, std::string_view path,
                       const ApplyContext& context);
   // Passes `change`, with the present state of the znode, to the context's sink.
-  void report(const ApplyContext& context, SlotNumber slot, ZnodeChange change) const;
+  void report(const ApplyContext& context, SlotNumber slot, ZnodeChange&& change) const;
 
   // --- quota_books.cpp
   // The deepest quota root at or above the path; a null view if there is none.
@@ -217,8 +224,11 @@ struct TreeState {
   void quota_created(std::string_view path, std::int64_t data_bytes);
   void quota_erased(std::string_view path, std::int64_t data_bytes);
   void quota_changed(std::string_view path, std::int64_t count, std::int64_t bytes);
+  void book(std::string_view path, std::int64_t count, std::int64_t bytes);
   void note_excess(std::string_view subject, const QuotaText& used, bool counts);
   [[nodiscard]] Status check_quota(std::string_view path, std::int64_t count, std::int64_t bytes) const;
+  [[nodiscard]] Status check_hard_limits(std::string_view path, std::int64_t count, std::int64_t bytes) const;
+  void note_quota_znode(std::string_view path);
   void count_into_stats(std::string_view subject);
   void add_quota_root(std::string_view path);
   void remove_quota_root(std::string_view path);
@@ -234,7 +244,7 @@ struct TreeState {
       write_early(slot);
     }
   }
-  void write_early(SlotNumber slot);
+  [[gnu::noinline]] void write_early(SlotNumber slot);
   void mark_new(SlotNumber slot);
   void before_session_change(SessionId id);
   void mark_new_session(SessionId id);
@@ -267,16 +277,19 @@ struct TreeState {
 
   bool undoing = false;  // A multi runs: primitives write the log below.
   std::vector<Undo> undo_log;
-  boost::unordered_flat_set<SlotNumber> undone_data;  // Whose data stands there already.
-  std::uint64_t undo_digest = 0;
-  std::int64_t undo_data_size = 0;
+  std::string undo_texts;
+  boost::unordered_flat_set<SlotNumber> undone_data;  // Whose data stands there already. Kept only for a large log.
+  std::uint64_t reorderings = 0;
+  struct {
+    std::uint64_t digest = 0;
+    std::int64_t data_size = 0;
+  } before_multi;
   std::vector<PendingEvent> pending_events;
   RemovalBudget multi_removals;  // What the running multi may still delete recursively.
 
   std::vector<AclEntry> acl_scratch;
   std::string result_path;  // Of the last create.
   std::string multi_paths;  // Of the last multi.
-  std::vector<std::size_t> multi_offsets;
 
   SnapshotWalk walk;
   Loading loading;

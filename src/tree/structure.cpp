@@ -18,6 +18,10 @@ std::int32_t wrapped(std::int64_t value) {
 
 const Extra no_extra{};
 
+[[gnu::noinline]] bool is_first_mention(boost::unordered_flat_set<SlotNumber>& mentioned, SlotNumber slot) {
+  return mentioned.insert(slot).second;
+}
+
 }  // namespace
 
 std::int32_t next_version(std::int32_t version) {
@@ -209,7 +213,7 @@ void TreeState::list_remove(ZnodeList& list, SlotNumber slot) {
   list.count -= 1;
 }
 
-void TreeState::enlist(SlotNumber slot, std::int64_t owner) {
+[[gnu::noinline]] void TreeState::enlist(SlotNumber slot, std::int64_t owner) {
   if (!is_ephemeral(owner)) {
     list_push(expirable, slot);
   } else {
@@ -282,22 +286,31 @@ void TreeState::erase(SlotNumber slot, std::uint64_t key, const Located& parent,
   data_size -= static_cast<std::int64_t>(path.size()) + znodes.data_length(slot);
 }
 
+// A multi that sets one large znode many times must not keep a copy of each value. Its first one is what comes back.
+[[gnu::flatten, gnu::noinline]] void TreeState::log_data(SlotNumber slot) {
+  constexpr std::size_t unchecked_bytes_max = 64U << 10;
+  if (undo_texts.size() > unchecked_bytes_max && !is_first_mention(undone_data, slot)) {
+    return;
+  }
+  const Znode& znode = znodes.at(slot);
+  const ByteView old = znodes.data(slot);
+  log_undo({.kind = Undo::Kind::data,
+            .null_data = is_null(old),
+            .slot = slot,
+            .zxid = znode.mzxid,
+            .mtime = znode.mtime,
+            .counter = znode.version},
+           old);
+}
+
 void TreeState::replace_data(const Located& located, ByteView data) {
   before_change(located.slot);
-  const Znode& znode = znodes.at(located.slot);
-  const ByteView old = znodes.data(located.slot);
-  if (undoing && undone_data.insert(located.slot).second) {  // What it was at first is what comes back.
-    undo_log.push_back({.kind = Undo::Kind::data,
-                        .null_data = is_null(old),
-                        .slot = located.slot,
-                        .zxid = znode.mzxid,
-                        .mtime = znode.mtime,
-                        .counter = znode.version,
-                        .text = std::string(old)});
+  if (undoing) {
+    log_data(located.slot);
   }
-  znode_digest -= data_term(located.key, old);
+  znode_digest -= data_term(located.key, znodes.data(located.slot));
   exchange_data(located.slot, data);
-  znode_digest += data_term(located.key, znodes.data(located.slot));
+  znode_digest += data_term(located.key, data);
 }
 
 void TreeState::write_data(const Located& located, ByteView data, std::int32_t version, Zxid zxid, WallTime time) {

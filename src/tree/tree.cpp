@@ -79,16 +79,16 @@ Tree::~Tree() = default;
 Tree::Tree(Tree&&) noexcept = default;
 Tree& Tree::operator=(Tree&&) noexcept = default;
 
-OperationResult Tree::create(const ApplyContext& context, const Create& operation) {
+[[gnu::flatten]] OperationResult Tree::create(const ApplyContext& context, const Create& operation) {
   return state_->create(context, operation);
+}
+
+[[gnu::flatten]] OperationResult Tree::set_data(const ApplyContext& context, const SetData& operation) {
+  return state_->set_data(context, operation);
 }
 
 OperationResult Tree::remove(const ApplyContext& context, const Delete& operation) {
   return state_->remove(context, operation);
-}
-
-OperationResult Tree::set_data(const ApplyContext& context, const SetData& operation) {
-  return state_->set_data(context, operation);
 }
 
 Stat Tree::publish_members(const ApplyContext& context, ByteView text) {

@@ -29,13 +29,22 @@
 
 namespace quorate::tree {
 
+// What Tree::prefetch() has worked out about a path. It is valid for that tree, while the path's bytes stay unchanged.
+struct PathHint {
+  std::string_view path;  // Empty if no znode but the root can have it.
+  std::uint64_t key = 0;
+  std::size_t parent_bytes = 0;  // Of the text before the last slash.
+  std::uint64_t parent_key = 0;
+};
+
 // What stands around an operation when it is applied.
 struct ApplyContext {
   Zxid zxid{};
   WallTime time{};
   SessionId session{};
   CredentialsView credentials;
-  ChangeSink* changes = nullptr;  // Null: nobody keeps a history.
+  ChangeSink* changes = nullptr;   // Null: nobody keeps a history.
+  const PathHint* hint = nullptr;  // Saves hashing again if it views the very bytes of the operation's path.
 };
 
 using Operation = std::variant<Create, Delete, SetData, SetAcl, Check, RaiseCounter>;
@@ -72,9 +81,6 @@ struct ChildView {
 
 // Where clients read who the members are, and change it by reconfig (protocol 12).
 inline constexpr std::string_view members_path = "/zookeeper/config";
-
-// Names a path towards prefetch() alone.
-enum class PathHint : std::uint64_t {};
 
 struct TreeState;  // tree/state.hpp, this room's own.
 
@@ -130,8 +136,8 @@ class Tree {
   // Start loading the memory that an operation on `path` will touch, for batches whose paths are known ahead: first
   // prefetch(path) for each of them, then prefetch(hint) for each, then the operations. Only hints: any may be left
   // out, and changes in between do no harm.
-  [[nodiscard]] PathHint prefetch(std::string_view path) const;
-  void prefetch(PathHint hint) const;
+  void prefetch(std::string_view path, PathHint& hint) const;
+  void prefetch(const PathHint& hint) const;
   // Calls visit with each child's name, in the order of child_order.hpp (creation is a snapshot's order after loading);
   // the number of children, or nullopt without the znode.
   std::optional<std::size_t> for_each_child(std::string_view path,
@@ -140,7 +146,11 @@ class Tree {
   // visit returns false. New children come last. False: the znode or that child does not exist.
   bool for_each_child_after(std::string_view path, std::string_view after,
                             const std::function<bool(const ChildView&)>& visit) const;
-  // The same, with each child's contents, until a visit returns false. Nothing is visited without the znode.
+  // It changes whenever a failed multi has put a child back, which then comes last, without a trace in the stat
+  // of its parent. Replicas do not agree on it.
+  [[nodiscard]] std::uint64_t reorderings() const;
+  // Like for_each_child(), with each child's contents, until a visit returns false. Nothing is visited without the
+  // znode.
   using ChildVisitor = std::function<bool(std::string_view name, const ZnodeView& child)>;
   void visit_children(std::string_view path, const ChildVisitor& visit) const;
   // The result that the check would have inside a multi of a live session.

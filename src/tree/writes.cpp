@@ -31,7 +31,7 @@ OperationResult not_deleted(const Delete& operation, Status status) {
 }
 
 bool has_slash_and_no_nul(std::string_view path) {
-  return path.find('/') != std::string_view::npos && path.find('\0') == std::string_view::npos;
+  return (path.starts_with('/') || path.contains('/')) && path.find('\0') == std::string_view::npos;
 }
 
 // As written: the text before the last '/', where the empty text is the root (protocol 3.1 and 3.2).
@@ -39,8 +39,16 @@ std::string_view written_parent(std::string_view path) {
   return path.substr(0, path.rfind('/'));
 }
 
+// The context's hint, if it was made from these very bytes.
+const PathHint* hint_for(const ApplyContext& context, std::string_view path) {
+  const PathHint* hint = context.hint;
+  return hint != nullptr && !path.empty() && hint->path.data() == path.data() && hint->path.size() == path.size()
+             ? hint
+             : nullptr;
+}
+
 // "%010d": zero padded to ten characters, a sign included (protocol 4.3).
-void append_sequence(std::string& path, std::int32_t counter) {
+[[gnu::noinline]] void append_sequence(std::string& path, std::int32_t counter) {
   constexpr std::size_t width = 10;
   std::array<char, 16> digits{};
   const std::uint32_t magnitude =
@@ -103,7 +111,7 @@ bool TreeState::allows(AclId acl, std::int32_t wanted, CredentialsView credentia
   return switches.skip_acl || acls.allows(acl, wanted, credentials);
 }
 
-void TreeState::report(const ApplyContext& context, SlotNumber slot, ZnodeChange change) const {
+void TreeState::report(const ApplyContext& context, SlotNumber slot, ZnodeChange&& change) const {
   if (context.changes != nullptr) {
     change.znode = state_of(slot);
     context.changes->add(change);
@@ -124,7 +132,7 @@ AclId TreeState::take_acl(bool open) {
   return acls.intern(acl_scratch);
 }
 
-OperationResult TreeState::create(const ApplyContext& context, const Create& operation) {
+[[gnu::flatten]] OperationResult TreeState::create(const ApplyContext& context, const Create& operation) {
   if (const Status status = judge_mode(operation, switches); status != Status::ok) {
     return refused(status);
   }
@@ -141,14 +149,17 @@ OperationResult TreeState::create(const ApplyContext& context, const Create& ope
   if (const Status status = judge_acl(operation.acl, context.credentials, open); status != Status::ok) {
     return refused(status);
   }
-  const Located parent = find(written_parent(operation.path));
+  const PathHint* hint = hint_for(context, operation.path);
+  const std::string_view above = hint ? operation.path.substr(0, hint->parent_bytes) : written_parent(operation.path);
+  const Located parent = hint ? find_by_key(above, hint->parent_key) : find(above);
   if (parent.slot == no_slot) {
     return refused(Status::no_node);
   }
   if (!allows(znodes.at(parent.slot).acl, permission::create, context.credentials)) {
     return refused(Status::no_auth);
   }
-  result_path.assign(operation.path);
+  result_path.clear();
+  result_path += operation.path;
   const Extra* family = znodes.find_extra(parent.slot);
   if (is_sequential(operation.mode)) {
     append_sequence(result_path, family == nullptr ? 0 : family->create_counter);
@@ -157,8 +168,8 @@ OperationResult TreeState::create(const ApplyContext& context, const Create& ope
     return refused(Status::bad_arguments);
   }
   const std::string_view path = result_path;
-  const std::string_view name = path.substr(path.rfind('/') + 1);
-  const std::uint64_t key = child_key(parent.key, name);
+  const std::string_view name = path.substr(above.size() + 1);
+  const std::uint64_t key = hint && !is_sequential(operation.mode) ? hint->key : child_key(parent.key, name);
   if (name.empty() || find_child(parent.slot, key, name) != no_slot) {
     // The one valid path without a name is the root's.
     return operation.if_absent ? no_op(path) : refused(Status::node_exists);
@@ -180,8 +191,10 @@ OperationResult TreeState::create(const ApplyContext& context, const Create& ope
                                   .zxid = context.zxid,
                                   .time = context.time});
   const Stat stat = stat_of(slot);
-  report(context, slot,
-         {.type = ChangeType::created, .path = path, .number = znodes.extra(parent.slot).create_counter});
+  if (context.changes != nullptr) {
+    report(context, slot,
+           {.type = ChangeType::created, .path = path, .number = znodes.extra(parent.slot).create_counter});
+  }
   quota_created(path, data_bytes);
   announce(EventType::created, path, znodes.at(slot).acl, znodes.at(parent.slot).acl, context.zxid);
   return {.status = Status::ok, .path = path, .stat = stat};
@@ -251,14 +264,15 @@ void TreeState::remove_checked(SlotNumber slot, std::uint64_t key, const Located
   }
 }
 
-OperationResult TreeState::set_data(const ApplyContext& context, const SetData& operation) {
+[[gnu::flatten]] OperationResult TreeState::set_data(const ApplyContext& context, const SetData& operation) {
   if (sessions.find(context.session) == nullptr) {
     return refused(Status::session_expired);
   }
   if (!is_valid_path(operation.path)) {
     return refused(Status::bad_arguments);
   }
-  const Located znode = find(operation.path);
+  const PathHint* hint = hint_for(context, operation.path);
+  const Located znode = hint ? find_by_key(operation.path, hint->key) : find(operation.path);
   if (znode.slot == no_slot) {
     return refused(Status::no_node);
   }
@@ -273,8 +287,10 @@ OperationResult TreeState::set_data(const ApplyContext& context, const SetData& 
     return refused(Status::bad_version);
   }
   const std::int32_t version = next_version(znodes.at(znode.slot).version);
-  report(context, znode.slot,
-         {.type = ChangeType::data, .path = operation.path, .data = operation.data, .number = version});
+  if (context.changes != nullptr) {
+    report(context, znode.slot,
+           {.type = ChangeType::data, .path = operation.path, .data = operation.data, .number = version});
+  }
   write_data(znode, operation.data, version, context.zxid, context.time);
   const Stat stat = stat_of(znode.slot);
   quota_changed(operation.path, 0, delta);

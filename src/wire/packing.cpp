@@ -5,14 +5,6 @@
 
 namespace quorate::wire {
 
-namespace {
-
-// Position is the code. 0 stands for "the text follows". New schemes are appended, none is ever moved.
-constexpr std::array<std::string_view, 8> well_known_schemes = {"",     "ip",   "digest", "super",
-                                                                "sasl", "x509", "world",  "auth"};
-
-}  // namespace
-
 void Packer::write_fixed32(std::uint32_t value) {
   append_filled(out_, sizeof value, [value](char* at) { put_little(at, value); });
 }
@@ -27,9 +19,9 @@ void Packer::write_varint(std::uint64_t value) {
   out_.append(bytes.data(), static_cast<std::size_t>(end - bytes.data()));
 }
 
-void Packer::write_sized(ByteView bytes) {
-  write_varint(bytes.size());
-  out_.append(bytes);
+[[gnu::flatten]] void Packer::write_sized(ByteView bytes) {
+  append_filled(out_, varint_bytes(bytes.size()) + bytes.size(),
+                [bytes](char* at) { put_bytes(put_varint(at, bytes.size()), bytes); });
 }
 
 void Packer::write_nullable(ByteView bytes) {
@@ -55,26 +47,11 @@ ByteView Unpacker::read_nullable() {
 }
 
 void pack_scheme(Packer& packer, std::string_view scheme) {
-  for (std::size_t code = 1; code < well_known_schemes.size(); ++code) {
-    if (well_known_schemes[code] == scheme) {
-      packer.write_byte(static_cast<std::uint8_t>(code));
-      return;
-    }
-  }
-  packer.write_byte(0);
-  packer.write_sized(scheme);
-}
-
-std::string_view unpack_scheme(Unpacker& unpacker) {
-  const std::uint8_t code = unpacker.read_byte();
+  const std::uint8_t code = scheme_code(scheme);
+  packer.write_byte(code);
   if (code == 0) {
-    return unpacker.read_sized();
+    packer.write_sized(scheme);
   }
-  if (code >= well_known_schemes.size()) {
-    unpacker.fail_unknown("a scheme's code");
-    return empty_bytes;
-  }
-  return well_known_schemes[code];
 }
 
 void read_no_extensions(Unpacker& unpacker, const char* what) {

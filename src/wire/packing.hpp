@@ -4,6 +4,7 @@
 // where negative values are common, length-prefixed bytes. And the big-endian ones of the clients' protocol.
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <concepts>
 #include <cstddef>
@@ -68,6 +69,14 @@ void append_filled(std::string& out, std::size_t bytes, Fill fill) {
   });
 }
 
+// Appends what `fill` writes, which is at most `bytes_max` long.
+template <class Fill>
+void append_at_most(std::string& out, std::size_t bytes_max, Fill fill) {
+  const std::size_t start = out.size();
+  out.resize_and_overwrite(
+      start + bytes_max, [&](char* data, std::size_t) { return static_cast<std::size_t>(fill(data + start) - data); });
+}
+
 constexpr std::uint64_t zigzag(std::int64_t value) {
   return (static_cast<std::uint64_t>(value) << 1) ^ static_cast<std::uint64_t>(value >> 63);
 }
@@ -77,7 +86,11 @@ constexpr std::int64_t unzigzag(std::uint64_t value) {
 
 inline constexpr std::size_t varint_bytes_max = 10;
 [[nodiscard]] inline std::size_t varint_bytes(std::uint64_t value) {
-  return value == 0 ? 1 : (static_cast<std::size_t>(std::bit_width(value)) + 6) / 7;
+  constexpr std::uint64_t two_bytes_end = 1U << 14;
+  if (value < two_bytes_end) {
+    return value < 0x80 ? 1 : 2;
+  }
+  return (static_cast<std::size_t>(std::bit_width(value)) + 6) / 7;
 }
 // As put_little; at most varint_bytes_max bytes.
 inline char* put_varint(char* at, std::uint64_t value) {
@@ -111,19 +124,15 @@ class Packer {
 // empty views. Nothing is allocated by it.
 class Unpacker {
  public:
-  explicit Unpacker(ByteView bytes) : bytes_(bytes) {}
+  explicit Unpacker(ByteView bytes) : begin_(bytes.data()), at_(begin_), end_(begin_ + bytes.size()) {}
 
   std::uint8_t read_byte();
   std::uint32_t read_fixed32();
   std::uint64_t read_fixed64();
   // Most numbers take one byte.
   std::uint64_t read_varint() {
-    if (ok_ && position_ < bytes_.size()) [[likely]] {
-      const auto byte = static_cast<std::uint8_t>(bytes_[position_]);
-      if (byte < 0x80) [[likely]] {
-        ++position_;
-        return byte;
-      }
+    if (at_ != end_ && static_cast<std::uint8_t>(*at_) < 0x80) [[likely]] {
+      return static_cast<std::uint8_t>(*at_++);
     }
     return read_long_varint();
   }
@@ -137,23 +146,27 @@ class Unpacker {
   std::size_t read_count(std::size_t element_bytes_min);
 
   [[nodiscard]] bool ok() const { return ok_; }
-  void fail() { ok_ = false; }
+  void fail() {
+    ok_ = false;
+    end_ = at_;  // So the reads need only check what remains.
+  }
   // Fails for a value that only a newer version can have written; `what` is a literal that names it.
   void fail_unknown(const char* what) {
     unknown_ = ok_ ? what : unknown_;
-    ok_ = false;
+    fail();
   }
   // What fail_unknown() was told first, if that is what failed; nullptr otherwise.
   [[nodiscard]] const char* unknown() const { return unknown_; }
-  [[nodiscard]] std::size_t remaining() const { return bytes_.size() - position_; }
-  [[nodiscard]] std::size_t position() const { return position_; }
+  [[nodiscard]] std::size_t remaining() const { return static_cast<std::size_t>(end_ - at_); }  // 0 after a failure.
+  [[nodiscard]] std::size_t position() const { return static_cast<std::size_t>(at_ - begin_); }
   [[nodiscard]] bool finished() const { return ok_ && remaining() == 0; }
 
  private:
   std::uint64_t read_long_varint();
 
-  ByteView bytes_;
-  std::size_t position_ = 0;
+  const char* begin_;
+  const char* at_;
+  const char* end_;
   const char* unknown_ = nullptr;
   bool ok_ = true;
 };
@@ -166,62 +179,69 @@ class Unpacker {
                                                  std::string_view what);
 
 inline ByteView Unpacker::read_raw(std::size_t length) {
-  if (!ok_ || length > remaining()) [[unlikely]] {
-    ok_ = false;
+  if (length > remaining()) [[unlikely]] {
+    fail();
     return empty_bytes;
   }
-  const ByteView part(bytes_.data() + position_, length);
-  position_ += length;
-  return length == 0 ? empty_bytes : part;
+  at_ += length;
+  return length == 0 ? empty_bytes : ByteView(at_ - length, length);
 }
 
 inline std::uint8_t Unpacker::read_byte() {
-  const ByteView part = read_raw(1);
-  return ok_ ? static_cast<std::uint8_t>(part[0]) : std::uint8_t{0};
+  if (at_ == end_) [[unlikely]] {
+    fail();
+    return 0;
+  }
+  return static_cast<std::uint8_t>(*at_++);
 }
 
 inline std::uint64_t Unpacker::read_varint_up_to(std::uint64_t limit) {
   const std::uint64_t value = read_varint();
   if (value > limit) [[unlikely]] {
-    ok_ = false;
+    fail();
     return 0;
   }
   return value;
 }
 
 inline ByteView Unpacker::read_sized() {
-  return read_raw(read_varint_up_to(remaining()));
+  const std::uint64_t length = read_varint();
+  return read_raw(static_cast<std::size_t>(std::min<std::uint64_t>(length, SIZE_MAX)));
 }
 
 inline std::uint64_t Unpacker::read_fixed64() {
   const ByteView part = read_raw(sizeof(std::uint64_t));
-  return ok_ ? get_little<std::uint64_t>(part.data()) : 0;
+  return part.empty() ? 0 : get_little<std::uint64_t>(part.data());
 }
 
+// The first byte, if there is one, says that more follow.
 inline std::uint64_t Unpacker::read_long_varint() {
-  const std::size_t limit = ok_ ? std::min(remaining(), varint_bytes_max) : 0;
+  if (remaining() >= 2 && static_cast<std::int8_t>(at_[1]) > 0) {
+    at_ += 2;
+    return (static_cast<std::uint8_t>(at_[-2]) & 0x7FU) | std::uint64_t{static_cast<std::uint8_t>(at_[-1])} << 7U;
+  }
   std::uint64_t value = 0;
-  for (std::size_t i = 0; i < limit; ++i) {
-    const auto byte = static_cast<std::uint8_t>(bytes_[position_ + i]);
-    const std::uint64_t bits = byte & 0x7FU;
-    // The tenth byte has room for one bit; a last byte of zero would be a longer form of a shorter number.
-    if ((i + 1 == varint_bytes_max && bits > 1) || (byte == 0 && i > 0)) {
-      break;
-    }
-    value |= bits << (7 * i);
+  unsigned shift = 0;
+  for (const char* at = at_; at != end_ && shift < 64; shift += 7) {
+    const std::uint64_t byte = static_cast<std::uint8_t>(*at++);
+    value |= (byte & 0x7FU) << shift;
     if (byte < 0x80) {
-      position_ += i + 1;
+      // A last byte of zero would be a longer form of a shorter number, and the tenth byte has room for one bit.
+      if (byte == 0 || (shift == 63 && byte > 1)) {
+        break;
+      }
+      at_ = at;
       return value;
     }
   }
-  ok_ = false;
+  fail();
   return 0;
 }
 
 inline std::int32_t Unpacker::read_zigzag32() {
   const std::int64_t value = read_zigzag();
   if (value < std::numeric_limits<std::int32_t>::min() || value > std::numeric_limits<std::int32_t>::max()) {
-    ok_ = false;
+    fail();
     return 0;
   }
   return static_cast<std::int32_t>(value);
@@ -230,7 +250,7 @@ inline std::int32_t Unpacker::read_zigzag32() {
 inline std::size_t Unpacker::read_count(std::size_t element_bytes_min) {
   const std::uint64_t count = read_varint();
   if (count > remaining() / element_bytes_min) {
-    ok_ = false;
+    fail();
     return 0;
   }
   return count;
@@ -244,7 +264,28 @@ void read_no_extensions(Unpacker& unpacker, const char* what);
 // scheme that has a code is read as well: a code that is added later must not make older files unreadable. A code that
 // is not in the table is a newer version's: unsupported.
 void pack_scheme(Packer& packer, std::string_view scheme);
-[[nodiscard]] std::string_view unpack_scheme(Unpacker& unpacker);
+// The position is the code. 0 stands for "the text follows". New schemes are appended, and none is ever moved.
+inline constexpr std::array<std::string_view, 8> well_known_schemes = {"",     "ip",   "digest", "super",
+                                                                       "sasl", "x509", "world",  "auth"};
+[[nodiscard]] inline std::uint8_t scheme_code(std::string_view scheme) {
+  for (std::uint8_t code = 1; code < well_known_schemes.size(); ++code) {
+    if (well_known_schemes[code] == scheme) {
+      return code;
+    }
+  }
+  return 0;
+}
+[[nodiscard]] inline std::string_view unpack_scheme(Unpacker& unpacker) {
+  const std::uint8_t code = unpacker.read_byte();
+  if (code == 0) {
+    return unpacker.read_sized();
+  }
+  if (code >= well_known_schemes.size()) {
+    unpacker.fail_unknown("a scheme's code");
+    return empty_bytes;
+  }
+  return well_known_schemes[code];
+}
 
 // Switches are bits of one varint. One that this binary does not know would change results unseen: unsupported.
 void pack_switches(Packer& packer, const tree::Switches& switches);

@@ -50,6 +50,7 @@ struct Mailbox {
   std::string bytes;
   std::uint32_t feature_level = 0;  // In force as of the applied entry. clear() keeps it.
   bool is_mirroring = false;        // Likewise: the tree is a copy of ZooKeeper's (M-207).
+  bool has_light_writer = false;    // See WriterCensus. clear() keeps it too.
 
   void clear() {
     clear_scratch(items);

@@ -27,21 +27,20 @@ struct PlainRead {
 
 std::optional<PlainRead> plain_read(ByteView frame) {
   const auto header = wire::decode_header(frame);
-  const wire::OpcodeInfo* info = header ? wire::find_opcode(header->type) : nullptr;
-  if (info == nullptr || (info->opcode != wire::Opcode::get_data && info->opcode != wire::Opcode::exists)) {
+  const wire::Opcode opcode = header ? wire::Opcode{header->type} : wire::Opcode::error;
+  if (opcode != wire::Opcode::get_data && opcode != wire::Opcode::exists) {
     return std::nullopt;
   }
   wire::DecodeScratch scratch;
   wire::Request request;
-  if (wire::decode_request(info->opcode, frame.substr(wire::request_header_bytes), scratch, request) !=
-      tree::Status::ok) {
+  if (wire::decode_request(opcode, frame.substr(wire::request_header_bytes), scratch, request) != tree::Status::ok) {
     return std::nullopt;
   }
   const auto& wanted = std::get<wire::PathWatchRequest>(request);
   return wanted.watch
              ? std::nullopt
              : std::optional(PlainRead{
-                   .header = *header, .is_exists = info->opcode == wire::Opcode::exists, .path = named(wanted.path)});
+                   .header = *header, .is_exists = opcode == wire::Opcode::exists, .path = named(wanted.path)});
 }
 
 // How long the reply will be; nothing: it may be long.

@@ -7,6 +7,8 @@
 #include "replica/common/prefetch.hpp"
 #include "replica/common/read_answers.hpp"
 #include "replica/front/connections/frames.hpp"
+#include "replica/front/connections/loop_shares.hpp"
+#include "replica/front/connections/write_window.hpp"
 #include "replica/front/requests/history_reads.hpp"
 #include "replica/front/requests/read_executor.hpp"
 #include "replica/front/requests/reply_delivery.hpp"
@@ -19,7 +21,7 @@ namespace {
 
 // One connection gets a slice of this many requests, or of this much ReadExecutor::cost(), before the next one's turn.
 constexpr std::size_t slice_requests = 64;
-constexpr std::size_t slice_cost_bytes = 1U << 20;
+constexpr std::size_t slice_cost_bytes = 256U << 10;
 constexpr std::size_t cost_bytes_a_request = 256;
 constexpr std::size_t prefetched_requests = 16;
 constexpr std::size_t watches_dropped_a_call = 4096;  // One connection can leave a hundred thousand.
@@ -34,6 +36,8 @@ Front::Front(FrontConfig config, tree::Tree& tree, Prng prng)
       submissions_(std::make_unique<std::vector<Submission>>()),
       table_(std::make_unique<ConnectionTable>(*clock_)),
       flow_(std::make_unique<FlowControl>(*config_, *stats_, *table_)),
+      window_(std::make_unique<WriteWindow>(*config_, *flow_, *table_)),
+      shares_(std::make_unique<LoopShares>(*config_, *table_)),
       closer_(std::make_unique<ConnectionCloser>(*config_, *stats_, *clock_, *table_, *flow_, *submissions_)),
       replies_(std::make_unique<ReplyWriter>(*config_, *stats_, *clock_, *table_, *flow_, *closer_)),
       reader_(std::make_unique<RequestReader>(*config_, *stats_, *clock_, *table_, *flow_, *replies_)),
@@ -65,6 +69,7 @@ bool Front::serve(Mailbox& mail, MonoTime now) {
     return true;
   }
   flow_->resume_waiting();
+  window_->set_demand(tree_->sessions().size(), mail.has_light_writer);
   table_->recycle_slots();
   barriers_->close_cut_off();
   authenticator_->finish_due_logins();
@@ -93,32 +98,50 @@ void Front::answer_pings(Zxid undelivered) {
   }
 }
 
+// The ready connections come first, so that the writes among them have their place in the window before it is filled.
 void Front::serve_ready() {
   std::size_t served = 0;
   std::size_t prefetched = 0;
-  while (has_ready() && served < config_->requests_a_call) {
+  shares_->begin_round();
+  while (!table_->ready().empty() && served < config_->requests_a_call) {
     prefetched = (prefetched == 0 ? prefetch_ready() : prefetched) - 1;
-    Connection* connection = table_->pop_ready();
-    if (connection == nullptr) {
-      continue;
-    }
-    served += 1 + serve_slice(*connection);
-    connection->flow.has_waited = false;
-    flow_->recount(*connection);
-    flow_->update_reading(*connection);
-    if (connection->reads.watches_being_set) {
-      return;  // A slice of a setWatches is enough work for one call.
+    if (Connection* connection = table_->pop_ready(); connection != nullptr && !shares_->defer(*connection)) {
+      served += serve_turn(*connection);
     }
   }
+  // These have budgets of their own, so that a flood of ordinary requests cannot starve them.
+  for (served = 0; served < config_->requests_a_call && window_->has_turn();) {
+    Connection* connection = window_->next_turn();
+    served += connection == nullptr ? 1 : serve_turn(*connection);
+    window_->end_turn();
+  }
+  for (served = 0; served < config_->requests_a_call;) {
+    Connection* connection = shares_->next();
+    if (connection == nullptr) {
+      break;
+    }
+    served += serve_turn(*connection);
+  }
+}
+
+// Returns the work that it did, counted in requests.
+std::size_t Front::serve_turn(Connection& connection) {
+  const std::size_t served = serve_slice(connection);
+  const std::size_t cost = reads_->take_cost();
+  shares_->charge(connection, served + cost);
+  connection.flow.has_waited = false;
+  flow_->recount(connection);
+  flow_->update_reading(connection);
+  return 1 + served + cost / cost_bytes_a_request;
 }
 
 // Starts loading the znodes that the next ready connections will read. Returns how many connections that covers.
 std::size_t Front::prefetch_ready() const {
   const Ring<std::uint32_t>& ready = table_->ready();
-  tree::PathPrefetch prefetch(*tree_);
-  if (!prefetch.is_worthwhile()) {
+  if (!tree::PathPrefetch::is_worthwhile(*tree_)) {
     return ready.size();
   }
+  tree::PathPrefetch prefetch(*tree_);
   std::size_t covered = 0;
   for (; covered < std::min(ready.size(), prefetched_requests) && prefetch.size() < prefetched_requests; ++covered) {
     if (const Connection& connection = *table_->slots()[ready[covered]]; connection.is_serving()) {
@@ -129,7 +152,7 @@ std::size_t Front::prefetch_ready() const {
   return covered;
 }
 
-// Returns the work that it did, counted in requests.
+// Returns the number of requests.
 std::size_t Front::serve_slice(Connection& connection) {
   std::size_t served = 0;
   while (may_serve(connection)) {
@@ -160,7 +183,7 @@ std::size_t Front::serve_slice(Connection& connection) {
       reader_->consume(connection, static_cast<std::size_t>(wire::Reader(connection.input.view()).read_int()));
     }
   }
-  return served + reads_->take_cost() / cost_bytes_a_request;
+  return served;
 }
 
 bool Front::may_serve(Connection& connection) {
@@ -220,7 +243,7 @@ bool Front::handle_frame(Connection& connection, ByteView frame) {
     return false;
   }
   // The client has given up on a request that is older than its session timeout (protocol 14.2).
-  if (config_->drops_late_requests && !connection.reads.watches_being_set && opcode != wire::Opcode::close_session &&
+  if (config_->drops_late_requests && !connection.reads.is_sliced() && opcode != wire::Opcode::close_session &&
       reader_->is_older_than(connection, frame.size(), connection.session.timeout_ms)) {
     ++stats_->late_requests_dropped;
     closer_->close(connection, CloseReason::stale_request);
@@ -241,7 +264,8 @@ bool Front::handle_request(Connection& connection, std::int32_t xid, const wire:
       }
       return is_in_turn;
     }
-    if (!flow_->admit_write(connection, frame.size() + connection.auth.credentials_bytes)) {
+    const std::size_t bytes = frame.size() + connection.auth.credentials_bytes;
+    if (!flow_->admit_write(connection, bytes) || (!is_close && !window_->admit(connection, bytes))) {
       return false;
     }
     // A write that is not submitted gets its error below, in its turn.
@@ -274,7 +298,7 @@ bool Front::handle_locally(Connection& connection, std::int32_t xid, const wire:
   } else if (!connection.auth.is_authenticated) {
     replies_->send_header(connection, {.xid = xid, .status = tree::Status::session_closed_require_auth});
     closer_->close(connection, CloseReason::not_authenticated);
-  } else if (opcode != wire::Opcode::ping && !connection.reads.watches_being_set && !connection.history.answer &&
+  } else if (opcode != wire::Opcode::ping && !connection.reads.is_sliced() && !connection.history.answer &&
              is_throttled(connection, frame)) {
     ++stats_->operations_throttled;
     answer_status(connection, xid, tree::Status::throttled);
@@ -508,7 +532,7 @@ void Front::take_touches(std::vector<Touch>& into) {
   table_->take_touches(into, touch_report_ms);
 }
 bool Front::has_ready() const {
-  return !table_->ready().empty();
+  return !table_->ready().empty() || window_->has_turn() || shares_->has_waiting();
 }
 std::size_t Front::take_most_waiting() {
   return flow_->take_peak_bytes();

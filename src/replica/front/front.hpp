@@ -32,6 +32,7 @@ class ConnectionCloser;
 class ConnectionTable;
 class FlowControl;
 class HistoryReads;
+class LoopShares;
 class ReadBarriers;
 class ReadExecutor;
 class ReplyDelivery;
@@ -42,6 +43,7 @@ struct SessionClient;
 class SessionHandshake;
 class TrafficSample;
 class WriteSubmitter;
+class WriteWindow;
 
 // The client protocol of one client loop, without I/O. Its shell (the server or the simulator) passes in bytes and the
 // time, and takes out bytes to send and writes to submit. The front decides when each request runs; its parts run it.
@@ -167,6 +169,7 @@ class Front {
   void answer_pings(Zxid undelivered);
   void serve_ready();
   [[nodiscard]] std::size_t prefetch_ready() const;
+  std::size_t serve_turn(Connection& connection);
   std::size_t serve_slice(Connection& connection);
   // These return false if the connection's first request is not done. It then stays in the input.
   bool may_serve(Connection& connection);
@@ -185,6 +188,8 @@ class Front {
   std::unique_ptr<std::vector<Submission>> submissions_;
   std::unique_ptr<ConnectionTable> table_;
   std::unique_ptr<FlowControl> flow_;
+  std::unique_ptr<WriteWindow> window_;
+  std::unique_ptr<LoopShares> shares_;
   std::unique_ptr<ConnectionCloser> closer_;
   std::unique_ptr<ReplyWriter> replies_;
   std::unique_ptr<RequestReader> reader_;

@@ -1,7 +1,9 @@
 #include "replica/state/state_machine.hpp"
 
 #include <algorithm>
+#include <new>
 #include <string>
+#include <type_traits>
 #include <variant>
 
 #include "base/ensure.hpp"
@@ -108,6 +110,7 @@ void StateMachine::abandon_snapshot() {
 }
 
 tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
+  lookahead_.clear();
   tree::Tree replaced = std::exchange(tree_, std::move(replacement));
   for (tree::WatchTable* watches : watch_tables_) {
     replaced.detach(*watches);
@@ -116,12 +119,14 @@ tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
   return replaced;
 }
 
-const Outcome& StateMachine::apply(const raft::Entry& entry) {
+// The path of a client's write is inlined. The functions for other entries are marked `noinline`.
+[[gnu::flatten]] const Outcome& StateMachine::apply(const raft::Entry& entry) {
   ensure(entry.index == next(applied_.index), "entries are applied in order, each once (R-312)");
   applied_ = raft::LogId{.term = entry.term, .index = entry.index};
   outcome_.zxid = context_.zxid = zxid_of(entry.index);
   outcome_.removal_work = 0;
   context_.time = entry.time;
+  context_.hint = nullptr;
   if (migration().is_mirroring()) [[unlikely]] {
     apply_while_mirroring(entry);
     return outcome_;
@@ -136,7 +141,9 @@ const Outcome& StateMachine::apply(const raft::Entry& entry) {
   if (entry.kind == raft::EntryKind::command) {
     outcome_.kind = apply_command(entry);
   } else if (entry.kind == raft::EntryKind::configuration) {
-    set_author({.cause = tree::ChangeCause::membership});
+    if (context_.changes != nullptr) {
+      context_.changes->set_author({.cause = tree::ChangeCause::membership});
+    }
     apply_configuration(entry);
   }
   if (context_.changes != nullptr) {
@@ -152,7 +159,7 @@ const Outcome& StateMachine::apply(const raft::Entry& entry) {
 }
 
 // Only ZooKeeper's transactions move the zxid then (M-204), and the history begins after them.
-void StateMachine::apply_while_mirroring(const raft::Entry& entry) {
+[[gnu::noinline]] void StateMachine::apply_while_mirroring(const raft::Entry& entry) {
   tree::ChangeSink* const changes = std::exchange(context_.changes, nullptr);
   tree::Mirror(tree_).advance_time(entry.time);  // A start from a snapshot takes the log's clock from the tree.
   if (entry.kind == raft::EntryKind::noop) {
@@ -170,7 +177,7 @@ void StateMachine::apply_while_mirroring(const raft::Entry& entry) {
   }
 }
 
-Outcome::Kind StateMachine::apply_migration(const wire::Command& command) {
+[[gnu::noinline]] Outcome::Kind StateMachine::apply_migration(const wire::Command& command) {
   const Result<wire::MigrationStep> step = wire::decode_migration_step(command.request);
   ensure(step.has_value(), "a migration's step in the log is of this program's making");
   if (step->term != applied_.term || feature_level_ < wire::migration_level) {
@@ -197,13 +204,7 @@ void StateMachine::end_mirroring(Zxid zxid) {
   tree_.publish_members(context_, servers.empty() ? std::string() : with_version(servers, zxid));
 }
 
-void StateMachine::set_author(const tree::ChangeAuthor& author) const {
-  if (context_.changes != nullptr) {
-    context_.changes->set_author(author);
-  }
-}
-
-void StateMachine::start_term(const raft::Entry& entry) {
+[[gnu::noinline]] void StateMachine::start_term(const raft::Entry& entry) {
   const Result<wire::TermStart> start = wire::decode_term_start(entry.command.view());
   ensure(start.has_value(), "a no-op in the log is of this program's making (R-121)");
   outcome_.kind = Outcome::Kind::feature_level;
@@ -217,7 +218,7 @@ void StateMachine::start_term(const raft::Entry& entry) {
 
 // Raft uses a configuration as soon as it is appended. Clients see it only when it is applied and not joint,
 // with the zxid of its entry as the version.
-void StateMachine::apply_configuration(const raft::Entry& entry) {
+[[gnu::noinline]] void StateMachine::apply_configuration(const raft::Entry& entry) {
   Result<raft::Configuration> decoded = wire::decode_configuration(entry.command.view());
   ensure(decoded.has_value(), "a configuration in the log is of this program's making (R-121)");
   outcome_.kind = Outcome::Kind::configuration;
@@ -240,9 +241,14 @@ void StateMachine::apply_configuration(const raft::Entry& entry) {
 }
 
 Outcome::Kind StateMachine::apply_command(const raft::Entry& entry) {
-  const Result<wire::Command> decoded = wire::decode_command(entry.command.view(), identities_);
-  ensure(decoded.has_value(), "a command in the log is of this program's making (R-121)");
-  const wire::Command& command = outcome_.command = *decoded;
+  if (const Lookahead::Prepared* prepared = lookahead_.find(entry)) {
+    outcome_.command = prepared->command;
+    context_.hint = &prepared->hint;
+  } else {
+    ensure(wire::decode_command(entry.command.view(), identities_, outcome_.command).has_value(),
+           "a command in the log is of this program's making (R-121)");
+  }
+  const wire::Command& command = outcome_.command;
   // Before the first configuration entry, no server can have been removed.
   const bool is_member = raw(configuration_entry_.index) == 0 || is_of_member(configuration_, command.stream);
   if (!is_member || streams_.judge(command.stream, command.number) != StreamVerdict::execute) {
@@ -255,10 +261,12 @@ Outcome::Kind StateMachine::apply_command(const raft::Entry& entry) {
   }
   context_.session = command.session;
   context_.credentials = command.credentials;
-  set_author({.cause = cause_of(command),
-              .session = command.session,
-              .server = command.stream.server,
-              .credentials = command.credentials});
+  if (context_.changes != nullptr) {
+    context_.changes->set_author({.cause = cause_of(command),
+                                  .session = command.session,
+                                  .server = command.stream.server,
+                                  .credentials = command.credentials});
+  }
   switch (command.kind) {
     case wire::CommandKind::abandoned:
       break;
@@ -303,18 +311,22 @@ Outcome::Kind StateMachine::execute_request(const wire::Command& command) {
     return Outcome::Kind::session_closed;
   }
   if (command.opcode == wire::Opcode::reconfig && session != nullptr) {
-    const bool allows_local = feature_level_ >= wire::local_addresses_level;
-    outcome_.change = check_reconfig(command, allows_local ? AddressRule::machine_only : AddressRule::strict);
-    outcome_.status = outcome_.change.status;
-    if (outcome_.status != tree::Status::ok) {
-      return Outcome::Kind::reconfig_rejected;
-    }
-    pending_change_ = wire::PendingChange{.asked = applied_.index, .servers = describe(outcome_.change.servers)};
-    return Outcome::Kind::reconfig_accepted;
+    return begin_reconfig(command);
   }
   // A write that follows the end of its session in the log fails on every replica.
   outcome_.status = session == nullptr ? tree::Status::session_expired : execute_write(command);
   return Outcome::Kind::write;
+}
+
+[[gnu::noinline]] Outcome::Kind StateMachine::begin_reconfig(const wire::Command& command) {
+  const bool allows_local = feature_level_ >= wire::local_addresses_level;
+  outcome_.change = check_reconfig(command, allows_local ? AddressRule::machine_only : AddressRule::strict);
+  outcome_.status = outcome_.change.status;
+  if (outcome_.status != tree::Status::ok) {
+    return Outcome::Kind::reconfig_rejected;
+  }
+  pending_change_ = wire::PendingChange{.asked = applied_.index, .servers = describe(outcome_.change.servers)};
+  return Outcome::Kind::reconfig_accepted;
 }
 
 tree::Status StateMachine::execute_write(const wire::Command& command) {
@@ -328,10 +340,12 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   if (feature_level_ < wire::counters_level && wire::raises_counter(request)) {
     return tree::Status::operation_timeout;  // The raise before it was abandoned with a leader's term.
   }
-  if (const auto* create = std::get_if<tree::Create>(&request)) {
-    outcome_.result = tree_.create(context_, *create);
-  } else if (const auto* set_data = std::get_if<tree::SetData>(&request)) {
-    outcome_.result = tree_.set_data(context_, *set_data);
+  // Placement lets the tree write these results where they stay.
+  static_assert(std::is_trivially_destructible_v<tree::OperationResult>);
+  if (const auto* set_data = std::get_if<tree::SetData>(&request)) {
+    new (&outcome_.result) tree::OperationResult(tree_.set_data(context_, *set_data));
+  } else if (const auto* create = std::get_if<tree::Create>(&request)) {
+    new (&outcome_.result) tree::OperationResult(tree_.create(context_, *create));
   } else if (const auto* remove = std::get_if<tree::Delete>(&request)) {
     outcome_.removal_work = removal_work_of(tree_, *remove);
     outcome_.result = tree_.remove(context_, *remove);
@@ -353,7 +367,7 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   return outcome_.result.status;
 }
 
-Outcome::Kind StateMachine::create_session(const wire::Command& command) {
+[[gnu::noinline]] Outcome::Kind StateMachine::create_session(const wire::Command& command) {
   const Result<wire::SessionRequest> wanted = wire::decode_session_request(command.request);
   ensure(wanted.has_value(), "a session request in the log is of this program's making");
   const auto id = tree_.create_session(context_, command.stream.server, wanted->timeout_ms, wanted->password);
@@ -361,7 +375,7 @@ Outcome::Kind StateMachine::create_session(const wire::Command& command) {
   return id ? Outcome::Kind::session_created : Outcome::Kind::session_id_taken;
 }
 
-Outcome::Kind StateMachine::resume_session(const wire::Command& command) {
+[[gnu::noinline]] Outcome::Kind StateMachine::resume_session(const wire::Command& command) {
   const Result<wire::SessionRequest> wanted = wire::decode_session_request(command.request);
   ensure(wanted.has_value(), "a session request in the log is of this program's making");
   const tree::Session* session = tree_.sessions().find(command.session);
@@ -375,7 +389,7 @@ Outcome::Kind StateMachine::resume_session(const wire::Command& command) {
 }
 
 // An expiry counts only in the term that decided it, and only if the session was not resumed since.
-Outcome::Kind StateMachine::expire_session(const wire::Command& command) {
+[[gnu::noinline]] Outcome::Kind StateMachine::expire_session(const wire::Command& command) {
   const Result<Term> decided = wire::decode_term(command.request);
   ensure(decided.has_value(), "an expiry in the log is of this program's making");
   const tree::Session* session = tree_.sessions().find(command.session);
@@ -393,7 +407,7 @@ Outcome::Kind StateMachine::expire_session(const wire::Command& command) {
   return Outcome::Kind::session_expired;
 }
 
-void StateMachine::end_session(const wire::Command& command) {
+[[gnu::noinline]] void StateMachine::end_session(const wire::Command& command) {
   if (before_session_end_) {
     before_session_end_(command);
   }
@@ -401,7 +415,7 @@ void StateMachine::end_session(const wire::Command& command) {
 }
 
 // The checks of protocol 12.2, in its order. Whether enough of the new members are up is left to the leader.
-Reconfiguration StateMachine::check_reconfig(const wire::Command& command, AddressRule rule) const {
+[[gnu::noinline]] Reconfiguration StateMachine::check_reconfig(const wire::Command& command, AddressRule rule) const {
   const auto rejected = [](tree::Status why) { return Reconfiguration{.status = why, .servers = {}, .leaving = {}}; };
   wire::DecodeScratch scratch;
   wire::Request request;
@@ -444,7 +458,7 @@ Reconfiguration StateMachine::check_reconfig(const wire::Command& command, Addre
   return change;
 }
 
-Outcome::Kind StateMachine::refuse_change(const wire::Command& command) {
+[[gnu::noinline]] Outcome::Kind StateMachine::refuse_change(const wire::Command& command) {
   const Result<wire::ChangeRefusal> refusal = wire::decode_change_refusal(command.request);
   ensure(refusal.has_value(), "a refusal in the log is of this program's making");
   if (refusal->decided != applied_.term || !pending_change_ || pending_change_->asked != refusal->asked) {

@@ -12,11 +12,13 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include "base/ring.hpp"
 #include "replica/common/replica_types.hpp"
+#include "replica/state/lookahead.hpp"
 #include "replica/state/server_list.hpp"
 #include "replica/state/streams.hpp"
 #include "replica/state/zookeeper_copy.hpp"
@@ -75,6 +77,8 @@ class StateMachine {
 
   // Applies the entry that follows applied(). It must have passed wire::check_entry().
   const Outcome& apply(const raft::Entry& entry);
+  // Optional: starts loading what the first Lookahead::entries_max of the next committed `entries` will touch.
+  void prepare(std::span<const raft::Entry> entries) { lookahead_.prepare(tree_, entries); }
   // Replaces the whole state with a later one. Returns the old tree, because destroying a large one is slow.
   [[nodiscard]] tree::Tree install(const wire::SnapshotHeader& header, tree::Tree tree);
   // Everything that a snapshot of the current state holds besides the tree.
@@ -106,7 +110,6 @@ class StateMachine {
  private:
   void load(const wire::SnapshotHeader& header);
   tree::Tree replace_tree(tree::Tree&& replacement);
-  void set_author(const tree::ChangeAuthor& author) const;
   void start_term(const raft::Entry& entry);
   void apply_configuration(const raft::Entry& entry);
   void apply_while_mirroring(const raft::Entry& entry);
@@ -114,6 +117,7 @@ class StateMachine {
   void end_mirroring(Zxid zxid);
   Outcome::Kind apply_command(const raft::Entry& entry);
   Outcome::Kind execute_request(const wire::Command& command);
+  Outcome::Kind begin_reconfig(const wire::Command& command);
   tree::Status execute_write(const wire::Command& command);
   Outcome::Kind create_session(const wire::Command& command);
   Outcome::Kind resume_session(const wire::Command& command);
@@ -143,6 +147,7 @@ class StateMachine {
   Ring<std::pair<Zxid, std::uint64_t>> tree_digests_;
   // These describe the current entry, and are members so that applying a write reuses their memory.
   Outcome outcome_;
+  Lookahead lookahead_;
   tree::ApplyContext context_;
   std::vector<tree::Identity> identities_;
   wire::DecodeScratch decode_scratch_;

@@ -17,16 +17,22 @@ StreamTable::StreamTable(std::vector<wire::StreamPosition> positions) : position
 }
 
 StreamVerdict StreamTable::judge(const wire::StreamId& stream, std::uint64_t number) {
+  for (wire::StreamPosition& position : positions_) {
+    if (position.stream == stream) {
+      if (number == position.number + 1) {
+        position.number = number;
+        return StreamVerdict::execute;
+      }
+      return number <= position.number ? StreamVerdict::repeated : StreamVerdict::gap;
+    }
+  }
+  return judge_new(stream, number);
+}
+
+[[gnu::noinline]] StreamVerdict StreamTable::judge_new(const wire::StreamId& stream, std::uint64_t number) {
   const auto at = std::ranges::lower_bound(positions_, stream.server, {},
                                            [](const wire::StreamPosition& position) { return position.stream.server; });
   const bool known = at != positions_.end() && at->stream.server == stream.server;
-  if (known && at->stream == stream) {
-    if (number == at->number + 1) {
-      at->number = number;
-      return StreamVerdict::execute;
-    }
-    return number <= at->number ? StreamVerdict::repeated : StreamVerdict::gap;
-  }
   if (known && at->stream.incarnation == stream.incarnation && stream.start < at->stream.start) {
     return StreamVerdict::older_start;
   }

@@ -37,6 +37,9 @@ class StreamTable {
   [[nodiscard]] const std::vector<wire::StreamPosition>& positions() const { return positions_; }
 
  private:
+  // For a stream that has no position.
+  StreamVerdict judge_new(const wire::StreamId& stream, std::uint64_t number);
+
   [[nodiscard]] const wire::StreamPosition* find(NodeId server) const;
 
   std::vector<wire::StreamPosition> positions_;

@@ -12,7 +12,7 @@ constexpr std::size_t reserve_max = 1U << 20;
 
 }  // namespace
 
-std::size_t OwnStream::add(wire::Command& command, const Origin& origin) {
+[[gnu::flatten]] std::size_t OwnStream::add(wire::Command& command, const Origin& origin) {
   ensure(command.stream == id_, "a stream holds its own writes");
   ++last_number_;
   command.number = last_number_;
@@ -78,7 +78,7 @@ void OwnStream::withdraw(std::uint32_t front, ConnectionRef connection) {
   withdrawn_through_ = last_number_;
 }
 
-Origin OwnStream::resolve() {
+[[gnu::flatten]] Origin OwnStream::resolve() {
   ensure(first_unresolved_ <= closed_last_, "only what was handed out comes back");
   const Batch& oldest = batches_[0];
   const std::size_t position = first_unresolved_ - oldest.first;

@@ -56,7 +56,19 @@ void ReplyRouter::post(const Origin& origin, MailItem item, Encode encode) {
 }
 
 void ReplyRouter::route(const Outcome& outcome, const Origin& origin) {
-  post_events();
+  if (std::ranges::any_of(fronts_, [](const Recipient& front) { return front.watches->has_events(); })) {
+    post_events();
+  }
+  if (outcome.kind == Outcome::Kind::write) {
+    census_.count(outcome.command.session);
+    if (origin.front == Origin::nobody) {
+      return;  // Another server replies.
+    }
+  }
+  post_outcome(outcome, origin);
+}
+
+[[gnu::noinline]] void ReplyRouter::post_outcome(const Outcome& outcome, const Origin& origin) {
   switch (outcome.kind) {
     case Outcome::Kind::write:
       post_reply(outcome, origin);
@@ -94,7 +106,7 @@ void ReplyRouter::route(const Outcome& outcome, const Origin& origin) {
   }
 }
 
-void ReplyRouter::post_events() {
+[[gnu::noinline]] void ReplyRouter::post_events() {
   for (const Recipient& front : fronts_) {
     if (!front.watches->has_events()) {
       continue;
@@ -182,6 +194,13 @@ void ReplyRouter::on_installed() {
 void ReplyRouter::post_to_all(const MailItem& item) {
   for (const Recipient& front : fronts_) {
     front.mailbox->items.push_back(item);
+  }
+}
+
+void ReplyRouter::publish_demand(MonoTime now) {
+  const bool has_light_writer = census_.tick(now);
+  for (const Recipient& front : fronts_) {
+    front.mailbox->has_light_writer = has_light_writer;
   }
 }
 

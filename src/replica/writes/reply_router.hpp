@@ -13,6 +13,7 @@
 
 #include "replica/state/state_machine.hpp"
 #include "replica/writes/own_stream.hpp"
+#include "replica/writes/writer_census.hpp"
 #include "tree/watches/watch_table.hpp"
 
 namespace quorate::replica {
@@ -34,6 +35,9 @@ class ReplyRouter {
   // A snapshot has skipped changes, so the fronts must close every client's connection.
   void on_installed();
 
+  // Tells the fronts what a WriterCensus of the routed writes has found.
+  void publish_demand(MonoTime now);
+
  private:
   struct Recipient {
     Mailbox* mailbox = nullptr;
@@ -41,6 +45,7 @@ class ReplyRouter {
   };
 
   void post_events();
+  void post_outcome(const Outcome& outcome, const Origin& origin);
   void post_reply(const Outcome& outcome, const Origin& origin);
   void post_reads(const Outcome& outcome, const Origin& origin);
   void post_connect_reply(const Outcome& outcome, const Origin& origin);
@@ -52,6 +57,7 @@ class ReplyRouter {
   const StateMachine& machine_;
   ReplicaStats& stats_;
   std::vector<Recipient> fronts_;
+  WriterCensus census_;
   tree::WatchEvents events_;  // Kept to reuse its memory.
 };
 

@@ -61,8 +61,13 @@ bool WriteAdmission::has_memory(const Submission& write, std::size_t& growth) {
 }
 
 Result<void> WriteAdmission::validate(const raft::AppendRequest& append) {
+  wire::Command command;
   for (const raft::Entry& entry : append.entries) {
-    if (const Result<wire::EntryFacts> facts = wire::check_entry(entry, identities_); !facts) {
+    if (entry.kind == raft::EntryKind::command) {
+      if (Result<void> checked = wire::check_command(entry.command.view(), identities_, command); !checked) {
+        return checked;
+      }
+    } else if (const Result<wire::EntryFacts> facts = wire::check_entry(entry, identities_); !facts) {
       return std::unexpected(facts.error());
     }
   }

@@ -129,15 +129,15 @@ Result<void> WriteForwarder::check(NodeId from, const wire::StreamWrites& writes
     return failure(ErrorCode::invalid, "a peer forwarded writes from another server's stream");
   }
   std::uint64_t number = writes.first;
+  wire::Command command;
   for (const Blob& bytes : writes.commands) {
-    const Result<wire::Command> command = wire::check_command(bytes.view(), identities_);
-    if (!command) {
-      return std::unexpected(command.error());
+    if (Result<void> checked = wire::check_command(bytes.view(), identities_, command); !checked) {
+      return checked;
     }
-    if (command->stream != writes.stream || command->number != number || !may_be_forwarded(*command)) {
+    if (command.stream != writes.stream || command.number != number || !may_be_forwarded(command)) {
       return failure(ErrorCode::invalid, "a peer forwarded an invalid write");
     }
-    stats_.forwarded_resumes += command->kind == wire::CommandKind::resume_session ? 1U : 0U;
+    stats_.forwarded_resumes += command.kind == wire::CommandKind::resume_session ? 1U : 0U;
     ++number;
   }
   return {};

@@ -80,6 +80,9 @@ void ReplicaProgram::begin(Restart restart) {
     replica::FrontConfig front;
     front.min_session_timeout_ms = 1;
     front.mail_a_call = knobs.mail_a_call;
+    // A few writes fill such a window, so that sessions take turns (S-210).
+    front.shared_window_bytes = knobs.mail_a_call * 32;
+    front.shared_window_requests = knobs.mail_a_call;
     front.has_history = history_ != nullptr;
     front.keeper_extensions = knobs.has_keeper_extensions;
     front.super_digest = replica::digest_id(operator_secret, front.digest_algorithm);

@@ -140,7 +140,7 @@ bool looks_at_id(std::string_view scheme) {
   return scheme == "world" || scheme == "digest" || scheme == "ip";
 }
 
-Status AclTable::normalise(AclView acl, CredentialsView credentials, std::vector<AclEntry>& into) {
+[[gnu::noinline]] Status AclTable::normalise(AclView acl, CredentialsView credentials, std::vector<AclEntry>& into) {
   into.clear();
   if (acl.empty()) {
     return Status::invalid_acl;
@@ -183,7 +183,7 @@ AclTable::AclTable() {
   place(open_acl, open_entries);
 }
 
-AclId AclTable::intern(AclView acl) {
+[[gnu::noinline]] AclId AclTable::intern(AclView acl) {
   ensure(!acl.empty(), "a stored ACL has entries (protocol 6.4)");
   if (acl.size() == 1 && acl[0] == open_entries[0]) {
     return open_acl;
@@ -239,7 +239,7 @@ bool AclTable::allows_open(std::int32_t wanted, CredentialsView credentials) {
   return (wanted & permission::all) != 0 || is_super(credentials);
 }
 
-bool AclTable::allows_listed(AclId id, std::int32_t wanted, CredentialsView credentials) const {
+[[gnu::noinline]] bool AclTable::allows_listed(AclId id, std::int32_t wanted, CredentialsView credentials) const {
   const List& rules = list(id);
   if ((rules.anyone & wanted) != 0 || is_super(credentials)) {
     return true;

@@ -1,8 +1,10 @@
 #include "tree/common/path.hpp"
 
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 
 #include "base/ensure.hpp"
 
@@ -57,15 +59,32 @@ bool is_valid_component(std::string_view name) {
   return !name.empty() && name != "." && name != "..";
 }
 
-}  // namespace
+// Not zero unless the eight bytes are printable ASCII in which no slash is followed by a slash or a dot.
+std::uint64_t unusual_bits(const char* bytes) {
+  constexpr std::uint64_t ones = 0x0101010101010101;
+  std::uint64_t word = 0;
+  std::memcpy(&word, bytes, sizeof word);
+  const std::uint64_t following = std::endian::native == std::endian::little ? word >> 8U : word << 8U;
+  const std::uint64_t pairs = (word ^ (ones * '/')) | ((following | ones) ^ (ones * '/'));  // '.' | 1 is '/'.
+  // Each term sets a byte's highest bit: for 0x80 and above, for 0x7F, below 0x20, and for a zero in `pairs`.
+  return (word | (word + ones) | (word - ones * 0x20) | (pairs - ones)) & (ones * 0x80);
+}
 
-bool is_valid_path(std::string_view path) {
-  if (path.empty() || path.front() != '/') {
+// Recognizes most valid paths, eight bytes at a time. The words overlap, so that every two neighbors share one.
+bool is_ordinary_path(std::string_view path) {
+  constexpr std::size_t word_bytes = sizeof(std::uint64_t);
+  if (path.size() < word_bytes || path.back() == '/') {
     return false;
   }
-  if (path.size() == 1) {
-    return true;
+  const std::size_t last = path.size() - word_bytes;
+  std::uint64_t unusual = unusual_bits(path.data() + last);
+  for (std::size_t at = 0; at < last; at += word_bytes - 1) {
+    unusual |= unusual_bits(path.data() + at);
   }
+  return unusual == 0;
+}
+
+[[gnu::noinline]] bool has_valid_components(std::string_view path) {
   std::size_t component = 1;  // Where the current component starts.
   std::size_t index = 1;
   while (index < path.size()) {
@@ -92,6 +111,12 @@ bool is_valid_path(std::string_view path) {
     }
   }
   return is_valid_component(path.substr(component));
+}
+
+}  // namespace
+
+[[gnu::flatten]] bool is_valid_path(std::string_view path) {
+  return path.starts_with('/') && (is_ordinary_path(path) || path.size() == 1 || has_valid_components(path));
 }
 
 bool is_protected(std::string_view path) {

@@ -213,5 +213,26 @@ TEST(path, parent_and_name_split_at_the_last_slash) {
   EXPECT_EQ(name_of("/a/"), "");
 }
 
+// Long paths are judged a word at a time, so every rule is tried at every position.
+TEST(path, a_fault_is_found_at_any_position) {
+  for (std::size_t before = 1; before < 24; ++before) {
+    for (std::size_t after = 1; after < 24; ++after) {
+      const auto with = [&](std::string_view middle) {
+        return "/" + std::string(before, 'a') + std::string(middle) + std::string(after, 'b');
+      };
+      for (const std::string_view bad : {"//", "/./", "/../", "\x1f", "\x7f", "\x80", "\xff", "\xc2\x9f"}) {
+        ASSERT_FALSE(is_valid_path(with(bad))) << with(bad);
+      }
+      ASSERT_FALSE(is_valid_path(with(std::string_view("\0", 1))));
+      for (const std::string_view good : {"/", "/.", "/..", "./", " ", "~", "\xc3\xa9"}) {
+        ASSERT_TRUE(is_valid_path(with(good))) << with(good);
+        for (const char* end : {"/", "/.", "/.."}) {
+          ASSERT_FALSE(is_valid_path(with(good) + end)) << with(good) << end;
+        }
+      }
+    }
+  }
+}
+
 }  // namespace
 }  // namespace quorate::tree

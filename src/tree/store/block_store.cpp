@@ -106,7 +106,7 @@ SlotNumber BlockStore::take_fresh(std::uint32_t chunk) {
   return slot;
 }
 
-void BlockStore::open_chunk(Class& size_class, std::size_t block_bytes) {
+[[gnu::noinline]] void BlockStore::open_chunk(Class& size_class, std::size_t block_bytes) {
   if (!empty_.empty()) {
     size_class.open_chunk = empty_.back();
     empty_.pop_back();

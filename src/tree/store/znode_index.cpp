@@ -109,7 +109,7 @@ void ZnodeIndex::double_directory() {
   depth_ += 1;
 }
 
-void ZnodeIndex::split(std::uint32_t tag) {
+[[gnu::noinline]] void ZnodeIndex::split(std::uint32_t tag) {
   if (directory_[tag >> (32 - depth_)]->depth == depth_) {
     double_directory();
   }

@@ -75,7 +75,7 @@ class ZnodeIndex {
   static constexpr std::uint32_t equal_tags_max = 64;
 
   template <class Accept>
-  [[nodiscard]] SlotNumber find_in_crowd(std::uint32_t tag, const Accept& accept) const {
+  [[nodiscard, gnu::noinline]] SlotNumber find_in_crowd(std::uint32_t tag, Accept accept) const {
     for (auto [at, last] = crowd_.equal_range(tag); at != last; ++at) {
       if (accept(at->second)) {
         return at->second;

@@ -106,21 +106,25 @@ void ZnodeStore::set_data(SlotNumber slot, ByteView data) {
 Extra& ZnodeStore::extra(SlotNumber slot) {
   Znode& znode = at(slot);
   if (znode.extra == 0) {
-    ++extras_live_;
-    if (extras_free_ != 0) {
-      znode.extra = extras_free_;
-      extras_free_ = extras_[znode.extra / extras_a_page][znode.extra % extras_a_page].list_next;
-    } else {
-      if (extras_used_ / extras_a_page == extras_.size()) {
-        extras_.push_back(std::make_unique<Extra[]>(extras_a_page));
-      }
-      znode.extra = extras_used_++;
-    }
-    Extra& fresh = extras_[znode.extra / extras_a_page][znode.extra % extras_a_page];
-    fresh = Extra{};
-    fresh.pzxid = znode.czxid;
+    add_extra(znode);
   }
   return extras_[znode.extra / extras_a_page][znode.extra % extras_a_page];
+}
+
+[[gnu::noinline]] void ZnodeStore::add_extra(Znode& znode) {
+  ++extras_live_;
+  if (extras_free_ != 0) {
+    znode.extra = extras_free_;
+    extras_free_ = extras_[znode.extra / extras_a_page][znode.extra % extras_a_page].list_next;
+  } else {
+    if (extras_used_ / extras_a_page == extras_.size()) {
+      extras_.push_back(std::make_unique<Extra[]>(extras_a_page));
+    }
+    znode.extra = extras_used_++;
+  }
+  Extra& fresh = extras_[znode.extra / extras_a_page][znode.extra % extras_a_page];
+  fresh = Extra{};
+  fresh.pzxid = znode.czxid;
 }
 
 SlotNumber ZnodeStore::live_at(std::size_t chunk, std::uint32_t position) const {
@@ -131,7 +135,7 @@ SlotNumber ZnodeStore::live_at(std::size_t chunk, std::uint32_t position) const 
   return (at(slot).name_and_flags & live_flag) != 0 ? slot : no_slot;
 }
 
-ZnodeStore::Outside ZnodeStore::put_outside(ByteView bytes) {
+[[gnu::noinline]] ZnodeStore::Outside ZnodeStore::put_outside(ByteView bytes) {
   Outside outside;
   if (bytes.size() <= BlockStore::block_bytes_max) {
     outside.number = outside_.allocate(bytes.size());
@@ -151,7 +155,7 @@ ZnodeStore::Outside ZnodeStore::put_outside(ByteView bytes) {
   return outside;
 }
 
-void ZnodeStore::release_outside(const Outside& outside) {
+[[gnu::noinline]] void ZnodeStore::release_outside(const Outside& outside) {
   if (outside.capacity <= BlockStore::block_bytes_max) {
     outside_.release(outside.number);
   } else {

@@ -118,6 +118,7 @@ class ZnodeStore {
   };
   static_assert(sizeof(Znode) + sizeof(Outside) + name_inside_max + data_inside_max <= BlockStore::block_bytes_max);
 
+  void add_extra(Znode& znode);
   [[nodiscard]] Outside put_outside(ByteView bytes);
   void release_outside(const Outside& outside);
   [[nodiscard]] char* outside_bytes(const Outside& outside);

@@ -72,14 +72,6 @@ char* put_journal_image(char* at, const tree::ZnodeState& znode) {
   return put_journal_data(znode.acl.empty() ? at : put_journal_acl(at, znode.acl), znode.data);
 }
 
-// Appends what `fill` writes, which is at most `bytes_max` long.
-template <class Fill>
-void append_at_most(std::string& out, std::size_t bytes_max, Fill fill) {
-  const std::size_t start = out.size();
-  out.resize_and_overwrite(
-      start + bytes_max, [&](char* data, std::size_t) { return static_cast<std::size_t>(fill(data + start) - data); });
-}
-
 zk::Acl read_journal_acl(Unpacker& unpacker) {
   zk::Acl acl;
   for (std::size_t left = unpacker.read_count(3); left > 0 && unpacker.ok(); --left) {

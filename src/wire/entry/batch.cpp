@@ -1,5 +1,6 @@
 #include "wire/entry/batch.hpp"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -27,11 +28,15 @@ std::size_t encoded_bytes(const raft::Entry& entry) {
   return varint_bytes(entry.command.size()) + 1 + entry.command.size();
 }
 
+bool continues(const raft::Entry& entry, const raft::Entry& first, Index index) {
+  return entry.term == first.term && entry.time == first.time && entry.index == index;
+}
+
 std::uint64_t sum_of(ByteView batch) {
   return checksum(batch.substr(checked_from), get_little<std::uint64_t>(batch.data()));
 }
 
-std::unexpected<Error> corrupt(const char* what) {
+[[gnu::noinline]] std::unexpected<Error> corrupt(const char* what) {
   return failure(ErrorCode::corrupt, std::string("batch of log entries: ") + what);
 }
 
@@ -82,7 +87,8 @@ bool is_possible(const BatchHeader& header) {
          raw(header.first) <= std::numeric_limits<std::uint64_t>::max() - header.count;
 }
 
-Result<void> decode_entries(const Blob& bytes, const BatchHeader& header, std::vector<raft::Entry>& into) {
+[[gnu::flatten]] Result<void> decode_entries(const Blob& bytes, const BatchHeader& header,
+                                             std::vector<raft::Entry>& into) {
   Unpacker unpacker(bytes.view().substr(0, header.bytes));
   unpacker.read_raw(batch_header_bytes);
   Index index = header.first;
@@ -112,13 +118,15 @@ Result<void> decode_entries(const Blob& bytes, const BatchHeader& header, std::v
 
 }  // namespace
 
-void encode_batch(std::string& out, std::span<const raft::Entry> entries) {
+[[gnu::flatten]] void encode_batch(std::string& out, std::span<const raft::Entry> entries) {
   ensure(!entries.empty(), "a batch has entries");
-  ensure(batch_length(entries) == entries.size(), "a batch is one run within the limits");
+  ensure(entries.size() <= limits::batch_entries_max, "a batch is within the limits");
   const raft::Entry& first = entries.front();
   ensure(raw(first.index) >= 1, "the first entry of a log has index 1");
   std::size_t payload = 0;
-  for (const raft::Entry& entry : entries) {
+  for (Index index = first.index; const raft::Entry& entry : entries) {
+    ensure(continues(entry, first, std::exchange(index, next(index))) && payload < limits::batch_bytes_soft,
+           "a batch is one run within the limits");
     ensure(entry.command.size() <= limits::entry_bytes_max, "an entry was bounded before it was proposed");
     ensure(entry.kind <= last_kind, "an entry has a kind of the table");
     payload += encoded_bytes(entry);
@@ -157,17 +165,20 @@ Result<std::size_t> decode_batch(const Blob& bytes, std::vector<raft::Entry>& in
 }
 
 std::size_t batch_length(std::span<const raft::Entry> entries) {
+  if (entries.empty()) {
+    return 0;
+  }
+  const std::size_t most = std::min(entries.size(), limits::batch_entries_max);
   std::size_t bytes = 0;
-  for (std::size_t i = 0; i < entries.size(); ++i) {
-    const raft::Entry& entry = entries[i];
-    const bool continues = i == 0 || (entry.term == entries[0].term && entry.time == entries[0].time &&
-                                      entry.index == next(entries[i - 1].index));
-    if (!continues || i == limits::batch_entries_max || bytes >= limits::batch_bytes_soft) {
-      return i;
+  std::size_t count = 0;
+  for (Index index = entries[0].index; count < most && bytes < limits::batch_bytes_soft; index = next(index), ++count) {
+    const raft::Entry& entry = entries[count];
+    if (!continues(entry, entries[0], index)) {
+      break;
     }
     bytes += encoded_bytes(entry);
   }
-  return entries.size();
+  return count;
 }
 
 }  // namespace quorate::wire

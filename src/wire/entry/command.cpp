@@ -58,21 +58,47 @@ SessionId read_session(Unpacker& unpacker) {
   return SessionId{static_cast<std::int64_t>((server << session_counter_bits) | counter)};
 }
 
-void pack_credentials(Packer& packer, tree::CredentialsView credentials) {
-  packer.write_varint(credentials.size());
+std::size_t credentials_bytes_max(tree::CredentialsView credentials) {
+  std::size_t bytes = varint_bytes_max;
   for (const tree::Identity& identity : credentials) {
-    pack_scheme(packer, identity.scheme);
-    packer.write_sized(identity.id);
+    bytes += 1 + 2 * varint_bytes_max + identity.scheme.size() + identity.id.size();
   }
+  return bytes;
+}
+
+char* put_credentials(char* at, tree::CredentialsView credentials) {
+  at = put_varint(at, credentials.size());
+  for (const tree::Identity& identity : credentials) {
+    const std::uint8_t code = scheme_code(identity.scheme);
+    *at++ = static_cast<char>(code);
+    if (code == 0) {
+      at = put_bytes(put_varint(at, identity.scheme.size()), identity.scheme);
+    }
+    at = put_bytes(put_varint(at, identity.id.size()), identity.id);
+  }
+  return at;
+}
+
+tree::Identity read_identity(Unpacker& unpacker) {
+  const std::string_view scheme = unpack_scheme(unpacker);
+  return {.scheme = scheme, .id = unpacker.read_sized()};
+}
+
+// It takes and returns a copy, so that the caller's unpacker needs no address.
+[[gnu::noinline]] Unpacker read_identities(Unpacker unpacker, std::size_t count, std::vector<tree::Identity>& scratch) {
+  scratch.clear();
+  for (std::size_t i = 0; i < count && unpacker.ok(); ++i) {
+    scratch.push_back(read_identity(unpacker));
+  }
+  return unpacker;
 }
 
 void read_credentials(Unpacker& unpacker, std::vector<tree::Identity>& scratch) {
   const std::size_t count = unpacker.read_count(identity_bytes_min);
-  for (std::size_t i = 0; i < count && unpacker.ok(); ++i) {
-    tree::Identity identity;
-    identity.scheme = unpack_scheme(unpacker);
-    identity.id = unpacker.read_sized();
-    scratch.push_back(identity);
+  if (count == 1 && scratch.size() == 1) {  // Most clients have only their address.
+    scratch[0] = read_identity(unpacker);
+  } else {
+    unpacker = read_identities(unpacker, count, scratch);
   }
 }
 
@@ -84,6 +110,11 @@ void read_credentials(Unpacker& unpacker, std::vector<tree::Identity>& scratch) 
   return newer_than_known("log entry", std::string(what) + " " + std::to_string(value));
 }
 
+// It takes a copy, so that the caller's unpacker needs no address.
+[[gnu::noinline]] std::unexpected<Error> bad_field(Unpacker unpacker) {
+  return undecodable(unpacker, "log entry", "a command's field");
+}
+
 // An optional field that is there and zero would be a second form of the same command.
 void refuse_zero(Unpacker& unpacker, bool is_zero) {
   if (is_zero) {
@@ -93,6 +124,11 @@ void refuse_zero(Unpacker& unpacker, bool is_zero) {
 
 void read_optional_fields(Unpacker& unpacker, std::uint8_t flags, Command& command,
                           std::vector<tree::Identity>& scratch) {
+  command.session = {};
+  command.generation = 0;
+  command.xid = 0;
+  command.opcode = {};
+  command.credentials = {};
   if ((flags & has::session) != 0) {
     command.session = read_session(unpacker);
     refuse_zero(unpacker, command.session == SessionId{});
@@ -119,13 +155,8 @@ void read_optional_fields(Unpacker& unpacker, std::uint8_t flags, Command& comma
   }
 }
 
-}  // namespace
-
-void encode_command(std::string& out, const Command& command) {
-  ensure(command.kind <= last_kind, "a command has a kind of the table");
+char* put_command(char* at, const Command& command) {
   const std::uint8_t flags = flags_of(command);
-  std::array<char, fixed_part_max> bytes;
-  char* at = bytes.data();
   *at++ = static_cast<char>((command_version << 4) | std::to_underlying(command.kind));
   *at++ = static_cast<char>(flags);
   at = put_varint(at, encoded(command.stream.server));
@@ -144,19 +175,23 @@ void encode_command(std::string& out, const Command& command) {
   if ((flags & has::opcode) != 0) {
     at = put_varint(at, zigzag(std::to_underlying(command.opcode)));
   }
-  out.append(bytes.data(), at);
-  Packer packer(out);
   if ((flags & has::credentials) != 0) {
-    const std::size_t start = out.size();
-    pack_credentials(packer, command.credentials);
-    ensure(out.size() - start <= limits::credentials_bytes_max, "a connection bounds its credentials");
+    const char* const start = std::exchange(at, put_credentials(at, command.credentials));
+    ensure(std::cmp_less_equal(at - start, limits::credentials_bytes_max), "a connection bounds its credentials");
   }
-  packer.write_raw(command.request);
+  return put_bytes(at, command.request);
+}
+
+}  // namespace
+
+[[gnu::flatten]] void encode_command(std::string& out, const Command& command) {
+  ensure(command.kind <= last_kind, "a command has a kind of the table");
+  append_at_most(out, fixed_part_max + credentials_bytes_max(command.credentials) + command.request.size(),
+                 [&command](char* at) { return put_command(at, command); });
 }
 
 // Every server decodes every write twice. With all calls inlined, the unpacker stays in registers.
-[[gnu::flatten]] Result<Command> decode_command(ByteView bytes, std::vector<tree::Identity>& scratch) {
-  scratch.clear();
+[[gnu::flatten]] Result<void> decode_command(ByteView bytes, std::vector<tree::Identity>& scratch, Command& command) {
   if (bytes.size() > limits::entry_bytes_max) {
     return corrupt("a command beyond the size limit");
   }
@@ -169,7 +204,6 @@ void encode_command(std::string& out, const Command& command) {
   if (version_and_kind >> 4 != command_version) {
     return unsupported("command version", version_and_kind >> 4);
   }
-  Command command;
   command.kind = static_cast<CommandKind>(version_and_kind & 0xF);
   if (command.kind > last_kind) {
     return unsupported("command kind", version_and_kind & 0xFU);
@@ -184,38 +218,23 @@ void encode_command(std::string& out, const Command& command) {
   read_optional_fields(unpacker, flags, command, scratch);
   command.request = unpacker.read_raw(unpacker.remaining());
   if (!unpacker.ok()) {
-    return undecodable(unpacker, "log entry", "a command's field");
+    return bad_field(unpacker);
+  }
+  return {};
+}
+
+Result<Command> decode_command(ByteView bytes, std::vector<tree::Identity>& scratch) {
+  Command command;
+  if (Result<void> decoded = decode_command(bytes, scratch, command); !decoded) {
+    return std::unexpected(std::move(decoded).error());
   }
   return command;
 }
 
-[[gnu::flatten]] ByteView peek_client_request(ByteView bytes) {
-  Unpacker unpacker(bytes);
-  const bool is_request = (unpacker.read_byte() & 0xFU) == std::to_underlying(CommandKind::client_request);
-  const std::uint8_t flags = unpacker.read_byte();
-  unpacker.read_varint();
-  unpacker.read_raw(sizeof(std::uint64_t));
-  unpacker.read_varint();
-  unpacker.read_varint();
-  if ((flags & has::session) != 0) {
-    read_session(unpacker);
-  }
-  for (const std::uint8_t field : {has::generation, has::xid, has::opcode}) {
-    if ((flags & field) != 0) {
-      unpacker.read_varint();
-    }
-  }
-  for (auto left = (flags & has::credentials) != 0 ? unpacker.read_varint() : 0; left > 0 && unpacker.ok(); --left) {
-    (void)unpack_scheme(unpacker);
-    unpacker.read_sized();
-  }
-  return is_request && unpacker.ok() ? unpacker.read_raw(unpacker.remaining()) : empty_bytes;
-}
-
 std::size_t credentials_bytes(tree::CredentialsView credentials) {
   std::string encoded;
-  Packer packer(encoded);
-  pack_credentials(packer, credentials);
+  append_at_most(encoded, credentials_bytes_max(credentials),
+                 [=](char* at) { return put_credentials(at, credentials); });
   return encoded.size();
 }
 

@@ -63,9 +63,8 @@ void encode_command(std::string& out, const Command& command);
 // Views point into `bytes`, credentials into `scratch`. Errors: unsupported for a version, kind or flag that
 // this binary does not know; corrupt for bytes that do not decode.
 Result<Command> decode_command(ByteView bytes, std::vector<tree::Identity>& scratch);
-// The `request` of a client's command, found with less work and fewer checks than decode_command(). Empty for other
-// kinds and for bytes that end too early.
-[[nodiscard]] ByteView peek_client_request(ByteView bytes);
+// The same without a copy of the result. After an error, `command` is unspecified.
+Result<void> decode_command(ByteView bytes, std::vector<tree::Identity>& scratch, Command& command);
 
 // Bytes that these credentials take in a command.
 [[nodiscard]] std::size_t credentials_bytes(tree::CredentialsView credentials);

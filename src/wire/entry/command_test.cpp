@@ -113,7 +113,6 @@ TEST(command, every_kind_comes_back_as_it_went) {
     const Result<Command> back = decode_command(bytes, scratch);
     ASSERT_TRUE(back) << back.error().message;
     EXPECT_TRUE(same(*back, command));
-    EXPECT_EQ(peek_client_request(bytes), command.kind == CommandKind::client_request ? back->request : ByteView{});
     EXPECT_FALSE(is_null(back->request)) << "an empty request is not a null one";
   }
 }

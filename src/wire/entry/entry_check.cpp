@@ -20,9 +20,8 @@ Result<void> without_value(const Result<T>& decoded) {
   return {};
 }
 
-// A client's request is not looked into: what does not decode there is answered with an error when it is applied. But
-// an operation without a name here would be one that a newer version carries out.
-Result<void> check_request(const Command& command) {
+// For all commands but a client's request with a known opcode. Another opcode is one that a newer version carries out.
+[[gnu::noinline]] Result<void> check_request(const Command& command) {
   switch (command.kind) {
     case CommandKind::create_session:
     case CommandKind::resume_session:
@@ -36,10 +35,7 @@ Result<void> check_request(const Command& command) {
     case CommandKind::migration:
       return without_value(decode_migration_step(command.request));
     case CommandKind::client_request:
-      if (find_opcode(std::to_underlying(command.opcode), Dialect::keeper) == nullptr) {
-        return newer_than_known("log entry", "opcode " + std::to_string(std::to_underlying(command.opcode)));
-      }
-      return {};
+      return newer_than_known("log entry", "opcode " + std::to_string(std::to_underlying(command.opcode)));
     case CommandKind::abandoned:
     case CommandKind::delete_container:
       return {};
@@ -49,14 +45,14 @@ Result<void> check_request(const Command& command) {
 
 }  // namespace
 
-Result<Command> check_command(ByteView bytes, std::vector<tree::Identity>& scratch) {
-  Result<Command> command = decode_command(bytes, scratch);
-  if (command) {
-    if (const Result<void> request = check_request(*command); !request) {
-      return std::unexpected(request.error());
-    }
+// A client's request is not looked into: what does not decode there is answered with an error when it is applied.
+Result<void> check_command(ByteView bytes, std::vector<tree::Identity>& scratch, Command& command) {
+  if (Result<void> decoded = decode_command(bytes, scratch, command); !decoded) [[unlikely]] {
+    return decoded;
   }
-  return command;
+  const bool is_known_request = command.kind == CommandKind::client_request &&
+                                find_opcode(std::to_underlying(command.opcode), Dialect::keeper) != nullptr;
+  return is_known_request ? Result<void>() : check_request(command);
 }
 
 Result<EntryFacts> check_entry(const raft::Entry& entry, std::vector<tree::Identity>& scratch) {
@@ -71,13 +67,13 @@ Result<EntryFacts> check_entry(const raft::Entry& entry, std::vector<tree::Ident
       return facts;
     }
     case raft::EntryKind::command: {
-      const Result<Command> command = check_command(entry.command.view(), scratch);
-      if (!command) {
-        return std::unexpected(command.error());
+      Command command;
+      if (const Result<void> checked = check_command(entry.command.view(), scratch, command); !checked) {
+        return std::unexpected(checked.error());
       }
-      facts.stream = command->stream;
-      if (command->kind == CommandKind::raise_level) {
-        facts.feature_level = *decode_feature_level(command->request);
+      facts.stream = command.stream;
+      if (command.kind == CommandKind::raise_level) {
+        facts.feature_level = *decode_feature_level(command.request);
       }
       return facts;
     }

@@ -22,8 +22,8 @@ struct EntryFacts {
   std::optional<raft::Configuration> configuration;  // Of a configuration.
 };
 
-// The command in `bytes`, if this binary can carry it out. Errors and `scratch` as below; views into both.
-Result<Command> check_command(ByteView bytes, std::vector<tree::Identity>& scratch);
+// Decodes `command` from `bytes`, if this binary can carry it out. Errors and `scratch` as below; views into both.
+Result<void> check_command(ByteView bytes, std::vector<tree::Identity>& scratch, Command& command);
 
 // Decodes the whole entry, what its command's kind asks for included. Errors: unsupported (a newer version wrote it),
 // corrupt. `scratch` is reused between calls.

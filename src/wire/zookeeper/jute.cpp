@@ -15,18 +15,6 @@ std::int32_t wire_length(std::size_t bytes) {
 
 }  // namespace
 
-std::int32_t Reader::read_count(std::size_t element_bytes_min) {
-  const std::int32_t count = read_int();
-  if (count < 0) {
-    return count == null_vector ? null_vector : 0;
-  }
-  if (static_cast<std::size_t>(count) > remaining() / element_bytes_min) {
-    ok_ = false;
-    return 0;
-  }
-  return count;
-}
-
 void Writer::write_int(std::int32_t value) {
   append_filled(out_, sizeof value, [value](char* at) { put_big(at, value); });
 }
@@ -48,8 +36,8 @@ void Writer::write_buffer(ByteView bytes) {
 }
 
 void Writer::write_string(std::string_view text) {
-  write_int(wire_length(text.size()));
-  out_.append(text);
+  const std::int32_t length = wire_length(text.size());
+  append_filled(out_, sizeof length + text.size(), [=](char* at) { put_bytes(put_big(at, length), text); });
 }
 
 void Writer::patch_int(std::size_t at, std::int32_t value) {

@@ -17,7 +17,7 @@ namespace quorate::wire {
 // of every client passes through them.
 class Reader {
  public:
-  explicit Reader(ByteView bytes) : bytes_(bytes) {}
+  explicit Reader(ByteView bytes) : begin_(bytes.data()), at_(begin_), end_(begin_ + bytes.size()) {}
 
   std::int32_t read_int() { return read_number<std::int32_t>(); }
   std::int64_t read_long() { return read_number<std::int64_t>(); }
@@ -31,41 +31,54 @@ class Reader {
   std::int32_t read_count(std::size_t element_bytes_min);
 
   [[nodiscard]] bool ok() const { return ok_; }
-  void fail() { ok_ = false; }
-  [[nodiscard]] std::size_t remaining() const { return bytes_.size() - position_; }
-  [[nodiscard]] std::size_t position() const { return position_; }
+  void fail() {
+    ok_ = false;
+    end_ = at_;  // So the reads need only check what remains.
+  }
+  [[nodiscard]] std::size_t remaining() const { return static_cast<std::size_t>(end_ - at_); }  // 0 after a failure.
+  [[nodiscard]] std::size_t position() const { return static_cast<std::size_t>(at_ - begin_); }
 
  private:
   template <std::signed_integral T>
   T read_number() {
-    if (!ok_ || remaining() < sizeof(T)) [[unlikely]] {
-      ok_ = false;
+    if (remaining() < sizeof(T)) [[unlikely]] {
+      fail();
       return 0;
     }
-    const T value = get_big<T>(bytes_.data() + position_);
-    position_ += sizeof(T);
+    const T value = get_big<T>(at_);
+    at_ += sizeof(T);
     return value;
   }
 
-  ByteView bytes_;
-  std::size_t position_ = 0;
+  const char* begin_;
+  const char* at_;
+  const char* end_;
   bool ok_ = true;
 };
 
 inline ByteView Reader::read_buffer() {
   const std::int32_t length = read_int();
-  if (!ok_ || length < 0) [[unlikely]] {
-    ok_ = ok_ && length == -1;
-    return null_bytes;
-  }
   const auto bytes = static_cast<std::size_t>(length);
-  if (bytes > remaining()) [[unlikely]] {
-    ok_ = false;
+  if (!ok_ || length < 0 || bytes > remaining()) [[unlikely]] {
+    if (length != -1) {
+      fail();
+    }
     return null_bytes;
   }
-  const ByteView part(bytes_.data() + position_, bytes);
-  position_ += bytes;
-  return part;
+  at_ += bytes;
+  return {at_ - bytes, bytes};
+}
+
+inline std::int32_t Reader::read_count(std::size_t element_bytes_min) {
+  const std::int32_t count = read_int();
+  if (count < 0) {
+    return count == null_vector ? null_vector : 0;
+  }
+  if (static_cast<std::size_t>(count) > remaining() / element_bytes_min) {
+    fail();
+    return 0;
+  }
+  return count;
 }
 
 // Appends to a string that the caller reuses.

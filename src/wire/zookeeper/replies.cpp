@@ -89,9 +89,9 @@ void encode_path_reply(std::string& out, const ReplyHeader& header, std::string_
 
 // (type, done, err) before each result and at the end (protocol 3.14).
 void write_multi_header(Writer& writer, std::int32_t type, bool done, std::int32_t error) {
-  writer.write_int(type);
-  writer.write_bool(done);
-  writer.write_int(error);
+  writer.write_filled(2 * sizeof(std::int32_t) + 1, [=](char* at) {
+    put_big(put_big(put_big(at, type), static_cast<std::int8_t>(done ? 1 : 0)), error);
+  });
 }
 
 void write_multi_error(Writer& writer, Status status) {
@@ -332,6 +332,12 @@ void ListReply::add(std::string_view name) {
   }
   writer_.write_string(name);
   ++count_;
+}
+
+void ListReply::add_encoded(ByteView names, std::size_t count) {
+  ensure(!is_error(header_) && bytes() + names.size() + stat_bytes <= reply_bytes_max, "the names have room");
+  out_.append(names);
+  count_ += static_cast<std::int32_t>(count);
 }
 
 void ListReply::finish() {

@@ -66,6 +66,8 @@ class ListReply {
   // Where it is known what will be added. False: that is too long, and need not be.
   bool make_room(std::size_t names, std::size_t name_bytes);
   void add(std::string_view name);
+  // Adds `count` names that are encoded already, and that make_room() has accepted.
+  void add_encoded(ByteView names, std::size_t count);
   // Nothing more will be kept: finish() makes an error of it, so what is left need not be looked at.
   [[nodiscard]] bool is_too_long() const { return too_long_; }
   [[nodiscard]] std::size_t bytes() const { return out_.size() - frame_; }  // So far, the header included.

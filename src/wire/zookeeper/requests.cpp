@@ -388,7 +388,9 @@ void mend_acl_views(DecodeScratch& scratch) {
 }
 
 // Each turn takes at least a header's nine bytes, so the request's size bounds operations and memory (S-106).
-Status decode_multi(Reader& reader, Dialect dialect, DecodeScratch& scratch, Request& into) {
+[[gnu::flatten, gnu::noinline]] Status decode_multi(ByteView body, Dialect dialect, DecodeScratch& scratch,
+                                                    Request& into) {
+  Reader reader(body);
   scratch.operations.clear();
   scratch.opcodes.clear();
   scratch.stats.clear();
@@ -439,61 +441,16 @@ Status decode_multi_read(Reader& reader, Dialect dialect, DecodeScratch& scratch
   return Status::ok;
 }
 
-}  // namespace
-
-std::optional<RequestHeader> decode_header(ByteView frame) {
-  Reader reader(frame);
-  RequestHeader header;
-  header.xid = reader.read_int();
-  header.type = reader.read_int();
-  return reader.ok() ? std::optional(header) : std::nullopt;
-}
-
-std::optional<ConnectRequest> decode_connect(ByteView frame) {
-  Reader reader(frame);
-  ConnectRequest request;
-  request.protocol_version = reader.read_int();
-  request.last_zxid_seen = Zxid{reader.read_long()};
-  request.timeout_ms = reader.read_int();
-  request.session = SessionId{reader.read_long()};
-  request.password = reader.read_buffer();
-  if (!reader.ok()) {
-    return std::nullopt;
-  }
-  if (reader.remaining() > 0) {
-    request.read_only = reader.read_bool();
-  }
-  return request;
-}
-
-tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch, Request& into, Dialect dialect) {
+[[gnu::noinline]] Status decode_other(Opcode opcode, ByteView body, DecodeScratch& scratch, Request& into,
+                                      Dialect dialect) {
   Reader reader(body);
-  scratch.acl_entries.clear();
   switch (opcode) {
-    case Opcode::get_data:
-    case Opcode::exists:
-    case Opcode::get_children:
-    case Opcode::get_children2:
-      return decode_path_watch(reader, into);
-    case Opcode::set_data:
-      into = read_set_data(reader);
-      return verdict(reader);
-    case Opcode::create:
-    case Opcode::create2:
-    case Opcode::create_container:
-    case Opcode::create_ttl:
-      return decode_create(reader, opcode, scratch, into);
-    case Opcode::remove:
-      into = read_delete(reader);
-      return verdict(reader);
     case Opcode::set_acl:
       into = read_set_acl(reader, scratch);
       return verdict(reader);
     case Opcode::raise_counter:
       into = read_raise_counter(reader);
       return verdict(reader);
-    case Opcode::multi:
-      return decode_multi(reader, dialect, scratch, into);
     case Opcode::multi_read:
       return decode_multi_read(reader, dialect, scratch, into);
     case Opcode::get_acl:
@@ -529,6 +486,62 @@ tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch
   }
   const bool is_added = dialect == Dialect::keeper && (opcode == Opcode::check || is_keeper_opcode(opcode));
   return is_added ? decode_keeper_request(reader, opcode, scratch, into) : Status::unimplemented;
+}
+
+}  // namespace
+
+[[gnu::flatten]] std::optional<RequestHeader> decode_header(ByteView frame) {
+  Reader reader(frame);
+  RequestHeader header;
+  header.xid = reader.read_int();
+  header.type = reader.read_int();
+  return reader.ok() ? std::optional(header) : std::nullopt;
+}
+
+std::optional<ConnectRequest> decode_connect(ByteView frame) {
+  Reader reader(frame);
+  ConnectRequest request;
+  request.protocol_version = reader.read_int();
+  request.last_zxid_seen = Zxid{reader.read_long()};
+  request.timeout_ms = reader.read_int();
+  request.session = SessionId{reader.read_long()};
+  request.password = reader.read_buffer();
+  if (!reader.ok()) {
+    return std::nullopt;
+  }
+  if (reader.remaining() > 0) {
+    request.read_only = reader.read_bool();
+  }
+  return request;
+}
+
+// With the frequent requests inlined, the reader stays in registers.
+[[gnu::flatten]] tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch, Request& into,
+                                             Dialect dialect) {
+  Reader reader(body);
+  scratch.acl_entries.clear();
+  switch (opcode) {
+    case Opcode::get_data:
+    case Opcode::exists:
+    case Opcode::get_children:
+    case Opcode::get_children2:
+      return decode_path_watch(reader, into);
+    case Opcode::set_data:
+      into.emplace<tree::SetData>(read_set_data(reader));
+      return verdict(reader);
+    case Opcode::create:
+    case Opcode::create2:
+    case Opcode::create_container:
+    case Opcode::create_ttl:
+      return decode_create(reader, opcode, scratch, into);
+    case Opcode::remove:
+      into.emplace<tree::Delete>(read_delete(reader));
+      return verdict(reader);
+    case Opcode::multi:
+      return decode_multi(body, dialect, scratch, into);
+    default:
+      return decode_other(opcode, body, scratch, into, dialect);
+  }
 }
 
 bool raises_counter(const Request& request) {

@@ -135,6 +135,8 @@ struct WatchesBeingSet {
   std::size_t done = 0;  // Paths, in the order of the lists.
 };
 
+class SlicedListing;
+
 struct ConnectionDeadline {
   ConnectionRef connection;
   MonoTime at{};
@@ -159,6 +161,12 @@ struct Connection {
     std::size_t counted_output = 0;
     std::size_t large_read_bytes = 0;   // Reserved for an oversized first frame.
     std::uint64_t packets_checked = 0;  // Packets sent as of the last check for idle buffers.
+  };
+  struct Share {                 // WriteWindow and LoopShares
+    std::uint64_t tag = 0;       // The cost of its writes, in virtual time.
+    bool awaits_window = false;  // Its first request is a write that waits for its turn.
+    bool is_costly = false;      // Its last slice of requests was expensive.
+    bool is_in_line = false;
   };
   struct Closing {  // ConnectionCloser
     CloseReason reason = CloseReason::none;
@@ -218,6 +226,10 @@ struct Connection {
   struct Reads {                         // ReadExecutor
     bool has_discovered_keeper = false;  // The client has read which of Keeper's extensions it may use (KE-402).
     std::unique_ptr<WatchesBeingSet> watches_being_set;
+    std::shared_ptr<SlicedListing> listing;
+
+    // Whether the first request has begun, and takes further slices.
+    [[nodiscard]] bool is_sliced() const { return watches_being_set || listing; }
   };
   struct History {            // HistoryReads
     bool is_waiting = false;  // The shell has its first request; only pings are answered meanwhile.
@@ -251,6 +263,7 @@ struct Connection {
 
   Queued queued;
   Flow flow;
+  Share share;
   Closing closing;
   Sending sending;
   Receiving receiving;

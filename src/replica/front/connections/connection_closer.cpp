@@ -55,6 +55,7 @@ void ConnectionCloser::on_socket_closed(Connection& connection) {
   release(connection, CloseReason::none);
   table_.retire(connection);
   connection.reads.watches_being_set.reset();
+  connection.reads.listing.reset();
   connection.output.release();
   flow_.recount(connection);
 }

@@ -31,6 +31,8 @@ class FlowControl {
     peak_bytes_ = std::max(peak_bytes_, output_bytes_ + input_bytes_);
   }
   [[nodiscard]] std::size_t output_bytes() const { return output_bytes_; }
+  [[nodiscard]] std::size_t bytes_in_flight() const { return write_bytes_; }
+  [[nodiscard]] std::size_t requests_in_flight() const { return stats_.outstanding; }
   // The highest total of input and output since the last call.
   std::size_t take_peak_bytes() { return std::exchange(peak_bytes_, output_bytes_ + input_bytes_); }
 

@@ -11,12 +11,14 @@
 #include "replica/common/read_answers.hpp"
 #include "replica/front/keeper/keeper_requests.hpp"
 #include "replica/front/keeper/read_cost.hpp"
+#include "replica/front/requests/sliced_listing.hpp"
 
 namespace quorate::replica {
 namespace {
 
 constexpr std::size_t path_cost_bytes = 256;       // For each ephemeral that is examined, or watch that is restored.
 constexpr std::size_t watches_set_a_slice = 4096;  // About a millisecond of work.
+constexpr std::size_t small_reply_bytes = 4096;    // It costs no more than any request.
 constexpr tree::Status watch_limit_error = status_of(Refusal::lasting);
 
 }  // namespace
@@ -50,8 +52,9 @@ bool ReadExecutor::execute(Connection& connection, std::int32_t xid, wire::Opcod
   }
   if (header.status != tree::Status::ok) {
     wire::encode_header_only(connection.output.bytes(), header);
+    connection.reads.listing.reset();
   }
-  return true;
+  return !connection.reads.listing;
 }
 
 tree::Status ReadExecutor::answer(Connection& connection, const wire::ReplyHeader& header, wire::Opcode opcode) {
@@ -115,7 +118,10 @@ tree::Status ReadExecutor::get_data(Connection& connection, const wire::ReplyHea
       !watches_.add(connection.watcher(), path, tree::WatchKind::data)) {
     return watch_limit_error;
   }
-  answer_data(connection.output.bytes(), tree_, connection.credentials(), header, path);
+  std::string& out = connection.output.bytes();
+  const std::size_t before = out.size();
+  answer_data(out, tree_, connection.credentials(), header, path);
+  cost_ += out.size() - before > small_reply_bytes ? out.size() - before : 0;
   return tree::Status::ok;
 }
 
@@ -159,11 +165,17 @@ tree::Status ReadExecutor::get_children(Connection& connection, const wire::Repl
   if (children * length_bytes + znode->child_name_bytes > config_.sizes.list_bytes_max) {
     return tree::Status::marshalling_error;
   }
+  if (!advance_listing(connection, path, *znode)) {
+    return tree::Status::ok;
+  }
+  const std::shared_ptr<SlicedListing> gathered = std::move(connection.reads.listing);
   if (wanted.watch && !watches_.add(connection.watcher(), path, tree::WatchKind::child)) {
     return watch_limit_error;
   }
   wire::ListReply list(connection.output.bytes(), header);
-  if (list.make_room(children, znode->child_name_bytes)) {
+  if (const bool fits = list.make_room(children, znode->child_name_bytes); fits && gathered) {
+    list.add_encoded(gathered->encoded(), gathered->count());
+  } else if (fits) {
     tree_.for_each_child(path, [&list](std::string_view name) { list.add(name); });
   }
   cost_ += list.bytes();
@@ -173,6 +185,23 @@ tree::Status ReadExecutor::get_children(Connection& connection, const wire::Repl
     list.finish();
   }
   return tree::Status::ok;
+}
+
+// When it returns true, the connection's listing is either complete or absent.
+bool ReadExecutor::advance_listing(Connection& connection, std::string_view path, const tree::ZnodeView& directory) {
+  constexpr std::size_t listing_bytes_max = 64U << 20;  // Beyond it, listings are not sliced.
+  constexpr std::size_t slice_cost_min = 256U << 10;    // Following the links costs more than copying short names.
+  const auto children = static_cast<std::size_t>(directory.stat.num_children);
+  std::shared_ptr<SlicedListing>& listing = connection.reads.listing;
+  if (!listing && children > SlicedListing::slice_names && *listing_bytes_ < listing_bytes_max) {
+    listing = std::make_shared<SlicedListing>(tree_, directory, listing_bytes_);
+  }
+  if (!listing || !listing->is_valid(tree_, directory)) {
+    listing.reset();
+    return true;
+  }
+  cost_ += std::max(listing->advance(tree_, path), slice_cost_min);
+  return listing->count() == children;
 }
 
 tree::Status ReadExecutor::get_acl(Connection& connection, const wire::ReplyHeader& header) {

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string_view>
 #include <utility>
 
@@ -23,7 +24,7 @@ class ReadExecutor {
   ReadExecutor(const FrontConfig& config, FrontStats& stats, const tree::Tree& tree, RequestDecoder& decoder,
                ConnectionCloser& closer, std::uint64_t hash_secret);
 
-  // Appends the reply to the connection's output. Returns false if only a slice of a setWatches is done; the caller
+  // Appends the reply to the connection's output. Returns false if only a slice of the request is done; the caller
   // then passes the same request again.
   [[nodiscard]] bool execute(Connection& connection, std::int32_t xid, wire::Opcode opcode, ByteView body);
   // The work of expensive requests since the last take, in bytes written or examined.
@@ -34,7 +35,8 @@ class ReadExecutor {
   [[nodiscard]] KeeperTree& view() { return view_; }
 
  private:
-  // These append the reply to the decoded request and return ok, or append nothing and return the error.
+  // These append the reply to the decoded request and return ok, or append nothing and return the error. A listing
+  // that needs more slices also returns ok, and stays in the connection.
   tree::Status answer(Connection& connection, const wire::ReplyHeader& header, wire::Opcode opcode);
   tree::Status get_data(Connection& connection, const wire::ReplyHeader& header);
   tree::Status exists(Connection& connection, const wire::ReplyHeader& header);
@@ -47,6 +49,8 @@ class ReadExecutor {
 
   [[nodiscard]] tree::Status read_access(const Connection& connection,
                                          const std::optional<tree::ZnodeView>& znode) const;
+  // Returns false while slices of a large listing remain.
+  bool advance_listing(Connection& connection, std::string_view path, const tree::ZnodeView& directory);
   bool set_watches(Connection& connection, wire::ReplyHeader header, wire::Opcode opcode, ByteView body);
   // These return false if a watch exceeds the limits.
   bool restore_slice(Connection& connection, WatchesBeingSet& progress);
@@ -61,6 +65,7 @@ class ReadExecutor {
   KeeperTree view_;
   tree::WatchTable watches_;
   std::size_t cost_ = 0;
+  std::shared_ptr<std::size_t> listing_bytes_ = std::make_shared<std::size_t>();  // Of all SlicedListing objects.
 };
 
 }  // namespace quorate::replica

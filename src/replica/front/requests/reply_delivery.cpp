@@ -9,6 +9,13 @@
 #include "replica/common/read_answers.hpp"
 
 namespace quorate::replica {
+namespace {
+
+bool has_refused_write(const Connection& connection) {
+  return !connection.writes.unanswered.empty() && connection.writes.unanswered[0].is_refused;
+}
+
+}  // namespace
 
 bool ReplyDelivery::drain(Mailbox& mail) {
   for (std::size_t budget = config_.mail_a_call; next_item_ < mail.items.size(); ++next_item_) {
@@ -86,7 +93,9 @@ void ReplyDelivery::deliver(const MailItem& item, ByteView bytes) {
 }
 
 void ReplyDelivery::deliver_reply(Connection& connection, const MailItem& item, ByteView bytes) {
-  answer_refused_writes(connection);  // All events before this reply have been delivered.
+  if (has_refused_write(connection)) {
+    answer_refused_writes(connection);  // All events before this reply have been delivered.
+  }
   if (connection.phase == Phase::closing) {
     return;
   }
@@ -108,7 +117,9 @@ void ReplyDelivery::deliver_reply(Connection& connection, const MailItem& item, 
     closer_.close(connection, CloseReason::session_closed);
     return;
   }
-  answer_refused_writes(connection);
+  if (has_refused_write(connection)) {
+    answer_refused_writes(connection);
+  }
   if (!connection.input.empty()) {
     table_.make_ready(connection);
   }
@@ -136,7 +147,7 @@ void ReplyDelivery::refuse(Connection& connection, const Submission& write, Refu
 
 // The error repeats the connection's last zxid, because later replies in the mailbox may be older than the tree.
 void ReplyDelivery::answer_refused_writes(Connection& connection) {
-  while (!connection.writes.unanswered.empty() && connection.writes.unanswered.front().is_refused) {
+  while (has_refused_write(connection)) {
     const Unanswered write = flow_.pop_unanswered(connection);
     const wire::ReplyHeader header{.xid = write.xid, .zxid = connection.last_zxid, .status = status_of(write.refusal)};
     // ClickHouse ends its session if an error has a body (KE-501).

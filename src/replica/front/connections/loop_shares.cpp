@@ -1,0 +1,69 @@
+#include "replica/front/connections/loop_shares.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "replica/front/connections/frames.hpp"
+
+namespace quorate::replica {
+namespace {
+
+constexpr std::size_t costly_slice_bytes = 64U << 10;
+constexpr std::size_t costly_bytes_a_round = 256U << 10;
+constexpr std::size_t handshakes_a_round = 64;
+constexpr std::size_t new_sessions_a_round_min = 4;  // Also during a storm of resuming sessions.
+
+}  // namespace
+
+bool LoopShares::put_in_line(Connection& connection) {
+  Line line = costly;
+  if (connection.phase == Phase::handshake) {
+    ByteView input = connection.input.view();
+    const std::optional<ByteView> frame = next_frame(input, config_);
+    const std::optional<wire::ConnectRequest> wanted = frame ? wire::decode_connect(*frame) : std::nullopt;
+    if (!wanted) {
+      return false;  // A four-letter word, an error, or only a part.
+    }
+    line = wanted->session == SessionId{} ? new_sessions : resuming;
+  }
+  if (!std::exchange(connection.share.is_in_line, true)) {
+    lines_[line].push_back(connection.self);
+  }
+  return true;
+}
+
+bool LoopShares::has_budget(std::size_t line) const {
+  if (line == costly) {
+    return spent_[costly] < costly_bytes_a_round;
+  }
+  return spent_[resuming] + spent_[new_sessions] < handshakes_a_round ||
+         (line == new_sessions && spent_[new_sessions] < new_sessions_a_round_min);
+}
+
+Connection* LoopShares::next() {
+  for (std::size_t line = 0; line < lines; ++line) {
+    while (!lines_[line].empty() && has_budget(line)) {
+      if (Connection* connection = table_.find(lines_[line].pop_front())) {
+        connection->share.is_in_line = false;
+        ++spent_[line];
+        return connection;
+      }
+    }
+  }
+  return nullptr;
+}
+
+// A slice without work, such as one that found the output full, says nothing about the next one.
+void LoopShares::charge(Connection& connection, std::size_t cost_bytes) {
+  if (cost_bytes > 0) {
+    connection.share.is_costly = cost_bytes >= costly_slice_bytes;
+    spent_[costly] += connection.share.is_costly ? cost_bytes : 0;
+  }
+}
+
+bool LoopShares::has_waiting() const {
+  return std::ranges::any_of(lines_, [](const Ring<ConnectionRef>& line) { return !line.empty(); });
+}
+
+}  // namespace quorate::replica

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <queue>
+#include <vector>
+
+#include "replica/front/connections/flow_control.hpp"
+
+namespace quorate::replica {
+
+// Shares the writes in flight between connections (S-210). A write waits behind all that is in flight, so the window is
+// kept short, and the connections that find it full take turns by start-time fair queueing.
+//
+// Each connection has a tag, which grows by the cost of its writes. The lowest tag goes first. A connection that has
+// used less than its share has the lowest, and one that waits gets there because the others' tags grow. Only the first
+// request of a connection ever waits here, so a session's order cannot change.
+class WriteWindow {
+ public:
+  WriteWindow(const FrontConfig& config, const FlowControl& flow, ConnectionTable& table)
+      : config_(config), flow_(flow), table_(table) {}
+
+  // `sessions` counts those of the cluster; a lone one has no limit here. `has_light_writer` is WriterCensus's finding.
+  void set_demand(std::size_t sessions, bool has_light_writer);
+  // Whether a write of `bytes` may be submitted now. If so, it is charged. If not, next_turn() will name the
+  // connection.
+  [[nodiscard]] bool admit(Connection& connection, std::size_t bytes);
+  // Whether the first waiting connection has room.
+  [[nodiscard]] bool has_turn() const { return !waiting_.empty() && fits(waiting_.top().bytes); }
+  // Returns that connection, or null. Until end_turn() it may submit writes ahead of those that wait.
+  [[nodiscard]] Connection* next_turn();
+  void end_turn() { in_turn_ = nullptr; }
+
+ private:
+  struct Waiter {
+    std::uint64_t tag = 0;
+    std::uint64_t arrival = 0;
+    std::size_t bytes = 0;
+    ConnectionRef connection;
+
+    friend bool operator>(const Waiter& a, const Waiter& b) {
+      return a.tag != b.tag ? a.tag > b.tag : a.arrival > b.arrival;
+    }
+  };
+
+  [[nodiscard]] bool fits(std::size_t bytes) const;
+  void drop_closed();
+
+  const FrontConfig& config_;
+  const FlowControl& flow_;
+  ConnectionTable& table_;
+  std::size_t bytes_max_ = SIZE_MAX;
+  std::size_t requests_max_ = SIZE_MAX;
+  std::uint64_t virtual_time_ = 0;  // The tag of a connection that has used nothing for a while.
+  std::uint64_t arrivals_ = 0;
+  const Connection* in_turn_ = nullptr;
+  std::priority_queue<Waiter, std::vector<Waiter>, std::greater<>> waiting_;
+};
+
+}  // namespace quorate::replica

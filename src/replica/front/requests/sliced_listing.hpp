@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "tree/tree.hpp"
+
+namespace quorate::replica {
+
+// The names of a large directory, gathered in slices while the tree goes on changing (S-212).
+//
+// The result is the directory as of the last slice. New children come last, so they do no harm. After a deletion the
+// names so far may be wrong, and the listing is made again in one piece, so that it always ends.
+class SlicedListing {
+ public:
+  // Smaller directories are listed at once.
+  static constexpr std::size_t slice_names = 8192;
+
+  // `total_bytes` counts the memory of all listings of a front. This one adds its share while it exists.
+  SlicedListing(const tree::Tree& tree, const tree::ZnodeView& directory, std::shared_ptr<std::size_t> total_bytes);
+  ~SlicedListing() { *total_bytes_ -= reserved_bytes_; }
+  SlicedListing(const SlicedListing&) = delete;
+  SlicedListing& operator=(const SlicedListing&) = delete;
+
+  // Whether the names so far are still the first children of `directory`, which is the znode now at the path.
+  [[nodiscard]] bool is_valid(const tree::Tree& tree, const tree::ZnodeView& directory) const;
+  // Adds a slice to a valid listing, and returns its size in bytes.
+  std::size_t advance(const tree::Tree& tree, std::string_view path);
+
+  [[nodiscard]] std::size_t count() const { return count_; }
+  // The names in the protocol's encoding.
+  [[nodiscard]] ByteView encoded() const { return encoded_; }
+
+ private:
+  Zxid czxid_;
+  std::uint32_t deletions_;  // Twice their number, as of the first slice.
+  std::uint64_t reorderings_;
+  std::size_t count_ = 0;
+  std::string encoded_;
+  std::string last_name_;
+  std::size_t reserved_bytes_;
+  std::shared_ptr<std::size_t> total_bytes_;
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "raft/entry.hpp"
+#include "tree/path_prefetch.hpp"
+#include "wire/entry/command.hpp"
+
+namespace quorate::replica {
+
+// Decodes the next committed commands and hashes their paths before they are applied, so that the cache misses of their
+// znodes overlap. Applying then reuses that work. No outcome depends on whether an entry was prepared.
+class Lookahead {
+ public:
+  static constexpr std::size_t entries_max = tree::PathPrefetch::paths_max;
+
+  struct Prepared {
+    const char* bytes = nullptr;  // Of the entry's command. Null if it was not prepared.
+    wire::Command command{};
+    std::vector<tree::Identity> identities{};  // What `command.credentials` views.
+    tree::PathHint hint{};
+  };
+
+  // Replaces what was prepared with the first of `entries`, if the tree is large enough for that to pay.
+  void prepare(const tree::Tree& tree, std::span<const raft::Entry> entries);
+  // Null unless `entry` was prepared. The result is valid until the next prepare().
+  [[nodiscard]] const Prepared* find(const raft::Entry& entry) const {
+    const std::uint64_t at = raw(entry.index) - raw(first_);
+    return at < count_ && prepared_[at].bytes == entry.command.view().data() ? &prepared_[at] : nullptr;
+  }
+  // Call it when the tree is replaced, because another tree hashes paths with another secret.
+  void clear() { count_ = 0; }
+
+ private:
+  Index first_{};
+  std::size_t count_ = 0;
+  std::array<Prepared, entries_max> prepared_;
+};
+
+}  // namespace quorate::replica

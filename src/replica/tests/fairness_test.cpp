@@ -1,0 +1,216 @@
+#include <algorithm>
+#include <gtest/gtest.h>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "replica/front/requests/sliced_listing.hpp"
+#include "replica/testing/harness.hpp"
+#include "replica/writes/writer_census.hpp"
+
+namespace quorate::replica::testing {
+namespace {
+
+using wire::Opcode;
+
+std::vector<Client> sessions_on(Server& server, std::size_t count) {
+  std::vector<Client> clients;
+  clients.reserve(count);
+  while (clients.size() < count) {
+    clients.push_back(Client::with_session(server));
+  }
+  return clients;
+}
+
+void post_sets(Client& client, int count, std::size_t bytes) {
+  for (int i = 0; i < count; ++i) {
+    client.post(Opcode::set_data, set_body("/a", std::string(bytes, 'x')));
+  }
+}
+
+TEST(Fairness, a_small_write_waits_for_few_large_ones) {  // S-210
+  Server server;
+  std::vector<Client> clients = sessions_on(server, 5);
+  const std::int64_t before = clients[0].create("/a").zxid;
+  for (std::size_t greedy = 1; greedy < clients.size(); ++greedy) {
+    post_sets(clients[greedy], 6, 1'000'000);
+  }
+  server.set_disk_slow(true);
+  server.run();
+  post_sets(clients[0], 1, 1);
+  server.run();
+  server.set_disk_slow(false);
+  server.run(40);
+  EXPECT_LE(clients[0].take().value().zxid - before, 4);
+  for (std::size_t greedy = 1; greedy < clients.size(); ++greedy) {
+    EXPECT_EQ(clients[greedy].take_all().size(), 6U);
+  }
+}
+
+TEST(Fairness, a_lone_session_has_the_whole_window) {  // S-210
+  Server server;
+  Client client = Client::with_session(server);
+  client.create("/a");
+  server.set_disk_slow(true);
+  post_sets(client, 10, 1'000'000);
+  server.run();
+  EXPECT_EQ(server.front.stats().outstanding, 10U);
+}
+
+TEST(Fairness, busy_connections_get_equal_shares_in_their_own_order) {  // S-210, R-720
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    Prng prng(seed);
+    ServerOptions options;
+    options.front.shared_window_bytes = 20'000;
+    Server server(options);
+    std::vector<Client> clients = sessions_on(server, 2 + prng.below(5));
+    clients[0].create("/a");
+    std::vector<std::size_t> sizes;
+    for (Client& client : clients) {
+      sizes.push_back(std::size_t{1} << prng.below(16));  // Some exceed the window.
+      post_sets(client, static_cast<int>(3'000'000 / (sizes.back() + 1024)), sizes.back());
+    }
+    std::vector<std::size_t> costs(clients.size());
+    std::vector<Reply> newest(clients.size());
+    for (int turn = 0; turn < 1000 && std::ranges::max(costs) < 2'500'000; ++turn) {
+      server.turn();
+      for (std::size_t at = 0; at < clients.size(); ++at) {
+        for (const Reply& reply : clients[at].take_all()) {
+          ASSERT_TRUE(reply.error == 0 && reply.xid > newest[at].xid && reply.zxid > newest[at].zxid) << seed;
+          newest[at] = reply;
+          costs[at] += sizes[at] + 1024;
+        }
+      }
+    }
+    EXPECT_GT(std::ranges::min(costs), 2'000'000U) << seed;
+  }
+}
+
+TEST(Fairness, a_stream_of_new_connections_does_not_starve_a_busy_one) {  // S-210
+  ServerOptions options;
+  options.front.shared_window_bytes = 10'000;
+  Server server(options);
+  std::vector<Client> clients = sessions_on(server, 400);
+  clients[0].create("/a");
+  post_sets(clients[0], 5, 4000);
+  for (std::size_t next = 1; next + 8 < clients.size(); server.turn()) {
+    for (const std::size_t end = next + 8; next < end; ++next) {
+      post_sets(clients[next], 1, 4000);
+    }
+  }
+  EXPECT_EQ(clients[0].take_all().size(), 5U);
+}
+
+TEST(Fairness, the_census_finds_a_light_writer_only_beside_busy_ones) {  // S-210
+  WriterCensus census;
+  MonoTime now{};
+  const auto after_periods = [&](int periods, int writes_of_first) {
+    for (int period = 0; period < periods; ++period) {
+      for (std::int64_t session = 1; session <= 20; ++session) {
+        for (int write = 0; write < (session == 1 ? writes_of_first : 100); ++write) {
+          census.count(SessionId{session});
+        }
+      }
+      census.tick(now = after_ms(now, WriterCensus::period_ms));
+    }
+    return census.has_light_writer();
+  };
+  EXPECT_FALSE(after_periods(5, 60));
+  EXPECT_FALSE(after_periods(1, 2));
+  EXPECT_TRUE(after_periods(2, 2));
+  EXPECT_TRUE(after_periods(2, 0));
+  EXPECT_FALSE(after_periods(2, 0));
+}
+
+TEST(Fairness, existing_and_resuming_sessions_come_before_a_storm_of_new_ones) {  // S-211
+  Server server;
+  Client existing = Client::with_session(server);
+  Client former(server);
+  former.send(connect_frame(10'000));
+  server.run();
+  const Connected session = former.take_connected().value();
+  former.hang_up();
+  std::vector<Client> storm;
+  storm.reserve(1000);
+  while (storm.size() < 1000) {
+    storm.emplace_back(server).send(connect_frame(10'000));
+  }
+  Client resuming(server);
+  resuming.send(connect_frame(10'000, session.session, session.password));
+  existing.post(Opcode::create, create_body("/a"));
+  server.turn();
+  EXPECT_TRUE(existing.take());
+  EXPECT_TRUE(resuming.take_connected());
+  EXPECT_LT(server.replica.tree().sessions().size(), 200U);
+  server.run(20);
+  EXPECT_EQ(server.replica.tree().sessions().size(), 1002U);
+}
+
+// A directory of several slices, and a listing of it that has begun.
+struct LargeListing {
+  static constexpr std::size_t children = 8 * SlicedListing::slice_names;
+
+  LargeListing() {
+    const std::vector<tree::AclEntry> open{{tree::permission::all, {"world", "anyone"}}};
+    const tree::ApplyContext context{.session = server.replica.tree().sessions().find_first()->id, .credentials = {}};
+    writer.create("/d");
+    for (std::size_t child = 0; child < children; ++child) {
+      const std::string path = "/d/" + std::to_string(child);
+      server.replica.tree().create(context, {.path = path, .data = "", .acl = open});
+    }
+    reader.post(Opcode::get_children, watch_body("/d", true));
+    server.turn();
+  }
+  std::multiset<std::string> finish() {
+    server.run(10);
+    const Reply reply = reader.take().value();
+    EXPECT_EQ(reply.zxid, raw(server.replica.tree().last_zxid()));
+    EXPECT_FALSE(reader.take()) << "the listing shows the change, so its watch must not fire";
+    wire::Reader body(reply.body);
+    std::multiset<std::string> names;
+    for (std::int32_t left = body.read_int(); left > 0; --left) {
+      names.emplace(body.read_string());
+    }
+    EXPECT_EQ(std::set(names.begin(), names.end()).size(), names.size());
+    return names;
+  }
+
+  Server server;
+  Client reader = Client::with_session(server);
+  Client writer = Client::with_session(server);
+};
+
+TEST(Fairness, others_are_served_during_a_listing_which_shows_their_creates) {  // S-212
+  LargeListing listing;
+  listing.writer.post(Opcode::create, create_body("/d/new"));
+  listing.server.turn();
+  EXPECT_TRUE(listing.writer.take());
+  EXPECT_FALSE(listing.reader.take());
+  const std::multiset<std::string> names = listing.finish();
+  EXPECT_EQ(names.size(), LargeListing::children + 1);
+  EXPECT_TRUE(names.contains("new"));
+  listing.writer.create("/d/later");
+  EXPECT_EQ(listing.reader.take().value().xid, -1);
+}
+
+TEST(Fairness, a_listing_lacks_a_child_that_was_deleted_between_its_slices) {  // S-212
+  LargeListing listing;
+  listing.writer.post(Opcode::remove, delete_body("/d/1"));
+  listing.writer.post(Opcode::create, create_body("/d/new"));
+  const std::multiset<std::string> names = listing.finish();
+  EXPECT_EQ(names.size(), LargeListing::children);
+  EXPECT_TRUE(names.contains("new") && !names.contains("1"));
+}
+
+TEST(Fairness, a_listing_survives_a_failed_multi_that_reorders_the_children) {  // S-212
+  LargeListing listing;
+  Body multi;
+  for (const char* path : {"/d/1", "/absent"}) {
+    multi.number(2).flag(false).number(-1).bytes += delete_body(path);
+  }
+  listing.writer.post(Opcode::multi, multi.number(-1).flag(true).number(-1).bytes);
+  EXPECT_EQ(listing.finish().size(), LargeListing::children);
+}
+
+}  // namespace
+}  // namespace quorate::replica::testing
