@@ -15,7 +15,7 @@ from harness.cluster import Cluster, role
 from harness.full_disk import FullDisk, may_mount
 from harness.machine import SYNC_HANGS, SYNC_WORKS, Machine
 from scaling import await_voters, has_data, put_data, write_lines
-from up import Up, free_range
+from up import Up
 
 MONITORING = servers.ROOT / "packaging/monitoring"
 NOT_READ_ONLY = -119
@@ -388,7 +388,7 @@ def full_disk(options):
 
 
 def local_cluster(options, home):
-    first = free_range(2)
+    first = servers.free_port(2)
     with Up(options.quorate, home, 2, options=["--admin-port", str(first)]) as up:
         up.expect(f"admin: +http://127.0.0.1:{first} http://127.0.0.1:{first + 1} ")
         for number in (1, 2):

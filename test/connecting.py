@@ -203,7 +203,7 @@ def main():
     report = cases.Report(options.only)
     with tempfile.TemporaryDirectory(prefix="quorate-test-connecting-") as directory:
         home = pathlib.Path(directory)
-        with up.Up(options.quorate, home, options=("--admin-port", str(servers.free_port()))) as local:
+        with up.Up(options.quorate, home, options=("--admin-port", str(servers.free_port(3)))) as local:
             site = Site(options, home)
             local.expect("connect: ")
             waiting.until(lambda: site.call("status")[0] == 0, 60, "quorate up serves")

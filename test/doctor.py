@@ -85,7 +85,7 @@ def a_healthy_cluster(options):
     with servers.quick_disk() as memory, tempfile.TemporaryDirectory(prefix="quorate-test-doctor-") as disk:
         room = os.statvfs(memory)
         home = memory if room.f_bavail * room.f_frsize > 1 << 30 else pathlib.Path(disk)
-        with up.Up(options.quorate, home, 3, options=("--admin-port", str(up.free_range(3)))) as local:
+        with up.Up(options.quorate, home, 3, options=("--admin-port", str(servers.free_port(3)))) as local:
             local.await_serving()
 
             def run(*words):

@@ -3,6 +3,7 @@
 
 import argparse
 import contextlib
+import logging
 import os
 import pathlib
 import pwd
@@ -15,7 +16,7 @@ import tempfile
 
 from kazoo.client import KazooClient
 
-from harness import cases, servers, waiting
+from harness import cases, servers
 from harness.cases import check, same
 
 TOP = pathlib.Path(__file__).resolve().parent.parent
@@ -46,7 +47,7 @@ def running(command, directory, user=None, variables=None):
             same(process.wait(60), 0, "exit code after SIGTERM")
         except Exception:
             log.seek(0)
-            print(log.read()[-4000:])
+            print(log.read()[-3000:], flush=True)
             raise
         finally:
             process.kill()
@@ -74,28 +75,13 @@ def service_manager(address):
         yield manager
 
 
-def three_free_ports():
-    """The first of three consecutive free ports."""
-    def attempt():
-        first = servers.free_port()
-        try:
-            for port in (first + 1, first + 2):
-                with socket.socket() as probe:
-                    probe.bind(("127.0.0.1", port))
-        except OSError:
-            return None
-        return first
-
-    return waiting.until(attempt, 30, "three free ports")
-
-
 def up_serves_kazoo(binary, home):
     directory = pathlib.Path(tempfile.mkdtemp(dir=home))
     if UNPRIVILEGED:
         shutil.chown(directory, UNPRIVILEGED)
-    port = three_free_ports()
-    command = [binary, "up", "--client-port", port, "--peer-port", three_free_ports(), "--set", "preAllocSize=1024",
-               "--set", "admin.enableServer=false"]
+    port = servers.free_port(3)
+    command = [binary, "up", "--client-port", port, "--peer-port", servers.free_port(3),
+               "--set", "preAllocSize=1024", "--set", "admin.enableServer=false"]
     with running(command, directory, UNPRIVILEGED):
         with client_of(port) as writer, client_of(port + 2) as reader:
             writer.create("/installed", b"yes")
@@ -173,7 +159,8 @@ def install_serve_purge(home):
     config.write_text(config.read_text().replace("clientPort=2181", f"clientPort={port}\npreAllocSize=1024"))
     run(*install)
     check(f"clientPort={port}" in config.read_text(), "an upgrade replaced the edited configuration")
-    command = start_command(pathlib.Path("/usr", UNIT))
+    # Other tests run at the same time, and one of them may hold the default admin port.
+    command = [*start_command(pathlib.Path("/usr", UNIT)), "--set", f"admin.serverPort={servers.free_port()}"]
     with running(command, data, "quorate"), client_of(port) as client:
         client.create("/kept", b"through a purge")
     run("dpkg", "--no-triggers", "--remove", "quorate")
@@ -253,6 +240,7 @@ def main():
     parser.add_argument("--inside", nargs=2, help=argparse.SUPPRESS)
     options = parser.parse_args()
     os.umask(0o022)
+    logging.getLogger("kazoo").setLevel(logging.ERROR)  # Its retries would push the server's log out of a failure's report.
     if options.inside:
         step, home = options.inside[0], pathlib.Path(options.inside[1])
         check(os.readlink("/proc/self/ns/mnt") != os.readlink(f"/proc/{os.getppid()}/ns/mnt"), "no private namespace")

@@ -25,7 +25,7 @@ class Up:
     def __init__(self, binary, home, count=1, terminal=False, port=None, options=()):
         self.binary, self.home, self.count = os.path.abspath(binary), home, count
         self.data = home / "data"
-        self.port = port or free_range(count)
+        self.port = port or servers.free_port(count)
         self.output = b""
         command = [self.binary, "up", "--servers", str(count), "--client-port", str(self.port), *options]
         if "--admin-port" not in options:  # The default ports are outside this test's range.
@@ -114,19 +114,6 @@ def runs(pid):
         return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[0] != "Z"
     except OSError:
         return False
-
-
-def free_range(count):
-    """The first of so many free ports in a row."""
-    while True:
-        first = servers.free_port()
-        try:
-            for port in range(first + 1, first + count):
-                with socket.socket() as probe:
-                    probe.bind(("127.0.0.1", port))
-            return first
-        except OSError:
-            continue
 
 
 def orders(options, home):
@@ -227,7 +214,7 @@ def members(options, home):
     def shown():
         return [row.split()[0] for row in run("list").splitlines() if row[:1].isdigit()]
 
-    port = free_range(2 * options.servers)
+    port = servers.free_port(2 * options.servers)
     with Up(options.quorate, home, options.servers, port=port, options=("--admin-port", str(port + options.servers))) as up:
         up.await_serving()
         secret = up.data / "operator"

@@ -48,20 +48,25 @@ def _port_range():
     sys.exit("too many tests at once: each needs ports of its own")
 
 
-def free_port():
-    """Below the ports that the system gives to outgoing connections: a stopped server finds its own free when it returns."""
+def free_port(count=1):
+    """The first of `count` consecutive ports, none of which is given out again.
+
+    They are below the ports that the system gives to outgoing connections: a stopped server finds its own free when it returns.
+    """
     _, ports = _port_range()
     for _ in range(100 * len(ports)):
-        port = random.choice(ports)
-        if port in _given:
+        first = random.choice(ports[:len(ports) - count + 1])
+        wanted = range(first, first + count)
+        if not _given.isdisjoint(wanted):
             continue
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        _given.add(port)
-        return port
+        try:
+            for port in wanted:
+                with socket.socket() as probe:
+                    probe.bind(("127.0.0.1", port))
+        except OSError:
+            continue
+        _given.update(wanted)
+        return first
     sys.exit("this test has used up its ports; see forget_ports()")
 
 
