@@ -134,6 +134,21 @@ def one_session(options):
         same(at.client.get("/s/b").body[0], b"wanted", "the value after --force")
 
 
+def a_large_session(options):  # S-213, H-309
+    with site(options) as at:
+        at.create("/e")
+        owner = protocol.opened(at.server.port)
+        names = [f"/e/{number}" for number in range(3000)]
+        for name in names:
+            same(owner.create(name, flags=1).error, 0, "create")
+        ended = owner.close_session().zxid
+        again = at.create("/e/7", b"again")
+        same(at.client.children("/e").body[0], ["7"], "the children")
+        changes = lines(at("history", "/e", "--recursive", "--json", "-n", 3001))
+        same(sorted((each["zxid"], each["ordinal"], each["path"]) for each in changes),
+             [*((ended, ordinal, name) for ordinal, name in enumerate(sorted(names))), (again, 0, "/e/7")], "the changes")
+
+
 def created_again(options):
     """The command waits at a full pipe between its plan and its writes."""
     with site(options) as at:
@@ -348,6 +363,7 @@ def main():
     if not options.zookeeper:
         report.run("a mistake is found and undone", a_mistake, options)
         report.run("the changes of one session", one_session, options)
+        report.run("the end of a large session", a_large_session, options)
         report.run("a znode is created again during the undo", created_again, options)
         report.run("permissions", permissions, options)
         report.run("over HTTP", over_http, options)

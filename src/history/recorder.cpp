@@ -48,23 +48,87 @@ void Recorder::begin_entry(Zxid zxid, WallTime time) {
 }
 
 void Recorder::add(const tree::ZnodeChange& change) {
-  const std::int32_t ordinal = entry_.changes++;
+  append(open_.body, entry_, change);
+}
+
+[[gnu::always_inline]] inline void Recorder::append(std::string& body, Entry& entry,
+                                                    const tree::ZnodeChange& change) const {
+  const std::int32_t ordinal = entry.changes++;
   const auto covers = [&change](const std::string& top) { return is_within(change.path, top); };
-  if (entry_.is_stored || entry_.is_too_large || std::ranges::any_of(config_.excluded, covers)) {
+  if (entry.is_stored || entry.is_too_large || std::ranges::any_of(config_.excluded, covers)) {
     return;
   }
-  if (open_.body.size() - entry_.start + change.znode.data.size() + change.data.size() > config_.unwritten_bytes_max) {
-    entry_.is_too_large = true;
+  if (body.size() - entry.start + change.znode.data.size() + change.data.size() > config_.unwritten_bytes_max) {
+    entry.is_too_large = true;
     return;
   }
-  if (open_.body.size() == entry_.start) {
-    wire::begin_journal_entry(open_.body, applied_, entry_.time, author_);
+  if (body.size() == entry.start) {
+    wire::begin_journal_entry(body, applied_, entry.time, author_);
   }
-  wire::encode_journal_change(open_.body, ordinal, change);
+  wire::encode_journal_change(body, ordinal, change);
   if (change.type == tree::ChangeType::deleted && !change.znode.acl.empty() &&
       (change.znode.aversion != 0 || change.znode.counter != 0)) {
-    entry_.has_final_acls = true;
+    entry.has_final_acls = true;
   }
+}
+
+// The entry gets a block of its own. Its header is written now, while the author's views are valid.
+void Recorder::defer_changes() {
+  ensure(entry_.changes == 0, "an entry defers all of its changes or none");
+  if (std::exchange(entry_.is_stored, true)) {
+    ++stored_deferrals_;
+    return;
+  }
+  seal();
+  auto block = std::make_shared<Block>();
+  block->span = {.first = applied_, .last = applied_, .time_before = open_.span.last_time, .last_time = entry_.time};
+  wire::encode_journal_exclusions(block->body, config_.excluded);
+  const Entry entry{.time = entry_.time, .start = block->body.size()};
+  wire::begin_journal_entry(block->body, applied_, entry_.time, author_);
+  held_.push_back({.block = block, .deferred = entry, .header_end = block->body.size()});
+  open_block_after(applied_, entry_.time);
+}
+
+void Recorder::add_deferred(const tree::ZnodeChange& change) {
+  if (stored_deferrals_ == 0) {
+    append(held_.front().block->body, held_.front().deferred.value(), change);
+  }
+}
+
+void Recorder::end_deferred() {
+  if (stored_deferrals_ > 0) {
+    --stored_deferrals_;
+    return;
+  }
+  const Held held = std::move(held_.front());
+  held_.pop_front();
+  const Entry& entry = held.deferred.value();
+  Block& block = *held.block;
+  if (entry.is_too_large || unwritten_bytes_ >= config_.unwritten_bytes_max) {
+    ++overflows_;
+    final_acls_.note_gap(block.span.last);
+  } else {
+    if (block.body.size() > held.header_end) {
+      wire::end_journal_entry(block.body, entry.start);
+    } else {
+      block.body.resize(entry.start);  // All of its changes are excluded.
+    }
+    if (entry.has_final_acls) {
+      final_acls_.add_block(block.body);
+      block.has_final_acls = true;
+    }
+    unwritten_bytes_ += memory_of(block);
+    keep(held.block);
+  }
+  for (; !held_.empty() && !held_.front().deferred; held_.pop_front()) {
+    keep(held_.front().block);
+  }
+}
+
+void Recorder::keep(std::shared_ptr<Block> block) {
+  bytes_ += memory_of(*block);
+  blocks_.push_back(std::move(block));
+  ++sealed_;
 }
 
 void Recorder::drop_changes() {
@@ -118,10 +182,13 @@ void Recorder::seal() {
   } else {
     // A quiet server seals a few bytes every second, which must not each keep a whole buffer.
     const bool is_small = open_.body.size() < config_.block_bytes / 2;
-    blocks_.push_back(is_small ? std::make_shared<Block>(open_) : std::make_shared<Block>(std::exchange(open_, {})));
-    bytes_ += memory_of(*blocks_.back());
-    unwritten_bytes_ += memory_of(*blocks_.back());
-    ++sealed_;
+    auto block = is_small ? std::make_shared<Block>(open_) : std::make_shared<Block>(std::exchange(open_, {}));
+    unwritten_bytes_ += memory_of(*block);
+    if (is_behind()) {
+      held_.push_back({.block = std::move(block)});
+    } else {
+      keep(std::move(block));
+    }
   }
   open_block_after(span.last, span.last_time);
 }
@@ -167,6 +234,7 @@ bool Recorder::holds(const zk::ChangeQuery& query) const {
 }
 
 zk::ChangePage Recorder::find(const wire::ChangesRequest& request) {
+  ensure(!is_behind(), "a search would take deferred changes for a gap");
   const SearchBounds bounds{
       .applied = applied_, .resumes = open_.span.last + 1, .read_bytes_max = 2 * config_.block_bytes};
   zk::ChangePage page = search(*this, request, bounds);

@@ -44,7 +44,12 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
   void drop_changes() override;
   void end_entry() override;
   void skip_to(Zxid zxid, WallTime time) override;
+  void defer_changes() override;
+  void add_deferred(const tree::ZnodeChange& change) override;
+  void end_deferred() override;
 
+  // Whether an applied entry's changes are still to come (H-309). Until then, no query may be searched or disclosed.
+  [[nodiscard]] bool is_behind() const { return !held_.empty(); }
   // Ends the open block, if it covers an entry.
   void seal();
   [[nodiscard]] bool has_blocks() const { return taken_ < sealed_; }
@@ -61,7 +66,9 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
   [[nodiscard]] zk::ChangePage find(const wire::ChangesRequest& request);
   [[nodiscard]] SearchBounds file_bounds() const { return {.applied = applied_, .resumes = oldest().first}; }
 
-  [[nodiscard]] const wire::JournalSpan& oldest() const { return span_of(0); }
+  [[nodiscard]] const wire::JournalSpan& oldest() const {
+    return blocks_.empty() && is_behind() ? held_.front().block->span : span_of(0);
+  }
   [[nodiscard]] const std::vector<std::string>& excluded() const { return config_.excluded; }
   [[nodiscard]] FinalAcls& final_acls() { return final_acls_; }
   [[nodiscard]] const FinalAcls& final_acls() const { return final_acls_; }
@@ -78,7 +85,15 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
     bool is_too_large = false;
     bool has_final_acls = false;
   };
+  // The block of an entry whose changes are deferred, or a sealed one that has to wait behind such a block.
+  struct Held {
+    std::shared_ptr<Block> block;
+    std::optional<Entry> deferred{};
+    std::size_t header_end = 0;  // Where the deferred changes begin.
+  };
 
+  void append(std::string& body, Entry& entry, const tree::ZnodeChange& change) const;
+  void keep(std::shared_ptr<Block> block);
   [[nodiscard]] std::size_t block_count() const override { return blocks_.size() + 1; }
   [[nodiscard]] const wire::JournalSpan& span_of(std::size_t block) const override;
   [[nodiscard]] std::optional<ByteView> body_of(std::size_t block) override;
@@ -92,12 +107,14 @@ class Recorder final : public tree::ChangeSink, private BlockSource {
   tree::ChangeAuthor author_;
   Block open_;
   std::deque<std::shared_ptr<Block>> blocks_;  // The unwritten ones are at its end.
+  std::deque<Held> held_;                      // They follow `blocks_`, and the first one is a deferred entry's.
+  std::size_t stored_deferrals_ = 0;           // Deferred entries that the disk has already. They precede `held_`.
   std::vector<std::string> spare_bodies_;  // Of forgotten blocks. New memory would cost a page fault for every 4 KiB.
   std::uint64_t sealed_ = 0;               // These three count blocks since the start.
   std::uint64_t taken_ = 0;
   std::uint64_t written_ = 0;
-  std::size_t bytes_ = 0;  // Of `blocks_`.
-  std::size_t unwritten_bytes_ = 0;
+  std::size_t bytes_ = 0;            // Of `blocks_`.
+  std::size_t unwritten_bytes_ = 0;  // The sealed blocks of `held_` count too.
   std::uint64_t overflows_ = 0;
   FinalAcls final_acls_;
 };

@@ -81,6 +81,7 @@ Replica::Replica(ReplicaConfig config, Restored restored, Prng prng)
       is_forming_(restored.is_forming) {
   ensure(config_->stream.server == core_->self(), "a server's stream carries its own id");
   machine_->before_session_end([expirer = expirer_.get()](const wire::Command& end) { expirer->record_end(end); });
+  machine_->slice_session_ends(config_->ephemerals_a_slice);
 }
 
 Replica::~Replica() = default;
@@ -233,7 +234,7 @@ void Replica::take_output(Output& into) {
   }
   std::ranges::move(outbox_, std::back_inserter(into.send));
   outbox_.clear();
-  into.start_snapshot = snapshots_->is_due(clock_->now());
+  into.start_snapshot = !tree().has_leftovers() && snapshots_->is_due(clock_->now());
 }
 
 void Replica::take_startup_barrier(Output& into) {
@@ -366,6 +367,7 @@ bool Replica::apply(std::size_t entries) {
   constexpr std::int64_t removal_work_max = 4096;
   std::int64_t removal_work = 0;
   const auto must_yield = [&] { return removal_work >= removal_work_max || router_->is_full(); };
+  machine_->reclaim();
   do {
     const std::span<const raft::Entry> committed = pump_->committed();
     const std::span<const raft::Entry> row = committed.first(std::min(committed.size(), entries));
@@ -381,7 +383,7 @@ bool Replica::apply(std::size_t entries) {
   } while (entries > 0 && pump_->has_committed() && !must_yield() && !divergence_);
   router_->publish_demand(clock_->now());      // Mailboxes change only under the lock.
   contact_->update(admission_->disk_space());  // Fronts may ask before the next tick.
-  return pump_->has_committed() && !divergence_;
+  return (pump_->has_committed() || tree().has_leftovers()) && !divergence_;
 }
 
 // Applies the entry, tells the parts what it did, and returns Outcome::removal_work.
@@ -439,7 +441,7 @@ void Replica::finish_forming() {
 }
 
 bool Replica::can_apply() {
-  return !pump_->committed().empty() && !divergence_;
+  return (!pump_->committed().empty() || tree().has_leftovers()) && !divergence_;
 }
 
 tree::Tree Replica::install(const raft::SnapshotId& id, const wire::SnapshotHeader& header, tree::Tree tree) {
@@ -457,6 +459,7 @@ tree::Tree Replica::install(const raft::SnapshotId& id, const wire::SnapshotHead
 }
 
 void Replica::begin_snapshot(std::function<void(const tree::SnapshotItem&)> write) {
+  machine_->reclaim_all();
   tree().begin_snapshot(std::move(write));
   snapshots_->on_begun();
 }

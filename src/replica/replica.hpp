@@ -177,6 +177,7 @@ class Replica {
 
   // Applies up to `entries` committed entries, posts their replies and events, and returns whether more are waiting.
   // It stops early, after at least one, when a mailbox is full. The caller holds the writer lock, if there is one.
+  // Each call also does one slice of what the end of a large session has left (S-213), which counts as waiting.
   bool apply(std::size_t entries);
   // Whether apply() would do anything.
   [[nodiscard]] bool can_apply();

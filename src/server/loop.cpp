@@ -391,9 +391,11 @@ bool Loop::apply_entries() {
   }
   const MonoTime end = after_ms(net::monotonic_now(), apply_ms_max);  // The wait for the lock does not count.
   std::size_t done = snapshotter.is_running() ? entries_a_turn_slowed : entries_a_row;
+  const Index before = replica_.applied();
   bool more = replica_.apply(done);
-  while (more && done < entries_a_turn && !snapshotter.is_full() && !replica_.is_mail_full() &&
-         net::monotonic_now() < end) {
+  // The leftovers of a large session get one slice a turn, unless entries keep coming (S-213).
+  while (more && replica_.applied() != before && done < entries_a_turn && !snapshotter.is_full() &&
+         !replica_.is_mail_full() && net::monotonic_now() < end) {
     more = replica_.apply(entries_a_row);
     done += entries_a_row;
   }

@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "base/ensure.hpp"
+#include "tree/state.hpp"
 
 namespace quorate::tree {
 
 DoomedEphemerals::DoomedEphemerals(const TreeState& state, SessionId session) {
   if (const auto list = state.ephemerals.find(raw(session)); list != state.ephemerals.end()) {
     gather(state, list->second);
-    sort();
   }
 }
 
@@ -43,10 +43,11 @@ void DoomedEphemerals::prefetch_beyond(const TreeState& state, std::size_t place
 }
 
 void DoomedEphemerals::gather(const TreeState& state, const ZnodeList& list) {
-  items_.reserve(list.count);
+  items_.resize(list.count);
   paths_.reserve(list.path_bytes);
   Located parent;
   std::string parent_path;
+  std::size_t place = list.count;  // The list begins with the newest.
   for (SlotNumber slot = list.first; slot != no_slot; slot = state.znodes.find_extra(slot)->list_next) {
     if (const SlotNumber above = state.znodes.at(slot).parent; above != parent.slot) {
       parent_path = state.path_of(above);
@@ -55,36 +56,34 @@ void DoomedEphemerals::gather(const TreeState& state, const ZnodeList& list) {
       if (above != state.root) {
         parent_path += '/';
       }
+      has_system_znodes_ = has_system_znodes_ || parent_path.starts_with("/zookeeper/");
     }
     const std::string_view name = state.znodes.name(slot);
-    items_.push_back({.key = child_key(parent.key, name),
-                      .path_offset = paths_.size(),
-                      .path_bytes = static_cast<std::uint32_t>(parent_path.size() + name.size()),
-                      .slot = slot,
-                      .parent = parent});
+    Item& item = items_.at(--place);
+    item = {.key = child_key(parent.key, name),
+            .path_offset = paths_.size(),
+            .path_bytes = static_cast<std::uint32_t>(parent_path.size() + name.size()),
+            .slot = slot,
+            .parent = parent};
     paths_.append(parent_path).append(name);
+    const std::string_view shared(paths_.data(), item.path_offset == 0 ? item.path_bytes : shared_bytes_);
+    shared_bytes_ = static_cast<std::size_t>(std::ranges::mismatch(shared, path(item)).in1 - shared.begin());
   }
 }
 
-void DoomedEphemerals::sort() {
-  // The list begins with the newest, so sequential znodes are in order now.
-  std::ranges::reverse(items_);
-  if (std::ranges::is_sorted(items_, {}, [this](const Item& item) { return path(item); })) {
-    return;
-  }
-  std::string_view shared = path(items_.front());
-  for (const Item& item : items_) {
-    shared = {shared.begin(), std::ranges::mismatch(shared, path(item)).in1};
-  }
-  for (Item& item : items_) {
-    const std::string_view rest = path(item).substr(shared.size());
+void DoomedEphemerals::sort(std::size_t first, std::size_t end) {
+  const std::span<Item> run = std::span(items_).subspan(first, end - first);
+  for (Item& item : run) {
+    const std::string_view rest = path(item).substr(shared_bytes_);
+    item.order = 0;
     for (std::size_t place = 0; place < sizeof(item.order); ++place) {
       item.order = item.order << 8U | (place < rest.size() ? static_cast<unsigned char>(rest[place]) : 0U);
     }
   }
-  std::ranges::sort(items_, [this](const Item& a, const Item& b) {
-    return a.order != b.order ? a.order < b.order : path(a) < path(b);
-  });
+  const auto is_earlier = [this](const Item& a, const Item& b) { return precedes(a, b); };
+  if (!std::ranges::is_sorted(run, is_earlier)) {  // Sequential znodes are.
+    std::ranges::sort(run, is_earlier);
+  }
 }
 
 }  // namespace quorate::tree

@@ -206,8 +206,13 @@ std::size_t Tree::memory_bytes() const {
 }
 
 std::uint64_t Tree::digest() const {
-  return state_->znode_digest + state_->session_digest +
-         clock_term(state_->last_zxid, state_->last_time, state_->switches);
+  const TreeState& state = *state_;
+  std::uint64_t sum =
+      state.znode_digest + state.session_digest + clock_term(state.last_zxid, state.last_time, state.switches);
+  for (const UnlinkedEphemerals& leftover : state.leftovers) {
+    sum -= leftover.remaining_terms(state);
+  }
+  return sum;
 }
 
 std::uint64_t Tree::recompute_digest() const {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <optional>
 #include <span>
+#include <utility>
 
 #include "base/ensure.hpp"
 #include "tree/doomed_ephemerals.hpp"
@@ -49,8 +50,9 @@ Status Tree::resume_session(const ApplyContext& /*context*/, SessionId id, const
   return Status::ok;
 }
 
-// The ephemerals go in the order of their paths: lists are ordered by history, which a loaded snapshot does not know.
-Status Tree::close_session(const ApplyContext& context, SessionId id) {
+// The history gets the ephemerals in the order of their paths, because replicas do not agree on that of the list.
+Status Tree::close_session(const ApplyContext& context, SessionId id, std::size_t at_once_max) {
+  constexpr std::size_t leftover_sessions_max = 256;
   TreeState& state = *state_;
   const Session* session = state.sessions.find(id);
   if (session == nullptr) {
@@ -58,15 +60,37 @@ Status Tree::close_session(const ApplyContext& context, SessionId id) {
   }
   state.before_session_change(id);
   state.session_digest -= session_term(*session);
-  const DoomedEphemerals doomed(state, id);
+  DoomedEphemerals doomed(state, id);
   const std::span<const DoomedEphemerals::Item> items = doomed.items();
-  for (std::size_t i = 0; i < items.size(); ++i) {
-    doomed.prefetch_beyond(state, i);
-    state.remove_checked(items[i].slot, items[i].key, items[i].parent, doomed.path(items[i]), context);
+  if (items.size() > at_once_max && !doomed.has_system_znodes() && state.leftovers.size() < leftover_sessions_max) {
+    state.leftovers.emplace_back(state, std::move(doomed), id, context.zxid);
+    if (context.changes != nullptr) {
+      context.changes->defer_changes();
+    }
+  } else {
+    doomed.sort(0, items.size());
+    for (std::size_t i = 0; i < items.size(); ++i) {
+      doomed.prefetch_beyond(state, i);
+      state.remove_checked(items[i].slot, items[i].key, items[i].parent, doomed.path(items[i]), context);
+    }
   }
   ensure(!state.ephemerals.contains(raw(id)), "no ephemeral outlives its session");
   state.sessions.erase(id);
   return Status::ok;
+}
+
+void Tree::reclaim(std::size_t znodes, ChangeSink* changes) {
+  TreeState& state = *state_;
+  if (!state.leftovers.empty() && state.leftovers.front().reclaim(state, znodes, changes)) {
+    state.leftovers.pop_front();
+    if (changes != nullptr) {
+      changes->end_deferred();
+    }
+  }
+}
+
+bool Tree::has_leftovers() const {
+  return !state_->leftovers.empty();
 }
 
 const SessionTable& Tree::sessions() const {

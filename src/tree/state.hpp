@@ -6,6 +6,7 @@
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <string>
@@ -23,11 +24,13 @@
 #include "tree/quota.hpp"
 #include "tree/quota_excess.hpp"
 #include "tree/snapshot.hpp"
+#include "tree/store/located.hpp"
 #include "tree/store/session_table.hpp"
 #include "tree/store/znode_index.hpp"
 #include "tree/store/znode_store.hpp"
 #include "tree/subtree_removal.hpp"
 #include "tree/tree.hpp"
+#include "tree/unlinked_ephemerals.hpp"
 #include "tree/watches/watch_table.hpp"
 
 namespace quorate::tree {
@@ -44,12 +47,6 @@ constexpr bool is_ephemeral_owner(std::int64_t owner) {
 constexpr std::int64_t ttl_owner(std::int64_t ttl) {
   return static_cast<std::int64_t>((std::uint64_t{0xFF} << 56) | static_cast<std::uint64_t>(ttl));
 }
-
-// A znode and its path's key, which no znode stores.
-struct Located {
-  SlotNumber slot = no_slot;
-  std::uint64_t key = 0;
-};
 
 struct NewZnode {
   Located parent;
@@ -258,6 +255,7 @@ struct TreeState {
   std::unordered_map<std::int64_t, ZnodeList> ephemerals;  // By session; no result depends on the order.
   ZnodeList expirable;                                     // Containers and TTL nodes.
   SlotNumber expire_cursor = no_slot;
+  std::deque<UnlinkedEphemerals> leftovers;               // Oldest first.
   std::multimap<std::uint64_t, std::string> quota_roots;  // By the path's key.
   QuotaExcess quota_excess;
   std::vector<WatchTable*> watch_tables;

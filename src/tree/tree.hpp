@@ -126,7 +126,12 @@ class Tree {
   Status resume_session(const ApplyContext& context, SessionId id, const Password& password, NodeId server,
                         std::int32_t timeout_ms);
   // Removes the session and all its ephemerals under one zxid. session_expired if there is none.
-  Status close_session(const ApplyContext& context, SessionId id);
+  // More than `at_once_max` ephemerals are gone as well, but leave work for reclaim(), and their changes are deferred.
+  Status close_session(const ApplyContext& context, SessionId id, std::size_t at_once_max = SIZE_MAX);
+  // Works off about so many znodes of ended sessions (S-213), which changes no result. `changes` is their sink.
+  void reclaim(std::size_t znodes, ChangeSink* changes);
+  // While this holds, no snapshot may begin, and digest() is slow.
+  [[nodiscard]] bool has_leftovers() const;
   [[nodiscard]] const SessionTable& sessions() const;
 
   // Quota bookkeeping is part of the writes above (protocol 11).

@@ -147,9 +147,9 @@ void find_random_in_batches_of_64(benchmark::State& state) {
       batch[i] = makers[i].make(prng.below(1'000'000));
     }
     for (std::size_t i = 0; i < batch.size(); ++i) {
-      hints[i] = filled.tree.prefetch(batch[i]);
+      filled.tree.prefetch(batch[i], hints[i]);
     }
-    for (const PathHint hint : hints) {
+    for (const PathHint& hint : hints) {
       filled.tree.prefetch(hint);
     }
     for (const std::string_view path : batch) {

@@ -500,7 +500,9 @@ class Twins {
     if (model_.sessions.size() < 4) {
       open_session();
     } else if (prng_.chance(1, 2)) {
-      EXPECT_EQ(tree_.close_session(context_, id), model_.close_session(context_, id));
+      is_event_order_free_ = prng_.chance(1, 2);  // S-213
+      EXPECT_EQ(tree_.close_session(context_, id, is_event_order_free_ ? 0 : SIZE_MAX),
+                model_.close_session(context_, id));
     } else {
       const auto found = model_.sessions.find(raw(id));
       Password password = found == model_.sessions.end() ? Password{} : found->second.password;
@@ -545,13 +547,23 @@ class Twins {
     for (const ModelEvent& event : model_.events) {
       expected[event.watcher].push_back(event);
     }
+    if (std::exchange(is_event_order_free_, false)) {
+      for (auto* side : {&actual, &expected}) {
+        for (auto& [watcher, heard] : *side) {
+          std::ranges::sort(heard, {}, [](const ModelEvent& event) { return std::pair(event.path, event.type); });
+        }
+      }
+    }
     EXPECT_EQ(actual, expected) << "at zxid " << raw(context_.zxid);
     model_.events.clear();
   }
 
   void step_snapshot() {
+    if (prng_.chance(1, 4)) {
+      tree_.reclaim(2, nullptr);
+    }
     if (!tree_.snapshot_running()) {
-      if (prng_.chance(1, 30)) {
+      if (prng_.chance(1, 30) && !tree_.has_leftovers()) {
         kept_ = {};
         at_begin_ = model_;
         digest_at_begin_ = tree_.digest();
@@ -573,7 +585,7 @@ class Twins {
     ASSERT_TRUE(loaded) << loaded.error().message;
     EXPECT_EQ(loaded->digest(), digest_at_begin_);
     expect_same(*loaded, at_begin_);
-    if (tree_.digest() == digest_at_begin_ || prng_.chance(1, 3)) {
+    if (!tree_.has_leftovers() && (tree_.digest() == digest_at_begin_ || prng_.chance(1, 3))) {
       go_on_with_a_loaded_one();
     }
   }
@@ -595,6 +607,7 @@ class Twins {
   Tree tree_;
   WatchTable table_;
   TreeModel model_;
+  bool is_event_order_free_ = false;
   ApplyContext context_{.zxid = Zxid{100}, .time = WallTime{1'000'000}, .session = {}, .credentials = {}};
   std::vector<Identity> credentials_;
   std::vector<std::unique_ptr<std::string>> texts_;

@@ -36,6 +36,7 @@ struct ReplicaConfig {
   std::vector<std::string> acl_schemes = {};  // Which of sasl and x509 this server's clients may name in ACLs.
   // Gets the writes of this start's own clients as they are applied, and the expiries that it decided. May be empty.
   AuditSink audit = {};
+  std::size_t ephemerals_a_slice = 1024;  // The end of a session with more is worked off in slices (S-213).
 };
 
 // The state as storage restored it.

@@ -63,6 +63,7 @@ void StateMachine::attach(tree::WatchTable& watches) {
 tree::Tree StateMachine::install(const wire::SnapshotHeader& header, tree::Tree tree) {
   ensure(header.point.index > applied_.index, "a snapshot never takes back what is applied (R-607)");
   ensure(!tree_.snapshot_running(), "a snapshot of the old state is abandoned before that goes");
+  reclaim_all();  // The history needs them.
   load(header);
   if (context_.changes != nullptr) {
     context_.changes->skip_to(zxid_of(applied_.index), tree.last_time());
@@ -94,6 +95,12 @@ wire::SnapshotHeader StateMachine::snapshot_header() const {
                               .streams = streams_.positions(),
                               .pending_change = pending_change_,
                               .migration = migration()};
+}
+
+void StateMachine::reclaim_all() {
+  while (tree_.has_leftovers()) {
+    reclaim();
+  }
 }
 
 bool StateMachine::step_snapshot(std::size_t items) {
@@ -149,7 +156,7 @@ tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
   if (context_.changes != nullptr) {
     context_.changes->end_entry();
   }
-  if (raw(context_.zxid) % tree_digest_interval == 0) {
+  if (raw(context_.zxid) % tree_digest_interval == 0 && !tree_.has_leftovers()) {
     if (tree_digests_.size() == tree_digests_max) {
       tree_digests_.pop_front();
     }
@@ -183,6 +190,7 @@ tree::Tree StateMachine::replace_tree(tree::Tree&& replacement) {
   if (step->term != applied_.term || feature_level_ < wire::migration_level) {
     return skip();
   }
+  reclaim_all();  // The step may replace the tree.
   ZooKeeperCopy::Effect effect = copy_.apply(*step, command.stream.server, context_.time);
   outcome_.removal_work = effect.work;
   if (effect.new_tree) {
@@ -411,7 +419,7 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   if (before_session_end_) {
     before_session_end_(command);
   }
-  tree_.close_session(context_, command.session);
+  tree_.close_session(context_, command.session, ephemerals_a_slice_);
 }
 
 // The checks of protocol 12.2, in its order. Whether enough of the new members are up is left to the leader.

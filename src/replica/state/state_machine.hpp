@@ -74,6 +74,11 @@ class StateMachine {
   void record_changes(tree::ChangeSink& sink) { context_.changes = &sink; }
   // Calls `hook` with each closeSession or expiry just before it takes effect, while the ephemerals still exist.
   void before_session_end(std::function<void(const wire::Command&)> hook) { before_session_end_ = std::move(hook); }
+  // From now on, the end of a session with more ephemerals than this leaves work for reclaim() (S-213).
+  void slice_session_ends(std::size_t ephemerals) { ephemerals_a_slice_ = ephemerals; }
+  // Does one slice of that work, while tree().has_leftovers().
+  void reclaim() { tree_.reclaim(ephemerals_a_slice_, context_.changes); }
+  void reclaim_all();
 
   // Applies the entry that follows applied(). It must have passed wire::check_entry().
   const Outcome& apply(const raft::Entry& entry);
@@ -105,6 +110,7 @@ class StateMachine {
   // What servers compare to detect divergence.
   [[nodiscard]] wire::StateDigest digest() const;
   // Visits the tree's digests at the most recent zxids that are multiples of 128, oldest first (operations 2.10).
+  // Those are left out that were applied while the tree had leftovers.
   void for_each_digest(const std::function<void(Zxid zxid, std::uint64_t digest)>& visit) const;
 
  private:
@@ -143,6 +149,7 @@ class StateMachine {
   ReplicaStats& stats_;
   std::vector<tree::WatchTable*> watch_tables_;
   std::function<void(const wire::Command&)> before_session_end_;
+  std::size_t ephemerals_a_slice_ = SIZE_MAX;
   std::optional<tree::Tree> snapshot_tree_;  // Replaced while its snapshot was running.
   Ring<std::pair<Zxid, std::uint64_t>> tree_digests_;
   // These describe the current entry, and are members so that applying a write reuses their memory.

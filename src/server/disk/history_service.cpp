@@ -68,8 +68,15 @@ bool HistoryService::step() {
   if (recorder_.has_blocks()) {
     hand_over();
   }
-  if (new_queries_.empty()) {
+  if (recorder_.is_behind()) {
     return false;
+  }
+  const bool has_postponed = !postponed_.empty();
+  for (; !postponed_.empty(); postponed_.pop_front()) {
+    postponed_.front()();
+  }
+  if (new_queries_.empty()) {
+    return has_postponed;
   }
   const MonoTime end = after_ms(net::monotonic_now(), 1);
   do {
@@ -93,6 +100,14 @@ void HistoryService::hand_over() {
   files_->write(recorder_.take_blocks());
 }
 
+void HistoryService::when_recorded(std::move_only_function<void()> act) {
+  if (recorder_.is_behind()) {
+    postponed_.push_back(std::move(act));
+  } else {
+    act();
+  }
+}
+
 void HistoryService::search_files() {
   while (!is_searching_ && !file_queries_.empty() && !file_queries_.front().done) {
     file_queries_.pop_front();
@@ -101,13 +116,15 @@ void HistoryService::search_files() {
     return;
   }
   files_->find(file_queries_.front().request, recorder_.file_bounds(), [this](zk::ChangePage page) {
-    Query query = std::move(file_queries_.front());
-    file_queries_.pop_front();
-    is_searching_ = false;
-    if (query.done) {
-      answer(query, std::move(page));
-    }
-    search_files();
+    when_recorded([this, found = std::move(page)]() mutable {
+      Query query = std::move(file_queries_.front());
+      file_queries_.pop_front();
+      is_searching_ = false;
+      if (query.done) {
+        answer(query, std::move(found));
+      }
+      search_files();
+    });
   });
 }
 
@@ -158,6 +175,11 @@ std::future<void> HistoryService::flush() {
 void HistoryService::drop_before(std::int64_t time_ms, std::move_only_function<void(const Result<void>&)> done) {
   if (!files_) {
     done({});
+    return;
+  }
+  if (recorder_.is_behind()) {
+    postponed_.emplace_back(
+        [this, time_ms, done = std::move(done)]() mutable { drop_before(time_ms, std::move(done)); });
     return;
   }
   recorder_.seal();

@@ -57,6 +57,8 @@ class HistoryService {
   };
 
   void hand_over();
+  // Runs `act` now, or once the recorder is no longer behind.
+  void when_recorded(std::move_only_function<void()> act);
   void search_files();
   void answer(Query& query, zk::ChangePage page);
 
@@ -66,7 +68,8 @@ class HistoryService {
   std::unique_ptr<HistoryFiles> files_;  // Null if history is off and there are no files.
   history::Recorder recorder_;
   std::deque<Query> new_queries_;
-  std::deque<Query> file_queries_;  // The first one is with the thread if `is_searching_`.
+  std::deque<Query> file_queries_;                         // The first one is with the thread if `is_searching_`.
+  std::deque<std::move_only_function<void()>> postponed_;  // One search, and operators' calls.
   bool is_searching_ = false;
   std::uint64_t overflows_logged_ = 0;
   MonoTime next_expiry_{};

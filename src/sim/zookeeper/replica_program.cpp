@@ -56,6 +56,8 @@ void ReplicaProgram::begin(Restart restart) {
   config.tick_ms = knobs.session_tick_ms;
   config.snapshot_entries = knobs.snapshot_entries;
   config.container_check_ms = container_check_ms;
+  // Servers that end sessions in slices must agree with those that do it at once (S-213).
+  config.ephemerals_a_slice = raw(id_) % 2 == 1 ? 1 : SIZE_MAX;
   config.tree_bytes_max = knobs.tree_bytes_max;
   restart.log.time = loaded_.last_time();
   const std::vector<NodeId> awaited = replica::MembershipManager::awaited_voters(

@@ -60,6 +60,11 @@ class ChangeSink {
   // A multi has failed, so the entry has changed nothing.
   virtual void drop_changes() = 0;
   virtual void end_entry() = 0;
+  // The entry has reported no change yet. All of them follow through add_deferred(), while later entries are applied.
+  virtual void defer_changes() = 0;
+  // These concern the oldest entry whose deferred changes have not ended.
+  virtual void add_deferred(const ZnodeChange& change) = 0;
+  virtual void end_deferred() = 0;
   // A snapshot has replaced the state with that of a later entry.
   virtual void skip_to(Zxid zxid, WallTime time) = 0;
 };

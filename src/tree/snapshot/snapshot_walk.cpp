@@ -88,6 +88,7 @@ void Tree::begin_snapshot(std::function<void(const SnapshotItem&)> write) {
   SnapshotWalk& walk = state.walk;
   ensure(!walk.running, "at most one snapshot runs at a time");
   ensure(!state.undoing && !state.loading.active, "a snapshot stands between operations");
+  ensure(state.leftovers.empty(), "a snapshot would take unlinked znodes for part of the tree");
   const std::size_t abandons = walk.bare_abandons;
   walk = SnapshotWalk{};
   walk.write = std::move(write);
