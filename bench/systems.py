@@ -209,7 +209,7 @@ class ZooKeeper(System):
             "java",
             "-Xmx4g",
             "-cp",
-            str(ZOOKEEPER_JAR),
+            os.environ.get("ZOOKEEPER_CLASSPATH", str(ZOOKEEPER_JAR)),
             "org.apache.zookeeper.server.quorum.QuorumPeerMain",
             str(config),
         ]

@@ -240,7 +240,8 @@ def main():
     parser.add_argument("--inside", nargs=2, help=argparse.SUPPRESS)
     options = parser.parse_args()
     os.umask(0o022)
-    logging.getLogger("kazoo").setLevel(logging.ERROR)  # Its retries would push the server's log out of a failure's report.
+    # Its retries would push the server's log out of a failure's report.
+    logging.getLogger("kazoo").setLevel(logging.ERROR)
     if options.inside:
         step, home = options.inside[0], pathlib.Path(options.inside[1])
         check(os.readlink("/proc/self/ns/mnt") != os.readlink(f"/proc/{os.getppid()}/ns/mnt"), "no private namespace")

@@ -278,6 +278,7 @@ class Server {
   std::map<std::uint32_t, bool> closed;          // By slot; true: aborted.
   std::map<std::uint32_t, Front::Action> fates;  // The last action of a closed connection.
   bool reads_output = true;                      // False: a client that does not read.
+  bool serves_to_the_end = true;                 // False: one round of the front at a time, as in a real loop.
   std::vector<std::uint64_t> barriers;           // All that were asked for.
   bool barriers_are_kept = false;                // From the replica: the test answers them.
 
@@ -340,7 +341,7 @@ class Server {
   void serve() {
     bool more = true;
     while (more) {
-      more = front.serve(mail, now);
+      more = front.serve(mail, now) && serves_to_the_end;
       submit();
     }
   }

@@ -28,22 +28,25 @@ void post_sets(Client& client, int count, std::size_t bytes) {
   }
 }
 
-TEST(Fairness, a_small_write_waits_for_few_large_ones) {  // S-210
-  Server server;
-  std::vector<Client> clients = sessions_on(server, 5);
-  const std::int64_t before = clients[0].create("/a").zxid;
-  for (std::size_t greedy = 1; greedy < clients.size(); ++greedy) {
-    post_sets(clients[greedy], 6, 1'000'000);
-  }
-  server.set_disk_slow(true);
-  server.run();
-  post_sets(clients[0], 1, 1);
-  server.run();
-  server.set_disk_slow(false);
-  server.run(40);
-  EXPECT_LE(clients[0].take().value().zxid - before, 4);
-  for (std::size_t greedy = 1; greedy < clients.size(); ++greedy) {
-    EXPECT_EQ(clients[greedy].take_all().size(), 6U);
+TEST(Fairness, a_small_write_waits_for_the_window_and_one_write_of_each_other_connection) {  // S-210
+  for (const std::int64_t greedy_count : {1, 4}) {
+    Server server;
+    Client polite = Client::with_session(server);
+    std::vector<Client> greedy = sessions_on(server, static_cast<std::size_t>(greedy_count));
+    const std::int64_t before = polite.create("/a").zxid;
+    for (Client& client : greedy) {
+      post_sets(client, 6, 1'000'000);
+    }
+    server.set_disk_slow(true);
+    server.run();
+    post_sets(polite, 1, 1);
+    server.run();
+    server.set_disk_slow(false);
+    server.run(40);
+    EXPECT_LE(polite.take().value().zxid - before, 2 + greedy_count);
+    for (Client& client : greedy) {
+      EXPECT_EQ(client.take_all().size(), 6U);
+    }
   }
 }
 
@@ -93,8 +96,13 @@ TEST(Fairness, a_stream_of_new_connections_does_not_starve_a_busy_one) {  // S-2
   std::vector<Client> clients = sessions_on(server, 400);
   clients[0].create("/a");
   post_sets(clients[0], 5, 4000);
-  for (std::size_t next = 1; next + 8 < clients.size(); server.turn()) {
-    for (const std::size_t end = next + 8; next < end; ++next) {
+  // Eight are waiting at all times, and none writes twice.
+  std::size_t answered = 0;
+  for (std::size_t next = 1; next < clients.size(); server.turn()) {
+    for (std::size_t at = 1; at < next; ++at) {
+      answered += clients[at].take_all().size();
+    }
+    for (; next < clients.size() && next <= answered + 8; ++next) {
       post_sets(clients[next], 1, 4000);
     }
   }
@@ -138,6 +146,7 @@ TEST(Fairness, existing_and_resuming_sessions_come_before_a_storm_of_new_ones) {
   Client resuming(server);
   resuming.send(connect_frame(10'000, session.session, session.password));
   existing.post(Opcode::create, create_body("/a"));
+  server.serves_to_the_end = false;
   server.turn();
   EXPECT_TRUE(existing.take());
   EXPECT_TRUE(resuming.take_connected());
@@ -158,6 +167,7 @@ struct LargeListing {
       const std::string path = "/d/" + std::to_string(child);
       server.replica.tree().create(context, {.path = path, .data = "", .acl = open});
     }
+    server.serves_to_the_end = false;
     reader.post(Opcode::get_children, watch_body("/d", true));
     server.turn();
   }

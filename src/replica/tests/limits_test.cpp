@@ -106,7 +106,9 @@ TEST(Limits, other_clients_are_served_between_large_multi_reads) {  // S-204
 }
 
 TEST(Limits, writes_with_large_credentials_wait_and_are_not_refused) {  // Protocol 14.6, S-202
-  Server server;
+  ServerOptions options;
+  options.front.shared_window_bytes = SIZE_MAX;
+  Server server(options);
   std::vector<Client> clients;
   for (int i = 0; i < 3; ++i) {
     clients.push_back(Client::with_session(server));
@@ -285,7 +287,9 @@ TEST(Limits, a_client_that_waits_behind_others_does_not_expire) {  // Protocol 8
 }
 
 TEST(Limits, large_writes_of_many_connections_wait_and_are_not_refused) {  // Protocol 14.6
-  Server server;
+  ServerOptions options;
+  options.front.shared_window_bytes = SIZE_MAX;
+  Server server(options);
   std::vector<Client> clients;
   for (int i = 0; i < 80; ++i) {
     clients.push_back(Client::with_session(server));

@@ -8,6 +8,8 @@ namespace {
 
 // Replicating and applying a write takes about as long as moving this many bytes of its data.
 constexpr std::size_t write_work_bytes = 1024;
+// In one turn, a connection may get this far ahead of the next one. That keeps the writes of a pipeline together.
+constexpr std::uint64_t turn_bytes = 64U << 10;
 
 }  // namespace
 
@@ -27,22 +29,34 @@ bool WriteWindow::admit(Connection& connection, std::size_t bytes) {
   if (share.awaits_window) {
     return false;
   }
-  const std::uint64_t tag = std::max(share.tag, virtual_time_);
   const bool is_in_turn = in_turn_ == &connection;
-  if (!fits(bytes) || !(waiting_.empty() || is_in_turn || tag < waiting_.top().tag)) {
+  const bool was_idle = !is_in_turn && share.tag <= virtual_time_;
+  if (was_idle) {
+    share.tag = virtual_time_;
+  }
+  if (!fits(bytes) || !(waiting_.empty() || share.tag < waiting_.top().tag + (is_in_turn ? turn_bytes : 0))) {
     drop_closed();
     share.awaits_window = true;
-    waiting_.push({.tag = tag, .arrival = ++arrivals_, .bytes = bytes, .connection = connection.self});
+    waiting_.push({.tag = share.tag,
+                   .arrival = ++arrivals_,
+                   .bytes = bytes,
+                   .connection = connection.self,
+                   .was_idle = was_idle});
     return false;
   }
-  const std::uint64_t cost = bytes + write_work_bytes;
-  share.tag = tag + cost;
   if (waiting_.empty()) {
-    virtual_time_ = tag;
-  } else if (!is_in_turn) {
-    virtual_time_ += 1 + cost / (waiting_.size() + 1);  // Or a stream of new connections would always go first.
+    virtual_time_ = std::max(virtual_time_, share.tag);
+  } else if (was_idle) {
+    pass_time(bytes);
   }
+  share.tag += bytes + write_work_bytes;
   return true;
+}
+
+// An idle connection starts at the present time. If its write did not move that on, a stream of them would always go
+// first.
+void WriteWindow::pass_time(std::size_t bytes) {
+  virtual_time_ += 1 + (bytes + write_work_bytes) / (waiting_.size() + 1);
 }
 
 Connection* WriteWindow::next_turn() {
@@ -51,6 +65,9 @@ Connection* WriteWindow::next_turn() {
     waiting_.pop();
     if (Connection* connection = table_.find(waiter.connection)) {
       virtual_time_ = std::max(virtual_time_, waiter.tag);
+      if (waiter.was_idle) {
+        pass_time(waiter.bytes);
+      }
       connection->share.awaits_window = false;
       in_turn_ = connection;
       return connection;

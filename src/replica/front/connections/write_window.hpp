@@ -28,7 +28,7 @@ class WriteWindow {
   [[nodiscard]] bool admit(Connection& connection, std::size_t bytes);
   // Whether the first waiting connection has room.
   [[nodiscard]] bool has_turn() const { return !waiting_.empty() && fits(waiting_.top().bytes); }
-  // Returns that connection, or null. Until end_turn() it may submit writes ahead of those that wait.
+  // Returns that connection, or null. Until end_turn() it may submit some writes ahead of those that wait.
   [[nodiscard]] Connection* next_turn();
   void end_turn() { in_turn_ = nullptr; }
 
@@ -38,6 +38,7 @@ class WriteWindow {
     std::uint64_t arrival = 0;
     std::size_t bytes = 0;
     ConnectionRef connection;
+    bool was_idle = false;  // It had used less than its share.
 
     friend bool operator>(const Waiter& a, const Waiter& b) {
       return a.tag != b.tag ? a.tag > b.tag : a.arrival > b.arrival;
@@ -45,6 +46,7 @@ class WriteWindow {
   };
 
   [[nodiscard]] bool fits(std::size_t bytes) const;
+  void pass_time(std::size_t bytes);
   void drop_closed();
 
   const FrontConfig& config_;
