@@ -8,6 +8,7 @@ import itertools
 import json
 import logging
 import re
+import shutil
 import signal
 import socket
 import threading
@@ -231,7 +232,9 @@ def comparable(client):
 
 def check_trial_port(move, writer, port):
     trial = protocol.opened(port)
-    waiting.until(lambda: comparable(trial) == comparable(writer), 60, "the trial port shows the tree", every=0.2)
+    newest = writer.set("/first", b"last").zxid  # A listing needs a tree that stands still.
+    waiting.until(lambda: trial.exists("/").zxid >= newest, 60, "the copy catches up", every=0.2)
+    same(comparable(trial), comparable(writer), "the tree on the trial port")
     same(trial.create("/refused").error, NOT_READ_ONLY, "a write on the trial port")
     trial.get("/first", watch=True)
     writer.set("/first", b"watched")
@@ -285,8 +288,25 @@ def check_seals_hold(move):
     move.await_status(lambda status: status["link"]["old_leader"], "ZooKeeper's new leader is noticed")
     says(move.run("status"), "WARNING: ZooKeeper has a leader")
     for member in revived:
-        says(run(move.options, "migrate", "seal", "--now", "--config", member.config_path), "stopped and sealed")
+        seal = ("migrate", "seal", "--now", "--config", member.config_path)
+        says(run(move.options, *seal), "nothing was changed")
+        check(member.is_running(), "it was killed without --yes")
+        says(run(move.options, *seal, "--yes"), "stopped and sealed")
         waiting.until(lambda: not member.is_running(), 30, "its process is gone")
+
+
+def check_stale_directories(move):  # M-301
+    """A copy of a server's files has the same transactions, but a seal on it would stop nothing."""
+    member, old = move.zookeeper.members[1], move.folder / "old"
+    shutil.copytree(member.data, old, ignore=shutil.ignore_patterns("snapshot.*"))
+    for data, logs, phrase in ((old, member.data, "uses the dataDir"), (member.data, old, "uses the log")):
+        config = move.folder / "old.cfg"
+        config.write_text(f"{member.config_path.read_text()}\ndataDir={data}\ndataLogDir={logs}\n")
+        says(run(move.options, "migrate", "seal", "--now", "--yes", "--config", config, code=1), phrase)
+        sealer = move.programs.start(*move.words("seal", "--config", config))
+        move.await_status(lambda status: phrase in str(status["checks"]), f"status says {phrase!r}")
+        sealer.kill()
+    check(member.is_running(), "the server was killed")
 
 
 def life_cycle(options):
@@ -314,6 +334,7 @@ def life_cycle(options):
         leader.kill()
         fill(writer, "/third")
         leader.launch()
+        check_stale_directories(move)
         move.prepare()
         says(move.run("seal", "--config", move.zookeeper.members[1].config_path, code=1), "already running")
         says(move.run("switch"), "ok   sealers: ready on 3 of 3", "add --yes")
@@ -356,8 +377,11 @@ def changing_ensemble(options):
         move.prepare()
         says(move.run("status"), "ready on 4 of 4 servers")
 
-        switch, _ = held_switch(move, lost.number)
+        switch, others = held_switch(move, lost.number)
+        tell(move, others[:1], signal.SIGTERM)
+        await_end(move.sealers[others[0]], "stays sealed, and cannot start")
         says(move.run("abort"), "an operator aborted it", "ZooKeeper is serving")
+        move.await_status(lambda status: f"{others[0]}: it may still be sealed" in str(status["checks"]), "a warning")
         tell(move, [lost.number], signal.SIGCONT)
         await_end(switch, "an operator aborted it")
         move.prepare()

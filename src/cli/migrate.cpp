@@ -39,6 +39,7 @@ void add_migrate(CLI::App& app, int& exit_code) {
       ->type_name("COMMAND");
   seal->add_flag("--now", options->seals_now,
                  "Seal and kill this server at once, without Quorate: for one that the switch left out");
+  seal->add_flag("--yes", options->is_confirmed, "Carry out --now")->needs("--now");
 
   CLI::App* change =
       add("switch", "Stop ZooKeeper and take over with every session. Without --yes, only show the checks",

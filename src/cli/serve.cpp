@@ -58,13 +58,13 @@ void log_findings(const server::ConfigReading& reading) {
 // Where a person looks first: standard output, beside the log on standard error.
 void say_how_to_use(const server::Config& config, std::uint16_t port) {
   if (config.migration) {
-    std::fputs(
-        fmt::format("Quorate {} follows ZooKeeper until the switch, and serves clients after it; its data is in {}.\n"
-                    "  status: quorate migrate status --admin HOSTS\n"
-                    "  stop:   Ctrl-C, or kill {}\n",
-                    server::version(), config.data_directory, ::getpid())
-            .c_str(),
-        stdout);
+    std::fputs(fmt::format(
+                   "Quorate {} has a migration.source, so it serves clients only after the switch; its data is in {}.\n"
+                   "  status: quorate migrate status --admin HOSTS\n"
+                   "  stop:   Ctrl-C, or kill {}\n",
+                   server::version(), config.data_directory, ::getpid())
+                   .c_str(),
+               stdout);
     std::fflush(stdout);
     return;
   }

@@ -102,7 +102,8 @@ Result<Status> ClusterAdmin::status(const std::string& query) {
       other = std::move(*status);
     }
   }
-  return other ? Result<Status>(std::move(*other)) : failure(ErrorCode::refused, "no server has answered:" + reasons);
+  return other ? Result<Status>(std::move(*other))
+               : failure(ErrorCode::refused, "no server has reported a migration:" + reasons);
 }
 
 Result<Status> ClusterAdmin::run(const std::string& command) {

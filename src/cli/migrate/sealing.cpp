@@ -7,6 +7,8 @@
 #include <fmt/format.h>
 #include <sys/file.h>
 #include <thread>
+#include <tuple>
+#include <unistd.h>
 #include <utility>
 
 #include "base/text.hpp"
@@ -17,6 +19,7 @@
 #include "net/clock.hpp"
 #include "server/config/config.hpp"
 #include "server/config/migration_config.hpp"
+#include "server/config/properties.hpp"
 #include "server/process/true_random.hpp"
 
 namespace quorate::cli::migration {
@@ -28,6 +31,16 @@ struct LocalServer {
   migrate::ZooKeeperHost::Options options;
   net::Descriptor lock;  // Two sealers of one server would undo each other's steps.
 };
+
+std::string data_directory_in(const std::string& path) {
+  const Result<std::vector<server::Property>> properties =
+      server::parse_properties(server::read_config_file(path).value_or(""));
+  std::string directory;
+  for (const server::Property& property : properties.value_or(std::vector<server::Property>())) {
+    directory = property.key == "dataDir" ? property.value : directory;
+  }
+  return directory;
+}
 
 Result<LocalServer> find_local_server(const Options& given) {
   constexpr std::size_t myid_bytes_max = 4096;
@@ -62,7 +75,8 @@ Result<LocalServer> find_local_server(const Options& given) {
                                  .log_directory = logs.empty() ? data : logs,
                                  .start_command = given.start_command,
                                  .read_ensemble = read_ensemble,
-                                 .say = say},
+                                 .say = say,
+                                 .data_directory_in = data_directory_in},
                      .lock = std::move(lock)};
 }
 
@@ -101,6 +115,15 @@ std::string describe_stage(const migrate::Sealer& sealer) {
   }
 }
 
+void warn_and_end(int signal) {
+  constexpr std::string_view warning =
+      "warning: this ZooKeeper server stays sealed, and cannot start. Run quorate migrate seal here again: it removes "
+      "the seal if the switch was aborted\n";
+  std::ignore = ::write(STDERR_FILENO, warning.data(), warning.size());
+  (void)std::signal(signal, SIG_DFL);
+  (void)std::raise(signal);
+}
+
 // It ends only with the take-over. Whatever else happens, somebody has to be there to remove the seal.
 int serve_as_sealer(ClusterAdmin& admin, migrate::ZooKeeperHost& host, std::uint64_t server) {
   using Next = migrate::Sealer::Next;
@@ -109,6 +132,9 @@ int serve_as_sealer(ClusterAdmin& admin, migrate::ZooKeeperHost& host, std::uint
   MonoTime next_complaint{};
   for (bool has_order = false;;) {
     const Next next = sealer.step();
+    for (const int signal : {SIGINT, SIGTERM}) {
+      (void)std::signal(signal, sealer.stage() >= migrate::SealerReport::Stage::sealed ? warn_and_end : SIG_DFL);
+    }
     if (next == Next::finished) {
       say("OK: Quorate has taken over. This ZooKeeper server is stopped, and stays sealed");
       return 0;
@@ -150,6 +176,12 @@ int run_seal(const Options& options) {
     return fail("seal", local.error());
   }
   migrate::ZooKeeperHost host(local->options);
+  if (options.seals_now && !options.is_confirmed) {
+    say("This kills the ZooKeeper server and keeps it from starting again. It is meant for one that is left over after "
+        "Quorate has taken over.");
+    say("next: add --yes; nothing was changed");
+    return 0;
+  }
   if (options.seals_now) {
     if (const Result<void> sealed = seal_at_once(host); !sealed) {
       return fail("seal", sealed.error());
@@ -187,7 +219,8 @@ int run_unseal(const Options& options) {
   if (!options.is_confirmed) {
     say("If that cluster has taken over, or can still do so, both systems would accept writes, and ZooKeeper would "
         "lack Quorate's.");
-    say("next: stop every Quorate server and erase its data, and then add --yes; nothing was changed");
+    say(files->seal ? "next: stop every Quorate server and erase its data, and then add --yes; nothing was changed"
+                    : "next: add --yes if quorate migrate status shows the phase following; nothing was changed");
     return 0;
   }
   const Result<void> unsealed = host.unseal();

@@ -36,9 +36,9 @@ std::string without_leader(const Status& status) {
 std::string next_step(const Status& status) {
   if (status.phase == "done") {
     return status.old_leader.empty()
-               ? "run quorate migrate seal on any ZooKeeper server that was left out, or remove it; then remove "
-                 "migration.source from Quorate's files"
-               : "run quorate migrate seal --now on every ZooKeeper server, at once";
+               ? "run quorate migrate seal on any ZooKeeper server that was left out, or remove it; disable "
+                 "ZooKeeper's service; then remove migration.source from Quorate's files"
+               : "run quorate migrate seal --now --yes on every ZooKeeper server, at once";
   }
   if (!status.is_from_leader) {
     return without_leader(status);
@@ -52,8 +52,10 @@ std::string next_step(const Status& status) {
   if (!has_passed(status, "comparison")) {
     return status.difference.empty() ? "quorate migrate verify" : "quorate migrate resync";
   }
-  return has_passed(status, "sealers") ? "quorate migrate switch"
-                                       : "quorate migrate seal --config zoo.cfg, on each ZooKeeper machine";
+  return has_passed(status, "sealers")
+             ? "quorate migrate switch"
+             : "quorate migrate seal --config zoo.cfg --admin HOSTS --start-command COMMAND, on each "
+               "ZooKeeper machine";
 }
 
 void print_status(const Status& status) {
@@ -131,7 +133,8 @@ bool report_abort(ClusterAdmin& admin, const Status& aborted) {
     return false;
   }
   say("ZooKeeper is serving, and Quorate follows it");
-  say("next: quorate migrate status, which shows any server that is still sealed or down");
+  say("next: quorate migrate status. Leave every sealer running until it is ready there; a server without one may "
+      "still be sealed");
   return true;
 }
 

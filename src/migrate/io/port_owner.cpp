@@ -54,16 +54,21 @@ std::vector<std::string> listening_sockets(const std::string& host, std::uint16_
   return sockets;
 }
 
-bool holds_socket(const std::filesystem::path& process, const std::vector<std::string>& sockets) {
+std::vector<PortOwner::OpenFile> files_of(const std::filesystem::path& process) {
+  std::vector<PortOwner::OpenFile> files;
   std::error_code error;
   for (std::filesystem::directory_iterator each(process / "fd", error), end; !error && each != end;
        each.increment(error)) {
     std::error_code ignored;
-    if (std::ranges::count(sockets, std::filesystem::read_symlink(each->path(), ignored).string()) > 0) {
-      return true;
-    }
+    files.push_back({.name = std::filesystem::read_symlink(each->path(), ignored), .handle = each->path()});
   }
-  return false;
+  return files;
+}
+
+bool holds_socket(const std::filesystem::path& process, const std::vector<std::string>& sockets) {
+  return std::ranges::any_of(files_of(process), [&sockets](const PortOwner::OpenFile& file) {
+    return std::ranges::count(sockets, file.name.string()) > 0;
+  });
 }
 
 }  // namespace
@@ -113,6 +118,23 @@ bool PortOwner::has_exited(int wait_ms) const {
 bool PortOwner::is_exiting() const {
   std::ifstream words(fmt::format("/proc/{}/cmdline", id()));
   return words.peek() == std::ifstream::traits_type::eof();
+}
+
+std::vector<PortOwner::OpenFile> PortOwner::open_files() const {
+  return files_of(fmt::format("/proc/{}", id()));
+}
+
+std::string PortOwner::last_argument() const {
+  std::ifstream words(fmt::format("/proc/{}/cmdline", id()));
+  std::string last;
+  for (std::string word; std::getline(words, word, '\0');) {
+    last = word;
+  }
+  return last;
+}
+
+std::filesystem::path PortOwner::resolve(const std::string& path) const {
+  return fmt::format("/proc/{}/{}/{}", id(), path.starts_with('/') ? "root" : "cwd", path);
 }
 
 Result<void> PortOwner::kill() const {

@@ -4,9 +4,11 @@
 // descriptor, so a signal can never reach another process that has got its id.
 
 #include <cstdint>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/result.hpp"
 #include "net/descriptor.hpp"
@@ -15,6 +17,11 @@ namespace quorate::migrate {
 
 class PortOwner {
  public:
+  struct OpenFile {
+    std::filesystem::path name;    // As the process knows it, perhaps in another mount namespace.
+    std::filesystem::path handle;  // Leads to the file from here.
+  };
+
   // The listener may be at one of `host`'s addresses, or at all. nullopt: there is none. Errors: refused if this
   // process may not see or signal its owner; io.
   static Result<std::optional<PortOwner>> find(const std::string& host, std::uint16_t port);
@@ -26,6 +33,11 @@ class PortOwner {
   // SIGKILL. A process that has exited already is no error.
   Result<void> kill() const;
   [[nodiscard]] int id() const { return id_; }
+  // These two are empty if the process has ended.
+  [[nodiscard]] std::vector<OpenFile> open_files() const;
+  [[nodiscard]] std::string last_argument() const;
+  // A path that leads from here to what `path` means to the process.
+  [[nodiscard]] std::filesystem::path resolve(const std::string& path) const;
 
  private:
   PortOwner(int id, net::Descriptor descriptor) : id_(id), descriptor_(std::move(descriptor)) {}

@@ -3,6 +3,7 @@
 #include <array>
 #include <csignal>
 #include <fcntl.h>
+#include <filesystem>
 #include <fmt/format.h>
 #include <poll.h>
 #include <spawn.h>
@@ -65,8 +66,12 @@ Result<bool> ZooKeeperHost::find_process() {
   if (process_ && process_->is_exiting()) {
     await_exit(exit_wait_ms);
   }
+  const auto checked = [this] {
+    const Result<void> is_ours = check_directories();
+    return is_ours ? Result<bool>(true) : std::unexpected(is_ours.error());
+  };
   if (is_alive()) {
-    return true;
+    return checked();
   }
   while (::waitpid(-1, nullptr, WNOHANG) > 0) {  // A start command that had stayed in the foreground.
   }
@@ -82,14 +87,51 @@ Result<bool> ZooKeeperHost::find_process() {
     return std::unexpected(std::move(owner.error()));
   }
   process_ = std::move(*owner);
-  return process_.has_value();
+  has_checked_directories_ = false;
+  return process_ ? checked() : Result<bool>(false);
+}
+
+// A copy that was left behind by a move to another disk has the same transactions, up to some point.
+Result<void> ZooKeeperHost::check_directories() {
+  namespace fs = std::filesystem;
+  if (has_checked_directories_) {
+    return {};
+  }
+  const auto refusal = [this](std::string_view theirs, std::string_view ours) {
+    return failure(ErrorCode::refused,
+                   fmt::format("ZooKeeper's process {} uses {}, but the sealer's --config leads to {}; give it the "
+                               "zoo.cfg that this server runs with",
+                               process_->id(), theirs, ours));
+  };
+  std::error_code error;
+  const fs::path config = process_->resolve(process_->last_argument());
+  const std::string data =
+      options_.data_directory_in && fs::is_regular_file(config, error) ? options_.data_directory_in(config) : "";
+  if (!data.empty() && !fs::equivalent(process_->resolve(data), options_.data_directory, error) && !error &&
+      fs::exists(process_->resolve(data), error)) {
+    return refusal("the dataDir " + data, options_.data_directory);
+  }
+  for (const PortOwner::OpenFile& file : process_->open_files()) {
+    const std::string name = file.name.filename();
+    if (file.name.parent_path().filename() != "version-2" || !name.starts_with("log.") ||
+        name.ends_with(" (deleted)") || !fs::is_regular_file(file.handle, error)) {
+      continue;
+    }
+    if (!fs::equivalent(file.handle, fs::path(options_.log_directory) / "version-2" / name, error)) {
+      return refusal("the log " + file.name.string(), options_.log_directory);
+    }
+    has_checked_directories_ = true;
+    break;
+  }
+  return {};
 }
 
 Result<void> ZooKeeperHost::kill() {
   if (!process_) {
     return {};
   }
-  const Result<void> killed = process_->kill();
+  const Result<void> is_ours = check_directories();
+  const Result<void> killed = is_ours ? process_->kill() : is_ours;
   if (killed) {
     options_.say(fmt::format("killed ZooKeeper's process {}", process_->id()));
   }

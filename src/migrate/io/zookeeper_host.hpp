@@ -22,11 +22,14 @@ class ZooKeeperHost final : public VoterHost {
     std::string start_command;  // For sh -c. Empty: somebody else starts ZooKeeper.
     std::function<Result<Ensemble>()> read_ensemble;
     std::function<void(const std::string&)> say;  // Gets a line for each change to the machine.
+    // The dataDir that a configuration file names; empty if it is no such file.
+    std::function<std::string(const std::string& path)> data_directory_in = {};
   };
 
   explicit ZooKeeperHost(Options options);
 
   Result<Ensemble> read_ensemble() override { return options_.read_ensemble(); }
+  // It and kill() refuse a process that uses other directories than these, because the seal would not stop that one.
   Result<bool> find_process() override;
   [[nodiscard]] bool is_alive() override { return process_ && !process_->has_exited(); }
   Result<void> kill() override;
@@ -42,10 +45,13 @@ class ZooKeeperHost final : public VoterHost {
   void await_exit(int wait_ms) const;
 
  private:
+  Result<void> check_directories();
+
   const Options options_;
   const std::string directory_;  // The version-2 in dataDir.
   LogCursor log_;
   std::optional<PortOwner> process_;
+  bool has_checked_directories_ = false;  // Of that process. It opens a log only with its first write.
 };
 
 }  // namespace quorate::migrate

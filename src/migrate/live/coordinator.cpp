@@ -206,7 +206,13 @@ std::string Coordinator::sealer_trouble(const Ensemble& ensemble, std::uint64_t 
   constexpr std::int64_t silence_us_max = 4'000'000;
   const auto found = sealers_.find(server);
   if (found == sealers_.end() || elapsed_us(found->second.heard, now) > silence_us_max) {
-    return "run quorate migrate seal there";
+    // Only a sealer can tell, and a new leader has not heard what it said last.
+    const std::uint64_t attempt = replica_.migration().attempt;
+    return attempt == 0 ? "run quorate migrate seal there"
+                        : fmt::format(
+                              "it may still be sealed from attempt {}, and then cannot start; run quorate "
+                              "migrate seal there, which removes such a seal",
+                              attempt);
   }
   const SealerReport& report = found->second.report;
   if (report.stage != SealerReport::Stage::ready) {

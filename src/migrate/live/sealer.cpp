@@ -122,7 +122,9 @@ Result<void> Sealer::watch(const SealerOrder& order) {
     return failure(ErrorCode::refused, "ZooKeeper is not running there, or the sealer may not see its process");
   }
   if (!has_matched_) {
-    return failure(ErrorCode::refused, "its log has no transaction in common with the copy yet; any write will do");
+    return failure(ErrorCode::refused,
+                   "its log has no transaction in common with the copy yet; make any write, and if that does not "
+                   "help, check dataLogDir in the sealer's --config");
   }
   report_.stage = SealerStage::ready;
   report_.trouble.clear();
@@ -190,7 +192,7 @@ Result<Sealer::Next> Sealer::retire(const SealerOrder& order, const VoterHost::S
         host_.follow_log(order.anchor).value_or(VoterHost::LogMatch::unknown) != VoterHost::LogMatch::same) {
       return failure(ErrorCode::refused,
                      "Quorate has taken over, but this server's log does not show that it is from the same ensemble; "
-                     "if it is, run quorate migrate seal --now");
+                     "if it is, run quorate migrate seal --now --yes");
     }
     has_matched_ = true;
     const Result<void> sealed = host_.seal({.cluster_id = order.cluster_id, .attempt = order.attempt});

@@ -106,10 +106,11 @@ class StartChecker {
   }
 
   void check_ports() {
-    if (config_.has_plain_port) {
+    // In a migration, the client ports may be ZooKeeper's until the switch.
+    if (config_.has_plain_port && !config_.migration) {
       check_port("clientPort", config_.listen_host, config_.port);
     }
-    if (config_.client_tls && config_.client_tls->port != 0) {
+    if (config_.client_tls && config_.client_tls->port != 0 && !config_.migration) {
       check_port("secureClientPort", config_.client_tls->listen_host, config_.client_tls->port);
     }
     if (const wire::ServerLine* own = config_.cluster.find(config_.node)) {
