@@ -268,9 +268,9 @@ void pack_scheme(Packer& packer, std::string_view scheme);
 inline constexpr std::array<std::string_view, 8> well_known_schemes = {"",     "ip",   "digest", "super",
                                                                        "sasl", "x509", "world",  "auth"};
 [[nodiscard]] inline std::uint8_t scheme_code(std::string_view scheme) {
-  for (std::uint8_t code = 1; code < well_known_schemes.size(); ++code) {
+  for (std::size_t code = 1; code < well_known_schemes.size(); ++code) {
     if (well_known_schemes[code] == scheme) {
-      return code;
+      return static_cast<std::uint8_t>(code);
     }
   }
   return 0;
