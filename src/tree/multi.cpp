@@ -14,6 +14,24 @@
 #include "tree/tree.hpp"
 
 namespace quorate::tree {
+namespace {
+
+// A child that is put back gets its old place, because a listing in pages continues from there (S-225).
+void move_last_child_before(ZnodeStore& znodes, Extra& family, SlotNumber successor) {
+  if (successor == no_slot) {
+    return;
+  }
+  Znode& first = znodes.at(family.first_child);
+  const SlotNumber slot = first.previous;
+  Znode& moved = znodes.at(slot);
+  first.previous = moved.previous;
+  znodes.at(moved.previous).next = no_slot;
+  moved.next = successor;
+  moved.previous = std::exchange(znodes.at(successor).previous, slot);
+  (successor == family.first_child ? family.first_child : znodes.at(moved.previous).next) = slot;
+}
+
+}  // namespace
 
 void TreeState::begin_undo() {
   ensure(!undoing && undo_log.empty() && pending_events.empty(), "multis do not nest");
@@ -75,11 +93,15 @@ void TreeState::undo(const Undo& entry) {
       family.create_counter = entry.counter;
       break;
     }
-    case Undo::Kind::erased:
+    case Undo::Kind::erased: {
+      // Later changes have been taken back, so the sibling that followed it is there.
+      const SlotNumber successor = znodes.at(entry.slot).next;
       link(entry.slot, entry.key, entry.parent);
+      move_last_child_before(znodes, znodes.extra(entry.parent), successor);
       ++reorderings;
       znodes.extra(entry.parent).pzxid = entry.zxid;
       break;
+    }
     case Undo::Kind::data: {
       exchange_data(entry.slot, entry.null_data ? null_bytes : text);
       Znode& znode = znodes.at(entry.slot);
