@@ -40,7 +40,7 @@ set(QUORATE_ALONE
   raft/election paxos/founding wire/feature_level
   # The installed client library takes them from their modules.
   tree/common/path wire/zookeeper/errors wire/zookeeper/jute wire/zookeeper/opcodes wire/zookeeper/server_line
-  wire/zookeeper/client/changes wire/zookeeper/client/lock_line wire/zookeeper/client/replies wire/zookeeper/client/requests
+  wire/zookeeper/client/changes wire/zookeeper/client/lock_line wire/zookeeper/client/pages wire/zookeeper/client/replies wire/zookeeper/client/requests
   # It changes with every commit.
   server/process/version
   # They have flags of their own.

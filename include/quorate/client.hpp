@@ -7,6 +7,7 @@
 //   auto created = client->create("/greeting", "hello");
 
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -21,6 +22,7 @@
 #include <vector>
 
 namespace quorate::client {
+class ChildCursor;
 class ClientCalls;
 class Runtime;
 }  // namespace quorate::client
@@ -40,6 +42,21 @@ class Watcher {
   static std::shared_ptr<Shared> share(std::move_only_function<void(const Event&)> function);
 
   std::shared_ptr<Shared> shared_;
+};
+
+// A listing of a znode's children in pages, for Client::next_children(). It is not a snapshot: a child that exists
+// throughout is listed exactly once, and one that is created or deleted meanwhile at most once. It keeps the names in
+// memory until it is complete. Do not use it while one of its calls is pending; a callback may ask for the next page.
+class ChildListing {
+ public:
+  // A page has about `page_bytes` of names, within the limits of the client and the server.
+  explicit ChildListing(std::string_view path, std::size_t page_bytes = 128U << 10);
+
+  [[nodiscard]] bool is_complete() const;
+
+ private:
+  friend class Client;
+  std::shared_ptr<client::ChildCursor> cursor_;  // Copies share it.
 };
 
 enum class ListenerId : std::uint64_t {};
@@ -87,8 +104,17 @@ class Client {
   Result<Data> get(std::string_view path, const Watcher& watcher = {}, CallOptions call = {});
   // nullopt if there is no such znode. The watcher is called once, when it is created, set or deleted.
   Result<std::optional<Stat>> exists(std::string_view path, const Watcher& watcher = {}, CallOptions call = {});
-  // The watcher is called once, when a child comes or goes or the znode is deleted. Errors: no_node, reply_too_large.
+  // The children at one moment, in one reply. The watcher is called once, when a child comes or goes or the znode is
+  // deleted. Errors: no_node; reply_too_large or marshalling_error if they exceed the client's or the server's limit.
   Result<Children> children(std::string_view path, const Watcher& watcher = {}, CallOptions call = {});
+  // The next page, which may be empty, and the parent's present stat. A server that cannot page, such as ZooKeeper,
+  // gives all children as one page. After an error the call can be repeated, also on another connection. Pass a watcher
+  // with the first page to hear of every change that the listing may lack. Errors: those of children(), and
+  // bad_arguments if the listing is complete.
+  Result<Children> next_children(ChildListing& listing, const Watcher& watcher = {}, CallOptions call = {});
+  // All pages of a new ChildListing. The stat and the watch are those of the first, and the watch stays if a later one
+  // fails. The timeout applies to each page.
+  Result<Children> all_children(std::string_view path, const Watcher& watcher = {}, CallOptions call = {});
   // Errors: no_node.
   Result<NodeAcl> get_acl(std::string_view path, CallOptions call = {});
   // `version` is compared with Stat::aversion. Errors: no_node, bad_version, invalid_acl.
@@ -148,6 +174,8 @@ class Client {
                             CallOptions call = {});
   Result<void> children_async(std::string_view path, Callback<Children> done, const Watcher& watcher = {},
                               CallOptions call = {});
+  Result<void> next_children_async(ChildListing& listing, Callback<Children> done, const Watcher& watcher = {},
+                                   CallOptions call = {});
   Result<void> get_acl_async(std::string_view path, Callback<NodeAcl> done, CallOptions call = {});
   Result<void> set_acl_async(std::string_view path, const Acl& acl, std::int32_t version, Callback<Stat> done,
                              CallOptions call = {});

@@ -1,8 +1,10 @@
 #include "client/answers.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "wire/zookeeper/client/changes.hpp"
+#include "wire/zookeeper/client/pages.hpp"
 #include "wire/zookeeper/client/replies.hpp"
 #include "wire/zookeeper/errors.hpp"
 
@@ -131,6 +133,38 @@ zk::Result<zk::Data> data(const Answer& answer) {
 zk::Result<zk::Children> children(const Answer& answer) {
   return decoded<zk::Children>(
       answer, [](const Fields& fields) { return zk::Children{.names = names_of(fields), .stat = stat_of(fields)}; });
+}
+
+zk::Result<ReceivedPage> children_page(const Answer& answer) {
+  if (has_failed(answer)) {
+    return error_of(answer);
+  }
+  if (answer.request.is_unpaged) {
+    const std::optional<Fields> all = wire::decode_reply(wire::Opcode::get_children2, answer.body);
+    if (!all) {
+      return garbled(answer);
+    }
+    return ReceivedPage{.children = {.names = names_of(*all), .stat = stat_of(*all)}};
+  }
+  const std::optional<wire::ChildrenPageReply> page = wire::decode_page_reply(answer.body);
+  if (!page || page->anchors_gone < 0) {
+    return garbled(answer);
+  }
+  const Fields fields{.stat = page->stat, .names = page->names};
+  return ReceivedPage{.children = {.names = names_of(fields), .stat = stat_of(fields)},
+                      .start = page->start,
+                      .anchors_gone = static_cast<std::size_t>(page->anchors_gone),
+                      .is_last = page->is_last};
+}
+
+ServerLink::Extensions extensions(const Answer& answer) {
+  using enum ServerLink::Extensions;
+  if (answer.code != zk::Code::ok) {
+    return answer.code == zk::Code::throttled ? unknown : absent;
+  }
+  const Fields offered = wire::decode_reply(wire::Opcode::get_children, answer.body).value_or(Fields{});
+  const std::string_view name = wire::find_opcode(std::to_underlying(wire::Opcode::get_children_page))->name;
+  return std::ranges::count(offered.names, name) > 0 ? present : without_pages;
 }
 
 zk::Result<zk::NodeAcl> acl(const Answer& answer) {

@@ -8,7 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "client/child_cursor.hpp"
 #include "client/request.hpp"
+#include "client/server_link.hpp"
 
 namespace quorate::client::answers {
 
@@ -20,6 +22,9 @@ zk::Result<zk::Stat> stat(const Answer& answer);
 zk::Result<std::optional<zk::Stat>> stat_if_any(const Answer& answer);
 zk::Result<zk::Data> data(const Answer& answer);
 zk::Result<zk::Children> children(const Answer& answer);
+zk::Result<ReceivedPage> children_page(const Answer& answer);
+// Of the server's reply to a getChildren of wire::extensions_path.
+ServerLink::Extensions extensions(const Answer& answer);
 zk::Result<zk::NodeAcl> acl(const Answer& answer);
 zk::Result<std::int32_t> number(const Answer& answer);
 zk::Result<zk::ChangePage> changes(const Answer& answer);

@@ -35,7 +35,12 @@ void CallQueue::send(Request&& request, MonoTime now, std::string& output) {
   request.xid = is_auth ? wire::ServerMessage::xid_of_auth : next_xid_;
   next_xid_ = next_xid_ == std::numeric_limits<std::int32_t>::max() ? 1 : next_xid_ + 1;
   request.sent_at = now;
-  wire::append_request_frame(output, request.xid, request.opcode, request.body);
+  if (request.is_unpaged) [[unlikely]] {
+    const std::string body = wire::encode_read(request.server_path(), request.body.back() != 0);
+    wire::append_request_frame(output, request.xid, wire::Opcode::get_children2, body);
+  } else {
+    wire::append_request_frame(output, request.xid, request.opcode, request.body);
+  }
   (is_auth ? auth_in_flight_ : in_flight_).push_back(std::move(request));
 }
 

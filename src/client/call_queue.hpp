@@ -19,7 +19,7 @@ class CallQueue {
   // Queues a request that has a refusal, to be failed at the next opportunity.
   void push_refused(Request&& request);
   [[nodiscard]] std::vector<Request> take_refused();
-  [[nodiscard]] const Request& next_waiting() const { return waiting_.front(); }
+  [[nodiscard]] Request& next_waiting() { return waiting_.front(); }
   [[nodiscard]] Request pop_waiting();
   // Gives the request its xid, appends its frame to `output`, and keeps it until it is answered.
   void send(Request&& request, MonoTime now, std::string& output);

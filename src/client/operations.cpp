@@ -6,6 +6,7 @@
 #include "client/hosts.hpp"
 #include "tree/common/path.hpp"
 #include "wire/zookeeper/client/changes.hpp"
+#include "wire/zookeeper/client/pages.hpp"
 #include "wire/zookeeper/client/requests.hpp"
 
 namespace quorate::client {
@@ -42,7 +43,9 @@ std::string unwatched_read(std::string_view path) {
 
 Operations::Operations(const zk::Options& options)
     : chroot_(parse_connect_string(options.servers).value_or(ConnectString{}).chroot),
-      default_acl_(options.default_acl) {}
+      default_acl_(options.default_acl),
+      request_bytes_max_(options.max_request_bytes),
+      reply_bytes_max_(options.max_reply_bytes) {}
 
 // The path on the server. An invalid one refuses the request.
 std::string Operations::locate(Request& request, std::string_view path, bool is_sequential) const {
@@ -109,6 +112,17 @@ Operation<std::optional<zk::Stat>> Operations::exists(std::string_view path) con
 
 Operation<zk::Children> Operations::children(std::string_view path) const {
   return {on_path(Opcode::get_children2, path, unwatched_read), answers::children};
+}
+
+Operation<ReceivedPage> Operations::children_page(const ChildCursor& cursor) const {
+  Request request = on_path(Opcode::get_children_page, cursor.path(), [&](std::string_view at) {
+    return wire::encode_page_request(cursor.next_request(at, request_bytes_max_, reply_bytes_max_));
+  });
+  request.is_extension = true;
+  if (cursor.is_complete()) {
+    request.refuse(zk::Code::bad_arguments, cursor.path() + ": the listing is complete");
+  }
+  return {std::move(request), answers::children_page};
 }
 
 Operation<zk::NodeAcl> Operations::get_acl(std::string_view path) const {

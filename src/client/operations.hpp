@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "client/child_cursor.hpp"
 #include "client/request.hpp"
 
 namespace quorate::client {
@@ -31,6 +32,8 @@ class Operations {
   [[nodiscard]] Operation<zk::Data> get(std::string_view path) const;
   [[nodiscard]] Operation<std::optional<zk::Stat>> exists(std::string_view path) const;
   [[nodiscard]] Operation<zk::Children> children(std::string_view path) const;
+  // The answer goes to `cursor.accept()`.
+  [[nodiscard]] Operation<ReceivedPage> children_page(const ChildCursor& cursor) const;
   [[nodiscard]] Operation<zk::NodeAcl> get_acl(std::string_view path) const;
   [[nodiscard]] Operation<zk::Stat> set_acl(std::string_view path, const zk::Acl& acl, std::int32_t version) const;
   [[nodiscard]] Operation<std::vector<zk::OpResult>> multi(const std::vector<zk::Op>& operations) const;
@@ -61,6 +64,8 @@ class Operations {
 
   std::string chroot_;
   zk::Acl default_acl_;
+  std::size_t request_bytes_max_;
+  std::size_t reply_bytes_max_;
 };
 
 }  // namespace quorate::client

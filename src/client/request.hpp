@@ -48,6 +48,7 @@ struct Request {
   std::int64_t session_id = 0;  // As in zk::CallOptions.
   bool is_internal = false;     // The session's own: not counted, and not held back by limits or the circuit breaker.
   bool is_extension = false;    // Only Quorate knows it, so the server is asked first (H-407).
+  bool is_unpaged = false;      // A getChildrenPage that is sent as getChildren2, because the server cannot page.
   std::shared_ptr<const bool> is_live{};                // If it points to false, `done` is not called.
   std::move_only_function<void(const Answer&)> done{};  // Empty once it was called.
   std::unique_ptr<Extras> extras{};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/answers.hpp"
 #include "wire/zookeeper/client/requests.hpp"
 
 namespace quorate::client {
@@ -141,18 +142,19 @@ bool SessionCore::clear_extension() {
     link_.set_extensions(asked);
     const auto done = [this](const Answer& answer) {
       if (answer.failure == nullptr) {
-        link_.set_extensions(answer.code == zk::Code::ok          ? present
-                             : answer.code == zk::Code::throttled ? unknown
-                                                                  : absent);
+        link_.set_extensions(answers::extensions(answer));
       }
     };
     send_internal(
         {.opcode = wire::Opcode::get_children, .body = wire::encode_read(wire::extensions_path, false), .done = done});
+  } else if (calls_.next_waiting().opcode == wire::Opcode::get_children_page) {
+    calls_.next_waiting().is_unpaged = link_.extensions() != present;
+    return true;
   } else if (link_.extensions() == absent) {
     Request request = calls_.pop_waiting();
     fail(request, zk::Code::unimplemented, last_change_.server + " is ZooKeeper, or a Quorate release without history");
   }
-  return link_.extensions() == present;
+  return link_.extensions() == present || link_.extensions() == without_pages;
 }
 
 void SessionCore::send_waiting() {

@@ -22,7 +22,8 @@ WatchKind watch_kind_of(const Request& request) {
     const bool is_recursive = request.watch_argument() == std::to_underlying(zk::WatchMode::recursive);
     return is_recursive ? WatchKind::recursive : WatchKind::persistent;
   }
-  return request.opcode == wire::Opcode::get_children2 ? WatchKind::child : WatchKind::data;
+  const bool lists = request.opcode == wire::Opcode::get_children2 || request.opcode == wire::Opcode::get_children_page;
+  return lists ? WatchKind::child : WatchKind::data;
 }
 
 // Whether a watch hears of this event on its own path (protocol 7.4).

@@ -121,6 +121,53 @@ class Live : public ::testing::Test {
   Log<Event> events;
 };
 
+TEST_F(Live, ChildrenInPages) {
+  Options small = options();
+  small.max_reply_bytes = order("kind") == "quorate" ? 2000 : small.max_reply_bytes;
+  Client client = must(Client::connect(small));
+  Strings names;
+  for (int child = 100; child < 200; ++child) {
+    must(client.create("/" + names.emplace_back(std::to_string(child) + std::string(50, 'x'))));
+  }
+  EXPECT_EQ(code_of(client.children("/")), order("kind") == "quorate" ? Code::reply_too_large : Code::ok);
+
+  // The question whether the server can page disturbs neither a watch nor the calls around it.
+  must(client.get("/", events.recorder()));
+  Log<std::string> completed;
+  const auto note = [&completed](const char* what) {
+    return [what, record = completed.recorder()](const auto& result) { record(result ? what : "failed"); };
+  };
+  ChildListing listing("/");
+  must(client.get_async("/", note("before")));
+  must(client.next_children_async(listing, note("page")));
+  must(client.get_async("/", note("after")));
+  EXPECT_EQ(completed.take(3), (Strings{"before", "page", "after"}));
+  EXPECT_EQ(listing.is_complete(), order("kind") != "quorate");
+
+  const Children all = must(client.all_children("/", events.recorder()));
+  EXPECT_EQ(sorted(all.names), names);
+  EXPECT_EQ(all.stat.num_children, 100);
+  must(client.remove("/" + names[0]));
+  must(client.set("/", "x"));
+  EXPECT_EQ(events.take(2), (Events{{EventType::children_changed, "/"}, {EventType::data_changed, "/"}}));
+  EXPECT_EQ(client.statistics().connections, 1U);
+  EXPECT_EQ(code_of(client.all_children("/none")), Code::no_node);
+
+  // A listing goes on after a move to another server.
+  ChildListing moving("/", 500);
+  Strings found = must(client.next_children(moving)).names;
+  ASSERT_TRUE(eventually([&] {
+    client.rebalance();
+    return client.sync() && client.statistics().connections > 1;
+  }));
+  ASSERT_TRUE(eventually([&] {
+    std::ranges::copy(client.next_children(moving).value_or(Children{}).names, std::back_inserter(found));
+    return moving.is_complete();
+  }));
+  EXPECT_EQ(sorted(found), Strings(names.begin() + 1, names.end()));
+  EXPECT_EQ(code_of(client.next_children(moving)), Code::bad_arguments);
+}
+
 TEST_F(Live, Znodes) {
   Client client = connect();
   const std::string binary("a\0\xff", 3);

@@ -14,8 +14,8 @@ namespace quorate::cli {
 
 namespace {
 
-// The most that the protocol allows. A znode's children come in one reply, and whoever has too many must still be able
-// to list and delete them.
+// The most that the protocol allows. ZooKeeper sends a znode's children in one reply, and whoever has too many must
+// still be able to list and delete them.
 constexpr std::size_t command_reply_bytes_max = INT32_MAX;
 
 zk::Result<zk::ReadLevel> read_level_named(std::string_view name) {

@@ -53,11 +53,12 @@ zk::Result<void> shell_ls(ShellSession& session, const Call& call) {
       if (!call.has("w")) {
         return {};
       }
-      const auto watched = session.client().children(node.path, session.watcher(node.path, WatchKind::children));
+      zk::ChildListing first_child(node.path, 0);  // The request is only for its watch.
+      const auto watched = session.client().next_children(first_child, session.watcher(node.path, WatchKind::children));
       return !watched && watched.error().code == zk::Code::no_node ? zk::Result<void>() : outcome_of(watched);
     });
   }
-  auto children = session.client().children(call.operands[0], watcher_for(session, call, WatchKind::children));
+  auto children = session.client().all_children(call.operands[0], watcher_for(session, call, WatchKind::children));
   if (children) {
     print_bracketed(children->names);
     print_stat_if_asked(call, children->stat);

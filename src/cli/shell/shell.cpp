@@ -212,7 +212,7 @@ class Interpreter {
     const std::size_t slash = text.rfind('/');
     const std::string parent = slash == 0 ? "/" : text.substr(0, slash);
     Words candidates;
-    if (const auto children = session_.client().children(parent, {}, completion_call)) {
+    if (const auto children = session_.client().all_children(parent, {}, completion_call)) {
       for (const std::string& name : children->names) {
         if (name.starts_with(std::string_view(text).substr(slash + 1))) {
           candidates.push_back(child_path(parent, name));

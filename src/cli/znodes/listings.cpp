@@ -93,7 +93,7 @@ zk::Result<void> run_ls(const TreeSource& source, const Arguments& arguments) {
                         [&] { print_sorted(names, arguments.json); });
   }
   if (!arguments.recursive) {
-    zk::Result<zk::Children> children = source.live()->children(arguments.path);
+    zk::Result<zk::Children> children = source.live()->all_children(arguments.path);
     if (children) {
       print_sorted(children->names, arguments.json);
     }

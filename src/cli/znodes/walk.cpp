@@ -54,7 +54,8 @@ class TreeWalk {
   using Position = std::list<Entry>::iterator;
   struct Reads {
     Position position{};
-    Reply<zk::Children> children{};
+    zk::ChildListing listing;
+    Reply<zk::Children> children{};  // The first page.
     Reply<zk::Data> data{};
     Reply<zk::NodeAcl> acl{};
   };
@@ -92,8 +93,11 @@ class TreeWalk {
 
   Reads start_reads(Position position) {
     const std::string& path = position->node.path;
-    Reads reads{.position = position};
-    reads.children = start_call<zk::Children>([&](auto done) { return client_.children_async(path, std::move(done)); });
+    // At the greatest depth only the stat and the permission are wanted, so the smallest page will do.
+    const bool wants_names = position->node.depth < options_.max_depth;
+    Reads reads{.position = position, .listing = wants_names ? zk::ChildListing(path) : zk::ChildListing(path, 0)};
+    reads.children = start_call<zk::Children>(
+        [&](auto done) { return client_.next_children_async(reads.listing, std::move(done)); });
     if (options_.with_data) {
       reads.data = start_call<zk::Data>([&](auto done) { return client_.get_async(path, std::move(done)); });
     }
@@ -115,6 +119,13 @@ class TreeWalk {
     node.data = std::move(*data);
     node.acl = std::move(acl->acl);
     if (node.depth < options_.max_depth) {
+      while (!reads.listing.is_complete()) {
+        zk::Result<zk::Children> page = client_.next_children(reads.listing);
+        if (!page) {
+          return outcome_of(page);
+        }
+        std::ranges::move(page->names, std::back_inserter(children->names));
+      }
       std::ranges::sort(children->names);
       const auto behind = std::next(reads.position);
       for (const std::string& name : children->names) {

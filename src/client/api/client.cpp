@@ -1,5 +1,7 @@
+#include <algorithm>
 #include <array>
 #include <cerrno>
+#include <iterator>
 #include <quorate/client.hpp>
 #include <sys/eventfd.h>
 #include <system_error>
@@ -226,6 +228,36 @@ Result<Children> Client::children(std::string_view path, const Watcher& watcher,
 Result<void> Client::children_async(std::string_view path, Callback<Children> done, const Watcher& watcher,
                                     CallOptions call) {
   return calls_->async(calls_->watched(calls_->operations().children(path), watcher), std::move(done), call);
+}
+
+Result<Children> Client::next_children(ChildListing& listing, const Watcher& watcher, CallOptions call) {
+  client::ChildCursor& cursor = *listing.cursor_;
+  return cursor.accept(calls_->blocking(calls_->watched(calls_->operations().children_page(cursor), watcher), call));
+}
+
+Result<void> Client::next_children_async(ChildListing& listing, Callback<Children> done, const Watcher& watcher,
+                                         CallOptions call) {
+  auto on_page = [cursor = listing.cursor_, then = std::move(done)](Result<client::ReceivedPage> page) mutable {
+    Result<Children> children = cursor->accept(std::move(page));
+    if (then) {
+      then(std::move(children));
+    }
+  };
+  return calls_->async<client::ReceivedPage>(
+      calls_->watched(calls_->operations().children_page(*listing.cursor_), watcher), std::move(on_page), call);
+}
+
+Result<Children> Client::all_children(std::string_view path, const Watcher& watcher, CallOptions call) {
+  ChildListing listing(path);
+  Result<Children> all = next_children(listing, watcher, call);
+  while (all && !listing.is_complete()) {
+    Result<Children> page = next_children(listing, {}, call);
+    if (!page) {
+      return page;
+    }
+    std::ranges::move(page->names, std::back_inserter(all->names));
+  }
+  return all;
 }
 
 Result<NodeAcl> Client::get_acl(std::string_view path, CallOptions call) {

@@ -93,6 +93,7 @@ void send_something(Script& script, Actor& actor) {
     for (const wire::OpcodeInfo& info : wire::keeper_opcode_table()) {
       all.push_back(info.opcode);
     }
+    all.push_back(wire::Opcode::get_children_page);
     return all;
   }();
   const wire::Opcode opcode = opcodes[script.byte() % opcodes.size()];

@@ -47,9 +47,10 @@ enum class Opcode : std::int32_t {
   try_remove = 505,
   list_with_data = 506,
   list_recursive = 507,
-  // Quorate's own (H-401, H-506).
+  // Quorate's own (H-401, H-506, S-225).
   get_changes = 7001,
   raise_counter = 7002,
+  get_children_page = 7003,
   create_session = -10,
   close_session = -11,
   error = -1,

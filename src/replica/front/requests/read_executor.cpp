@@ -11,6 +11,7 @@
 #include "replica/common/read_answers.hpp"
 #include "replica/front/keeper/keeper_requests.hpp"
 #include "replica/front/keeper/read_cost.hpp"
+#include "replica/front/requests/child_pages.hpp"
 #include "replica/front/requests/sliced_listing.hpp"
 
 namespace quorate::replica {
@@ -41,6 +42,13 @@ bool ReadExecutor::execute(Connection& connection, std::int32_t xid, wire::Opcod
   wire::ReplyHeader header{.xid = xid, .zxid = tree_.last_zxid()};
   if (opcode == wire::Opcode::set_watches || opcode == wire::Opcode::set_watches2) {
     return set_watches(connection, header, opcode, body);
+  }
+  if (opcode == wire::Opcode::get_children_page) [[unlikely]] {
+    header.status = get_children_page(connection, header, body);
+    if (header.status != tree::Status::ok) {
+      wire::encode_header_only(connection.output.bytes(), header);
+    }
+    return true;
   }
   header.status = decoder_.decode(connection, opcode, body);
   if (header.status == tree::Status::ok && config_.checks_acls_early) {
@@ -202,6 +210,33 @@ bool ReadExecutor::advance_listing(Connection& connection, std::string_view path
   }
   cost_ += std::max(listing->advance(tree_, path), slice_cost_min);
   return listing->count() == children;
+}
+
+[[gnu::noinline]] tree::Status ReadExecutor::get_children_page(Connection& connection, const wire::ReplyHeader& header,
+                                                               ByteView body) {
+  constexpr std::size_t link_cost_bytes = 32;  // Following the links costs more than copying short names.
+  std::optional<wire::ChildrenPageRequest> wanted = wire::decode_page_request(body);
+  if (!wanted) {
+    return tree::Status::marshalling_error;
+  }
+  wanted->path = named(wanted->path);
+  if (wanted->bytes < 0 || !has_valid_anchors(*wanted)) {
+    return tree::Status::bad_arguments;
+  }
+  const auto znode = view_.find(wanted->path);
+  if (const tree::Status status = read_access(connection, znode); status != tree::Status::ok) {
+    return status;
+  }
+  if (wanted->watch && !watches_.add(connection.watcher(), wanted->path, tree::WatchKind::child)) {
+    return watch_limit_error;
+  }
+  const wire::ChildrenPageReply page = page_of_children(view_, connection, *wanted, znode->stat);
+  std::string& out = connection.output.bytes();
+  const std::size_t before = out.size();
+  wire::encode_page_reply(out, header.xid, header.zxid, page);
+  cost_ += out.size() - before + (page.names.size() * link_cost_bytes) +
+           (static_cast<std::size_t>(page.anchors_gone) * (path_cost_bytes + wanted->path.size()));
+  return tree::Status::ok;
 }
 
 tree::Status ReadExecutor::get_acl(Connection& connection, const wire::ReplyHeader& header) {

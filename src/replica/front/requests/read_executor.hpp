@@ -41,6 +41,7 @@ class ReadExecutor {
   tree::Status get_data(Connection& connection, const wire::ReplyHeader& header);
   tree::Status exists(Connection& connection, const wire::ReplyHeader& header);
   tree::Status get_children(Connection& connection, const wire::ReplyHeader& header, bool with_stat);
+  tree::Status get_children_page(Connection& connection, const wire::ReplyHeader& header, ByteView body);
   tree::Status get_acl(Connection& connection, const wire::ReplyHeader& header);
   tree::Status count_descendants(Connection& connection, const wire::ReplyHeader& header);
   tree::Status get_ephemerals(Connection& connection, const wire::ReplyHeader& header);
