@@ -312,7 +312,7 @@ class Everyday(Commands):
             self.environment = plain
 
     def without_the_api(self):
-        for command in ("sessions", "locks", "doctor"):
+        for command in ("sessions", "locks", "top", "doctor"):
             self.fails("admin port is not open", command)
 
 

@@ -83,6 +83,23 @@ test("a busy path is shown as text, and fits a phone", async () => {
   await page.close();
 });
 
+test("large replies and short sessions are shown by address and identity", async () => {
+  const [user, server] = ["<b>alice", `127.0.0.1:${cluster.clientPort(2)}`];
+  await cluster.run("create", "/large", "x".repeat(100_000), "--server", server);
+  const page = await open(browser, `${cluster.url(1)}/#/traffic`);
+  await page.getByText("Only the super user sees identities.").waitFor();
+  await logIn(page, "super", cluster.password);
+  await page.getByRole("button", { name: "Bytes" }).click();
+  await until("the identity to be listed", async () => {
+    await cluster.run("get", "/large", "--server", server, "--auth", `${user}:secret`).catch(() => undefined); // The server may lag.
+    return rowOf(page, "Busiest identities", `digest:${user}`).filter({ hasText: /getData.*createSession.*[KM]iB/ }).isVisible();
+  });
+  await rowOf(page, "Busiest addresses", "127.0.0.1").waitFor();
+  await screenshot(page, "traffic");
+  assert.deepEqual(page.problems, []);
+  await page.close();
+});
+
 test("leadership is transferred, and the change is explained", async () => {
   const [, follower] = await roles();
   const page = await open(browser, cluster.url(follower));

@@ -1,4 +1,4 @@
-// The command lines of why, sessions, locks and doctor.
+// The command lines of why, sessions, locks, top and doctor.
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
@@ -91,6 +91,31 @@ void add_locks(CLI::App& app, int& exit_code) {
   command->callback([options, &exit_code] { exit_code = reports::run_locks(*options); });
 }
 
+void add_top(CLI::App& app, int& exit_code) {
+  CLI::App* command = app.add_subcommand("top", "Show who causes the cluster's traffic. In a terminal it refreshes");
+  const auto options = std::make_shared<ReportOptions>();
+  command
+      ->add_option("--by", options->groups,
+                   "The lists to show: address, identity, operation, path, session. Default: the first four")
+      ->type_name("LISTS")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->check(CLI::IsMember({"address", "identity", "operation", "path", "session"}).description(""));
+  command->add_option("--sort", options->sort, "Rank by requests, bytes, sessions, or cost (the default): all three")
+      ->type_name("ORDER")
+      ->check(CLI::IsMember({"cost", "requests", "bytes", "sessions"}).description(""));
+  command->add_option("--depth", options->depth, "Sum paths by so many levels. Default: 0, whole paths")
+      ->type_name("N")
+      ->check(CLI::Range(std::size_t{0}, std::size_t{100}).description(""));
+  add_report_limit(*command, *options, 100, "How many rows each list has. Default: 10, or what fits the terminal");
+  command->add_option("--interval", options->interval_seconds, "The pause between two refreshes. Default: 2")
+      ->type_name("SECONDS")
+      ->check(CLI::Range(std::int64_t{1}, std::int64_t{3600}).description(""));
+  command->add_flag("--once", options->is_once, "Print once, also in a terminal");
+  add_report_flags(*command, *options);
+  command->callback([options, &exit_code] { exit_code = reports::run_top(*options); });
+}
+
 void add_doctor(CLI::App& app, int& exit_code) {
   CLI::App* command =
       app.add_subcommand("doctor", "Examine a running cluster, and list its risks with their next steps");
@@ -109,7 +134,7 @@ void add_doctor(CLI::App& app, int& exit_code) {
 }  // namespace
 
 void add_report_commands(CLI::App& app, int& exit_code) {
-  for (const auto add : {add_sessions, add_locks, add_why, add_doctor}) {
+  for (const auto add : {add_sessions, add_locks, add_top, add_why, add_doctor}) {
     add(app, exit_code);
   }
 }

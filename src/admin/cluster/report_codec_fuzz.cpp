@@ -29,7 +29,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     (void)admin::leader_changes_json(survey, 8);
     (void)admin::ended_sessions_json(survey, 8, viewer);
     (void)admin::session_json(survey, SessionId{1}, admin::LiveSession{.id = SessionId{1}}, viewer);
-    (void)admin::traffic_json(survey, 1000, 8, viewer);
+    (void)admin::traffic_json(survey, 1000, 8, admin::TrafficOrder::cost, viewer);
   }
   return 0;
 }

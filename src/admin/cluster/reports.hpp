@@ -189,15 +189,23 @@ struct Outage {
 struct RequestCounts {
   std::uint64_t reads = 0;
   std::uint64_t writes = 0;
-  std::uint64_t bytes = 0;
+  std::uint64_t bytes = 0;        // Of requests.
+  std::uint64_t reply_bytes = 0;  // Watch events included.
+  std::uint64_t new_sessions = 0;
+  std::uint64_t resumed_sessions = 0;
 
   void add(const RequestCounts& other) {
     reads += other.reads;
     writes += other.writes;
     bytes += other.bytes;
+    reply_bytes += other.reply_bytes;
+    new_sessions += other.new_sessions;
+    resumed_sessions += other.resumed_sessions;
   }
   [[nodiscard]] std::uint64_t requests() const { return reads + writes; }
-  static void fields(auto& it, auto& pass) { pass(it.reads, it.writes, it.bytes); }
+  static void fields(auto& it, auto& pass) {
+    pass(it.reads, it.writes, it.bytes, it.reply_bytes, it.new_sessions, it.resumed_sessions);
+  }
 };
 
 struct PathTraffic {
@@ -214,13 +222,38 @@ struct SessionTraffic {
   static void fields(auto& it, auto& pass) { pass(it.session, it.counts); }
 };
 
+struct OperationTraffic {
+  std::string name = {};
+  RequestCounts counts = {};
+
+  static void fields(auto& it, auto& pass) { pass(it.name, it.counts); }
+};
+
+// The traffic of one IP address, or of one identity.
+struct GroupTraffic {
+  std::string name = {};  // Empty for the clients without an identity.
+  RequestCounts counts = {};
+  std::vector<OperationTraffic> operations = {};  // The busiest few.
+
+  static void fields(auto& it, auto& pass) { pass(it.name, it.counts, it.operations); }
+};
+
+// What makes a row of traffic the busiest. `cost` weighs the other three together.
+enum class TrafficOrder : std::uint8_t { requests, bytes, sessions, cost };
+
 struct TrafficReport {
   RequestCounts total = {};
   std::uint64_t samples = 0;
-  std::vector<PathTraffic> paths = {};  // Both busiest first.
+  std::vector<PathTraffic> paths = {};  // All lists have the busiest first.
   std::vector<SessionTraffic> sessions = {};
+  bool has_groups = false;  // False: its release lacks the following, and counts only requests and their bytes.
+  std::vector<OperationTraffic> operations = {};
+  std::vector<GroupTraffic> addresses = {};
+  std::vector<GroupTraffic> identities = {};
 
-  static void fields(auto& it, auto& pass) { pass(it.total, it.samples, it.paths, it.sessions); }
+  static void fields(auto& it, auto& pass) {
+    pass(it.total, it.samples, it.paths, it.sessions, it.has_groups, it.operations, it.addresses, it.identities);
+  }
 };
 
 // A file system that holds the log, the snapshots, or both.
@@ -289,10 +322,11 @@ struct Inquiry {
   NodeId transfer_to{};          // Asks the leader to hand over,
   Term transfer_term{};          // unless the inquiry arrives in another term.
   bool wants_checkup = false;
+  TrafficOrder traffic_order = TrafficOrder::requests;
 
   static void fields(auto& it, auto& pass) {
     pass(it.wants_member, it.load_seconds, it.sessions, it.wants_details, it.ended, it.with_closed, it.wants_traffic,
-         it.path_depth, it.transfer_to, it.transfer_term, it.wants_checkup);
+         it.path_depth, it.transfer_to, it.transfer_term, it.wants_checkup, it.traffic_order);
   }
 };
 

@@ -23,8 +23,8 @@ TEST(status_codec, keeps_the_bytes_of_version_3) {
   EXPECT_EQ(encode_status({.priority = 50}), "\x00\x00\x00\x00\x32"sv);
   const Inquiry inquiry{.wants_member = true, .load_seconds = 5, .sessions = {SessionId{9}}, .ended = 3};
   const std::string payload = encode_status({.number = 1, .inquiry = inquiry});
-  EXPECT_EQ(payload, "\x01\x01\x0c\x01\x05\x01\x09\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00"sv);
-  // The same from a release that lacks the last field, wants_checkup.
+  EXPECT_EQ(payload, "\x01\x01\x0d\x01\x05\x01\x09\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"sv);
+  // The same from a release that lacks the last fields, wants_checkup and traffic_order.
   const auto released = "\x01\x01\x0b\x01\x05\x01\x09\x00\x03\x00\x00\x00\x00\x00\x00\x00"sv;
   EXPECT_EQ(encode_status(decode_status(released).value()), payload);
 }
@@ -91,17 +91,47 @@ TEST(load_history, is_bounded_and_stays_ordered_when_the_clock_is_set_back) {
 
 TEST(traffic_sum, groups_paths_by_depth_and_keeps_the_busiest) {
   TrafficSum sum;
-  sum.add("/a/b/c", 2, SessionId{1}, {.reads = 5});
-  sum.add("/a/b", 2, SessionId{2}, {.writes = 4});
-  sum.add("/z", 2, SessionId{2}, {.reads = 6});
-  sum.add("/", 2, SessionId{3}, {.reads = 1});
-  const TrafficReport report = sum.busiest(2);
+  sum.add({.path = "/a/b/c", .session = SessionId{1}}, 2, {.reads = 5});
+  sum.add({.path = "/a/b", .session = SessionId{2}}, 2, {.writes = 4});
+  sum.add({.path = "/z", .session = SessionId{2}}, 2, {.reads = 6});
+  sum.add({.path = "/", .session = SessionId{3}}, 2, {.reads = 1});
+  const TrafficReport report = sum.busiest(2, TrafficOrder::requests);
   ASSERT_EQ(report.paths.size(), 2U);
   EXPECT_EQ(report.paths[0].path, "/a/b");
   EXPECT_EQ(report.paths[0].counts.requests(), 9U);
   EXPECT_EQ(report.paths[1].path, "/z");
   EXPECT_EQ(report.sessions[0].session, SessionId{2});
   EXPECT_EQ(report.total.requests(), 16U);
+}
+
+TEST(traffic_sum, ranks_groups_in_each_order_and_counts_a_client_once_for_each_identity) {
+  TrafficSum sum;
+  sum.add({.operation = "exists", .ip = "many"}, 0, {.reads = 100});
+  sum.add({.operation = "getData", .ip = "large", .identities = "sasl:a\ndigest:b\ndigest:b"}, 0,
+          {.reads = 1, .reply_bytes = 1'000'000});
+  sum.add({.operation = "createSession", .ip = "short"}, 0, {.new_sessions = 5});
+  EXPECT_EQ(sum.busiest(1, TrafficOrder::requests).addresses.at(0).name, "many");
+  EXPECT_EQ(sum.busiest(1, TrafficOrder::bytes).addresses.at(0).name, "large");
+  EXPECT_EQ(sum.busiest(1, TrafficOrder::sessions).addresses.at(0).name, "short");
+  const TrafficReport report = sum.busiest(9, TrafficOrder::cost);
+  ASSERT_EQ(report.identities.size(), 3U);
+  EXPECT_EQ(report.identities[0].name, "digest:b");
+  EXPECT_EQ(report.identities[0].counts.reads, 1U);
+  EXPECT_EQ(report.identities[0].operations.at(0).name, "getData");
+  EXPECT_EQ(report.identities[2].name, "");
+}
+
+TEST(traffic_view, groups_the_sessions_of_a_member_that_counts_only_requests) {
+  const ClientReport client{.session = SessionId{5}, .address = "[::1]:4000", .identities = "digest:carol"};
+  const Report older{.clients = {client}, .traffic = {.sessions = {{SessionId{5}, {.reads = 7}}}}};
+  const Survey survey{.members = {{.server = NodeId{3}, .report = older}}};
+  const auto json_for = [&survey](bool sees_identities) {
+    return traffic_json(survey, 1000, 5, TrafficOrder::cost, {.sees_identities = sees_identities, .sees_path = {}})
+        .finish();
+  };
+  EXPECT_TRUE(json_for(true).contains("\"address\" : \"::1\"")) << json_for(true);
+  EXPECT_TRUE(json_for(true).contains("\"identity\" : \"digest:carol\"")) << json_for(true);
+  EXPECT_FALSE(json_for(false).contains("carol"));
 }
 
 TEST(session_view, ignores_a_connection_that_the_session_has_left) {

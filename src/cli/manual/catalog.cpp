@@ -100,6 +100,7 @@ std::vector<CatalogGroup> operating_groups() {
           {"doctor", "Find risks, each with its next step"},
           {"sessions", "List the sessions, or end one"},
           {"locks /locks", "List who holds locks, and who waits"},
+          {"top", "Show who causes the traffic"},
           {"why leader", "Explain a leader change or an expiry"},
           {"members list", "Show or change the members"},
       }},

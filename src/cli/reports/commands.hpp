@@ -27,6 +27,12 @@ struct ReportOptions {
   bool is_exact = false;
   // doctor
   std::vector<std::string> ignored{};
+  // top
+  std::vector<std::string> groups{};  // Empty: the usual ones.
+  std::string sort = "cost";
+  std::size_t depth = 0;
+  std::int64_t interval_seconds = 2;
+  bool is_once = false;
 };
 
 int run_why_session(const ReportOptions& options);
@@ -35,6 +41,8 @@ int run_sessions(const ReportOptions& options);
 int run_show_session(const ReportOptions& options);
 int run_end_session(const ReportOptions& options);
 int run_locks(const ReportOptions& options);
+// In a terminal it returns only after an error.
+int run_top(const ReportOptions& options);
 int run_doctor(const ReportOptions& options);
 
 }  // namespace quorate::cli::reports

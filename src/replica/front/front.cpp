@@ -85,7 +85,7 @@ void Front::tick(MonoTime now) {
   flow_->tick();
   replies_->close_slow_readers();
   freed_bytes_ += flow_->free_idle_buffers();
-  reader_->sample().tick(clock_->now());
+  replies_->sample().tick(clock_->now());
 }
 
 // No read may run while events wait, but a client gives up on a server that leaves its ping unanswered.
@@ -577,7 +577,7 @@ std::vector<SessionClient> Front::clients_of(std::span<const SessionId> sessions
   return closer_->clients_of(sessions);
 }
 const TrafficSample& Front::traffic_sample() const {
-  return reader_->sample();
+  return replies_->sample();
 }
 
 }  // namespace quorate::replica

@@ -1,8 +1,8 @@
-// The Traffic page: the busiest paths and clients of the whole cluster, estimated from a sample.
+// The Traffic page: the busiest paths, clients and operations of the whole cluster, estimated from a sample.
 
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { type Client, type Column, compact, Figure, FoldingTable, Identity, MissingMembers, Segments, type Surveyed } from "../cluster/survey";
+import { type Client, type Column, compact, Figure, FoldingTable, Identity, MissingMembers, NONE, Segments, type Surveyed } from "../cluster/survey";
 import { usePoll } from "../shell/api";
 import { bytes, count } from "../shell/format";
 import { link } from "../shell/route";
@@ -13,27 +13,62 @@ interface Counts {
   reads: number;
   writes: number;
   request_bytes: number;
+  reply_bytes: number;
+  new_sessions: number;
+  resumed_sessions: number;
 }
 
 /** A null path stands for those that the login may not see. */
 type PathRow = Counts & { path: string | null };
 type ClientRow = Counts & Client & { session: string; server: string | null };
+type OperationRow = Counts & { operation: string };
+type GroupRow = Counts & { operations: OperationRow[] };
 
 interface Traffic extends Surveyed {
   window_ms: number;
   samples: number;
+  /** The members whose release counts neither replies nor sessions. */
+  requests_only: string[];
   total: Counts;
   hidden: Counts;
   paths: PathRow[];
   clients: ClientRow[];
+  operations: OperationRow[];
+  addresses: (GroupRow & { address: string | null })[];
+  /** Null if the login may not see them. */
+  identities: (GroupRow & { identity: string | null })[] | null;
 }
 
-const requests = (counts: Counts): number => counts.reads + counts.writes;
+type Order = "cost" | "requests" | "bytes" | "sessions";
 
-function Ranking<Row extends Counts>(props: { traffic: Traffic; title: string; rows: Row[]; id: (row: Row) => string; name: (row: Row) => ComponentChildren }): JSX.Element {
-  if (props.rows.length === 0) return <p class="empty">No requests in the last {props.traffic.window_ms / 1000} seconds.</p>;
-  const most = Math.max(...props.rows.map(requests), 1);
-  const rate = (number: number): string => compact((number * 1000) / props.traffic.window_ms);
+const requests = (counts: Counts): number => counts.reads + counts.writes;
+const allBytes = (counts: Counts): number => counts.request_bytes + counts.reply_bytes;
+const sessions = (counts: Counts): number => counts.new_sessions + counts.resumed_sessions;
+
+/** What the server ranks by (docs/http-api.md). */
+const MEASURES: Record<Order, (counts: Counts) => number> = {
+  cost: (counts) => requests(counts) + allBytes(counts) / 1024 + 10 * sessions(counts),
+  requests,
+  bytes: allBytes,
+  sessions,
+};
+
+interface RankingProps<Row> {
+  traffic: Traffic;
+  order: Order;
+  title: string;
+  heading: string;
+  rows: Row[];
+  id: (row: Row) => string;
+  name: (row: Row) => ComponentChildren;
+}
+
+function Ranking<Row extends Counts>(props: RankingProps<Row>): JSX.Element {
+  const measure = MEASURES[props.order];
+  const seconds = props.traffic.window_ms / 1000;
+  const share = (row: Row): number => (100 * measure(row)) / Math.max(measure(props.traffic.total), 1);
+  const rate = (number: number): string => (number === 0 ? NONE : compact(number / seconds));
+  const byteRate = (number: number): string => (number === 0 ? NONE : bytes(Math.round(number / seconds)));
   const columns: Column<Row>[] = [
     {
       title: props.title,
@@ -42,17 +77,24 @@ function Ranking<Row extends Counts>(props: { traffic: Traffic; title: string; r
         <>
           {props.name(row)}
           <div class="traffic-bar" aria-hidden="true">
-            <span class="reads" style={{ width: `${(100 * row.reads) / most}%` }} />
-            <span class="writes" style={{ width: `${(100 * row.writes) / most}%` }} />
+            <span style={{ width: `${share(row)}%` }} />
           </div>
         </>
       ),
     },
     { title: "Reads/s", class: "number", cell: (row) => rate(row.reads) },
     { title: "Writes/s", class: "number", cell: (row) => rate(row.writes) },
-    { title: "Share", class: "number muted", cell: (row) => `${((100 * requests(row)) / Math.max(requests(props.traffic.total), 1)).toFixed(1)} %` },
+    { title: "In/s", class: "number", cell: (row) => byteRate(row.request_bytes) },
+    { title: "Out/s", class: "number", cell: (row) => byteRate(row.reply_bytes) },
+    { title: "Sessions/s", class: "number", cell: (row) => rate(sessions(row)) },
+    { title: "Share", class: "number muted", cell: (row) => `${share(row).toFixed(1)} %` },
   ];
-  return <FoldingTable label={`Busiest ${props.title.toLowerCase()}s`} columns={columns} rows={props.rows} id={props.id} />;
+  return (
+    <section class="card">
+      <h2>{props.heading}</h2>
+      {props.rows.length === 0 ? <p class="empty">No requests in the last {seconds} seconds.</p> : <FoldingTable label={props.heading} columns={columns} rows={props.rows} id={props.id} />}
+    </section>
+  );
 }
 
 const pathName = ({ path }: PathRow): JSX.Element =>
@@ -74,15 +116,62 @@ const clientName = (client: ClientRow): JSX.Element => (
   </span>
 );
 
+const groupName = (name: string, group: GroupRow): JSX.Element => (
+  <span class="traffic-client">
+    <span class="mono wraps">{name}</span>
+    <span class="muted">{group.operations.map(({ operation }) => operation).join(", ")}</span>
+  </span>
+);
+
+function Totals({ traffic }: { traffic: Traffic }): JSX.Element {
+  const { total } = traffic;
+  const seconds = traffic.window_ms / 1000;
+  return (
+    <dl class="figures">
+      <Figure label="Reads per second">{compact(total.reads / seconds)}</Figure>
+      <Figure label="Writes per second">{compact(total.writes / seconds)}</Figure>
+      <Figure label="Requests, per second">{bytes(Math.round(total.request_bytes / seconds))}</Figure>
+      <Figure label="Replies, per second">{bytes(Math.round(total.reply_bytes / seconds))}</Figure>
+      <Figure label="New sessions per second">{compact(total.new_sessions / seconds)}</Figure>
+      <Figure label={`Samples in ${seconds} s`}>{count(traffic.samples)}</Figure>
+    </dl>
+  );
+}
+
+function Rankings({ traffic, order }: { traffic: Traffic; order: Order }): JSX.Element {
+  const shared = { traffic, order };
+  const paths = MEASURES.cost(traffic.hidden) > 0 ? [...traffic.paths, { path: null, ...traffic.hidden }] : traffic.paths;
+  return (
+    <div class="traffic-cards">
+      <Ranking {...shared} heading="Busiest addresses" title="Address" rows={traffic.addresses} id={({ address }) => address ?? ""} name={(row) => groupName(row.address ?? NONE, row)} />
+      {traffic.identities === null ? (
+        <section class="card">
+          <h2>Busiest identities</h2>
+          <p class="empty">Only the super user sees identities.</p>
+        </section>
+      ) : (
+        <Ranking {...shared} heading="Busiest identities" title="Identity" rows={traffic.identities} id={({ identity }) => identity ?? ""} name={(row) => groupName(row.identity ?? "anonymous", row)} />
+      )}
+      <Ranking {...shared} heading="Busiest operations" title="Operation" rows={traffic.operations} id={({ operation }) => operation} name={({ operation }) => <span class="mono">{operation}</span>} />
+      <Ranking {...shared} heading="Busiest paths" title="Path" rows={paths} id={({ path }) => path ?? ""} name={pathName} />
+      <Ranking {...shared} heading="Busiest clients" title="Client" rows={traffic.clients} id={({ session }) => session} name={clientName} />
+    </div>
+  );
+}
+
 export function TrafficPage(): JSX.Element {
   const [depth, setDepth] = useState(0);
-  const { data: traffic, error } = usePoll<Traffic>("traffic", { depth, limit: 15 }, 2000);
-  const perSecond = (number: number): number => (number * 1000) / (traffic?.window_ms ?? 1);
+  const [order, setOrder] = useState<Order>("cost");
+  const { data: traffic, error } = usePoll<Traffic>("traffic", { depth, sort: order, limit: 10 }, 2000);
   return (
     <div class="stack">
       <div class="row">
         <h1>Traffic</h1>
         <span class="spacer" />
+        <div class="row">
+          <span class="muted">Rank by</span>
+          <Segments<Order> label="Rank by" options={[["cost", "Cost"], ["requests", "Requests"], ["bytes", "Bytes"], ["sessions", "Sessions"]]} value={order} onChange={setOrder} />
+        </div>
         <div class="row">
           <span class="muted">Sum paths by</span>
           <Segments label="Sum paths by" options={[[1, "Level 1"], [2, "2"], [3, "3"], [0, "Whole path"]]} value={depth} onChange={setDepth} />
@@ -90,28 +179,11 @@ export function TrafficPage(): JSX.Element {
       </div>
       <ErrorNotice error={error} />
       <MissingMembers data={traffic} what="the requests served there are not counted" />
+      {traffic && traffic.requests_only.length > 0 && <p class="notice warn" role="status">{`These servers run a release that counts only requests: ${traffic.requests_only.join(", ")}.`}</p>}
       {traffic && (
         <div class={error ? "stack stale" : "stack"}>
-          <dl class="figures">
-            <Figure label="Reads per second">
-              <span class="traffic-key reads" /> {compact(perSecond(traffic.total.reads))}
-            </Figure>
-            <Figure label="Writes per second">
-              <span class="traffic-key writes" /> {compact(perSecond(traffic.total.writes))}
-            </Figure>
-            <Figure label="Bytes per second">{bytes(Math.round(perSecond(traffic.total.request_bytes)))}</Figure>
-            <Figure label={`Samples in ${traffic.window_ms / 1000} s`}>{count(traffic.samples)}</Figure>
-          </dl>
-          <div class="traffic-cards">
-            <section class="card">
-              <h2>Busiest paths</h2>
-              <Ranking traffic={traffic} title="Path" id={({ path }) => path ?? ""} name={pathName} rows={requests(traffic.hidden) > 0 ? [...traffic.paths, { path: null, ...traffic.hidden }] : traffic.paths} />
-            </section>
-            <section class="card">
-              <h2>Busiest clients</h2>
-              <Ranking traffic={traffic} title="Client" id={({ session }) => session} name={clientName} rows={traffic.clients} />
-            </section>
-          </div>
+          <Totals traffic={traffic} />
+          <Rankings traffic={traffic} order={order} />
         </div>
       )}
     </div>

@@ -256,6 +256,7 @@ bool Authenticator::try_add(Connection& connection, const VerifiedIdentity& iden
 
 void Authenticator::apply_credentials(Connection& connection) {
   watches_.set_credentials(connection.watcher(), connection.credentials());
+  replies_.sample().note_login(connection);
   const auto has_scheme = [&](const std::string& scheme) { return connection.auth.credentials.has_scheme(scheme); };
   connection.auth.is_authenticated =
       config_.enforced_schemes.empty() || std::ranges::any_of(config_.enforced_schemes, has_scheme);

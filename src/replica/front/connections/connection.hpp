@@ -235,6 +235,14 @@ struct Connection {
     bool is_waiting = false;  // The shell has its first request; only pings are answered meanwhile.
     std::unique_ptr<HistoryAnswer> answer;
   };
+  struct SampledRequest {
+    std::uint64_t number = 0;  // Of its sample.
+    std::int32_t xid = 0;
+  };
+  struct Sampled {  // TrafficSample
+    Ring<SampledRequest> unanswered;
+    std::uint64_t handshake = 0;  // The number of its sample; 0: it has none.
+  };
   struct Stats {  // For `cons`.
     Traffic traffic;
     std::string_view last_operation = "NA";
@@ -273,6 +281,7 @@ struct Connection {
   Writes writes;
   Reads reads;
   History history;
+  Sampled sampled;
   Stats stats;
 };
 

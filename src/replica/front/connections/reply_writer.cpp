@@ -36,6 +36,7 @@ void ReplyWriter::send_event(Connection& connection, Zxid zxid, ByteView event) 
   connection.last_zxid = zxid;
   ++stats_.events_sent;
   stats_.event_bytes += event.size();
+  sample_.count_watch_event(connection, event, clock_.now());
   send(connection, event);
   connection.output.end_reply();
 }
@@ -47,6 +48,16 @@ void ReplyWriter::finish_reply(Connection& connection, std::size_t before) {
   stats_.reply_bytes_last = bytes;
   stats_.reply_bytes_min = stats_.reply_bytes_min < 0 ? bytes : std::min(stats_.reply_bytes_min, bytes);
   stats_.reply_bytes_max = std::max(stats_.reply_bytes_max, bytes);
+  if (TrafficSample::wants_reply(connection, static_cast<std::size_t>(bytes))) [[unlikely]] {
+    finish_sampled_reply(connection, before);
+  } else {
+    finish_part(connection, before);
+  }
+}
+
+// Inlined, it would make every reply save and restore registers.
+[[gnu::noinline]] void ReplyWriter::finish_sampled_reply(Connection& connection, std::size_t before) {
+  sample_.take_reply(connection, ByteView(connection.output.bytes()).substr(before), clock_.now());
   finish_part(connection, before);
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "replica/front/connections/connection_closer.hpp"
+#include "replica/front/connections/traffic_sample.hpp"
 #include "wire/zookeeper/replies.hpp"
 
 namespace quorate::replica {
@@ -39,7 +40,11 @@ class ReplyWriter {
   // Once a second: while the total output exceeds its limit, disconnects stalled readers, then slow ones.
   void close_slow_readers();
 
+  // It is kept here because all parts that add to it have this one.
+  [[nodiscard]] TrafficSample& sample() { return sample_; }
+
  private:
+  void finish_sampled_reply(Connection& connection, std::size_t before);
   [[nodiscard]] bool is_stalled(const Connection& connection, std::int64_t timeout_us) const;
   [[nodiscard]] bool is_slow(const Connection& connection) const;
   void cut_off(Connection& connection);
@@ -50,6 +55,7 @@ class ReplyWriter {
   ConnectionTable& table_;
   FlowControl& flow_;
   ConnectionCloser& closer_;
+  TrafficSample sample_;
 };
 
 }  // namespace quorate::replica

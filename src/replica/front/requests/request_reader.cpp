@@ -72,8 +72,9 @@ void RequestReader::consume(Connection& connection, std::size_t frame_bytes) {
   if (connection.phase == Phase::closing) {
     return;  // ConnectionCloser frees the input.
   }
-  if (connection.is_serving() && sample_.is_due()) [[unlikely]] {
-    sample_.take(connection.input.view().substr(length_bytes, frame_bytes), connection.session.id, clock_.now());
+  if (connection.is_serving() && replies_.sample().is_request_due(frame_bytes)) [[unlikely]] {
+    replies_.sample().take_request(connection, connection.input.view().substr(length_bytes, frame_bytes),
+                                   static_cast<std::size_t>(stats_.reply_bytes_last), clock_.now());
   }
   Connection::Receiving& receiving = connection.receiving;
   connection.input.consume(length_bytes + frame_bytes);

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "replica/front/connections/reply_writer.hpp"
-#include "replica/front/requests/traffic_sample.hpp"
 
 namespace quorate::replica {
 
@@ -44,8 +43,6 @@ class RequestReader {
   void read_word(Connection& connection);
   [[nodiscard]] std::vector<FourLetterWord> take_words() { return std::exchange(words_, {}); }
 
-  [[nodiscard]] TrafficSample& sample() { return sample_; }
-
  private:
   void append(Connection& connection, ByteView bytes) const;
 
@@ -56,7 +53,6 @@ class RequestReader {
   FlowControl& flow_;
   ReplyWriter& replies_;
   std::vector<FourLetterWord> words_;
-  TrafficSample sample_;
 };
 
 }  // namespace quorate::replica

@@ -161,6 +161,7 @@ void SessionHandshake::on_connected(Connection& connection, const MailItem& item
   std::string().swap(connection.session.request);  // Assigning would keep the memory.
   table_.bind_session(connection);
   table_.keep_alive(connection);
+  replies_.sample().count_handshake(connection, item.generation == 1, clock_.now());  // A resume raises it.
   begin_serving(connection);
 }
 
@@ -190,6 +191,7 @@ void SessionHandshake::begin_read_only(Connection& connection, const wire::Conne
   connection.last_zxid = tree_.last_zxid();
   connection.phase = Phase::serving;
   table_.touch(connection);
+  replies_.sample().count_handshake(connection, is_new, clock_.now());
   const wire::ConnectReply reply{.timeout_ms = connection.session.timeout_ms,
                                  .session = id,
                                  .password = password,

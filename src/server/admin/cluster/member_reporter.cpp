@@ -14,7 +14,7 @@
 #include "base/text.hpp"
 #include "net/clock.hpp"
 #include "replica/front/connections/session_clients.hpp"
-#include "replica/front/requests/traffic_sample.hpp"
+#include "replica/front/connections/traffic_sample.hpp"
 #include "replica/sessions/ended_sessions.hpp"
 #include "server/admin/cluster/checkup.hpp"
 #include "server/admin/status/ensemble_status.hpp"
@@ -50,6 +50,17 @@ admin::EndReport end_report(const replica::EndedSession& ended) {
           .closer_identities = ended.closer.identities,
           .ephemeral_count = ended.ephemerals,
           .ephemerals = ended.ephemeral_paths};
+}
+
+admin::RequestCounts counts_of(const replica::TrafficEvent& sample) {
+  using enum replica::TrafficEvent::Kind;
+  const std::uint64_t weight = sample.weight;
+  return {.reads = sample.kind == read ? weight : 0,
+          .writes = sample.kind == write ? weight : 0,
+          .bytes = weight * sample.request_bytes,
+          .reply_bytes = weight * sample.reply_bytes,
+          .new_sessions = sample.kind == new_session ? weight : 0,
+          .resumed_sessions = sample.kind == resumed_session ? weight : 0};
 }
 
 // A report on its way from front to front. Only one loop has it at a time.
@@ -97,7 +108,7 @@ class FrontTour {
     }
     report_.member = std::move(member);
     if (inquiry_.wants_traffic) {
-      report_.traffic = traffic_.busiest(traffic_rows_max);
+      report_.traffic = traffic_.busiest(traffic_rows_max, inquiry_.traffic_order);
       std::erase_if(report_.clients, [this](const admin::ClientReport& client) {
         return std::ranges::count(report_.traffic.sessions, client.session, &admin::SessionTraffic::session) == 0;
       });
@@ -113,15 +124,16 @@ class FrontTour {
     const auto& samples = front.traffic_sample().samples();
     admin::TrafficSum sum;
     for (std::size_t i = 0; i < samples.size(); ++i) {
-      if (const replica::SampledRequest& sample = samples[i]; sample.at >= oldest) {
-        const std::uint64_t weight = sample.weight;
-        sum.add(sample.path, inquiry_.path_depth, sample.session,
-                {.reads = sample.is_write ? 0 : weight,
-                 .writes = sample.is_write ? weight : 0,
-                 .bytes = weight * sample.bytes});
+      if (const replica::TrafficEvent& sample = samples[i]; sample.at >= oldest) {
+        sum.add({.path = sample.path,
+                 .session = sample.session,
+                 .operation = sample.operation,
+                 .ip = sample.client.ip,
+                 .identities = sample.client.identities},
+                inquiry_.path_depth, counts_of(sample));
       }
     }
-    const admin::TrafficReport busiest = sum.busiest(traffic_rows_max);
+    const admin::TrafficReport busiest = sum.busiest(traffic_rows_max, inquiry_.traffic_order);
     traffic_.add(busiest);
     std::vector<SessionId> sessions(busiest.sessions.size());
     std::ranges::transform(busiest.sessions, sessions.begin(), &admin::SessionTraffic::session);

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 #include <fmt/format.h>
 #include <optional>
 #include <string>
@@ -9,7 +10,7 @@
 #include "admin/cluster/traffic_view.hpp"
 #include "base/text.hpp"
 #include "net/clock.hpp"
-#include "replica/front/requests/traffic_sample.hpp"
+#include "replica/front/connections/traffic_sample.hpp"
 #include "server/admin/cluster/cluster_desk.hpp"
 #include "server/admin/console/console_api.hpp"
 
@@ -99,13 +100,24 @@ void get_leader_changes(ConsoleApi& api, const ApiCall& call) {
   }
 }
 
+std::optional<admin::TrafficOrder> order_parameter(const ApiCall& call) {
+  constexpr auto names = std::to_array<std::string_view>({"requests", "bytes", "sessions", "cost"});
+  const auto* found = std::ranges::find(names, call.parameter("sort").value_or("requests"));
+  if (found == names.end()) {
+    call.fail(400, "BadArguments", "The parameter sort must be requests, bytes, sessions or cost.");
+    return std::nullopt;
+  }
+  return static_cast<admin::TrafficOrder>(found - names.begin());
+}
+
 void get_traffic(ConsoleApi& api, const ApiCall& call) {
   const auto limit = count_parameter(call, "limit", 1, 100, 20);
   const auto depth = count_parameter(call, "depth", 0, 100, 0);
-  if (limit && depth) {
-    reply_from_survey(api, call, {.wants_traffic = true, .path_depth = *depth},
-                      [count = *limit](const admin::Survey& survey, const admin::Viewer& viewer) {
-                        return admin::traffic_json(survey, replica::TrafficSample::window_ms, count, viewer);
+  const auto order = order_parameter(call);
+  if (limit && depth && order) {
+    reply_from_survey(api, call, {.wants_traffic = true, .path_depth = *depth, .traffic_order = *order},
+                      [count = *limit, by = *order](const admin::Survey& survey, const admin::Viewer& viewer) {
+                        return admin::traffic_json(survey, replica::TrafficSample::window_ms, count, by, viewer);
                       });
   }
 }

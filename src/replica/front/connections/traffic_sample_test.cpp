@@ -1,4 +1,4 @@
-#include "replica/front/requests/traffic_sample.hpp"
+#include "replica/front/connections/traffic_sample.hpp"
 
 #include <array>
 #include <gtest/gtest.h>
@@ -7,6 +7,7 @@
 #include "replica/front/connections/connection.hpp"
 #include "replica/front/connections/session_clients.hpp"
 #include "wire/packing.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::replica {
 namespace {
@@ -18,9 +19,64 @@ std::string frame_with_text(wire::Opcode opcode, std::string_view text) {
 }
 
 void offer(TrafficSample& sample, const std::string& frame, std::int64_t at_us) {
-  if (sample.is_due()) {
-    sample.take(frame, SessionId{1}, MonoTime{at_us});
+  Connection connection;
+  connection.receiving.consumed = 1;  // Behind the handshake.
+  if (sample.is_request_due(frame.size())) {
+    sample.take_request(connection, frame, 20, MonoTime{at_us});
   }
+}
+
+std::string reply_frame(std::int32_t xid, std::size_t bytes) {
+  std::string frame(bytes, '\0');
+  wire::put_big(frame.data() + 4, xid);
+  return frame;
+}
+
+TEST(traffic_sample, a_flood_of_small_requests_hides_no_large_reply_and_no_handshake) {  // S-227
+  const std::string small = frame_with_text(wire::Opcode::exists, "/small");
+  const std::string reply = reply_frame(0, 950'000);
+  TrafficSample sample;
+  Connection puller;
+  wire::Writer(puller.input.bytes()).write_buffer(frame_with_text(wire::Opcode::get_data, "/large"));
+  for (std::int64_t request = 1; request <= 500'000; ++request) {
+    const MonoTime now{request * 10};
+    offer(sample, small, raw(now));
+    if (request % 10'000 == 0) {
+      sample.take_reply(puller, reply, now);
+      sample.count_handshake(puller, true, now);
+    }
+    if (request % 100'000 == 0) {
+      sample.tick(now);
+    }
+  }
+  std::map<std::string, std::uint64_t> reply_bytes;
+  std::uint64_t sessions = 0;
+  for (std::size_t i = 0; i < sample.samples().size(); ++i) {
+    const TrafficEvent& event = sample.samples()[i];
+    reply_bytes[event.path] += std::uint64_t{event.weight} * event.reply_bytes;
+    sessions += event.kind == TrafficEvent::Kind::new_session ? event.weight : 0;
+  }
+  EXPECT_EQ(reply_bytes["/large"], 50U * 950'000);
+  EXPECT_NEAR(static_cast<double>(reply_bytes["/small"]), 500'000 * 20, 500'000);
+  EXPECT_EQ(sessions, 50U);
+}
+
+TEST(traffic_sample, a_write_gets_its_reply_later_and_a_handshake_its_login) {
+  TrafficSample sample;
+  Connection connection;
+  sample.count_handshake(connection, true, MonoTime{});
+  connection.auth.credentials.add("digest", "alice:hash");
+  sample.note_login(connection);
+  connection.receiving.consumed = 1;
+  connection.writes.unanswered.push_back({});
+  ASSERT_TRUE(sample.is_request_due(14));
+  sample.take_request(connection, frame_with_text(wire::Opcode::set_data, "/a"), 999, MonoTime{});
+  sample.take_reply(connection, reply_frame(-2, 20), MonoTime{});
+  ASSERT_TRUE(TrafficSample::wants_reply(connection, 88));
+  sample.take_reply(connection, reply_frame(0, 88), MonoTime{});
+  EXPECT_FALSE(TrafficSample::wants_reply(connection, 88));
+  EXPECT_EQ(sample.samples()[0].client.identities, "digest:alice");
+  EXPECT_EQ(sample.samples()[1].reply_bytes, 88U);
 }
 
 TEST(traffic_sample, takes_every_request_at_a_low_rate_but_never_credentials) {
@@ -30,7 +86,7 @@ TEST(traffic_sample, takes_every_request_at_a_low_rate_but_never_credentials) {
   offer(sample, frame_with_text(wire::Opcode::auth, "/secret"), 0);
   offer(sample, "abc", 0);
   ASSERT_EQ(sample.samples().size(), 1U);
-  EXPECT_TRUE(sample.samples()[0].is_write);
+  EXPECT_EQ(sample.samples()[0].kind, TrafficEvent::Kind::write);
   EXPECT_EQ(sample.samples()[0].weight, 1U);
   EXPECT_EQ(sample.samples()[0].path.size(), TrafficSample::path_bytes_max);
   sample.tick(after_ms(MonoTime{}, TrafficSample::window_ms + 1));

@@ -1,0 +1,184 @@
+// quorate top: the busiest addresses, identities, operations, paths and sessions.
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <fmt/format.h>
+#include <string>
+#include <string_view>
+#include <sys/ioctl.h>
+#include <thread>
+#include <unistd.h>
+#include <utility>
+#include <vector>
+
+#include "base/text.hpp"
+#include "cli/connect/terminal.hpp"
+#include "cli/reports/api.hpp"
+#include "cli/reports/commands.hpp"
+
+namespace quorate::cli::reports {
+namespace {
+
+constexpr std::size_t top_rows_default = 10;
+
+struct TopList {
+  const char* name;  // As --by calls it, and the key of a row's name.
+  const char* key;
+};
+constexpr auto top_lists = std::to_array<TopList>({{"address", "addresses"},
+                                                   {"identity", "identities"},
+                                                   {"operation", "operations"},
+                                                   {"path", "paths"},
+                                                   {"session", "clients"}});
+
+// Turns the sums of an answer into rates. A sum that the server's release lacks gives an empty text.
+class Rates {
+ public:
+  explicit Rates(const Json& answer) : seconds_(std::max(number_at(answer, "window_ms"), 1.0) / 1000) {}
+
+  [[nodiscard]] std::string count(const Json& row, const char* name) const {
+    const double rate = number_at(row, name) / seconds_;
+    return row.contains(name) ? fmt::format("{:.{}f}", rate, rate > 0 && rate < 10 ? 1 : 0) : "";
+  }
+  [[nodiscard]] std::string bytes(const Json& row, const char* name) const {
+    const double rate = number_at(row, name) / seconds_;
+    if (rate < 1024) {
+      return row.contains(name) ? fmt::format("{:.0f} B", rate) : "";
+    }
+    return rate < 1 << 20 ? fmt::format("{:.1f} KiB", rate / 1024) : fmt::format("{:.1f} MiB", rate / (1 << 20));
+  }
+  [[nodiscard]] std::vector<std::string> cells(const Json& row, std::string name) const {
+    return {count(row, "reads"),
+            count(row, "writes"),
+            bytes(row, "request_bytes"),
+            bytes(row, "reply_bytes"),
+            count(row, "new_sessions"),
+            count(row, "resumed_sessions"),
+            std::move(name)};
+  }
+
+ private:
+  static double number_at(const Json& object, const char* name) {
+    const Json& value = member_of(object, name);
+    return value.is_number() ? value.get<double>() : 0;
+  }
+
+  double seconds_;
+};
+
+std::string top_row_name(const TopList& list, const Json& row) {
+  std::string name = text_at(row, list.name);
+  if (name.empty() && std::string_view(list.name) == "identity") {
+    name = "anonymous";
+  }
+  std::string details;
+  for (const Json& operation : member_of(row, "operations")) {
+    append_item(details, text_at(operation, "operation"));
+  }
+  if (std::string_view(list.name) == "session") {
+    details = text_at(row, "address");
+    if (const std::string identities = text_at(row, "identities"); !identities.empty()) {
+      append_item(details, identities);
+    }
+  }
+  return details.empty() ? name : fmt::format("{} ({})", name, details);
+}
+
+std::vector<TopList> chosen_lists(const ReportOptions& options, const Json& answer) {
+  std::vector<std::string> names = options.groups;
+  if (names.empty()) {
+    names = answer.contains("addresses") ? std::vector<std::string>{"address", "identity", "operation", "path"}
+                                         : std::vector<std::string>{"path", "session"};
+  }
+  std::vector<TopList> lists;
+  for (const TopList& list : top_lists) {
+    if (std::ranges::count(names, list.name) > 0) {
+      lists.push_back(list);
+    }
+  }
+  return lists;
+}
+
+// Names come last in their rows, so that a narrow terminal cuts off no figure.
+void print_top_list(const TopList& list, const Json& answer, std::size_t rows_max) {
+  const Rates rates(answer);
+  print_line("");
+  if (!answer.contains(list.key)) {
+    print_line(fmt::format("The server's release does not sum by {}.", list.name));
+    return;
+  }
+  if (member_of(answer, list.key).is_null()) {
+    print_line("Only the super user sees identities; log in with --auth.");
+    return;
+  }
+  std::vector<std::vector<std::string>> rows{{"reads/s", "writes/s", "in/s", "out/s", "new/s", "resumed/s", list.name}};
+  for (const Json& row : member_of(answer, list.key)) {
+    rows.push_back(rates.cells(row, top_row_name(list, row)));
+  }
+  rows.resize(std::min(rows.size(), 1 + rows_max));
+  const Json& hidden = member_of(answer, "hidden");
+  if (std::string_view(list.name) == "path" && std::ranges::any_of(hidden, [](const Json& sum) { return sum != 0; })) {
+    rows.push_back(rates.cells(hidden, "(paths that this login may not list)"));
+  }
+  print_table(std::move(rows));
+}
+
+// `lines`: the height of the terminal; 0: there is no limit.
+void print_top(const ReportOptions& options, const Json& answer, std::size_t lines) {
+  const Rates rates(answer);
+  print_line(fmt::format("{}, the last {} of the whole cluster, by {}", time_at(answer, "time_ms"),
+                         duration_at(answer, "window_ms"), answer.contains("addresses") ? options.sort : "requests"));
+  print_table({{"reads/s", "writes/s", "in/s", "out/s", "new/s", "resumed/s", "sum"},
+               rates.cells(member_of(answer, "total"), "all clients")});
+  std::size_t used = 5;  // With the row of hidden paths, and the line of the cursor.
+  if (const std::string older = text_at(answer, "requests_only"); !older.empty()) {
+    print_line("These servers run a release that counts only requests: " + older);
+    ++used;
+  }
+  if (const std::string missing = text_at(answer, "unreachable"); !missing.empty() && lines > 0) {
+    print_line("These servers could not be asked: " + missing);
+    ++used;
+  }
+  const std::vector<TopList> lists = chosen_lists(options, answer);
+  const std::size_t fitting = std::max<std::size_t>((lines - std::min(lines, used)) / lists.size(), 3) - 2;
+  for (const TopList& list : lists) {
+    print_top_list(list, answer, options.limit.value_or(lines == 0 ? top_rows_default : fitting));
+  }
+}
+
+std::size_t terminal_lines() {
+  winsize size{};
+  return ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 ? size.ws_row : 24;
+}
+
+}  // namespace
+
+int run_top(const ReportOptions& options) {
+  const bool refreshes = stdout_is_terminal() && !options.as_json && !options.is_once;
+  const ApiRequest request{.route = fmt::format("traffic?sort={}&depth={}&limit={}", options.sort, options.depth,
+                                                options.limit.value_or(refreshes ? 100 : top_rows_default)),
+                           .key = "total"};
+  Result<ApiAnswer> answer = ask_any_admin("top", options.connection, request);
+  if (!refreshes || !answer) {
+    return print_answer("top", options, answer, [&options](const Json& json) { print_top(options, json, 0); });
+  }
+  // Between two frames the terminal is in its usual state, so any signal may end the command.
+  while (true) {
+    (void)write_stdout("\x1b[H\x1b[J\x1b[?7l");  // Home, erase, and do not wrap lines.
+    if (answer) {
+      print_top(options, answer->json, terminal_lines());
+    }
+    (void)write_stdout("\x1b[?7h");
+    if (!answer) {
+      print_line(answer.error().message + " (trying again)");
+    }
+    if (const zk::Result<void> flushed = flush_stdout(); !flushed) {
+      return report_failure("top", flushed.error());
+    }
+    std::this_thread::sleep_for(std::chrono::seconds(options.interval_seconds));
+    answer = ask_any_admin("top", options.connection, request);
+  }
+}
+
+}  // namespace quorate::cli::reports

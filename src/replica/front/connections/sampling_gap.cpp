@@ -1,0 +1,38 @@
+#include "replica/front/connections/sampling_gap.hpp"
+
+#include <algorithm>
+
+namespace quorate::replica {
+namespace {
+
+constexpr std::uint32_t mean_gap_max = 1U << 20;
+
+}  // namespace
+
+std::uint32_t SamplingGap::pick(Prng& prng) {
+  const std::uint32_t weight = gap_;
+  counted_ += weight;
+  ++picked_;
+  // Once a second's share is used up, the gap doubles with each further quarter of it.
+  if (picked_ > picks_a_second_ && picked_ % std::max(picks_a_second_ / 4, 1U) == 0) {
+    mean_gap_ = std::min(2 * mean_gap_, mean_gap_max);
+  }
+  draw(prng);
+  return weight;
+}
+
+void SamplingGap::adapt(std::uint64_t period_ms, Prng& prng) {
+  const std::uint64_t a_second = (counted_ + gap_ - countdown_) * 1000 / period_ms;
+  mean_gap_ = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(a_second / picks_a_second_, 1, mean_gap_max));
+  picked_ = 0;
+  counted_ = 0;
+  draw(prng);  // The rest of a burst's gap must not be charged to whichever event comes next.
+}
+
+// A fixed gap would always hit the same request of a client that repeats a sequence.
+void SamplingGap::draw(Prng& prng) {
+  gap_ = 1 + static_cast<std::uint32_t>(prng.below((2 * std::uint64_t{mean_gap_}) - 1));
+  countdown_ = gap_;
+}
+
+}  // namespace quorate::replica

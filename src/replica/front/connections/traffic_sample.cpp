@@ -1,0 +1,149 @@
+#include "replica/front/connections/traffic_sample.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "wire/zookeeper/jute.hpp"
+#include "wire/zookeeper/opcodes.hpp"
+
+namespace quorate::replica {
+namespace {
+
+constexpr std::size_t huge_reply_bytes = 64U << 10;
+constexpr std::int32_t watch_event_xid = -1;
+
+std::string_view sampled_path(wire::Reader& reader) {
+  const std::string_view path = reader.read_string();
+  return path.starts_with('/') ? path.substr(0, TrafficSample::path_bytes_max) : "";
+}
+
+// Fills in the kind, operation and path. False unless it is a read or write of znodes. `reader` stands behind the xid.
+bool describe_request(wire::Reader& reader, TrafficEvent& event) {
+  const wire::OpcodeInfo* info = wire::find_opcode(reader.read_int(), wire::Dialect::keeper);
+  if (info == nullptr || info->opcode == wire::Opcode::close_session ||
+      (info->op_class != wire::OpClass::read && info->op_class != wire::OpClass::write)) {
+    return false;
+  }
+  if (info->opcode == wire::Opcode::multi || info->opcode == wire::Opcode::multi_read) {
+    reader.read_int();  // The header of the first operation.
+    reader.read_bool();
+    reader.read_int();
+  }
+  event.kind = info->op_class == wire::OpClass::write ? TrafficEvent::Kind::write : TrafficEvent::Kind::read;
+  event.operation = info->name;
+  event.path = sampled_path(reader);
+  return true;
+}
+
+}  // namespace
+
+void TrafficSample::take_request(Connection& connection, ByteView frame, std::size_t reply_bytes, MonoTime now) {
+  TrafficEvent event{.at = now,
+                     .weight = (frame.size() >= large_bytes ? large_requests_ : small_requests_).pick(prng_),
+                     .request_bytes = static_cast<std::uint32_t>(frame.size())};
+  wire::Reader reader(frame);
+  const std::int32_t xid = reader.read_int();
+  // The first frame is a handshake, which a read-only server has answered at once.
+  if (connection.receiving.consumed == 0 || !describe_request(reader, event)) {
+    return;
+  }
+  const bool is_answered = connection.writes.unanswered.empty();
+  event.reply_bytes = is_answered && reply_bytes < large_bytes ? static_cast<std::uint32_t>(reply_bytes) : 0;
+  const std::uint64_t number = keep(connection, std::move(event));
+  if (!is_answered) {
+    connection.sampled.unanswered.push_back({.number = number, .xid = xid});
+  }
+  // A client that repeats xids or uses the reserved ones must not make the list grow.
+  while (connection.sampled.unanswered.size() > connection.writes.unanswered.size()) {
+    connection.sampled.unanswered.pop_front();
+  }
+}
+
+void TrafficSample::take_reply(Connection& connection, ByteView frame, MonoTime now) {
+  wire::Reader reply(frame);
+  reply.read_int();  // The length.
+  const std::int32_t xid = reply.read_int();
+  if (xid == watch_event_xid) {
+    return;
+  }
+  Ring<Connection::SampledRequest>& awaited = connection.sampled.unanswered;
+  TrafficEvent* request = !awaited.empty() && awaited.front().xid == xid ? find(awaited.pop_front().number) : nullptr;
+  const auto bytes = static_cast<std::uint32_t>(frame.size());
+  if (bytes < large_bytes) {
+    if (request != nullptr) {
+      request->reply_bytes = bytes;
+    }
+    return;
+  }
+  SamplingGap& gap = bytes >= huge_reply_bytes ? huge_replies_ : large_replies_;
+  if (!gap.is_due()) {
+    return;
+  }
+  TrafficEvent event{.at = now, .weight = gap.pick(prng_), .reply_bytes = bytes, .operation = "other"};
+  // A request that is answered locally is still the first of the input. One that went through the log has left it.
+  wire::Reader input(connection.input.view());
+  if (request != nullptr) {
+    event.operation = request->operation;
+    event.path = request->path;
+  } else if (wire::Reader first(input.read_buffer()); first.read_int() == xid) {
+    describe_request(first, event);
+  }
+  event.kind = TrafficEvent::Kind::output;
+  keep(connection, std::move(event));
+}
+
+void TrafficSample::take_watch_event(const Connection& connection, ByteView frame, MonoTime now) {
+  constexpr std::size_t path_offset = 28;  // The length, the reply header, the event's type and the session's state.
+  wire::Reader reader(frame.substr(std::min(path_offset, frame.size())));
+  keep(connection, {.at = now,
+                    .kind = TrafficEvent::Kind::output,
+                    .weight = watch_events_.pick(prng_),
+                    .reply_bytes = static_cast<std::uint32_t>(frame.size()),
+                    .operation = "watchEvent",
+                    .path = std::string(sampled_path(reader))});
+}
+
+void TrafficSample::count_handshake(Connection& connection, bool is_new, MonoTime now) {
+  if (handshakes_.is_due()) {
+    connection.sampled.handshake =
+        keep(connection, {.at = now,
+                          .kind = is_new ? TrafficEvent::Kind::new_session : TrafficEvent::Kind::resumed_session,
+                          .weight = handshakes_.pick(prng_),
+                          .operation = is_new ? "createSession" : "resumeSession"});
+  }
+}
+
+void TrafficSample::note_login(const Connection& connection) {
+  if (TrafficEvent* handshake = find(connection.sampled.handshake)) {
+    handshake->client = client_names(connection.credentials());
+  }
+}
+
+void TrafficSample::tick(MonoTime now) {
+  const auto period_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(elapsed_us(ticked_, now) / 1000, 1));
+  for (SamplingGap* gap :
+       {&small_requests_, &large_requests_, &large_replies_, &huge_replies_, &watch_events_, &handshakes_}) {
+    gap->adapt(period_ms, prng_);
+  }
+  ticked_ = now;
+  while (!samples_.empty() && after_ms(samples_.front().at, window_ms) < now) {
+    samples_.pop_front();
+  }
+}
+
+std::uint64_t TrafficSample::keep(const Connection& connection, TrafficEvent event) {
+  if (samples_.size() == samples_max) {
+    samples_.pop_front();
+  }
+  event.session = connection.session.id;
+  event.client = client_names(connection.credentials());
+  samples_.push_back(std::move(event));
+  return ++latest_number_;
+}
+
+TrafficEvent* TrafficSample::find(std::uint64_t number) {
+  const std::uint64_t later = latest_number_ - number;
+  return later < samples_.size() ? &samples_[samples_.size() - 1 - later] : nullptr;
+}
+
+}  // namespace quorate::replica
