@@ -98,7 +98,6 @@ void TreeState::undo(const Undo& entry) {
       const SlotNumber successor = znodes.at(entry.slot).next;
       link(entry.slot, entry.key, entry.parent);
       move_last_child_before(znodes, znodes.extra(entry.parent), successor);
-      ++reorderings;
       znodes.extra(entry.parent).pzxid = entry.zxid;
       break;
     }

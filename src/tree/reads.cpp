@@ -136,10 +136,6 @@ bool Tree::for_each_child_after(std::string_view path, std::string_view after,
   return true;
 }
 
-std::uint64_t Tree::reorderings() const {
-  return state_->reorderings;
-}
-
 std::optional<std::int64_t> Tree::count_descendants(std::string_view path) const {
   const SlotNumber slot = state_->find(path).slot;
   if (slot == no_slot) {

@@ -277,7 +277,6 @@ struct TreeState {
   std::vector<Undo> undo_log;
   std::string undo_texts;
   boost::unordered_flat_set<SlotNumber> undone_data;  // Whose data stands there already. Kept only for a large log.
-  std::uint64_t reorderings = 0;
   struct {
     std::uint64_t digest = 0;
     std::int64_t data_size = 0;

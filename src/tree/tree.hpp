@@ -151,9 +151,6 @@ class Tree {
   // visit returns false. New children come last. False: the znode or that child does not exist.
   bool for_each_child_after(std::string_view path, std::string_view after,
                             const std::function<bool(const ChildView&)>& visit) const;
-  // It changes whenever a failed multi has put a child back, which then comes last, without a trace in the stat
-  // of its parent. Replicas do not agree on it.
-  [[nodiscard]] std::uint64_t reorderings() const;
   // Like for_each_child(), with each child's contents, until a visit returns false. Nothing is visited without the
   // znode.
   using ChildVisitor = std::function<bool(std::string_view name, const ZnodeView& child)>;

@@ -212,7 +212,7 @@ TEST(Fairness, a_listing_lacks_a_child_that_was_deleted_between_its_slices) {  /
   EXPECT_TRUE(names.contains("new") && !names.contains("1"));
 }
 
-TEST(Fairness, a_listing_survives_a_failed_multi_that_reorders_the_children) {  // S-212
+TEST(Fairness, a_listing_survives_a_failed_multi_that_deletes_a_child) {  // S-212
   LargeListing listing;
   Body multi;
   for (const char* path : {"/d/1", "/absent"}) {

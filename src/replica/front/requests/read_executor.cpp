@@ -204,7 +204,7 @@ bool ReadExecutor::advance_listing(Connection& connection, std::string_view path
   if (!listing && children > SlicedListing::slice_names && *listing_bytes_ < listing_bytes_max) {
     listing = std::make_shared<SlicedListing>(tree_, directory, listing_bytes_);
   }
-  if (!listing || !listing->is_valid(tree_, directory)) {
+  if (!listing || !listing->is_valid(directory)) {
     listing.reset();
     return true;
   }

@@ -15,11 +15,9 @@ std::uint32_t deletions_below(const tree::Stat& stat) {
 
 }  // namespace
 
-SlicedListing::SlicedListing(const tree::Tree& tree, const tree::ZnodeView& directory,
-                             std::shared_ptr<std::size_t> total_bytes)
+SlicedListing::SlicedListing(const tree::ZnodeView& directory, std::shared_ptr<std::size_t> total_bytes)
     : czxid_(directory.stat.czxid),
       deletions_(deletions_below(directory.stat)),
-      reorderings_(tree.reorderings()),
       reserved_bytes_(static_cast<std::size_t>(directory.stat.num_children) * sizeof(std::int32_t) +
                       directory.child_name_bytes),
       total_bytes_(std::move(total_bytes)) {
@@ -27,9 +25,8 @@ SlicedListing::SlicedListing(const tree::Tree& tree, const tree::ZnodeView& dire
   encoded_.reserve(reserved_bytes_);
 }
 
-bool SlicedListing::is_valid(const tree::Tree& tree, const tree::ZnodeView& directory) const {
-  return directory.stat.czxid == czxid_ && deletions_below(directory.stat) == deletions_ &&
-         tree.reorderings() == reorderings_;
+bool SlicedListing::is_valid(const tree::ZnodeView& directory) const {
+  return directory.stat.czxid == czxid_ && deletions_below(directory.stat) == deletions_;
 }
 
 std::size_t SlicedListing::advance(const tree::Tree& tree, std::string_view path) {

@@ -20,13 +20,13 @@ class SlicedListing {
   static constexpr std::size_t slice_names = 8192;
 
   // `total_bytes` counts the memory of all listings of a front. This one adds its share while it exists.
-  SlicedListing(const tree::Tree& tree, const tree::ZnodeView& directory, std::shared_ptr<std::size_t> total_bytes);
+  SlicedListing(const tree::ZnodeView& directory, std::shared_ptr<std::size_t> total_bytes);
   ~SlicedListing() { *total_bytes_ -= reserved_bytes_; }
   SlicedListing(const SlicedListing&) = delete;
   SlicedListing& operator=(const SlicedListing&) = delete;
 
   // Whether the names so far are still the first children of `directory`, which is the znode now at the path.
-  [[nodiscard]] bool is_valid(const tree::Tree& tree, const tree::ZnodeView& directory) const;
+  [[nodiscard]] bool is_valid(const tree::ZnodeView& directory) const;
   // Adds a slice to a valid listing, and returns its size in bytes.
   std::size_t advance(const tree::Tree& tree, std::string_view path);
 
@@ -37,7 +37,6 @@ class SlicedListing {
  private:
   Zxid czxid_;
   std::uint32_t deletions_;  // Twice their number, as of the first slice.
-  std::uint64_t reorderings_;
   std::size_t count_ = 0;
   std::string encoded_;
   std::string last_name_;
