@@ -20,7 +20,7 @@ set(QUORATE_BATCHES
   "programs=sim/(zookeeper|recipes)/"
   "journal=sim/journal/"
   "past=cli/(past|history|edits)/"
-  "reports=cli/reports/"
+  "reports=cli/(reports|caps)/"
   "protocols=lab/(raft|paxos|multi_paxos|zab|consensus|gossip)/"
   "config=server/(config|startup)/"
   "console=server/admin/(console|cluster)/"

@@ -207,6 +207,10 @@ void list_own(const ServerStatus& server, const Metrics* metrics, List& list) {
     list.counter("peer_links_broken", metrics->peer_links_broken);
     list.counter("snapshots_failed", metrics->snapshots_failed);
     list.counter("connections_rate_limited", metrics->connections_rate_limited);
+    list.gauge("caps", metrics->caps);
+    list.gauge("caps_ignored", metrics->caps_ignored);
+    list.counter("requests_delayed_by_caps", metrics->requests_delayed_by_caps);
+    list.counter("sessions_delayed_by_caps", metrics->sessions_delayed_by_caps);
     if (const auto& history = metrics->history) {
       list.gauge("history_bytes", history->bytes);
       list.gauge("history_gaps", history->gaps);

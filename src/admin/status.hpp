@@ -160,6 +160,10 @@ struct Metrics {
   std::uint64_t snapshots_failed = 0;    // Each is tried again.
   std::uint64_t connections_rate_limited = 0;  // Turned away by the token bucket.
   std::uint64_t large_requests_rejected = 0;
+  std::uint64_t caps = 0;  // Of quorate limit.
+  std::uint64_t caps_ignored = 0;
+  std::uint64_t requests_delayed_by_caps = 0;
+  std::uint64_t sessions_delayed_by_caps = 0;
   std::uint64_t auth_failures = 0;
   std::uint64_t ensemble_names_accepted = 0;
   std::uint64_t ensemble_names_refused = 0;

@@ -235,8 +235,7 @@ bool Loop::was_woken_by_work() const {
 MonoTime Loop::deadline() const {
   const bool is_busy = was_woken_by_work() || (migration_ && migration_->is_busy());
   const MonoTime regular = after_ms(now_, is_busy ? busy_wait_ms : idle_wait_ms);
-  const MonoTime next =
-      std::min({regular, clients_.front().next_login_turn().value_or(regular), admin_.deadline().value_or(regular)});
+  const MonoTime next = std::min(clients_.front().next_turn(regular), admin_.deadline().value_or(regular));
   return peers_ ? std::min(next, peers_->deadline(now_, now_ >= idle_from_)) : next;
 }
 

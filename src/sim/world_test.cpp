@@ -69,6 +69,19 @@ TEST(World, the_whole_replica_keeps_its_rules_and_its_trace) {  // I-2xx, I-3xx,
   }
 }
 
+TEST(World, capped_clients_keep_their_order_and_finish) {  // S-216, S-217
+  std::uint64_t requests = 0;
+  std::uint64_t sessions = 0;
+  for (std::uint64_t seed = 3; seed < 45; seed += 7) {
+    const Report report = run(short_plan(seed, "crashes", ProgramKind::replica));
+    ASSERT_FALSE(report.violation) << seed << ": " << report.violation->invariant << " " << report.violation->words;
+    requests += report.goals.at("requests delayed by a cap");
+    sessions += report.goals.at("new sessions delayed by a cap");
+  }
+  EXPECT_GT(requests, 100U);
+  EXPECT_GT(sessions, 0U);
+}
+
 TEST(World, membership_scenarios_reach_their_goals) {  // F-706
   const auto expect_goal = [](auto is_drawn, const std::string& goal, const std::string& profile = "crashes") {
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {

@@ -31,6 +31,10 @@ constexpr auto further_examples = std::to_array<std::string_view>({
     "members promote 4",
     "members transfer 2",
     "members remove 3",
+    "limit set --identity digest:batch --requests 500",
+    "limit set --subtree /reports --bytes 10M",
+    "limit set --address 10.8.0.0/16 --sessions 20",
+    "limit remove --subtree /reports",
     "migrate verify",
     "migrate seal --config zoo.cfg --start-command 'systemctl start zookeeper'",
     "migrate switch --yes",
@@ -103,6 +107,7 @@ std::vector<CatalogGroup> operating_groups() {
           {"top", "Show who causes the traffic"},
           {"why leader", "Explain a leader change or an expiry"},
           {"members list", "Show or change the members"},
+          {"limit list", "Cap the rates of clients or subtrees"},
       }},
       {"Save, recover and migrate", {
           {"backup today.snap", "Save a snapshot of a running cluster"},

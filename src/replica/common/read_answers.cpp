@@ -13,7 +13,6 @@ namespace quorate::replica {
 namespace {
 
 // What goes along is bounded before it is known what will be there: few reads, of what is small now.
-constexpr std::size_t reads_max = 32;
 constexpr std::size_t frame_bytes_max = 1024;
 constexpr std::size_t data_bytes_max = 4096;
 constexpr std::size_t stat_reply_bytes = 100;
@@ -87,7 +86,7 @@ void answer_exists(std::string& out, const tree::Tree& tree, tree::CredentialsVi
 
 ReadsBehind reads_behind(ByteView input, const tree::Tree& tree, std::string_view written, std::string_view excluded) {
   ReadsBehind found{.frames = input.substr(0, 0)};
-  for (ByteView rest = input; found.count < reads_max && rest.size() >= length_bytes; ++found.count) {
+  for (ByteView rest = input; found.count < reads_behind_max && rest.size() >= length_bytes; ++found.count) {
     const std::int32_t length = wire::Reader(rest).read_int();
     if (length < 0 || static_cast<std::size_t>(length) > std::min(rest.size() - length_bytes, frame_bytes_max)) {
       break;

@@ -39,6 +39,7 @@ struct ReadsBehind {
   ByteView frames;        // and these.
   std::size_t bytes = 0;  // With what their replies are likely to take.
 };
+inline constexpr std::size_t reads_behind_max = 32;
 // They end before a path that starts with `excluded`, unless that is empty.
 [[nodiscard]] ReadsBehind reads_behind(ByteView input, const tree::Tree& tree, std::string_view written,
                                        std::string_view excluded);

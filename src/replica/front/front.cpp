@@ -6,6 +6,7 @@
 #include "base/ensure.hpp"
 #include "replica/common/prefetch.hpp"
 #include "replica/common/read_answers.hpp"
+#include "replica/front/caps/cap_enforcer.hpp"
 #include "replica/front/connections/frames.hpp"
 #include "replica/front/connections/loop_shares.hpp"
 #include "replica/front/connections/write_window.hpp"
@@ -51,7 +52,8 @@ Front::Front(FrontConfig config, tree::Tree& tree, Prng prng)
                                                     *barriers_, *authenticator_, *submissions_, prng)),
       delivery_(std::make_unique<ReplyDelivery>(*config_, tree, *table_, *flow_, *closer_, *replies_, *barriers_,
                                                 *handshake_)),
-      history_(std::make_unique<HistoryReads>(*config_, *table_)) {}
+      history_(std::make_unique<HistoryReads>(*config_, *table_)),
+      caps_(std::make_unique<CapEnforcer>(*config_, *stats_, *clock_, tree, *table_, *closer_, *replies_, *reader_)) {}
 
 Front::~Front() = default;
 Front::Front(Front&&) noexcept = default;
@@ -73,6 +75,7 @@ bool Front::serve(Mailbox& mail, MonoTime now) {
   table_->recycle_slots();
   barriers_->close_cut_off();
   authenticator_->finish_due_logins();
+  caps_->begin_round();
   serve_ready();
   return has_ready() || table_->has_dead_watches();
 }
@@ -129,6 +132,7 @@ std::size_t Front::serve_turn(Connection& connection) {
   const std::size_t served = serve_slice(connection);
   const std::size_t cost = reads_->take_cost();
   shares_->charge(connection, served + cost);
+  caps_->end_slice(connection);
   connection.flow.has_waited = false;
   flow_->recount(connection);
   flow_->update_reading(connection);
@@ -173,7 +177,8 @@ std::size_t Front::serve_slice(Connection& connection) {
     if ((length < 0 || bytes > config_->frame_bytes_max) && !admit_oversized(connection, length)) {
       break;
     }
-    if (input.size() - length_bytes < bytes || !handle_frame(connection, input.substr(length_bytes, bytes))) {
+    const ByteView frame = input.substr(length_bytes, bytes);
+    if (frame.size() < bytes || !caps_->admit(connection, frame) || !handle_frame(connection, frame)) {
       break;
     }
     ++served;
@@ -410,6 +415,7 @@ bool Front::is_through(ConnectionRef ref) const {
 
 void Front::closed(ConnectionRef ref) {
   if (Connection* connection = table_->find(ref)) {
+    caps_->on_closed(*connection);
     closer_->on_socket_closed(*connection);
   }
 }
@@ -547,8 +553,11 @@ std::vector<SaslToken> Front::take_sasl_tokens() {
 void Front::limit_digest_logins(DigestLimit limit) {
   authenticator_->limit_digest_logins(std::move(limit));
 }
-std::optional<MonoTime> Front::next_login_turn() const {
-  return authenticator_->next_login_turn();
+MonoTime Front::next_turn(MonoTime latest) const {
+  return caps_->next_turn(std::min(latest, authenticator_->next_login_turn().value_or(latest)));
+}
+void Front::share_cap_budgets(CapBudgets& budgets) {
+  caps_->share_budgets(budgets);
 }
 std::optional<NodeId> Front::take_wanted_leader() {
   return authenticator_->take_wanted_leader();

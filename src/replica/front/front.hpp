@@ -27,6 +27,8 @@
 namespace quorate::replica {
 
 class Authenticator;
+class CapBudgets;
+class CapEnforcer;
 struct Connection;
 class ConnectionCloser;
 class ConnectionTable;
@@ -137,8 +139,10 @@ class Front {
   // Without a call, digest logins take effect at once. While a login waits for its turn, its session stays alive and
   // only pings are answered.
   void limit_digest_logins(DigestLimit limit);
-  // When serve() has to be called for a login that waits.
-  [[nodiscard]] std::optional<MonoTime> next_login_turn() const;
+  // When serve() has to be called for a login or a capped client that waits, or `latest` if that is earlier.
+  [[nodiscard]] MonoTime next_turn(MonoTime latest) const;
+  // Makes the caps draw on `budgets`, which all fronts of a server share (S-216). Without a call it has its own.
+  void share_cap_budgets(CapBudgets& budgets);
   // The server to which an authorized client has asked to transfer leadership since the last call.
   [[nodiscard]] std::optional<NodeId> take_wanted_leader();
 
@@ -201,6 +205,7 @@ class Front {
   std::unique_ptr<SessionHandshake> handshake_;
   std::unique_ptr<ReplyDelivery> delivery_;
   std::unique_ptr<HistoryReads> history_;
+  std::unique_ptr<CapEnforcer> caps_;
   Degradation degradation_ = Degradation::normal;
   std::size_t freed_bytes_ = 0;
 };

@@ -9,6 +9,7 @@
 #include <string>
 #include <unordered_map>
 
+#include "server/clients/locked_cap_budgets.hpp"
 #include "server/clients/password_limiter.hpp"
 
 namespace quorate::server {
@@ -43,6 +44,7 @@ class ClientLimits {
   [[nodiscard]] std::size_t descriptors_max() const { return config_.descriptors_max; }
 
   [[nodiscard]] PasswordLimiter& passwords() { return passwords_; }
+  [[nodiscard]] replica::CapBudgets& cap_budgets() { return cap_budgets_; }
 
  private:
   [[nodiscard]] const char* exhausted_under_lock() const;
@@ -53,6 +55,7 @@ class ClientLimits {
   std::size_t open_ = 0;
   std::size_t lingering_ = 0;
   PasswordLimiter passwords_{failed_logins_budget};
+  LockedCapBudgets cap_budgets_;
 };
 
 }  // namespace quorate::server

@@ -151,7 +151,7 @@ void ClientLoop::wait() {
   const bool is_busy = work_left_ || port_.has_input();
   const bool is_stirred = stirred_ || next_barrier_ > now_;
   const MonoTime tick = after_ms(now_, is_stirred ? busy_tick_ms : idle_tick_ms);
-  poller_.wait(now_, is_busy ? now_ : std::min(tick, front_.next_login_turn().value_or(tick)), ready_);
+  poller_.wait(now_, is_busy ? now_ : front_.next_turn(tick), ready_);
   now_ = net::monotonic_now();
   stirred_ = !ready_.empty();
 }

@@ -38,6 +38,7 @@ ClientPort::ClientPort(ClientLimits& limits, net::Poller& poller, replica::Front
       front_(front),
       block_(block_bytes, '\0'),
       close_lines_(front.config().frame_bytes_max) {
+  front.share_cap_budgets(limits.cap_budgets());
   front.limit_digest_logins([&passwords = limits.passwords()](const std::string& address, SessionId session,
                                                               const replica::VerifiedIdentity& identity,
                                                               MonoTime now) -> std::optional<MonoTime> {

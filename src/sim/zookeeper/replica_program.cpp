@@ -89,6 +89,7 @@ void ReplicaProgram::begin(Restart restart) {
     front.keeper_extensions = knobs.has_keeper_extensions;
     front.super_digest = replica::digest_id(operator_secret, front.digest_algorithm);
     ClientLoop& made = loops_.emplace_back(std::move(front), replica_->tree(), Prng(restart.prng.next_u64()));
+    made.front.share_cap_budgets(cap_budgets_);
     replica_->attach(loop, made.mail, made.front.watches());
   }
 }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "replica/common/mailbox.hpp"
+#include "replica/front/caps/cap_budgets.hpp"
 #include "replica/front/front.hpp"
 #include "replica/replica.hpp"
 #include "sim/cluster/program.hpp"
@@ -117,6 +118,7 @@ class ReplicaProgram final : public Program {
   std::function<void(std::size_t loop)> has_mail_;
   tree::Tree loaded_;  // What sink() took last.
   std::optional<replica::Replica> replica_;
+  replica::CapBudgets cap_budgets_;
   std::deque<ClientLoop> loops_;  // They stay where they are.
   std::set<NodeId> unreachable_;
   bool is_stirred_ = false;  // It was told something since its last output.

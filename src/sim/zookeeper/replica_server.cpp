@@ -162,9 +162,14 @@ void ReplicaServer::serve(std::size_t number) {
   const bool keeps_clients = !is_evicting_ && !state.is_forming();
   contact_ = keeps_clients ? state.leader_contact() : contact_;
   clients.front.set_leader_contact(contact_, keeps_clients ? state.contact_while_flushing() : MonoTime{});
+  const replica::FrontStats& stats = clients.front.stats();
+  const auto [requests, sessions] = std::pair(stats.requests_delayed_by_caps, stats.sessions_delayed_by_caps);
   if (clients.front.serve(clients.mail, now())) {
     wake(number);
   }
+  delayed_requests_ += stats.requests_delayed_by_caps - requests;
+  delayed_sessions_ += stats.sessions_delayed_by_caps - sessions;
+  set_alarm(number);
   if (const std::optional<replica::ReadBarrier> barrier = clients.front.take_barrier()) {
     later(number == 0 ? 0 : chance_.between(0, around().knobs.loop_lag_us), [this, number, id = *barrier] {
       program_->read_index(number, id, now());
@@ -184,6 +189,15 @@ void ReplicaServer::serve(std::size_t number) {
   gather(number);
   answer(number);
   turn();
+}
+
+void ReplicaServer::set_alarm(std::size_t number) {
+  MonoTime& alarm = loops_[number].alarm;
+  const MonoTime latest = alarm > now() ? alarm : after_us(now(), look_us);
+  if (const MonoTime due = program_->loops()[number].front.next_turn(latest); due < latest && due > now()) {
+    alarm = due;
+    later(clock().world_us(elapsed_us(now(), due)) + 1, [this, number] { wake(number); });
+  }
 }
 
 void ReplicaServer::gather(std::size_t number) {

@@ -45,6 +45,10 @@ class ReplicaServer final : public Server {
   void send(ConnectionId connection, std::string bytes);
   void hang_up(ConnectionId connection);
 
+  // Requests and new sessions that had to wait for a cap, in all of its lives.
+  [[nodiscard]] std::uint64_t delayed_requests() const { return delayed_requests_; }
+  [[nodiscard]] std::uint64_t delayed_sessions() const { return delayed_sessions_; }
+
   // Of the process that is up.
   [[nodiscard]] const MembershipDriver& membership() const { return *membership_; }
   [[nodiscard]] std::string unfinished_membership_work() const override { return membership_->unfinished_work(); }
@@ -78,6 +82,7 @@ class ReplicaServer final : public Server {
   struct Loop {
     bool is_due = false;
     bool is_handing = false;
+    MonoTime alarm{};                             // When it is woken for a capped client.
     std::deque<std::unique_ptr<Handed>> handed;   // To the replica.
     std::deque<std::unique_ptr<Handed>> refused;  // And back.
   };
@@ -89,6 +94,7 @@ class ReplicaServer final : public Server {
 
   void wake(std::size_t loop);
   void serve(std::size_t loop);
+  void set_alarm(std::size_t loop);
   void gather(std::size_t loop);
   void submit_handed(std::size_t loop);
   void answer(std::size_t loop);
@@ -115,6 +121,8 @@ class ReplicaServer final : public Server {
   std::vector<Loop> loops_;
   std::vector<Connection> connections_;
   std::uint64_t last_connection_ = 0;
+  std::uint64_t delayed_requests_ = 0;
+  std::uint64_t delayed_sessions_ = 0;
   std::vector<replica::Front::Action> actions_;
   std::vector<replica::Front::Touch> touches_;
 };

@@ -68,6 +68,16 @@ void ReplicaWorkload::begin() {
     users_.push_back(std::make_unique<User>(society_, number, Prng(seeds.next_u64())));
     users_.back()->begin();
   }
+  society_.has_caps = CappedNeighbour::is_in_run(seed_);
+  if (society_.has_caps) {
+    neighbour_ = std::make_unique<CappedNeighbour>(society_, Prng(seeds.next_u64()), [this] {
+      return std::ranges::any_of(users_, [](const auto& user) { return user->is_waiting(); });
+    });
+  }
+}
+
+std::int64_t ReplicaWorkload::answer_lag_us() const {
+  return 10 * around_.knobs.loop_lag_us + (society_.has_caps ? CappedNeighbour::visitor_delay_us : 0);
 }
 
 std::string ReplicaWorkload::what_waits() const {
@@ -132,6 +142,8 @@ void ReplicaWorkload::add_to(Report& report) const {
   for (const ReplicaServer* server : servers_) {
     const Counters& counters = server->counters();
     const auto [admissions, retirements, address_updates, first_voters] = counters.membership_changes;
+    report.goals["requests delayed by a cap"] += server->delayed_requests();
+    report.goals["new sessions delayed by a cap"] += server->delayed_sessions();
     report.goals["writes refused for memory"] += counters.refused_for_memory;
     report.goals["servers let in, or their former selves removed"] += admissions;
     report.goals["members retired because no file lists them"] += retirements;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sim/cluster/workload.hpp"
+#include "sim/zookeeper/capped_neighbour.hpp"
 #include "sim/zookeeper/chronicle.hpp"
 #include "sim/zookeeper/user.hpp"
 #include "sim/zookeeper/visitor.hpp"
@@ -31,7 +32,7 @@ class ReplicaWorkload final : public Workload {
   [[nodiscard]] bool admits_members() const override { return true; }
   void ask_all(NodeId leader, const std::vector<NodeId>& members) override;
   [[nodiscard]] std::vector<std::string> unanswered() const override;
-  [[nodiscard]] std::int64_t answer_lag_us() const override { return 10 * around_.knobs.loop_lag_us; }
+  [[nodiscard]] std::int64_t answer_lag_us() const override;
   void judge() override;
   void add_to(Report& report) const override;
 
@@ -45,6 +46,7 @@ class ReplicaWorkload final : public Workload {
   std::vector<ReplicaServer*> servers_;
   Society society_;
   std::vector<std::unique_ptr<User>> users_;
+  std::unique_ptr<CappedNeighbour> neighbour_;  // In runs with caps.
   std::vector<std::unique_ptr<Visitor>> visitors_;
   std::uint64_t undecided_histories_ = 0;
   std::uint64_t keeper_writes_ = 0;

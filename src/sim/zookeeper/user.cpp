@@ -491,8 +491,10 @@ void User::take(ByteView payload) {
   }
   const auto asked = answered_by(reply);
   if (asked == requests_.end()) {
-    society_.around.judges.violate("I-202", fmt::format("user {} gets an answer to {}, and {} is the next", number_,
-                                                        reply.xid, requests_.empty() ? 0 : requests_.front().xid));
+    if (reply.xid != wire::ping_xid || !society_.has_caps) {
+      society_.around.judges.violate("I-202", fmt::format("user {} gets an answer to {}, and {} is the next", number_,
+                                                          reply.xid, requests_.empty() ? 0 : requests_.front().xid));
+    }
     return;
   }
   judge_service();

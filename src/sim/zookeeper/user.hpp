@@ -42,6 +42,7 @@ struct Society {
     std::uint32_t generation = 0;  // Of the session.
   };
   std::vector<Wish> wishes = {};
+  bool has_caps = false;  // Servers then send pings of their own (S-217).
   bool is_over = false;   // Nobody begins anything,
   MonoTime calm_since{};  // since then; the faults ended before.
 

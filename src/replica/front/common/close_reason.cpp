@@ -37,6 +37,8 @@ std::string_view describe(CloseReason reason) {
       "this server is resyncing from the leader's snapshot",
       "ClickHouse's use_compression and pass_opentelemetry_tracing_context are not supported",
       "the client expects another cluster: its ensemble name is not in ensembleAuthName",
+      "the backlog of its capped requests was too large for a whole session timeout (quorate limit)",
+      "the client left while a cap delayed its new session (quorate limit)",
   });
   static_assert(words.size() == close_reasons);
   const auto position = static_cast<std::size_t>(std::to_underlying(reason));

@@ -37,8 +37,10 @@ enum class CloseReason : std::uint8_t {
   state_replaced,        // By a peer's snapshot: the client looks again at what it watches.
   unsupported_dialect,   // A ClickHouse handshake that asks for compression or tracing (KE-103).
   wrong_ensemble,        // The client named a cluster that ensembleAuthName does not list.
+  capped_backlog,        // A cap holds back more of its requests than the server buffers (S-217).
+  capped_session,        // It stopped sending while a cap held back its new session.
 };
-inline constexpr std::size_t close_reasons = 28;
+inline constexpr std::size_t close_reasons = 30;
 
 // "its session expired": ends the sentence "connection closed: ".
 [[nodiscard]] std::string_view describe(CloseReason reason);

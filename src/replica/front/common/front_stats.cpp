@@ -41,11 +41,15 @@ void FrontStats::add(const FrontStats& other) {
                                                     &FrontStats::handshakes_timed_out,
                                                     &FrontStats::large_requests_rejected,
                                                     &FrontStats::connections_rate_limited,
+                                                    &FrontStats::requests_delayed_by_caps,
+                                                    &FrontStats::sessions_delayed_by_caps,
                                                     &FrontStats::ensemble_names_accepted,
                                                     &FrontStats::ensemble_names_refused,
                                                     &FrontStats::ensemble_names_skipped}) {
     this->*counter += other.*counter;
   }
+  caps = std::max(caps, other.caps);
+  caps_ignored = std::max(caps_ignored, other.caps_ignored);
   if (other.reply_bytes_last >= 0) {
     reply_bytes_last = other.reply_bytes_last;
     reply_bytes_min = reply_bytes_min < 0 ? other.reply_bytes_min : std::min(reply_bytes_min, other.reply_bytes_min);

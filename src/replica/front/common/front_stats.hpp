@@ -67,6 +67,10 @@ struct FrontStats {
   std::uint64_t handshakes_timed_out = 0;      // Protocol 1.8.
   std::uint64_t large_requests_rejected = 0;   // Protocol 14.4.
   std::uint64_t connections_rate_limited = 0;  // Protocol 14.5.
+  std::uint64_t requests_delayed_by_caps = 0;  // S-216
+  std::uint64_t sessions_delayed_by_caps = 0;
+  std::uint64_t caps = 0;          // In force now. All fronts have the same ones.
+  std::uint64_t caps_ignored = 0;  // Malformed, or too many (S-215).
   std::int64_t reply_bytes_last = -1;
   std::int64_t reply_bytes_min = -1;
   std::int64_t reply_bytes_max = -1;

@@ -220,6 +220,7 @@ struct Connection {
     std::uint64_t first_ordinal = 0;         // Of unanswered[0].
     std::size_t ephemeral_bytes = 0;         // The sum over `unanswered`.
     std::size_t reads_attached = 0;          // Frames behind the current write that were submitted with it.
+    bool attaches_reads = true;              // False while those frames may be capped (RequestCaps).
     std::uint64_t large_writes_end = 0;      // The ordinal after the newest large write.
     std::vector<std::string> refused_reads;  // The frames that were attached to refused writes, in order.
   };

@@ -70,6 +70,7 @@ bool WriteSubmitter::may_attach_reads(const Connection& connection, wire::Opcode
                                    config_.checks_acls_early || config_.large_request_threshold >= 0 ||
                                    config_.request_throttle_max > 0 || connection.barrier.level != ReadLevel::session;
   return opcode != wire::Opcode::reconfig && opcode != wire::Opcode::close_session && !checks_each_request &&
+         connection.writes.attaches_reads &&
          !(last_refusal_ && elapsed_us(*last_refusal_, clock_.now()) < refusals_last_us) &&
          connection.writes.first_ordinal >= connection.writes.large_writes_end;
 }

@@ -343,6 +343,10 @@ std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontSt
   metrics->connections_rate_limited = front.connections_rate_limited;
   metrics->requests_throttled = front.operations_throttled;
   metrics->large_requests_rejected = front.large_requests_rejected;
+  metrics->caps = front.caps;
+  metrics->caps_ignored = front.caps_ignored;
+  metrics->requests_delayed_by_caps = front.requests_delayed_by_caps;
+  metrics->sessions_delayed_by_caps = front.sessions_delayed_by_caps;
   metrics->auth_failures = front.auth_failed;
   metrics->ensemble_names_accepted = front.ensemble_names_accepted;
   metrics->ensemble_names_refused = front.ensemble_names_refused;

@@ -1,0 +1,73 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "replica/front/caps/cap_accounts.hpp"
+#include "replica/front/caps/request_paths.hpp"
+#include "replica/front/requests/request_reader.hpp"
+
+namespace quorate::replica {
+
+// Holds back the requests of a front's sessions while a cap on requests or bytes is used up (S-216, S-217).
+//
+// Only the first request of a connection is ever held, and it stays in the input, so a session's order cannot change.
+// Each request is paid for once. A held connection is made ready when its tokens are due, and has its pings answered.
+class RequestCaps {
+ public:
+  RequestCaps(const FrontConfig& config, FrontStats& stats, const FrontClock& clock, ConnectionTable& table,
+              ConnectionCloser& closer, ReplyWriter& replies, RequestReader& reader, const CapTable& caps);
+
+  // Whether `frame`, the first in the connection's input, may run now.
+  [[nodiscard]] bool admit(Connection& connection, ByteView frame, CapBudgets& budgets);
+  // Charges the replies of the slice that has just been served.
+  void end_slice(const Connection& connection, CapBudgets& budgets);
+  void on_closed(const Connection& connection, CapBudgets& budgets);
+  // Makes ready the connections whose tokens are due.
+  void release_due(CapBudgets& budgets);
+  [[nodiscard]] std::optional<MonoTime> next_due() const;
+  // Several times a second: keeps held clients from giving up, and disconnects those whose backlog is too large.
+  void watch_held();
+  // The table has changed. Every held request is looked at again.
+  void on_caps_changed();
+
+ private:
+  struct Client {
+    CapAccounts accounts;
+    CapTable::Positions own_caps;              // Of its identities and its address.
+    std::size_t credentials_seen = 0;          // When `own_caps` was found. Credentials only grow.
+    std::uint64_t paid_until = 0;              // Requests that begin before this input offset are paid for.
+    std::optional<std::size_t> output_before;  // Its size before the request whose reply is not charged yet.
+    std::optional<MonoTime> timer;
+    bool is_held = false;
+    bool awaits_timer = false;  // It is held, and new input is no reason to try again.
+    bool has_begun = false;     // It has sent more than setWatches.
+  };
+
+  Client& client_of(const Connection& connection);
+  bool pay(Connection& connection, Client& client, const wire::OpcodeInfo& info, ByteView frame, CapBudgets& budgets);
+  [[nodiscard]] bool is_exempt(const Connection& connection, std::span<const RequestPaths::Named> paths) const;
+  [[nodiscard]] bool has_capped_reads(ByteView following);
+  static void charge_reply(const Connection& connection, Client& client);
+  void set_timer(std::uint32_t slot, std::optional<MonoTime> time);
+
+  const FrontConfig& config_;
+  FrontStats& stats_;
+  const FrontClock& clock_;
+  ConnectionTable& table_;
+  ConnectionCloser& closer_;
+  ReplyWriter& replies_;
+  RequestReader& reader_;
+  const CapTable& caps_;
+  RequestPaths paths_;
+  CapTable::Positions charged_;  // Scratch.
+  std::vector<Client> clients_;  // By slot.
+  std::set<std::pair<MonoTime, std::uint32_t>> timers_;
+};
+
+}  // namespace quorate::replica

@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "replica/front/caps/cap_table.hpp"
+#include "replica/front/connections/connection_closer.hpp"
+
+namespace quorate::replica {
+
+// Holds back the handshakes that ask for a new session while a cap on sessions is used up (S-216).
+//
+// They wait in one line for each cap. Tokens belong to the line and not to a connection, because clients give up on a
+// handshake within seconds: a token always goes to the oldest client that is still there.
+class SessionCaps {
+ public:
+  SessionCaps(FrontStats& stats, const FrontClock& clock, ConnectionTable& table, ConnectionCloser& closer,
+              const CapTable& caps)
+      : stats_(stats), clock_(clock), table_(table), closer_(closer), caps_(caps) {}
+
+  // Whether the handshake in `frame` may be handled now. If not, the connection is made ready when it may.
+  [[nodiscard]] bool admit(Connection& connection, ByteView frame, CapBudgets& budgets);
+  void on_closed(const Connection& connection);
+  void release_due(CapBudgets& budgets);
+  [[nodiscard]] std::optional<MonoTime> next_due() const;
+  // Several times a second: removes the clients that have left from the lines, and closes their connections.
+  void drop_departed();
+  // The table has changed. Every held handshake is looked at again.
+  void on_caps_changed();
+
+ private:
+  struct Line {
+    std::deque<ConnectionRef> waiting;
+    CapGrant grant;  // What is left of its last portion.
+  };
+  struct Applicant {
+    std::size_t next_cap = 0;  // It has a token of its caps before this position.
+    bool is_waiting = false;
+    bool was_delayed = false;
+  };
+
+  bool take_token(std::size_t cap, Line& line, CapBudgets& budgets);
+  [[nodiscard]] Connection* find_waiting(ConnectionRef ref);
+
+  FrontStats& stats_;
+  const FrontClock& clock_;
+  ConnectionTable& table_;
+  ConnectionCloser& closer_;
+  const CapTable& caps_;
+  std::map<std::size_t, Line> lines_;  // By the position of the cap.
+  std::vector<Applicant> applicants_;  // By slot.
+};
+
+}  // namespace quorate::replica

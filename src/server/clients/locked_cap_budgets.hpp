@@ -1,0 +1,26 @@
+#pragma once
+
+#include <cstdint>
+#include <mutex>
+
+#include "replica/front/caps/cap_budgets.hpp"
+
+namespace quorate::server {
+
+// The token buckets of the caps, for the fronts of all client loops. Only capped requests take the lock.
+class LockedCapBudgets final : public replica::CapBudgets {
+ public:
+  [[nodiscard]] replica::CapGrant take(const replica::CapMeter& meter, std::int64_t wanted, MonoTime now) override {
+    const std::lock_guard lock(mutex_);
+    return CapBudgets::take(meter, wanted, now);
+  }
+  void settle(const replica::CapMeter& meter, std::int64_t tokens, MonoTime now) override {
+    const std::lock_guard lock(mutex_);
+    CapBudgets::settle(meter, tokens, now);
+  }
+
+ private:
+  std::mutex mutex_;
+};
+
+}  // namespace quorate::server

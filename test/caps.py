@@ -1,0 +1,241 @@
+#!/usr/bin/python3
+"""`quorate limit` on three servers, with kazoo. Rates are checked only from above, so a slow machine cannot fail them."""
+
+import concurrent.futures
+import contextlib
+import json
+import os
+import subprocess
+import time
+
+from kazoo.client import KazooClient
+from kazoo.exceptions import NoAuthError
+
+from backup_restore import admin_of, open_admin
+from harness import cases, protocol, servers, waiting
+from harness.cases import check, same
+from harness.cluster import Cluster, figures, running
+
+SETTINGS = {"clientLoops": "2", "tickTime": "500"}
+SUPER = ("--auth", "super:secret")
+
+
+class Scene:
+    def __init__(self, options, cluster):
+        self.options, self.cluster = options, cluster
+        self.server = cluster.followers(cluster.leader())[0]
+
+    def run(self, *words, code=0):
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("QUORATE_")}
+        done = subprocess.run([self.options.quorate, *words], capture_output=True, text=True, timeout=120,
+                              env=environment)
+        same(done.returncode, code, f"the exit code of {words}: {done.stderr}")
+        return done
+
+    def limit(self, *words, code=0, chroot=""):
+        return self.run("limit", *words, "--server", self.cluster.hosts() + chroot, code=code)
+
+    def listed(self):
+        return json.loads(self.limit("list", "--json").stdout)
+
+    def await_caps(self, count, members=None):
+        waiting.until(lambda: all(figures(each).get("caps") == str(count) for each in members or self.cluster), 60,
+                      f"every server enforces {count} caps")
+
+    @contextlib.contextmanager
+    def capped(self, scope, target, *rates):
+        self.limit("set", scope, target, *rates, *SUPER)
+        try:
+            self.await_caps(1)
+            yield
+        finally:
+            self.limit("remove", scope, target, *SUPER)
+            self.await_caps(0)
+
+
+@contextlib.contextmanager
+def session(member, login=None, timeout=30):
+    client = KazooClient(f"127.0.0.1:{member.port}", timeout=timeout, auth_data=[("digest", login)] if login else None)
+    client.start(60)
+    try:
+        yield client
+    finally:
+        client.stop()
+        client.close()
+
+
+@contextlib.contextmanager
+def at_most(rate, total, what):
+    """The block uses `total` tokens, of which a full bucket gives one second's worth at once."""
+    began = time.monotonic()
+    yield
+    took = time.monotonic() - began
+    check(total <= rate * (took + 1.05), f"{total} {what} took only {took:.2f} s at a cap of {rate}")
+
+
+def the_command_sets_lists_and_removes(scene):
+    same(scene.limit("list").stdout, "There are no caps.\n", "an empty list")
+    scene.limit("set", "--address", "2001:db8::/32", "--requests", "5", "--sessions", "7", *SUPER)
+    scene.limit("set", "--address", "2001:0db8::1/32", "--bytes", "2M", *SUPER)
+    done = scene.limit("set", "--subtree", "/x y", "--requests", "010", "--json", *SUPER, chroot="/app")
+    subtree = {"scope": "subtree", "target": "/app/x y", "requests": 10, "bytes": None, "sessions": None}
+    same(json.loads(done.stdout), subtree, "the cap that was set")
+    address = {"scope": "address", "target": "2001:0db8::1/32", "requests": None, "bytes": 2 << 20, "sessions": None}
+    same(scene.listed(), {"caps": [address, subtree], "ignored": []}, "the list")
+    same(scene.limit("list").stdout.splitlines()[1].split(), ["address", "2001:0db8::1/32", "-", "2097152", "-"], "a row")
+    scene.limit("remove", "--address", "2001:db8::/32", *SUPER)
+    scene.limit("remove", "--subtree", "/app/x y", *SUPER)
+    check("has no cap" in scene.limit("remove", "--subtree", "/app", *SUPER, code=1).stderr, "a missing cap")
+    for words in (["--requests", "1"], ["--subtree", "/a"], ["--subtree", "a", "--requests", "1"],
+                  ["--subtree", "/a", "--address", "::1", "--requests", "1"], ["--subtree", "/a", "--sessions", "1"],
+                  ["--subtree", "/a", "--requests", "0"], ["--subtree", "/a", "--requests", "-1"],
+                  ["--subtree", "/a", "--bytes", "4G"], ["--subtree", "/a", "--bytes", "1.5M"],
+                  ["--address", "10.0.0.0/33", "--bytes", "1"], ["--identity", "alice", "--bytes", "1"],
+                  ["--identity", "digest:alice:secret", "--bytes", "1"]):
+        check(scene.limit("set", *words, *SUPER, code=2).stderr, f"an error message for {words}")
+    same(scene.listed()["caps"], [], "the caps that are left")
+
+
+def only_an_administrator_changes_caps(scene):
+    path = "/zookeeper/config/limit:subtree:%2Fa"
+    with scene.capped("--subtree", "/a", "--requests", "5"), session(scene.server, "alice:x") as alice:
+        for words in (["set", "--subtree", "/b", "--requests", "1"], ["remove", "--subtree", "/a"]):
+            check("super user" in scene.limit(*words, "--auth", "alice:x", code=1).stderr, f"the refusal of {words}")
+        for change in (lambda: alice.set(path, b"requests=9"), lambda: alice.set_acls(path, alice.get_acls("/")[0])):
+            with contextlib.suppress(NoAuthError):
+                change()
+                check(False, "an ordinary client changed the znode of a cap")
+
+
+def malformed_and_surplus_caps_are_reported(scene):
+    paths = [f"/zookeeper/config/limit:subtree:%2Fmany{number}" for number in range(257)]
+    with session(scene.server, "super:secret") as admin:
+        for result in [admin.create_async(path, b"bytes=9" if path != paths[0] else b"fast") for path in paths]:
+            result.get(60)
+        scene.await_caps(256)
+        same(figures(scene.server)["caps_ignored"], "1", "the metric")
+        same([each["path"] for each in scene.listed()["ignored"]], paths[:1], "the ignored znodes")
+        check(f"ignore {paths[0]}" in scene.limit("list").stderr, "a warning")
+        check("at most 256" in scene.limit("set", "--subtree", "/b", "--bytes", "1", *SUPER, code=1).stderr, "the limit")
+        scene.limit("set", "--subtree", "/many1", "--bytes", "1", *SUPER)
+        for result in [admin.delete_async(path) for path in paths]:
+            result.get(60)
+    scene.await_caps(0)
+
+
+def every_server_caps_an_identity_across_its_loops(scene):
+    def load(member):
+        with contextlib.ExitStack() as stack:
+            clients = [stack.enter_context(session(member, "alice:x")) for _ in range(4)]
+            paths = [client.create("/order-", sequence=True) for client in clients]
+            with at_most(40, 120, "requests"):
+                sent = [[client.set_async(path, b"") for _ in range(30)] for client, path in zip(clients, paths)]
+                for results in sent:
+                    same([each.get(120).version for each in results], list(range(1, 31)), "the order of a session")
+
+    with scene.capped("--identity", "digest:alice", "--requests", "40"):
+        with concurrent.futures.ThreadPoolExecutor(3) as pool:
+            list(pool.map(load, scene.cluster))
+
+
+def replies_count_for_a_subtree(scene):
+    with session(scene.server) as client:
+        client.create("/reports/large", b"x" * 100_000, makepath=True)
+        with scene.capped("--subtree", "/reports", "--bytes", "400K"):
+            with at_most(400 << 10, 12 * 100_000, "bytes"):  # The last reply is paid for afterwards.
+                for result in [client.get_async("/reports/large") for _ in range(13)]:
+                    same(len(result.get(120)[0]), 100_000, "the size of a value")
+
+
+def a_held_client_keeps_its_session_until_the_cap_goes(scene):
+    with session(scene.server, timeout=6) as held, session(scene.server) as other:
+        states = []
+        held.create("/held", ephemeral=True)
+        held.add_listener(states.append)
+        before = int(figures(scene.server)["requests_delayed_by_caps"])
+        with scene.capped("--subtree", "/held", "--bytes", "1"):
+            write = held.set_async("/held", b"x" * 10_000)
+            waiting.until(lambda: int(figures(scene.server)["requests_delayed_by_caps"]) > before, 60, "a delay")
+            waiting.let_pass(8)
+            check("held" in other.get_children("/"), "the ephemeral znode is there, and others are served")
+            check(not write.ready(), "the write waits")
+        same(write.get(60).version, 1, "the write")
+        same(states, [], "changes of the connection's state")
+
+
+def new_sessions_are_delayed(scene):
+    with scene.capped("--address", "127.0.0.0/8", "--sessions", "5"):
+        with at_most(5, 15, "sessions"), concurrent.futures.ThreadPoolExecutor(15) as pool:
+            for connection in list(pool.map(lambda _: protocol.opened(scene.server.port), range(15))):
+                connection.close()
+
+
+def an_operator_removes_a_cap_on_everything(scene):
+    with scene.capped("--address", "0.0.0.0/0", "--requests", "1", "--bytes", "1", "--sessions", "1"):
+        same(len(json.loads(scene.limit("list", "--json", *SUPER).stdout)["caps"]), 1, "the number of caps")
+
+
+def is_enforced(member):
+    with session(member) as client, at_most(20, 40, "requests"):
+        for result in [client.exists_async("/kept") for _ in range(40)]:
+            result.get(120)
+
+
+def caps_survive_a_new_leader_a_restart_and_a_restore(scene):
+    with scene.capped("--subtree", "/kept", "--requests", "20"):
+        former = scene.cluster.leader()
+        former.kill()
+        is_enforced(scene.cluster.leader(60, besides=[former]))
+        former.start()
+        scene.await_caps(1)
+        is_enforced(former)
+        backup = former.home / "backup"
+        scene.run("backup", str(backup), "--admin", admin_of(former), *SUPER)
+    restored = servers.tested(scene.options)
+    try:
+        scene.run("restore", str(backup), str(restored.data))
+        restored.start()
+        scene.await_caps(1, [restored])
+        is_enforced(restored)
+    finally:
+        restored.destroy()
+
+
+def an_older_release_stores_caps_for_later(scene):
+    older = scene.server
+    older.stop()
+    older.binary = scene.options.older
+    older.start()
+    scene.run("limit", "set", "--subtree", "/kept", "--requests", "20", "--server", f"127.0.0.1:{older.port}", *SUPER)
+    others = [member for member in scene.cluster if member is not older]
+    scene.await_caps(1, others)
+    is_enforced(others[0])
+    older.stop()
+    older.binary = scene.options.quorate
+    older.start()
+    scene.await_caps(1)
+    is_enforced(older)
+
+
+def main():
+    parser = servers.arguments(__doc__)
+    parser.add_argument("--older", metavar="BIN", help="the binary of a release without caps, for a mixed cluster")
+    options = parser.parse_args()
+    report = cases.Report(options.only)
+    cluster = Cluster(options, settings=SETTINGS)
+    for member in cluster:
+        open_admin(member)
+    with running(cluster):
+        scene = Scene(options, cluster)
+        for case in (the_command_sets_lists_and_removes, only_an_administrator_changes_caps,
+                     malformed_and_surplus_caps_are_reported, every_server_caps_an_identity_across_its_loops,
+                     replies_count_for_a_subtree, a_held_client_keeps_its_session_until_the_cap_goes,
+                     new_sessions_are_delayed, an_operator_removes_a_cap_on_everything,
+                     caps_survive_a_new_leader_a_restart_and_a_restore,
+                     *([an_older_release_stores_caps_for_later] if options.older else [])):
+            report.run(case.__name__.replace("_", " "), case, scene)
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()
