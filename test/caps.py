@@ -41,6 +41,7 @@ class Scene:
     def await_caps(self, count, members=None):
         waiting.until(lambda: all(figures(each).get("caps") == str(count) for each in members or self.cluster), 60,
                       f"every server enforces {count} caps")
+        waiting.let_pass(0.1)  # The metric shows the first client loop that has them, and the others follow (S-215).
 
     @contextlib.contextmanager
     def capped(self, scope, target, *rates):

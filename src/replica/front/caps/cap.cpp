@@ -1,7 +1,6 @@
 #include "replica/front/caps/cap.hpp"
 
 #include <algorithm>
-#include <fmt/format.h>
 #include <optional>
 #include <utility>
 
@@ -92,7 +91,8 @@ Result<Cap> parse_cap(const CapZnode& znode) {
 
 Result<void> check_cap_target(const Cap& cap) {
   if (cap.target.size() > cap_target_bytes_max) {
-    return failure(ErrorCode::invalid, fmt::format("the target of a cap has at most {} bytes", cap_target_bytes_max));
+    return failure(ErrorCode::invalid,
+                   "the target of a cap has at most " + std::to_string(cap_target_bytes_max) + " bytes");
   }
   if (cap.scope == CapScope::identity) {
     return check_capped_identity(cap.target);
@@ -112,7 +112,7 @@ Result<void> check_cap(const Cap& cap) {
     return failure(ErrorCode::invalid, "a cap needs a rate of requests, bytes or sessions");
   }
   if (std::max({requests, bytes, sessions}) > cap_rate_max) {
-    return failure(ErrorCode::invalid, fmt::format("a rate is at most {} a second", cap_rate_max));
+    return failure(ErrorCode::invalid, "a rate is at most " + std::to_string(cap_rate_max) + " a second");
   }
   if (sessions > 0 && cap.scope != CapScope::address) {
     return failure(ErrorCode::invalid, "new sessions can be capped only for an address range");
@@ -130,10 +130,12 @@ bool has_same_target(const Cap& one, const Cap& other) {
 }
 
 std::string cap_znode_name(const Cap& cap) {
-  std::string name = fmt::format("{}{}:", cap_name_prefix, cap_scope_names.at(std::to_underlying(cap.scope)));
+  std::string name(cap_name_prefix);
+  name.append(cap_scope_names.at(std::to_underlying(cap.scope))).append(":");
   for (const char each : cap.target) {
     const auto byte = static_cast<unsigned char>(each);
-    name += byte <= ' ' || byte > '~' || each == '/' || each == '%' ? fmt::format("%{:02X}", byte) : std::string{each};
+    const bool is_escaped = byte <= ' ' || byte > '~' || each == '/' || each == '%';
+    name += is_escaped ? "%" + upper(bytes_to_hex({&each, 1})) : std::string{each};
   }
   return name;
 }
@@ -142,7 +144,7 @@ std::string cap_znode_data(const Cap& cap) {
   std::string data;
   for (const auto& [name, rate] : cap_rate_fields) {
     if (cap.rates.*rate > 0) {
-      append_item(data, fmt::format("{}={}", name, cap.rates.*rate), " ");
+      append_item(data, std::string(name) + "=" + std::to_string(cap.rates.*rate), " ");
     }
   }
   return data;
@@ -155,7 +157,7 @@ std::vector<StoredCap> read_caps(std::vector<CapZnode> znodes) {
   for (CapZnode& znode : znodes) {
     Result<Cap> cap = parse_cap(znode);
     if (cap && ++valid > caps_max) {
-      cap = failure(ErrorCode::invalid, fmt::format("there are more than {} caps", caps_max));
+      cap = failure(ErrorCode::invalid, "there are more than " + std::to_string(caps_max) + " caps");
     }
     stored.push_back({.name = std::move(znode.name), .cap = std::move(cap)});
   }

@@ -12,11 +12,10 @@ constexpr std::int64_t bucket_debt_ns_max = 3600 * bucket_ns;
 constexpr std::uint64_t portions_a_second = 200;
 constexpr std::int64_t bucket_sweep_ms = 60'000;
 
-// Rounded up, so that a rate is never exceeded. The bounds keep all products below 2^63.
+// Rounded down, so that a full bucket holds a second's tokens at any rate. The bounds keep all products below 2^63.
 std::int64_t refill_ns(const CapMeter& meter, std::int64_t tokens) {
   const std::uint64_t bounded = std::min(static_cast<std::uint64_t>(tokens), 2 * cap_rate_max);
-  return static_cast<std::int64_t>(
-      std::min<std::uint64_t>((bounded * bucket_ns + meter.rate - 1) / meter.rate, bucket_debt_ns_max));
+  return static_cast<std::int64_t>(std::min<std::uint64_t>(bounded * bucket_ns / meter.rate, bucket_debt_ns_max));
 }
 
 }  // namespace

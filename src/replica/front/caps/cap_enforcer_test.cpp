@@ -85,6 +85,7 @@ TEST(Caps, delay_requests_to_the_rate_in_their_order) {  // S-216, S-217
   std::int32_t expected = 2;
   for (int second = 0; second < 6; ++second) {
     at.wait_ms(second == 0 ? 0 : 1000);
+    at.server.run(20);
     const std::vector<std::int32_t> xids = capped_xids(alice);
     EXPECT_EQ(xids.size(), 10U) << second;
     for (const std::int32_t xid : xids) {

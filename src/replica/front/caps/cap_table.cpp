@@ -1,7 +1,6 @@
 #include "replica/front/caps/cap_table.hpp"
 
 #include <algorithm>
-#include <fmt/format.h>
 #include <optional>
 #include <utility>
 
@@ -64,7 +63,7 @@ void CapTable::load() {
       continue;
     }
     // A cap that is set again gets new buckets, and so starts without debts.
-    const std::uint64_t key = checksum(fmt::format("{} {}", name, raw(changed.at(name))));
+    const std::uint64_t key = checksum(name, static_cast<std::uint64_t>(raw(changed.at(name))));
     caps_.push_back({.cap = *cap,
                      .range = tree::parse_address_prefix(cap->target).value_or(tree::AddressPrefix{}),
                      .requests = {.key = key, .rate = cap->rates.requests},
