@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`quorate limit` on three servers, with kazoo. Rates are checked only from above, so a slow machine cannot fail them."""
+"""`quorate limit` on three servers, with kazoo. Rates are checked only from above, so that a slow machine passes."""
 
 import concurrent.futures
 import contextlib
@@ -83,7 +83,8 @@ def the_command_sets_lists_and_removes(scene):
     same(json.loads(done.stdout), subtree, "the cap that was set")
     address = {"scope": "address", "target": "2001:0db8::1/32", "requests": None, "bytes": 2 << 20, "sessions": None}
     same(scene.listed(), {"caps": [address, subtree], "ignored": []}, "the list")
-    same(scene.limit("list").stdout.splitlines()[1].split(), ["address", "2001:0db8::1/32", "-", "2097152", "-"], "a row")
+    row = scene.limit("list").stdout.splitlines()[1]
+    same(row.split(), ["address", "2001:0db8::1/32", "-", "2097152", "-"], "a row")
     scene.limit("remove", "--address", "2001:db8::/32", *SUPER)
     scene.limit("remove", "--subtree", "/app/x y", *SUPER)
     check("has no cap" in scene.limit("remove", "--subtree", "/app", *SUPER, code=1).stderr, "a missing cap")
@@ -117,7 +118,8 @@ def malformed_and_surplus_caps_are_reported(scene):
         same(figures(scene.server)["caps_ignored"], "1", "the metric")
         same([each["path"] for each in scene.listed()["ignored"]], paths[:1], "the ignored znodes")
         check(f"ignore {paths[0]}" in scene.limit("list").stderr, "a warning")
-        check("at most 256" in scene.limit("set", "--subtree", "/b", "--bytes", "1", *SUPER, code=1).stderr, "the limit")
+        refused = scene.limit("set", "--subtree", "/b", "--bytes", "1", *SUPER, code=1)
+        check("at most 256" in refused.stderr, "the limit")
         scene.limit("set", "--subtree", "/many1", "--bytes", "1", *SUPER)
         for result in [admin.delete_async(path) for path in paths]:
             result.get(60)
