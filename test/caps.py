@@ -167,10 +167,14 @@ def a_held_client_keeps_its_session_until_the_cap_goes(scene):
 
 
 def new_sessions_are_delayed(scene):
-    with scene.capped("--address", "127.0.0.0/8", "--sessions", "5"):
+    def storm():
         with at_most(5, 15, "sessions"), concurrent.futures.ThreadPoolExecutor(15) as pool:
             for connection in list(pool.map(lambda _: protocol.opened(scene.server.port), range(15))):
                 connection.close()
+        return int(figures(scene.server)["sessions_delayed_by_caps"]) > 0
+
+    with scene.capped("--address", "127.0.0.0/8", "--sessions", "5"):
+        waiting.until(storm, 120, "a new session is delayed")
 
 
 def an_operator_removes_a_cap_on_everything(scene):
