@@ -202,7 +202,7 @@ bool ReadExecutor::advance_listing(Connection& connection, std::string_view path
   const auto children = static_cast<std::size_t>(directory.stat.num_children);
   std::shared_ptr<SlicedListing>& listing = connection.reads.listing;
   if (!listing && children > SlicedListing::slice_names && *listing_bytes_ < listing_bytes_max) {
-    listing = std::make_shared<SlicedListing>(tree_, directory, listing_bytes_);
+    listing = std::make_shared<SlicedListing>(directory, listing_bytes_);
   }
   if (!listing || !listing->is_valid(directory)) {
     listing.reset();
