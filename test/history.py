@@ -146,7 +146,7 @@ def a_large_session(options):  # S-213, H-309
         same(at.client.children("/e").body[0], ["7"], "the children")
         changes = lines(at("history", "/e", "--recursive", "--json", "-n", 3001))
         same(sorted((each["zxid"], each["ordinal"], each["path"]) for each in changes),
-             [*((ended, ordinal, name) for ordinal, name in enumerate(sorted(names))), (again, 0, "/e/7")], "the changes")
+             [*((ended, *each) for each in enumerate(sorted(names))), (again, 0, "/e/7")], "the changes")
 
 
 def created_again(options):

@@ -90,9 +90,14 @@ void Recorder::defer_changes() {
 }
 
 void Recorder::add_deferred(const tree::ZnodeChange& change) {
-  if (stored_deferrals_ == 0) {
-    append(held_.front().block->body, held_.front().deferred.value(), change);
+  if (stored_deferrals_ > 0) {
+    return;
   }
+  std::string& body = held_.front().block->body;
+  if (body.size() >= config_.block_bytes) {
+    body.reserve(config_.unwritten_bytes_max);  // Growing would copy megabytes in one slice. Unused pages cost nothing.
+  }
+  append(body, held_.front().deferred.value(), change);
 }
 
 void Recorder::end_deferred() {

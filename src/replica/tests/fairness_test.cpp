@@ -116,7 +116,7 @@ TEST(Fairness, the_census_finds_a_light_writer_only_beside_busy_ones) {  // S-21
     for (int period = 0; period < periods; ++period) {
       for (std::int64_t session = 1; session <= 20; ++session) {
         for (int write = 0; write < (session == 1 ? writes_of_first : 100); ++write) {
-          census.count(SessionId{session});
+          census.count(SessionId{session}, 100);
         }
       }
       census.tick(now = after_ms(now, WriterCensus::period_ms));
@@ -128,6 +128,16 @@ TEST(Fairness, the_census_finds_a_light_writer_only_beside_busy_ones) {  // S-21
   EXPECT_TRUE(after_periods(2, 2));
   EXPECT_TRUE(after_periods(2, 0));
   EXPECT_FALSE(after_periods(2, 0));
+}
+
+TEST(Fairness, the_census_weighs_writes_by_their_size) {  // S-210
+  WriterCensus census;
+  for (std::int64_t period = 1; period <= 2; ++period) {
+    census.count(SessionId{1}, 100);
+    census.count(SessionId{2}, 100'000);
+    census.tick(after_ms(MonoTime{}, period * WriterCensus::period_ms));
+  }
+  EXPECT_TRUE(census.has_light_writer());
 }
 
 TEST(Fairness, existing_and_resuming_sessions_come_before_a_storm_of_new_ones) {  // S-211

@@ -60,7 +60,7 @@ void ReplyRouter::route(const Outcome& outcome, const Origin& origin) {
     post_events();
   }
   if (outcome.kind == Outcome::Kind::write) {
-    census_.count(outcome.command.session);
+    census_.count(outcome.command.session, outcome.command.request.size());
     if (origin.front == Origin::nobody) {
       return;  // Another server replies.
     }

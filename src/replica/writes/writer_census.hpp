@@ -17,9 +17,11 @@ class WriterCensus {
  public:
   static constexpr std::int64_t period_ms = 250;
 
-  void count(SessionId session) {
-    ++counts_[(static_cast<std::uint64_t>(raw(session)) * multiplier_) >> (64U - counter_bits)];
-    ++writes_;
+  // A write counts once more for each KiB of its request.
+  void count(SessionId session, std::size_t bytes) {
+    counts_[(static_cast<std::uint64_t>(raw(session)) * multiplier_) >> (64U - counter_bits)] +=
+        static_cast<std::uint32_t>(1 + (bytes >> 10U));
+    has_writes_ = true;
   }
   // Ends the period if it is over. Returns has_light_writer().
   bool tick(MonoTime now);
@@ -32,7 +34,7 @@ class WriterCensus {
   [[nodiscard]] bool is_uneven() const;
 
   std::array<std::uint32_t, std::size_t{1} << counter_bits> counts_{};
-  std::uint64_t writes_ = 0;
+  bool has_writes_ = false;
   std::uint64_t multiplier_ = 0x9E3779B97F4A7C15;  // It changes with each period, and with it who shares a counter.
   MonoTime period_end_{};
   bool was_uneven_ = false;

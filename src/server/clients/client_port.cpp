@@ -16,6 +16,8 @@ namespace quorate::server {
 namespace {
 
 constexpr std::size_t block_bytes = 128U << 10;
+// Closing a socket costs as much as many requests, and thousands of clients may hang up at once (S-211).
+constexpr std::size_t hangups_a_turn = 32;
 constexpr std::int64_t linger_ms = 2000;
 // A closing connection whose other side takes nothing for this long is cut off: the front counts it no more, and what
 // it still holds (a descriptor, a buffer, a place among its address's connections) must not stay for ever (S-203).
@@ -123,13 +125,17 @@ void ClientPort::enqueue(std::uint32_t slot) {
   Connection& connection = connections_[slot];
   if (!connection.queued) {
     connection.queued = true;
-    readable_.push_back(slot);
+    connection.hangup && !connection.is_ending ? hung_up_.push_back(slot) : readable_.push_back(slot);
   }
 }
 
 void ClientPort::read(MonoTime now) {
   now_ = now;
   std::swap(readable_, batch_);
+  for (std::size_t count = 0; count < hangups_a_turn && !hung_up_.empty(); ++count) {
+    batch_.push_back(hung_up_.pop_front());
+    connections_[batch_.back()].is_ending = connections_[batch_.back()].hangup;
+  }
   for (const std::uint32_t slot : batch_) {
     connections_[slot].queued = false;
     read_one(slot);

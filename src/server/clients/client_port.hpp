@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "base/ring.hpp"
 #include "net/poller.hpp"
 #include "net/stream.hpp"
 #include "replica/front/auth/identity.hpp"
@@ -47,7 +48,7 @@ class ClientPort {
   void tick(MonoTime now);
 
   // True if there is input that was left for the next turn.
-  [[nodiscard]] bool has_input() const { return !readable_.empty(); }
+  [[nodiscard]] bool has_input() const { return !readable_.empty() || !hung_up_.empty(); }
   [[nodiscard]] std::size_t connections() const { return open_; }
   // The other side's address; empty if the connection is gone.
   [[nodiscard]] std::string_view host_of(replica::ConnectionRef connection) const;
@@ -61,10 +62,11 @@ class ClientPort {
     std::uint32_t life = 0;
     std::string host;
     std::uint16_t port = 0;
-    bool queued = false;        // In readable_.
+    bool queued = false;        // In readable_ or hung_up_.
     bool parked = false;        // Has input, but the front wants none for now.
     bool broken = false;        // Nothing reaches the other side any more.
     bool hangup = false;        // The other side has finished: read on until the end is seen.
+    bool is_ending = false;     // It has had its turn in hung_up_.
     bool blocked = false;       // The socket takes no more; the poller reports room.
     std::uint64_t sent = 0;     // Bytes, and how many of them had arrived
     std::uint64_t arrived = 0;  // at the last look.
@@ -107,6 +109,7 @@ class ClientPort {
   std::vector<Lingering> lingering_;
   std::vector<std::uint32_t> free_lingering_;
   std::vector<std::uint32_t> readable_;
+  Ring<std::uint32_t> hung_up_;
   std::vector<std::uint32_t> batch_;
   std::vector<replica::Front::Action> actions_;
   std::string block_;  // What one read fills; the front copies what it keeps.

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::int64_t neighbour_pulse_us = 100'000;
 constexpr std::int32_t neighbour_timeout_ms = 4'000;
-constexpr std::size_t neighbour_reads_max = 30;
+constexpr std::size_t neighbour_requests_max = 30;
 
 }  // namespace
 
@@ -34,8 +34,12 @@ void CappedNeighbour::pulse() {
     leave();
     connect();
   } else if (has_session_) {
-    while (unanswered_.size() < neighbour_reads_max) {
-      ask(wire::Opcode::get_data, read_body(prng_.chance(1, 2) ? "/m/a" : "/t", false));
+    while (unanswered_.size() < neighbour_requests_max) {
+      if (unanswered_.size() % 4 < 2) {
+        ask(wire::Opcode::set_data, set_data_body("/absent", std::string(prng_.below(100), 'x'), -1));
+      } else {
+        ask(wire::Opcode::get_data, read_body(prng_.chance(1, 2) ? "/m/a" : "/t", false));
+      }
     }
   }
 }

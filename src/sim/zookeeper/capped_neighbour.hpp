@@ -11,9 +11,10 @@
 
 namespace quorate::sim {
 
-// Sets and removes caps that apply to all users, and competes with them for the tokens (S-216, S-217).
+// Sets and removes caps that apply to all users, and competes with them for the tokens (S-216, S-217) and for the write
+// window (S-210).
 //
-// It keeps many reads in flight until the last user is done, and the caps stay in force. So a run in which a user
+// It keeps many requests in flight until the last user is done, and the caps stay in force. So a run in which a user
 // starves does not come to rest, which violates I-402. It checks the order of its own replies (I-202).
 class CappedNeighbour final : public ClientEnd {
  public:

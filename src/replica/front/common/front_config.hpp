@@ -39,7 +39,7 @@ struct FrontConfig {
   // rest is room for ids.
   std::size_t outstanding_bytes_max = 48U << 20;
   // While the cluster has several sessions, the writes in flight have at most so many bytes. While one of them writes
-  // far less than the others, there are also at most so many of them (S-210).
+  // far less than the others, they have half as many, and their number is limited too (S-210).
   std::size_t shared_window_bytes = 2U << 20;
   std::size_t shared_window_requests = 384;
   // Replies and events that wait, of all connections. Beyond it only those are served of which nothing waits, and

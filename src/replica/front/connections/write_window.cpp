@@ -14,7 +14,7 @@ constexpr std::uint64_t turn_bytes = 64U << 10;
 }  // namespace
 
 void WriteWindow::set_demand(std::size_t sessions, bool has_light_writer) {
-  bytes_max_ = sessions > 1 ? config_.shared_window_bytes : SIZE_MAX;
+  bytes_max_ = sessions > 1 ? config_.shared_window_bytes / (has_light_writer ? 2 : 1) : SIZE_MAX;
   requests_max_ = sessions > 1 && has_light_writer ? config_.shared_window_requests : SIZE_MAX;
 }
 
