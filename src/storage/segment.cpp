@@ -15,7 +15,7 @@ constexpr std::size_t name_digits = 20;
 constexpr std::string_view name_suffix = ".log";
 constexpr std::array<char, 64U << 10> zeros{};
 // A long run of dirty pages would stall whoever syncs next, so they go out as they come.
-constexpr std::size_t zeros_unsynced_max = 8U << 20;
+constexpr std::size_t zeros_unsynced_max = 1U << 20;
 
 Result<void> write_zeros(File& file, std::uint64_t from, std::uint64_t bytes) {
   const std::uint64_t end = from + bytes;

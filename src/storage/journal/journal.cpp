@@ -22,7 +22,7 @@ constexpr std::uint64_t journal_file_bytes_max = 16U << 20;
 // Files are deleted whole, so one covers at most this fraction of the limits on size and age.
 constexpr std::int64_t journal_files_min = 8;
 // One sync of much more would hold up the log's, which may share the device.
-constexpr std::uint64_t journal_unsynced_bytes_max = 8U << 20;
+constexpr std::uint64_t journal_unsynced_bytes_max = 2U << 20;
 // A block counts as at least this large, so that the size limit also bounds the index in memory.
 constexpr std::uint64_t journal_block_weight_min = 512;
 
@@ -195,7 +195,9 @@ Result<void> Journal::append(const history::Block& block) {
   Result<void> written = write(block);
   if (written && unsynced_bytes_ >= journal_unsynced_bytes_max) {
     unsynced_bytes_ = 0;
-    if (written = writing_->sync(); !written) {
+    written = writing_->sync();
+    writing_->forget_contents();  // Few blocks are ever read, and reusing these pages is cheaper than getting new ones.
+    if (!written) {
       writing_.reset();
     }
   }
