@@ -166,6 +166,15 @@ def a_held_client_keeps_its_session_until_the_cap_goes(scene):
         same(states, [], "changes of the connection's state")
 
 
+def a_backlog_may_outlast_the_session_timeout(scene):
+    with session(scene.server, "batch:pw", timeout=8) as client:
+        client.create("/batch", ephemeral=True)
+        with scene.capped("--identity", "digest:batch", "--requests", "10"):
+            for result in [client.get_async("/batch") for _ in range(110)]:
+                result.get(120)
+        check(client.exists("/batch"), "the ephemeral znode is gone")
+
+
 def new_sessions_are_delayed(scene):
     def storm():
         with at_most(5, 15, "sessions"), concurrent.futures.ThreadPoolExecutor(15) as pool:
@@ -235,6 +244,7 @@ def main():
     with running(cluster):
         scene = Scene(options, cluster)
         for case in (the_command_sets_lists_and_removes, only_an_administrator_changes_caps,
+                     a_backlog_may_outlast_the_session_timeout,
                      malformed_and_surplus_caps_are_reported, every_server_caps_an_identity_across_its_loops,
                      replies_count_for_a_subtree, a_held_client_keeps_its_session_until_the_cap_goes,
                      new_sessions_are_delayed, an_operator_removes_a_cap_on_everything,

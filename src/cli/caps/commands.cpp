@@ -78,7 +78,7 @@ zk::Result<void> change_caps(zk::Client& client, const std::vector<zk::Op>& oper
   if (code == zk::Code::no_auth) {
     return zk::error(code,
                      "changing caps needs the rights to create and delete below /zookeeper/config; log in as the super "
-                     "user, with --auth, SASL or a certificate");
+                     "user, with --auth, SASL or a certificate, and check the password");
   }
   if (code == zk::Code::no_node || code == zk::Code::node_exists) {
     return zk::error(code, "somebody else has just changed this cap; see quorate limit list, and try again");

@@ -115,6 +115,9 @@ void Front::serve_ready() {
   // These have budgets of their own, so that a flood of ordinary requests cannot starve them.
   for (served = 0; served < config_->requests_a_call && window_->has_turn();) {
     Connection* connection = window_->next_turn();
+    if (connection != nullptr) {
+      table_->touch(*connection);  // As in ZooKeeper. kazoo does not ping while the replies to its backlog arrive.
+    }
     served += connection == nullptr ? 1 : serve_turn(*connection);
     window_->end_turn();
   }

@@ -101,7 +101,8 @@ Result<void> check_cap_target(const Cap& cap) {
     return check_capped_range(cap.target);
   }
   if (!tree::is_valid_path(cap.target)) {
-    return failure(ErrorCode::invalid, "a subtree is the absolute path of a znode, such as /app");
+    return failure(ErrorCode::invalid,
+                   "a subtree is the absolute path of a znode, without a slash at its end, such as /app");
   }
   return {};
 }

@@ -255,6 +255,20 @@ TEST(Caps, send_pings_to_a_held_client_that_sends_none) {  // S-217
   EXPECT_EQ(alice.take().value().xid, -2);
 }
 
+TEST(Caps, pause_the_replies_to_a_silent_client_until_it_pings) {  // S-217
+  CappedServer at;
+  at.set({CapScope::identity, "digest:alice", {.requests = 1}});
+  Client alice = at.logged_in("alice:x");
+  CappedServer::post_reads(alice, 100, "/a");
+  at.wait_ms(16'000);
+  EXPECT_GT(capped_xids(alice).size(), 10U);
+  at.wait_ms(13'400);  // A third of its timeout.
+  EXPECT_TRUE(alice.take_all().empty());
+  alice.send(request_frame(-2, Opcode::ping));
+  at.wait_ms(5000);
+  EXPECT_GE(capped_xids(alice).size(), 4U);
+}
+
 TEST(Caps, disconnect_a_client_whose_backlog_stays_too_large) {  // S-217
   ServerOptions options;
   options.front.frame_bytes_max = 2000;

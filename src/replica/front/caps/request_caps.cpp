@@ -47,8 +47,12 @@ bool RequestCaps::admit(Connection& connection, ByteView frame, CapBudgets& budg
     return true;
   }
   if (connection.receiving.consumed >= client.paid_until && !connection.reads.is_sliced()) {
+    if (client.was_held && is_ping_overdue(connection)) {
+      client.is_held = true;
+      return false;  // Input makes it ready again.
+    }
     if (client.awaits_timer || !pay(connection, client, *info, frame, budgets)) {
-      client.awaits_timer = true;
+      client.awaits_timer = client.was_held = true;
       stats_.requests_delayed_by_caps += std::exchange(client.is_held, true) ? 0U : 1U;
       reader_.answer_waiting_pings(connection, connection.last_zxid);
       return false;
@@ -64,6 +68,14 @@ bool RequestCaps::admit(Connection& connection, ByteView frame, CapBudgets& budg
     client.output_before = connection.output.size();
   }
   return true;
+}
+
+// kazoo pings only after a third of its timeout without any traffic, so a steady trickle of replies would let its
+// session expire. Other clients have pinged by this time. Counting replies as signs of life would keep a paused
+// client's locks.
+bool RequestCaps::is_ping_overdue(const Connection& connection) const {
+  return connection.flow.is_reading && elapsed_us(connection.receiving.received, clock_.now()) >
+                                           std::int64_t{connection.session.timeout_ms} * 1000 * 3 / 8;
 }
 
 bool RequestCaps::pay(Connection& connection, Client& client, const wire::OpcodeInfo& info, ByteView frame,

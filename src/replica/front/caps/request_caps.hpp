@@ -45,12 +45,14 @@ class RequestCaps {
     std::optional<std::size_t> output_before;  // Its size before the request whose reply is not charged yet.
     std::optional<MonoTime> timer;
     bool is_held = false;
+    bool was_held = false;      // At any time.
     bool awaits_timer = false;  // It is held, and new input is no reason to try again.
     bool has_begun = false;     // It has sent more than setWatches.
   };
 
   Client& client_of(const Connection& connection);
   bool pay(Connection& connection, Client& client, const wire::OpcodeInfo& info, ByteView frame, CapBudgets& budgets);
+  [[nodiscard]] bool is_ping_overdue(const Connection& connection) const;
   [[nodiscard]] bool is_exempt(const Connection& connection, std::span<const RequestPaths::Named> paths) const;
   [[nodiscard]] bool has_capped_reads(ByteView following);
   static void charge_reply(const Connection& connection, Client& client);
