@@ -227,6 +227,13 @@ TEST_F(Keeping, a_purge_whose_sync_failed_says_so) {  // R-111
   EXPECT_TRUE(keeper.has_failed_sync());
 }
 
+TEST_F(Keeping, a_directory_that_is_removed_during_a_purge_is_no_disk_failure) {
+  storage::SnapshotKeeper keeper{life_.directory()};
+  disk_.fail_at(3, ErrorCode::not_found);
+  EXPECT_FALSE(keeper.purge(2)) << "no log is released";
+  EXPECT_FALSE(keeper.has_failed_sync());
+}
+
 // R-108, K-62: the log goes for their sake, and a loss of power must not take their names then.
 TEST(StorageSnapshots, that_the_log_rests_on_have_their_names_on_disk) {
   Disk disk;
