@@ -27,6 +27,7 @@ CONNECTING = {
     "members add": "@ server.1=127.0.0.1:{}:{};{}".format(*(servers.free_port() for _ in range(3))),
     "members remove": "@ 1", "why leader": "@", "why session": "@ 0x1",
     "backup": "@ saved", "sessions": "@", "sessions show": "@ 0x1", "sessions end": "@ 0x1", "locks": "@",
+    "limit set": "@ --subtree /capped --requests 1000", "limit list": "@", "limit remove": "@ --subtree /capped",
     "top": "@", "doctor": "@", **{f"migrate {name}": "@" for name in MIGRATING},
 }
 OFFLINE = {"serve", "up", "check-config", "restore", "verify", "repair", "rescue", "import", "export", "sim", "lab",

@@ -31,6 +31,7 @@ class PagedDirectory {
     std::vector<std::string> paths;
     paths.reserve(names.size());
     std::vector<tree::Operation> operations;
+    operations.reserve(names.size() + 1);
     for (const std::string& name : names) {
       operations.emplace_back(tree::Delete{.path = paths.emplace_back("/d/" + name), .version = -1});
     }

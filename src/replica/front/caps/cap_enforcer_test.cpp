@@ -239,7 +239,8 @@ TEST(Caps, let_pings_and_events_pass_a_held_request) {  // S-217, R-719
     EXPECT_EQ(replies[0].xid, -2);
   }
   at.admin.call(Opcode::set_data, set_body("/a", "new"));
-  at.wait_ms(15'000);
+  alice.send(request_frame(-2, Opcode::ping));
+  at.wait_ms(14'000);
   EXPECT_EQ(capped_xids(alice), (std::vector{-1, write, read}));
   EXPECT_EQ(alice.call(Opcode::close_session).error, 0);  // Its bucket is empty.
 }
