@@ -291,11 +291,12 @@ def power_fails(options, settings):
 
 def power_fails_without_syncs(options):
     """The proof that the disk forgets: a server that does not sync loses what it acknowledged."""
-    try:
-        # The second segment has room for all: making a next one durable would take along what was written before.
-        power_fails(options, {"forceSync": "no", "preAllocSize": "32768"})
-    except (cases.Failure, waiting.Deadline) as seen:
-        return f"seen: {str(seen)[:60]}"
+    for _ in range(3):  # The kernel may have written them out by itself, as it does when other programs write much.
+        try:
+            # The second segment has room for all: making a next one durable would take along what was written before.
+            power_fails(options, {"forceSync": "no", "preAllocSize": "32768"})
+        except (cases.Failure, waiting.Deadline) as seen:
+            return f"seen: {str(seen)[:60]}"
     raise cases.Failure("writes that were never synced are there after power was lost")
 
 

@@ -482,7 +482,7 @@ Result<Purged> SnapshotKeeper::purge(std::size_t retain) {
   }
   if (!surplus.empty()) {
     if (auto synced = directory_->disk().sync_directory(directory_->snapshot_directory()); !synced) {
-      // If somebody has removed the directory meanwhile, the disk is not to blame, and the next snapshot makes it again.
+      // Somebody may have removed the directory. The disk is not to blame then, and the next snapshot makes it again.
       failed_sync_ = failed_sync_ || synced.error().code != ErrorCode::not_found;
       return std::unexpected(synced.error());
     }

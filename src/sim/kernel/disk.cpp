@@ -500,7 +500,7 @@ Result<void> Disk::remove(const std::string& path) {
 
 Result<void> Disk::sync_directory(const std::string& path) {
   if (auto begun = begin_operation(Operation::sync_directory); !begun) {
-    return final_error(begun.error());
+    return begun.error().code == ErrorCode::not_found ? begun : final_error(begun.error());  // It has to be opened.
   }
   std::erase_if(changes_, [&](const NameChange& change) {
     const bool mine = (!change.from.empty() && parent_of(change.from) == path) ||
