@@ -25,7 +25,7 @@ CappedNeighbour::CappedNeighbour(Society& society, Prng prng, std::function<bool
 }
 
 void CappedNeighbour::pulse() {
-  if (society_.is_over && !is_user_waiting_()) {
+  if (society_.is_over && was_served_ && !is_user_waiting_()) {
     leave();
     return;
   }
@@ -56,6 +56,7 @@ void CappedNeighbour::hung_up(ConnectionId connection) {
   if (connection == connection_) {
     connection_ = ConnectionId{};
     has_session_ = false;
+    answers_ = 0;
     unread_.clear();
     unanswered_.clear();
   }
@@ -126,6 +127,7 @@ void CappedNeighbour::take(ByteView payload) {
   const std::int32_t xid = wire::Reader(payload).read_int();
   if (!unanswered_.empty() && xid == unanswered_.front()) {
     unanswered_.pop_front();
+    was_served_ = was_served_ || ++answers_ > neighbour_requests_max + 10;  // Logins and caps come first.
   } else if (xid != wire::ping_xid) {
     society_.around.judges.violate("I-202", fmt::format("a capped client gets the reply to {} out of order", xid));
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -42,6 +43,8 @@ class CappedNeighbour final : public ClientEnd {
   ReplicaServer* server_ = nullptr;
   ConnectionId connection_{};
   bool has_session_ = false;
+  std::size_t answers_ = 0;  // On this connection.
+  bool was_served_ = false;  // One connection has had a whole pipeline answered. It does not leave before that.
   std::string unread_;
   std::int32_t last_xid_ = 0;
   std::deque<std::int32_t> unanswered_;
