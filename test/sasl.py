@@ -10,6 +10,7 @@ import socket
 import subprocess
 import tempfile
 
+from caps import at_most
 from harness import cluster, kdc, protocol, servers, waiting
 from harness.cases import Failure, Report, check, same
 from kazoo.client import KazooClient
@@ -379,11 +380,25 @@ def cluster_audits_each_write_once(site):
              "another server's standard error")
 
 
+def caps_apply_to_sasl_users(site):
+    with running(site.make(site.digest)) as server:
+        site.run("limit", "set", "--identity", "sasl:ann", "--requests", 20, "--server", f"127.0.0.1:{server.port}",
+                 "--auth", "super:secret")
+        waiting.until(lambda: cluster.figures(server).get("caps") == "1", 60, "the server enforces the cap")
+        bob, ann = logged_in(server, "bob"), logged_in(server, "ann")
+        for _ in range(50):
+            bob.exists("/")
+        same(cluster.figures(server)["requests_delayed_by_caps"], "0", "the delayed requests of another user")
+        with at_most(20, 50, "requests"):
+            for _ in range(50):
+                ann.exists("/")
+
+
 CASES = (acls_name_sasl_users, wrong_logins_are_refused, sasl_can_be_required, attempts_have_limits,
          configuration_is_honoured_or_refused, kazoo_logs_in, java_client_and_zkcli, commands_log_in_with_a_password,
          commands_log_in_with_kerberos, other_commands_log_in, silent_kdc_does_not_hold_the_client,
          rules_use_javas_expressions, unwritable_replay_cache_is_named, commands_against_zookeeper,
-         cluster_audits_each_write_once)
+         cluster_audits_each_write_once, caps_apply_to_sasl_users)
 
 
 def main():

@@ -13,6 +13,7 @@ import ssl
 import subprocess
 import tempfile
 
+from caps import at_most
 from harness import certificates, cluster, protocol, servers, waiting
 from harness.cases import Report, check, same
 from harness.certificates import PASSWORD
@@ -450,11 +451,26 @@ def commands_against_zookeeper(site):
         commands_speak_tls(site, server)
 
 
+def caps_apply_to_certificates(site):
+    with site.running({}) as server:
+        site.run("limit", "set", "--identity", "x509:CN=alice,O=Example,C=NL", "--requests", 20,
+                 "--server", f"127.0.0.1:{server.port}", "--auth", "super:secret")
+        waiting.until(lambda: figure(server, "caps") == 1, 60, "the server enforces the cap")
+        with site.kazoo(server.secure_port, site.bob) as bob, site.kazoo(server.secure_port, site.alice) as alice:
+            for _ in range(50):
+                bob.exists("/")
+            same(figure(server, "requests_delayed_by_caps"), 0, "the delayed requests of another subject")
+            with at_most(20, 50, "requests"):
+                for _ in range(50):
+                    alice.exists("/")
+
+
 CASES = (certificates_are_identities, bad_certificates_are_refused, slow_reader_gets_every_reply, protocols_and_suites,
          unified_port_and_optional_certificates, revocation_and_client_addresses, reload_keeps_connections,
          handshakes_have_limits, failing_neighbours_block_nobody, files_as_editors_save_them,
          what_cannot_be_honoured_stops_the_start, commands_speak_tls,
-         commands_verify_the_server, tls_only_cluster, java_client, zkcli, commands_against_zookeeper)
+         commands_verify_the_server, tls_only_cluster, java_client, zkcli, commands_against_zookeeper,
+         caps_apply_to_certificates)
 
 
 def main():

@@ -37,8 +37,8 @@ Front::Front(FrontConfig config, tree::Tree& tree, Prng prng)
       submissions_(std::make_unique<std::vector<Submission>>()),
       table_(std::make_unique<ConnectionTable>(*clock_)),
       flow_(std::make_unique<FlowControl>(*config_, *stats_, *table_)),
-      window_(std::make_unique<WriteWindow>(*config_, *flow_, *table_)),
-      shares_(std::make_unique<LoopShares>(*config_, *table_)),
+      window_(std::make_unique<WriteWindow>(*config_, *clock_, *flow_, *table_)),
+      shares_(std::make_unique<LoopShares>(*config_, *clock_, *table_)),
       closer_(std::make_unique<ConnectionCloser>(*config_, *stats_, *clock_, *table_, *flow_, *submissions_)),
       replies_(std::make_unique<ReplyWriter>(*config_, *stats_, *clock_, *table_, *flow_, *closer_)),
       reader_(std::make_unique<RequestReader>(*config_, *stats_, *clock_, *table_, *flow_, *replies_)),
@@ -71,7 +71,7 @@ bool Front::serve(Mailbox& mail, MonoTime now) {
     return true;
   }
   flow_->resume_waiting();
-  window_->set_demand(tree_->sessions().size(), mail.has_light_writer);
+  window_->begin_round(tree_->sessions().size(), mail.has_light_writer);
   table_->recycle_slots();
   barriers_->close_cut_off();
   authenticator_->finish_due_logins();
@@ -557,6 +557,7 @@ void Front::limit_digest_logins(DigestLimit limit) {
   authenticator_->limit_digest_logins(std::move(limit));
 }
 MonoTime Front::next_turn(MonoTime latest) const {
+  latest = window_->pause_end(shares_->hold_end(latest));
   return caps_->next_turn(std::min(latest, authenticator_->next_login_turn().value_or(latest)));
 }
 void Front::share_cap_budgets(CapBudgets& budgets) {

@@ -139,7 +139,7 @@ class Front {
   // Without a call, digest logins take effect at once. While a login waits for its turn, its session stays alive and
   // only pings are answered.
   void limit_digest_logins(DigestLimit limit);
-  // When serve() has to be called for a login or a capped client that waits, or `latest` if that is earlier.
+  // When serve() has to be called for a client that waits for a certain time, or `latest` if that is earlier.
   [[nodiscard]] MonoTime next_turn(MonoTime latest) const;
   // Makes the caps draw on `budgets`, which all fronts of a server share (S-216). Without a call it has its own.
   void share_cap_budgets(CapBudgets& budgets);

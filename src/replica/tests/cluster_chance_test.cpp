@@ -143,6 +143,9 @@ void calm_down(Cluster& cluster) {
   }
   cluster.settle();
   cluster.run_ms(1500);
+  // After losses, the leader waits several election timeouts before it repeats a part of a snapshot.
+  const auto applied = [&cluster](unsigned id) { return cluster.replica(id).applied(); };
+  cluster.run_until([&] { return applied(1) == applied(2) && applied(2) == applied(3); }, 4000);
 }
 
 // How many writes were answered.

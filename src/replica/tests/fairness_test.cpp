@@ -109,6 +109,103 @@ TEST(Fairness, a_stream_of_new_connections_does_not_starve_a_busy_one) {  // S-2
   EXPECT_EQ(clients[0].take_all().size(), 5U);
 }
 
+// A server whose census has found a light writer, which it remembers for at least a quarter of a second.
+struct BesideALightWriter {
+  BesideALightWriter() {
+    polite.create("/a");
+    server.pass_ms(WriterCensus::period_ms);
+  }
+
+  Server server;
+  Client polite = Client::with_session(server);
+  Client greedy = Client::with_session(server);
+};
+
+TEST(Fairness, large_writes_pause_after_a_slow_answer_and_small_ones_pass) {  // S-210
+  BesideALightWriter scene;
+  Server& server = scene.server;
+  server.set_disk_slow(true);
+  post_sets(scene.greedy, 3, 1'000'000);
+  server.run();
+  server.advance_ms(10);
+  server.set_disk_slow(false);
+  server.run(10);
+  EXPECT_EQ(scene.greedy.take_all().size(), 1U);
+  EXPECT_EQ(server.front.next_turn(after_ms(server.now, 1000)), after_ms(server.now, 40));
+  post_sets(scene.polite, 1, 1);
+  server.advance_ms(39);
+  server.run();
+  EXPECT_TRUE(scene.polite.take());
+  EXPECT_FALSE(scene.greedy.take());
+  server.advance_ms(1);
+  server.run(10);
+  EXPECT_EQ(scene.greedy.take_all().size(), 2U);
+}
+
+TEST(Fairness, large_writes_go_on_when_the_sender_of_the_last_burst_is_gone) {  // S-210
+  BesideALightWriter scene;
+  scene.server.set_disk_slow(true);
+  post_sets(scene.greedy, 1, 1'000'000);
+  scene.server.run();
+  post_sets(scene.polite, 1, 1'000'000);
+  scene.server.run();
+  scene.greedy.hang_up();
+  scene.server.set_disk_slow(false);
+  scene.server.run(10);
+  EXPECT_TRUE(scene.polite.take());
+}
+
+TEST(Fairness, a_light_writer_enters_a_window_that_small_writes_have_filled) {  // S-210
+  BesideALightWriter scene;
+  scene.server.set_disk_slow(true);
+  post_sets(scene.greedy, 1000, 1);
+  scene.server.run(20);
+  const std::size_t window = FrontConfig{}.shared_window_requests;
+  EXPECT_EQ(scene.server.front.stats().outstanding, window);
+  post_sets(scene.polite, 100, 1);
+  scene.server.run(20);
+  EXPECT_EQ(scene.server.front.stats().outstanding, window + 4);
+}
+
+TEST(Fairness, large_reads_wait_briefly_for_the_write_of_an_ordinary_connection) {  // S-211
+  Server server;
+  Client polite = Client::with_session(server);
+  Client reader = Client::with_session(server);
+  reader.create("/a");
+  reader.create("/large", std::string(900'000, 'x'));
+  for (int i = 0; i < 20; ++i) {
+    reader.post(Opcode::get_data, watch_body("/large"));
+  }
+  server.serves_to_the_end = false;
+  server.turn();
+  server.set_disk_slow(true);
+  post_sets(polite, 1, 1);
+  server.turn();
+  const std::size_t before = reader.take_all().size();
+  ASSERT_LT(before, 10U);
+  server.run(10);
+  EXPECT_FALSE(reader.take());
+  EXPECT_EQ(server.front.next_turn(after_ms(server.now, 1000)), after_ms(server.now, 4));
+  server.advance_ms(4);  // The write is still in flight.
+  server.run(40);
+  EXPECT_EQ(before + reader.take_all().size(), 20U);
+}
+
+TEST(Fairness, the_census_counts_every_writer_as_light_while_there_are_few_writes) {  // S-210
+  WriterCensus census;
+  MonoTime now{};
+  const auto after_period = [&](int writes) {
+    for (int write = 0; write < writes; ++write) {
+      census.count(SessionId{1}, 100);
+    }
+    return census.tick(now = after_ms(now, WriterCensus::period_ms));
+  };
+  EXPECT_FALSE(after_period(0));
+  EXPECT_TRUE(after_period(10));
+  EXPECT_TRUE(after_period(1000));
+  EXPECT_FALSE(after_period(1000));
+}
+
 TEST(Fairness, the_census_finds_a_light_writer_only_beside_busy_ones) {  // S-210
   WriterCensus census;
   MonoTime now{};
@@ -134,7 +231,7 @@ TEST(Fairness, the_census_weighs_writes_by_their_size) {  // S-210
   WriterCensus census;
   for (std::int64_t period = 1; period <= 2; ++period) {
     census.count(SessionId{1}, 100);
-    census.count(SessionId{2}, 100'000);
+    census.count(SessionId{2}, 1'000'000);
     census.tick(after_ms(MonoTime{}, period * WriterCensus::period_ms));
   }
   EXPECT_TRUE(census.has_light_writer());

@@ -340,9 +340,11 @@ TEST(Limits, many_watches_are_set_in_slices_and_changes_in_between_are_missed_by
   // Between two slices: one path that is watched by now, and one that is not yet.
   writer.post(Opcode::create, create_body("/p0"));
   writer.post(Opcode::create, create_body("/p" + std::to_string(many - 1)));
-  EXPECT_TRUE(serve_once());  // The second slice, then the writer.
-  EXPECT_LT(server.front.watches().watch_count(), static_cast<std::size_t>(many));
+  EXPECT_FALSE(serve_once());  // The writer goes first, and the next slice waits for its writes (S-211).
+  server.advance_ms(4);
   EXPECT_TRUE(serve_once());
+  EXPECT_GT(server.front.watches().watch_count(), first_slice);
+  EXPECT_LT(server.front.watches().watch_count(), static_cast<std::size_t>(many));
   apply_what_was_served(server);
   server.run(12);
   EXPECT_EQ(writer.take_all().size(), 2U);

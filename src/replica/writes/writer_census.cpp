@@ -7,13 +7,18 @@ namespace quorate::replica {
 
 bool WriterCensus::tick(MonoTime now) {
   constexpr int periods_held = 4;
+  constexpr int periods_held_after_low = 2;  // A burst may begin just before the end of the first.
   if (now < period_end_) {
     return has_light_writer();
   }
   period_end_ = after_ms(now, period_ms);
-  const bool is_uneven_now = is_uneven();
+  const Load found = load();
+  const bool is_uneven_now = found == Load::uneven;
   const bool is_confirmed = std::exchange(was_uneven_, is_uneven_now) || has_light_writer();
   periods_left_ = is_uneven_now && is_confirmed ? periods_held : std::max(periods_left_ - 1, 0);
+  if (found == Load::low) {
+    periods_left_ = std::max(periods_left_, periods_held_after_low);
+  }
   if (std::exchange(has_writes_, false)) {
     counts_ = {};
     multiplier_ = (multiplier_ * 0xD1342543DE82EF95 + 2) | 1U;
@@ -21,11 +26,12 @@ bool WriterCensus::tick(MonoTime now) {
   return has_light_writer();
 }
 
-// A light writer has at most an eighth of the writes of the session that the average write comes from.
-bool WriterCensus::is_uneven() const {
-  constexpr std::uint64_t light_share = 8;
+// A light writer has at most a third of the writes of the session that the average write comes from.
+WriterCensus::Load WriterCensus::load() const {
+  constexpr std::uint64_t light_share = 3;
+  constexpr std::uint64_t low_writes = 256;
   if (!has_writes_) {
-    return false;
+    return Load::none;
   }
   std::uint64_t squares = 0;
   std::uint64_t writes = 0;
@@ -35,7 +41,10 @@ bool WriterCensus::is_uneven() const {
     squares += count * count;
     least = count == 0 ? least : std::min(least, count);
   }
-  return least * light_share <= squares / writes;
+  if (writes < low_writes) {
+    return Load::low;
+  }
+  return least * light_share <= squares / writes ? Load::uneven : Load::even;
 }
 
 }  // namespace quorate::replica

@@ -25,13 +25,16 @@ class WriterCensus {
   }
   // Ends the period if it is over. Returns has_light_writer().
   bool tick(MonoTime now);
-  // True from the second period in a row with a light writer, until a second has passed without one.
+  // True from the second period in a row with a light writer, until a second has passed without one. While the
+  // cluster has few writes, every writer counts as light, so that a burst finds the queues short from its start.
   [[nodiscard]] bool has_light_writer() const { return periods_left_ > 0; }
 
  private:
   static constexpr unsigned counter_bits = 12;
 
-  [[nodiscard]] bool is_uneven() const;
+  enum class Load : std::uint8_t { none, low, even, uneven };
+
+  [[nodiscard]] Load load() const;
 
   std::array<std::uint32_t, std::size_t{1} << counter_bits> counts_{};
   bool has_writes_ = false;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <malloc.h>
 #include <optional>
+#include <sched.h>
 #include <span>
 #include <utility>
 
@@ -223,12 +224,17 @@ void ClientPort::begin_close(std::uint32_t slot, const replica::Front::Action& a
 }
 
 void ClientPort::send(std::uint32_t slot) {
+  constexpr std::size_t large_send_bytes = 64U << 10;
   Connection& connection = connections_[slot];
   const replica::ConnectionRef ref = ref_of(slot, connection);
   for (std::string_view bytes = front_.outgoing(ref); !bytes.empty(); bytes = front_.outgoing(ref)) {
     const net::Transfer sent = connection.stream.send(bytes);
     front_.sent(ref, sent.bytes);
     connection.sent += sent.bytes;
+    if (sent.bytes > large_send_bytes) {
+      // The kernel tends to wake the log's threads on this core, where they would wait for a run of large replies.
+      (void)::sched_yield();
+    }
     if (sent.bytes > 0) {
       front_.listens(ref, now_);
       connection.close_deadline = std::min(after_ms(now_, close_patience_ms), connection.close_end);

@@ -85,6 +85,7 @@ void ReplicaProgram::begin(Restart restart) {
     // A few writes fill such a window, so that sessions take turns (S-210).
     front.shared_window_bytes = knobs.mail_a_call * 32;
     front.shared_window_requests = knobs.mail_a_call;
+    front.bulk_write_bytes = knobs.mail_a_call * 8;
     front.has_history = history_ != nullptr;
     front.keeper_extensions = knobs.has_keeper_extensions;
     front.super_digest = replica::digest_id(operator_secret, front.digest_algorithm);

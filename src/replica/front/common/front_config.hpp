@@ -39,9 +39,11 @@ struct FrontConfig {
   // rest is room for ids.
   std::size_t outstanding_bytes_max = 48U << 20;
   // While the cluster has several sessions, the writes in flight have at most so many bytes. While one of them writes
-  // far less than the others, they have half as many, and their number is limited too (S-210).
+  // far less than the others, they have half as many, their number is limited too, and those of at least
+  // bulk_write_bytes are spaced out (S-210).
   std::size_t shared_window_bytes = 2U << 20;
-  std::size_t shared_window_requests = 384;
+  std::size_t shared_window_requests = 192;
+  std::size_t bulk_write_bytes = 64U << 10;
   // Replies and events that wait, of all connections. Beyond it only those are served of which nothing waits, and
   // whoever takes nothing for 10 s is closed; beyond twice as much no writes are, and whoever would need another 10 s
   // at its pace is closed, the most behind first; beyond four times as much nothing but pings is served. With the

@@ -164,6 +164,7 @@ struct Connection {
   };
   struct Share {                 // WriteWindow and LoopShares
     std::uint64_t tag = 0;       // The cost of its writes, in virtual time.
+    MonoTime ordinary_from{};    // Until then its writes hold back nobody's expensive work.
     bool awaits_window = false;  // Its first request is a write that waits for its turn.
     bool is_costly = false;      // Its last slice of requests was expensive.
     bool is_in_line = false;

@@ -10,12 +10,46 @@ namespace {
 constexpr std::size_t write_work_bytes = 1024;
 // In one turn, a connection may get this far ahead of the next one. That keeps the writes of a pipeline together.
 constexpr std::uint64_t turn_bytes = 64U << 10;
+// An idle connection saves up this much. Virtual time moves in steps as large as the others' turns, and without savings
+// a light writer's second write within one step would wait for all of them.
+constexpr std::uint64_t savings_bytes = 16U << 10;
+constexpr std::size_t reserve_writes_a_connection = 4;
+constexpr std::size_t bulk_writes_a_burst = 12;
 
 }  // namespace
 
-void WriteWindow::set_demand(std::size_t sessions, bool has_light_writer) {
+WriteWindow::WriteWindow(const FrontConfig& config, const FrontClock& clock, const FlowControl& flow,
+                         ConnectionTable& table)
+    : config_(config),
+      clock_(clock),
+      flow_(flow),
+      table_(table),
+      virtual_time_(savings_bytes),
+      pacer_(bulk_writes_a_burst * config.bulk_write_bytes) {}
+
+void WriteWindow::begin_round(std::size_t sessions, bool has_light_writer) {
+  is_shortened_ = sessions > 1 && has_light_writer;
   bytes_max_ = sessions > 1 ? config_.shared_window_bytes / (has_light_writer ? 2 : 1) : SIZE_MAX;
-  requests_max_ = sessions > 1 && has_light_writer ? config_.shared_window_requests : SIZE_MAX;
+  requests_max_ = is_shortened_ ? config_.shared_window_requests : SIZE_MAX;
+  pace();
+}
+
+void WriteWindow::pace() {
+  if (pacer_.awaits_answer()) {
+    const Connection* sender = table_.find(burst_connection_);
+    if (sender == nullptr || sender->writes.unanswered.empty() || sender->writes.first_ordinal > burst_ordinal_) {
+      pacer_.on_answered(clock_.now());
+    }
+  }
+  if (!paced_.empty() && (!is_shortened_ || pacer_.is_open(clock_.now()))) {
+    for (const Waiter& waiter : std::exchange(paced_, {})) {
+      waiting_.push(waiter);
+    }
+  }
+}
+
+MonoTime WriteWindow::pause_end(MonoTime latest) const {
+  return paced_.empty() || pacer_.awaits_answer() ? latest : std::min(latest, pacer_.pause_end());
 }
 
 // A write of any size fits into a window that is half empty, or smaller ones could keep it out for ever.
@@ -24,24 +58,27 @@ bool WriteWindow::fits(std::size_t bytes) const {
          flow_.bytes_in_flight() + std::min(bytes, bytes_max_ / 2) <= bytes_max_;
 }
 
+// A connection that has used less than its share need not wait until a whole batch is answered and the window has room.
+bool WriteWindow::fits_reserve(const Connection& connection, std::size_t bytes) const {
+  return connection.writes.unanswered.size() < reserve_writes_a_connection && connection.share.tag < virtual_time_ &&
+         bytes < write_work_bytes && flow_.requests_in_flight() / 2 < requests_max_ &&
+         flow_.bytes_in_flight() / 2 < bytes_max_ && is_shortened_;
+}
+
 bool WriteWindow::admit(Connection& connection, std::size_t bytes) {
   Connection::Share& share = connection.share;
   if (share.awaits_window) {
     return false;
   }
   const bool is_in_turn = in_turn_ == &connection;
-  const bool was_idle = !is_in_turn && share.tag <= virtual_time_;
+  const bool was_idle = !is_in_turn && share.tag + savings_bytes <= virtual_time_;
   if (was_idle) {
-    share.tag = virtual_time_;
+    share.tag = virtual_time_ - savings_bytes;
   }
-  if (!fits(bytes) || !(waiting_.empty() || share.tag < waiting_.top().tag + (is_in_turn ? turn_bytes : 0))) {
-    drop_closed();
-    share.awaits_window = true;
-    waiting_.push({.tag = share.tag,
-                   .arrival = ++arrivals_,
-                   .bytes = bytes,
-                   .connection = connection.self,
-                   .was_idle = was_idle});
+  const bool is_next = waiting_.empty() || share.tag < waiting_.top().tag + (is_in_turn ? turn_bytes : 0);
+  if (!is_next || !(fits(bytes) || fits_reserve(connection, bytes)) ||
+      (is_paced(bytes) && !pacer_.is_open(clock_.now()))) {
+    wait(connection, bytes, was_idle);
     return false;
   }
   if (waiting_.empty()) {
@@ -49,12 +86,32 @@ bool WriteWindow::admit(Connection& connection, std::size_t bytes) {
   } else if (was_idle) {
     pass_time(bytes);
   }
+  if (is_paced(bytes)) {
+    pacer_.on_submitted(bytes, clock_.now());
+    burst_connection_ = connection.self;
+    burst_ordinal_ = connection.writes.first_ordinal + connection.writes.unanswered.size();
+  }
   share.tag += bytes + write_work_bytes;
   return true;
 }
 
-// An idle connection starts at the present time. If its write did not move that on, a stream of them would always go
-// first.
+void WriteWindow::wait(Connection& connection, std::size_t bytes, bool was_idle) {
+  drop_closed();
+  connection.share.awaits_window = true;
+  const Waiter waiter{.tag = connection.share.tag,
+                      .arrival = ++arrivals_,
+                      .bytes = bytes,
+                      .connection = connection.self,
+                      .was_idle = was_idle};
+  if (is_paced(bytes) && !pacer_.is_open(clock_.now())) {
+    paced_.push_back(waiter);
+  } else {
+    waiting_.push(waiter);
+  }
+}
+
+// An idle connection starts just before the present time. If its write did not move that on, a stream of them would
+// always go first.
 void WriteWindow::pass_time(std::size_t bytes) {
   virtual_time_ += 1 + (bytes + write_work_bytes) / (waiting_.size() + 1);
 }
@@ -78,9 +135,10 @@ Connection* WriteWindow::next_turn() {
 
 // While the window stays full, as without a leader, connections may come and go without end.
 void WriteWindow::drop_closed() {
-  if (waiting_.size() <= 2 * table_.slots().size()) {
+  if (waiting_.size() + paced_.size() <= 2 * table_.slots().size()) {
     return;
   }
+  std::erase_if(paced_, [this](const Waiter& waiter) { return table_.find(waiter.connection) == nullptr; });
   for (auto all = std::exchange(waiting_, {}); !all.empty(); all.pop()) {
     if (table_.find(all.top().connection) != nullptr) {
       waiting_.push(all.top());

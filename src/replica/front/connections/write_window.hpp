@@ -6,6 +6,7 @@
 #include <queue>
 #include <vector>
 
+#include "replica/front/connections/bulk_pacer.hpp"
 #include "replica/front/connections/flow_control.hpp"
 
 namespace quorate::replica {
@@ -18,11 +19,10 @@ namespace quorate::replica {
 // request of a connection ever waits here, so a session's order cannot change.
 class WriteWindow {
  public:
-  WriteWindow(const FrontConfig& config, const FlowControl& flow, ConnectionTable& table)
-      : config_(config), flow_(flow), table_(table) {}
+  WriteWindow(const FrontConfig& config, const FrontClock& clock, const FlowControl& flow, ConnectionTable& table);
 
   // `sessions` counts those of the cluster; a lone one has no limit here. `has_light_writer` is WriterCensus's finding.
-  void set_demand(std::size_t sessions, bool has_light_writer);
+  void begin_round(std::size_t sessions, bool has_light_writer);
   // Whether a write of `bytes` may be submitted now. If so, it is charged. If not, next_turn() will name the
   // connection.
   [[nodiscard]] bool admit(Connection& connection, std::size_t bytes);
@@ -31,6 +31,8 @@ class WriteWindow {
   // Returns that connection, or null. Until end_turn() it may submit some writes ahead of those that wait.
   [[nodiscard]] Connection* next_turn();
   void end_turn() { in_turn_ = nullptr; }
+  // When the pause between large writes ends, or `latest` if that is earlier or no write waits for it.
+  [[nodiscard]] MonoTime pause_end(MonoTime latest) const;
 
  private:
   struct Waiter {
@@ -46,18 +48,28 @@ class WriteWindow {
   };
 
   [[nodiscard]] bool fits(std::size_t bytes) const;
+  [[nodiscard]] bool fits_reserve(const Connection& connection, std::size_t bytes) const;
+  [[nodiscard]] bool is_paced(std::size_t bytes) const { return is_shortened_ && bytes >= config_.bulk_write_bytes; }
+  void wait(Connection& connection, std::size_t bytes, bool was_idle);
+  void pace();
   void pass_time(std::size_t bytes);
   void drop_closed();
 
   const FrontConfig& config_;
+  const FrontClock& clock_;
   const FlowControl& flow_;
   ConnectionTable& table_;
   std::size_t bytes_max_ = SIZE_MAX;
   std::size_t requests_max_ = SIZE_MAX;
-  std::uint64_t virtual_time_ = 0;  // The tag of a connection that has used nothing for a while.
+  bool is_shortened_ = false;   // For a light writer.
+  std::uint64_t virtual_time_;  // The tag of a connection that has used exactly its share.
   std::uint64_t arrivals_ = 0;
   const Connection* in_turn_ = nullptr;
   std::priority_queue<Waiter, std::vector<Waiter>, std::greater<>> waiting_;
+  BulkPacer pacer_;
+  ConnectionRef burst_connection_;   // Which sent the last write of the pacer's burst.
+  std::uint64_t burst_ordinal_ = 0;  // Of that write.
+  std::vector<Waiter> paced_;        // They wait apart, so that they hold up no smaller write.
 };
 
 }  // namespace quorate::replica

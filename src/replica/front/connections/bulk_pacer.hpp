@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "base/ids.hpp"
+
+namespace quorate::replica {
+
+// Spaces out large writes, so that they do not keep the disks and links full (S-210).
+//
+// A write is answered once it is in the log, but the history, the next segment and snapshots are written later. A short
+// window alone therefore leaves the disks saturated. Large writes go in bursts instead. The next burst begins when the
+// last one has been answered, and after a pause that grows with the time that the answer took.
+class BulkPacer {
+ public:
+  explicit BulkPacer(std::size_t burst_bytes) : burst_bytes_(burst_bytes) {}
+
+  [[nodiscard]] bool is_open(MonoTime now) const { return !awaits_answer_ && now >= pause_end_; }
+  [[nodiscard]] bool awaits_answer() const { return awaits_answer_; }
+  [[nodiscard]] MonoTime pause_end() const { return pause_end_; }
+
+  // Counts a large write that is submitted. If awaits_answer() is true afterwards, it is the last one of its burst.
+  void on_submitted(std::size_t bytes, MonoTime now);
+  // That last write has been answered, or its connection is gone.
+  void on_answered(MonoTime now);
+
+ private:
+  std::size_t burst_bytes_;
+  std::size_t submitted_bytes_ = 0;
+  bool awaits_answer_ = false;
+  MonoTime burst_end_{};
+  MonoTime pause_end_{};
+};
+
+}  // namespace quorate::replica
