@@ -176,6 +176,8 @@ struct TreeState {
   void leave_siblings(Extra& family, SlotNumber slot);
   void link(SlotNumber slot, std::uint64_t key, SlotNumber parent);
   void unlink(SlotNumber slot, std::uint64_t key);
+  // The part of unlink() that leaves the ancestors' totals and the owner's list to the caller.
+  void detach(Extra& family, SlotNumber slot, std::uint64_t key);
   void enlist(SlotNumber slot, std::int64_t owner);
   void delist(SlotNumber slot, std::int64_t owner);
   void list_push(ZnodeList& list, SlotNumber slot);

@@ -173,16 +173,19 @@ void TreeState::link(SlotNumber slot, std::uint64_t key, SlotNumber parent) {
   }
 }
 
-void TreeState::unlink(SlotNumber slot, std::uint64_t key) {
-  const Znode& znode = znodes.at(slot);
-  Extra& family = znodes.extra(znode.parent);
+void TreeState::detach(Extra& family, SlotNumber slot, std::uint64_t key) {
   ensure(slot != root && child_count(slot) == 0, "only leaves go");
   leave_siblings(family, slot);
   family.child_count -= 1;
   family.child_name_bytes -= znodes.name(slot).size();
-  count_below(znode.parent, -1, -std::int64_t{znodes.data_length(slot)});
   index.erase(key, slot);
   znode_count -= 1;
+}
+
+void TreeState::unlink(SlotNumber slot, std::uint64_t key) {
+  const SlotNumber parent = znodes.at(slot).parent;
+  detach(znodes.extra(parent), slot, key);
+  count_below(parent, -1, -std::int64_t{znodes.data_length(slot)});
   if (const std::int64_t owner = owner_of(slot); owner != 0) {
     delist(slot, owner);
   }

@@ -13,17 +13,20 @@ UnlinkedEphemerals::UnlinkedEphemerals(TreeState& state, DoomedEphemerals doomed
   for (std::size_t place = 0; place < doomed_.items().size();) {
     place = unlink_siblings(state, place, zxid);
   }
+  state.ephemerals.erase(raw(owner));
+  state.ephemeral_count -= doomed_.items().size();
 }
 
-// Takes the items from `first` on that have its parent, and returns the place behind them. The parent's digest term
-// and the quota change once for all of them.
+// Takes the items from `first` on that have its parent, and returns the place behind them. The parent's digest term,
+// the ancestors' totals and the quota change once for all of them.
 std::size_t UnlinkedEphemerals::unlink_siblings(TreeState& state, std::size_t first, Zxid zxid) {
   const std::span<const DoomedEphemerals::Item> items = doomed_.items();
   const Located parent = items[first].parent;
   const auto has_own_quota = [&](std::size_t place) { return state.quota_roots.contains(items[place].key); };
   state.before_change(parent.slot);
   state.znode_digest -= state.stat_term_of(parent.slot, parent.key);
-  state.znodes.extra(parent.slot).pzxid = zxid;
+  Extra& family = state.znodes.extra(parent.slot);
+  family.pzxid = zxid;
   const AclId parent_acl = state.znodes.at(parent.slot).acl;
   std::int64_t data_bytes = 0;
   std::size_t end = first;
@@ -31,11 +34,12 @@ std::size_t UnlinkedEphemerals::unlink_siblings(TreeState& state, std::size_t fi
     doomed_.prefetch_beyond(state, end);
     const DoomedEphemerals::Item& item = items[end++];
     state.before_change(item.slot);
-    state.unlink(item.slot, item.key);
+    state.detach(family, item.slot, item.key);
     data_bytes += state.znodes.data_length(item.slot);
     state.data_size -= std::int64_t{item.path_bytes} + state.znodes.data_length(item.slot);
     state.announce(EventType::deleted, doomed_.path(item), state.znodes.at(item.slot).acl, parent_acl, zxid);
   } while (end < items.size() && items[end].parent.slot == parent.slot && !has_own_quota(first) && !has_own_quota(end));
+  state.count_below(parent.slot, -static_cast<std::int32_t>(end - first), -data_bytes);
   state.znode_digest += state.stat_term_of(parent.slot, parent.key);
   state.quota_changed(doomed_.path(items[first]), -static_cast<std::int64_t>(end - first), -data_bytes);
   return end;
