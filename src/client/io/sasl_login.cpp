@@ -16,23 +16,23 @@ namespace quorate::client {
 struct SaslLogin::Mechanism {
   auth::SaslClientOptions options;
   std::optional<auth::SaslExchange> exchange;
-  Result<std::string> outcome;
-  std::atomic<bool> has_outcome{false};
 
-  void step(const std::string& token) {
+  Result<std::string> step(const std::string& token) {
     if (!exchange) {
       Result<auth::SaslExchange> begun = auth::SaslExchange::initiate(options);
-      if (begun) {
-        exchange = *std::move(begun);
-      } else {
-        outcome = std::unexpected(begun.error());
+      if (!begun) {
+        return std::unexpected(begun.error());
       }
+      exchange = *std::move(begun);
     }
-    if (exchange) {
-      outcome = exchange->step(token);
-    }
-    has_outcome = true;
+    return exchange->step(token);
   }
+};
+
+// What a step of the mechanism hands back.
+struct SaslLogin::Outcome {
+  Result<std::string> token;
+  std::atomic<bool> is_ready{false};
 };
 
 auth::SaslClientOptions sasl_client_options(const zk::SaslOptions& options, const std::string& host) {
@@ -49,7 +49,7 @@ auth::SaslClientOptions sasl_client_options(const zk::SaslOptions& options, cons
 }
 
 SaslLogin::SaslLogin(const zk::SaslOptions& options, const std::string& host, std::shared_ptr<net::Waker> waker)
-    : mechanism_(std::make_shared<Mechanism>()) {
+    : mechanism_(std::make_shared<Mechanism>()), outcome_(std::make_shared<Outcome>()) {
   mechanism_->options = sasl_client_options(options, host);
   if (mechanism_->options.kerberos) {
     waker_ = std::move(waker);
@@ -105,14 +105,18 @@ void SaslLogin::on_reply(ByteView frame) {
 void SaslLogin::begin_step(ByteView token) {
   stage_ = Stage::steps;
   if (!waker_) {
-    mechanism_->step(std::string(token));
+    outcome_->token = mechanism_->step(std::string(token));
+    outcome_->is_ready = true;
     poll();
     return;
   }
   try {
     // Detached, because a request to the KDC cannot be interrupted and closing a client must not wait for it.
-    std::thread([mechanism = mechanism_, waker = waker_, input = std::string(token)] {
-      mechanism->step(input);
+    std::thread([mechanism = mechanism_, outcome = outcome_, waker = waker_, input = std::string(token)]() mutable {
+      outcome->token = mechanism->step(input);
+      // Once the outcome is known the program may exit, and freeing a Kerberos context during the exit aborts it.
+      mechanism.reset();
+      outcome->is_ready = true;
       waker->wake();
     }).detach();
   } catch (const std::system_error& error) {
@@ -121,10 +125,10 @@ void SaslLogin::begin_step(ByteView token) {
 }
 
 void SaslLogin::poll() {
-  if (stage_ != Stage::steps || !mechanism_->has_outcome.exchange(false)) {
+  if (stage_ != Stage::steps || !outcome_->is_ready.exchange(false)) {
     return;
   }
-  const Result<std::string>& token = mechanism_->outcome;
+  const Result<std::string>& token = outcome_->token;
   if (!token) {
     failure_ = Error{token.error().code, "the SASL login failed: " + token.error().message};
     return;

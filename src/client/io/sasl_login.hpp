@@ -46,12 +46,14 @@ class SaslLogin {
  private:
   enum class Stage : std::uint8_t { awaits_grant, steps, awaits_reply, done };
   struct Mechanism;
+  struct Outcome;
 
   void on_frame(const FrameSplitter::Frame& frame);
   void on_reply(ByteView frame);
   void begin_step(ByteView token);
 
   std::shared_ptr<Mechanism> mechanism_;  // Shared with the thread of a step, which may outlive the connection.
+  std::shared_ptr<Outcome> outcome_;      // Likewise.
   std::shared_ptr<net::Waker> waker_;
   Stage stage_ = Stage::awaits_grant;
   bool has_verified_server_ = false;
