@@ -220,14 +220,14 @@ def caps_survive_a_new_leader_a_restart_and_a_restore(scene):
 def an_older_release_stores_caps_for_later(scene):
     older = scene.server
     older.stop()
-    older.binary = scene.options.older
+    older.binary = os.path.abspath(scene.options.older)
     older.start()
     scene.run("limit", "set", "--subtree", "/kept", "--requests", "20", "--server", f"127.0.0.1:{older.port}", *SUPER)
     others = [member for member in scene.cluster if member is not older]
     scene.await_caps(1, others)
     is_enforced(others[0])
     older.stop()
-    older.binary = scene.options.quorate
+    older.binary = os.path.abspath(scene.options.quorate)
     older.start()
     scene.await_caps(1)
     is_enforced(older)
