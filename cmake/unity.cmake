@@ -45,13 +45,13 @@ set(QUORATE_ALONE
   # It changes with every commit.
   server/process/version
   # They have flags of their own.
-  raft/testing/cluster raft/reference_test)
+  raft/testing/cluster raft/tests/reference_test)
 
 # Files with a local name that collides with another in their batch. They go into a second batch, a third, or none. Two
 # local functions of one name collide even if they compile as overloads, because one may take the calls of the other.
 set(QUORATE_SECOND
   admin/metrics cli/up/probe client/load/preparation paxos/decree_search paxos/founding_test raft/roles_test
-  replica/tests/cluster_sessions_test replica/tests/cluster_test sim/cluster/nemesis_relapse
+  replica/tests/cluster_sessions_test replica/tests/cluster_test sim/cluster/nemesis_damage
   sim/history/proposed_order sim/plan/scenes sim/storage_tests/storage_member_test sim/testing/random_histories sim/zookeeper/witness
   storage/data_directory storage/snapshot_files storage/snapshot_writer tree/quota_test tree/tree_test wire/disk/snapshot_items
   wire/entry/command_test formats/peer/peer_hello formats/peer/peer_hello_test formats/peer/peer_payload)
@@ -128,7 +128,7 @@ endfunction()
 
 # These tests spend their time in their own code, and take many times as long without optimization.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" OR QUORATE_SANITIZE)
-  set(busy_tests raft/testing/cluster raft/reference_test)
+  set(busy_tests raft/testing/cluster raft/tests/reference_test)
   list(TRANSFORM busy_tests REPLACE ".+" "${CMAKE_SOURCE_DIR}/src/\\0.cpp")
   set_source_files_properties(${busy_tests} PROPERTIES COMPILE_OPTIONS -O1 SKIP_PRECOMPILE_HEADERS ON)
 endif()

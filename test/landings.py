@@ -10,6 +10,7 @@ cluster of three <name>-1.tar.gz and <name>-2.tar.gz, which are enough to go on.
     python3 test/landings.py --make NAME --migrated    after a live migration from ZooKeeper, at feature level 7
     python3 test/landings.py --make NAME --servers 3 --erased   with an erased history and an entry in parts, at level 8
     python3 test/landings.py --make NAME --corrected   with corrections of the time, at feature level 8
+    python3 test/landings.py --make NAME --servers 3 --damaged   with marks, and a member that waits for a repair
 """
 
 import base64
@@ -23,7 +24,7 @@ import tempfile
 import time
 import types
 
-from harness import cases, cluster, protocol, servers, takeover, waiting, web
+from harness import cases, cluster, protocol, segments, servers, takeover, waiting, web
 from harness.machine import Machine
 
 HERE = pathlib.Path(__file__).resolve().parent / "landings"
@@ -220,6 +221,11 @@ def make(options, name, stack):
         expected["is_time_corrected"] = True
     for member in members:
         member.kill()
+    if options.damaged:
+        segments.flip_a_bit(segments.newest_segment(server), segments.records(segments.newest_segment(server))[-3] + 8)
+        server.launch()
+        waiting.until(lambda: b"Incomplete log" in server.four_letter_word("srvr", quiet=True), 20, "it waits for a repair")
+        server.kill()
     HERE.mkdir(exist_ok=True)
     (HERE / f"{name}.json").write_text(json.dumps(expected, indent=1) + "\n")
     archives = [f"{name}.tar.gz"] if len(members) == 1 else [f"{name}-1.tar.gz", f"{name}-2.tar.gz"]
@@ -276,6 +282,7 @@ def main():
     parser.add_argument("--loopback", action="store_true", help="with --make and --servers 3: use feature level 5 too")
     parser.add_argument("--counters", action="store_true", help="with --make: use feature level 6 too")
     parser.add_argument("--migrated", action="store_true", help="with --make: take the data over from ZooKeeper")
+    parser.add_argument("--damaged", action="store_true", help="with a member whose log is incomplete")
     parser.add_argument("--erased", action="store_true", help="with --make and --servers 3: erase the history too")
     parser.add_argument("--corrected", action="store_true", help="with --make: correct the time twice")
     options = parser.parse_args()

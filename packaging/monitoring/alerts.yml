@@ -64,6 +64,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write snapshots, so its log keeps growing."
 
+      - alert: QuorateDamageFound
+        expr: quorate_damage_found_total > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found damage since its start. Check its disk and memory."
+
+      - alert: QuorateLogIncomplete
+        expr: quorate_log_incomplete == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot repair its log. Run quorate doctor."
+
       - alert: QuorateTreeNearMemoryLimit
         expr: quorate_tree_live_bytes / (quorate_tree_limit_bytes > 0) > 0.85
         for: 5m

@@ -114,6 +114,24 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'quorate_damage_found_total{job="quorate", instance="a"}', values: 1x20}
+      - {series: 'quorate_damage_found_total{job="quorate", instance="b"}', values: 0x20}
+      - {series: 'quorate_log_incomplete{job="quorate", instance="a"}', values: 1x20}
+      - {series: 'quorate_log_incomplete{job="quorate", instance="b"}', values: 0x18 1x2}
+    alert_rule_test:
+      - alertname: QuorateDamageFound
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a}
+            exp_annotations: {summary: "a has found damage since its start. Check its disk and memory."}
+      - alertname: QuorateLogIncomplete
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: quorate, instance: a}
+            exp_annotations: {summary: "a cannot repair its log. Run quorate doctor."}
+
+  - interval: 1m
+    input_series:
       - {series: 'quorate_tree_live_bytes{job="quorate", instance="a"}', values: 90x20}
       - {series: 'quorate_tree_limit_bytes{job="quorate", instance="a"}', values: 100x20}
       - {series: 'quorate_tree_live_bytes{job="quorate", instance="b"}', values: 90x20}

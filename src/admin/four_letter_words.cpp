@@ -138,6 +138,11 @@ Answer answer(Word word, std::string_view argument, const Whitelist& whitelist, 
     return {.text = fmt::format("{} is not executed because it is not in the whitelist.\n", describe(word))};
   }
   if (needs_serving(word) && !snapshot.server.serving) {
+    if (const auto& ensemble = snapshot.server.ensemble;
+        word == Word::srvr && ensemble && !ensemble->repair_wait.empty()) {
+      return {.text = fmt::format("This ZooKeeper instance is not currently serving requests\nIncomplete log: {}\n",
+                                  ensemble->repair_wait)};
+    }
     return {.text = fmt::format("This ZooKeeper instance is not currently serving requests{}",
                                 word == Word::hash ? "" : "\n")};
   }

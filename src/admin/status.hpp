@@ -73,7 +73,8 @@ struct EnsembleStatus {
   std::uint64_t quorum_size = 0;  // Voters configured.
   std::optional<LeaderStatus> leader;
   NodeId own_id{};
-  NodeId leader_id{};  // NodeId{}: none is known.
+  NodeId leader_id{};            // NodeId{}: none is known.
+  std::string repair_wait = {};  // See host::RepairStats::wait.
 };
 
 // See replica::Degradation. The texts are literals.
@@ -125,6 +126,7 @@ struct Metrics {
   node::NodeStats node;
   host::LogStats log;
   host::SnapshotStats snapshots;
+  host::RepairStats repairs;
   host::PeerPortStats peers;
 
   Histogram startup_us;                // The whole start: snapshot and log.

@@ -26,10 +26,11 @@
 #include "server/startup/export.hpp"
 #include "server/startup/import.hpp"
 #include "server/startup/rescue.hpp"
+#include "storage/damage/repair.hpp"
+#include "storage/damage/verify.hpp"
 #include "storage/posix_disk.hpp"
-#include "storage/repair.hpp"
-#include "storage/verify.hpp"
 #include "wire/disk/content_format.hpp"
+#include "wire/disk/snapshot_items.hpp"
 
 namespace quorate::cli {
 
@@ -79,8 +80,9 @@ int run_verify(const storage::Paths& paths, bool is_verbose) {
     return verify_backup_file(paths.data);
   }
   storage::PosixDisk disk;
-  const auto report =
-      storage::verify(wire::content_format, disk, locked_once(paths), server::run_in_parallel, is_verbose);
+  tree::Tree tree = tree::Tree::for_loading();
+  const auto report = storage::verify(wire::content_format, disk, locked_once(paths), server::run_in_parallel,
+                                      is_verbose, wire::sink_of(tree, server::run_in_parallel));
   if (!report) {
     return fail_command("verify", report.error());
   }
@@ -100,10 +102,21 @@ int run_verify(const storage::Paths& paths, bool is_verbose) {
   return static_cast<int>(server::ExitCode::damaged_data);
 }
 
-int run_repair(const storage::Paths& paths, bool act) {
+struct RepairOptions {
+  storage::Paths paths;
+  bool accepts_loss = false;
+  bool act = false;
+};
+
+int run_repair(const RepairOptions& options) {
   storage::PosixDisk disk;
-  const auto report = storage::repair(wire::content_format, disk, locked_once(paths), server::run_in_parallel, act,
-                                      /*is_log_named=*/!paths.log.empty());
+  const storage::Paths paths = locked_once(options.paths);
+  tree::Tree tree = tree::Tree::for_loading();
+  const auto report =
+      options.accepts_loss
+          ? storage::accept_loss(wire::content_format, disk, paths, options.act)
+          : storage::repair(wire::content_format, disk, paths, server::run_in_parallel, options.act,
+                            /*is_log_named=*/!options.paths.log.empty(), wire::sink_of(tree, server::run_in_parallel));
   if (!report) {
     return fail_command("repair", report.error());
   }
@@ -303,12 +316,14 @@ void add_repair(CLI::App& app, int& exit_code) {
       app.add_subcommand("repair",
                          "Truncate a standalone server's damaged log after its last valid entry. Acknowledged writes "
                          "may be lost; the removed data is kept in quarantine-<n>. Without --yes, only show the plan");
-  auto paths = std::make_shared<storage::Paths>();
-  auto act = std::make_shared<bool>(false);
-  command->add_option("directory", paths->data, "The data directory (dataDir)")->required();
-  command->add_option("--log-dir", paths->log, "The log directory, if separate (dataLogDir)");
-  command->add_flag("--yes", *act, "Apply the repair");
-  command->callback([paths, act, &exit_code] { exit_code = run_repair(*paths, *act); });
+  auto options = std::make_shared<RepairOptions>();
+  command->add_option("directory", options->paths.data, "The data directory (dataDir)")->required();
+  command->add_option("--log-dir", options->paths.log, "The log directory, if separate (dataLogDir)");
+  command->add_flag(
+      "--accept-loss", options->accepts_loss,
+      "For a cluster member, running or not: stop waiting for servers that may have the writes it has lost");
+  command->add_flag("--yes", options->act, "Apply the repair");
+  command->callback([options, &exit_code] { exit_code = run_repair(*options); });
 }
 
 void add_rescue(CLI::App& app, int& exit_code) {

@@ -72,6 +72,13 @@ class Application {
   // outcome of commands under way is unknown afterwards.
   virtual void install(const formats::SnapshotHeader& header, DetachedState& state) = 0;
 
+  // ---- Scrubbing. An application that keeps its digest incrementally should compute it anew from its state,
+  // in each snapshot and in these calls.
+  // Checks about so many items more. host::StateScrubber calls it between entries. True: a whole check has ended.
+  virtual bool step_check(std::size_t /*items*/) { return true; }
+  // False once a snapshot or a check has found that the state does not match its digest.
+  [[nodiscard]] virtual bool is_intact() const { return true; }
+
   // ---- What is not replicated.
   // Once in each Node::tick(), unless the node has halted. `interval_us` have passed since the previous one.
   virtual void on_tick(std::int64_t /*interval_us*/, bool /*is_ready_leader*/) {}

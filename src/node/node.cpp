@@ -93,9 +93,7 @@ void Node::notice_leader() {
 
 void Node::take_output(Output& into) {
   if (divergence_) {
-    into.clear();  // No vote, acknowledgement or reply may rest on a diverged state.
-    into.divergence = divergence_;
-    is_divergence_reported_ = true;
+    report_divergence(into);
     return;
   }
   notice_leader();
@@ -127,6 +125,17 @@ void Node::take_output(Output& into) {
   std::ranges::move(outbox_, std::back_inserter(into.send));
   outbox_.clear();
   into.start_snapshot = snapshots_.is_due(clock_.now());
+}
+
+// No vote, acknowledgement or reply may rest on a diverged state. A leader's last message names its successor.
+[[gnu::noinline]] void Node::report_divergence(Output& into) {
+  into.clear();
+  into.divergence = divergence_;
+  if (!std::exchange(is_divergence_reported_, true) && core_.role() == raft::Role::leader) {
+    if (const NodeId successor = core_.successor({}); successor != NodeId{}) {
+      into.send.emplace_back(successor, raft::Message(raft::TimeoutNow{.term = core_.term()}));
+    }
+  }
 }
 
 void Node::take_startup_barrier(Output& into) {
@@ -182,6 +191,11 @@ Result<void> Node::receive(NodeId from, raft::Message&& message) {
         return {};  // The leader will retry.
       }
     }
+  } else if (auto* found = std::get_if<raft::RepairEntries>(&message)) {
+    if (Result<void> valid = disk_.validate(found->part); !valid) {
+      return valid;
+    }
+    (void)disk_.trim(found->part);
   } else if (const auto* read = std::get_if<raft::ReadRequest>(&message); read != nullptr && is_forming_) {
     core_.refuse_read(from, *read);  // The follower would start serving if its read index were confirmed.
     return {};
@@ -190,7 +204,7 @@ Result<void> Node::receive(NodeId from, raft::Message&& message) {
   }
   Result<void> taken = core_.step(from, std::move(message));
   if (!taken && taken.error().code == ErrorCode::diverged) {
-    divergence_ = std::move(taken.error().message);
+    divergence_ = {.kind = Divergence::Kind::history, .reason = std::move(taken.error().message)};
     return {};
   }
   return taken;
@@ -250,7 +264,9 @@ Result<void> Node::receive(NodeId from, formats::ClockReading&& reading) {
 void Node::compare_digests(Index index) {
   const StateDigests::Verdict verdict = digests_.judge(index, raft::Electorate(core_.configuration()));
   if (verdict == StateDigests::Verdict::diverged) {
-    divergence_ = "its state digest after entry " + std::to_string(raw(index)) + " differs from the majority's";
+    divergence_ = {
+        .kind = Divergence::Kind::majority,
+        .reason = "its state digest after entry " + std::to_string(raw(index)) + " differs from the majority's"};
   } else if (verdict == StateDigests::Verdict::disputed) {
     stats_.disputed_at = index;
   }
@@ -331,10 +347,10 @@ void Node::install(const raft::SnapshotId& id, const formats::SnapshotHeader& he
   changes_.on_installed();
   snapshots_.on_installed();
   application_.install(header, state);
-  finish_forming();
   const Application::Settings settings = application_.settings();
   pump_.snapshot_installed(id, header.configuration, settings.last_time);
   core_.set_leases(settings.has_leases);
+  finish_forming();
 }
 
 formats::SnapshotHeader Node::snapshot_header() const {
@@ -356,6 +372,15 @@ void Node::abandon_snapshot() {
 void Node::snapshot_durable(raft::LogId point) {
   snapshots_.on_durable();
   core_.compacted(point);
+}
+
+bool Node::confirm_state() {
+  if (!divergence_ && !application_.is_intact()) {
+    divergence_ = {.kind = Divergence::Kind::own_check,
+                   .reason = "its state in memory after entry " + std::to_string(raw(applied())) +
+                             " does not match its own digest"};
+  }
+  return !divergence_;
 }
 
 bool Node::is_ready_leader() const {

@@ -72,6 +72,8 @@ class Node {
   void begin_snapshot(formats::ItemWriter write);
   void abandon_snapshot();
   void snapshot_durable(raft::LogId point);
+  // Call it after a snapshot's walk or a check has ended. False: the state is wrong, and this server has diverged.
+  bool confirm_state();
   // Completes Output::snapshot_install by replacing the whole state. The snapshot `id` must be durable, the stored log
   // reset to its index (R-606 steps 1 and 2), and any snapshot that this server was writing abandoned. `state` comes
   // from Application::load(), and holds the old state afterwards, because destroying a large one takes long.
@@ -116,6 +118,7 @@ class Node {
 
  private:
   [[nodiscard]] bool is_following() const { return leader_ != NodeId{} && leader_ != core_.self(); }
+  void report_divergence(Output& into);
   void notice_leader();
   void take_startup_barrier(Output& into);
   Result<void> receive(NodeId from, raft::Message&& message);
@@ -155,7 +158,7 @@ class Node {
   bool is_serving_ = false;
   bool is_barrier_pending_ = false;  // The read barrier that a follower passes before it starts serving.
   MonoTime barrier_not_before_{};
-  std::optional<std::string> divergence_;
+  std::optional<Divergence> divergence_;
   bool is_divergence_reported_ = false;
 };
 

@@ -61,6 +61,7 @@ void FoundingWorld::start(NodeId id, bool is_told_to_found) {
   }
   is_operator_in_error_ = is_operator_in_error_ || (is_told_to_found && server.incarnations > 1);
   has_lost_state_ = has_lost_state_ || is_told_to_found;
+  was_told_to_found_ = was_told_to_found_ || is_told_to_found;
   server.is_told_to_found = is_told_to_found;
   const ClusterId random{.high = prng_.next_u64(), .low = prng_.next_u64()};
   const std::optional<Backup>& backup = server.disk.restore.backup;
@@ -449,6 +450,17 @@ void FoundingWorld::judge_founded(const Cluster& cluster) {
   ledger_.emplace(cluster.id, Facts{.cluster = cluster, .members = seats_of(cluster)});
 }
 
+// A sole founder adds all listed voters at once, so every cluster needs a majority of them as its members.
+bool FoundingWorld::serves(const ClusterId& id) const {
+  const Facts& facts = ledger_.at(id);
+  const auto has_joined = [&](const Seat& seat) {
+    const Server& server = servers_.at(seat.id);
+    return server.incarnation == seat.incarnation && server.disk.cluster && server.disk.cluster->id == id;
+  };
+  const std::size_t listed = servers_.at(facts.cluster.founders.front().seat.id).listed.size();
+  return static_cast<std::size_t>(std::ranges::count_if(facts.members, has_joined)) >= majority(listed);
+}
+
 void FoundingWorld::judge_disks() {
   std::set<ClusterId> present;
   for (const auto& [id, server] : servers_) {
@@ -458,6 +470,11 @@ void FoundingWorld::judge_disks() {
   }
   if (present.size() > 1 && !is_excused()) {
     violated("two clusters exist");
+  }
+  // A disk that is lost during a restore may take a vote with it, so a second cluster can come about. Only --found may
+  // let that serve.
+  if (!was_told_to_found_ && std::ranges::count_if(present, [this](const ClusterId& id) { return serves(id); }) > 1) {
+    violated("two clusters serve (R-422)");
   }
   for (auto& [id, facts] : ledger_) {
     const auto alive = static_cast<std::size_t>(std::ranges::count_if(facts.cluster.founders, [&](const Founder& each) {

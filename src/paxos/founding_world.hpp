@@ -110,6 +110,7 @@ class FoundingWorld {
   void store(NodeId id, const FoundingState& state);
   void judge_statement(NodeId id, const FoundingMessage& message);
   void judge_founded(const Cluster& cluster);
+  [[nodiscard]] bool serves(const ClusterId& id) const;
   void judge_disks();
   void judge_restore(NodeId id, const FoundingState& before);
   // Whether two clusters may exist, because the operator was wrong or an election has lost a voter's disk.
@@ -129,6 +130,7 @@ class FoundingWorld {
   std::map<ClusterId, Facts> ledger_;
   // A server that lost its disk was told to found: the operator's word may be wrong, and then two clusters are his.
   bool is_operator_in_error_ = false;
+  bool was_told_to_found_ = false;
   bool has_restored_ = false;
   bool has_lost_state_ = false;  // A disk was lost with a vote, an enrolment or a cluster, or --found was used.
   std::map<RestoreVote, std::set<NodeId>> votes_;  // All that were ever durable.

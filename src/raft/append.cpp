@@ -1,4 +1,5 @@
-// A follower's half of replication (dissertation 3.5; ).
+// A follower's half of replication (dissertation 3.5; ), and the entries that a damaged server
+// takes from its peers while there is no leader.
 
 #include <algorithm>
 #include <string>
@@ -79,11 +80,7 @@ Result<void> Core::take_entries(const AppendRequest& request) {
     return {};
   }
   const Index verified = request.entries.empty() ? request.previous.index : request.entries.back().index;
-  // a repeated message cuts nothing.
-  const auto is_new = [this](const Entry& entry) {
-    return entry.index > commit_ && log_.term_at(entry.index) != entry.term;
-  };
-  const auto first_new = std::ranges::find_if(request.entries, is_new);
+  const Entry* const first_new = first_new_in(request.entries);
   if (first_new != request.entries.end() && (first_new->index <= follower.verified || goes_back_in_time(*first_new))) {
     return failure(ErrorCode::invalid, "a leader's entry contradicts what it has sent before (I-103, R-709)");
   }
@@ -99,6 +96,15 @@ Result<void> Core::take_entries(const AppendRequest& request) {
     answer(follower, is_asked);
   }
   return {};
+}
+
+// a repeated message cuts nothing.
+const Entry* Core::first_new_in(const Entries& entries) const {
+  ensure(commit_ >= log_.start().index, "the terms after the commit index are in memory");
+  const auto is_new = [this](const Entry& entry) {
+    return entry.index > commit_ && log_.term_at(entry.index) != entry.term;
+  };
+  return std::ranges::find_if(entries, is_new);
 }
 
 // Behind the entry before it, as far as that is in memory.
@@ -231,7 +237,7 @@ Result<void> Core::on(NodeId from, const Heartbeat& heartbeat) {
   }
   // The leader names no more than this server has acknowledged in this term, and nobody can have cut that
   // since.
-  if (heartbeat.commit > log_.last().index) {
+  if (heartbeat.commit > log_.last().index && !repair_.is_active()) {
     return failure(ErrorCode::invalid, "a leader's heartbeat commits entries that this server never had (R-303)");
   }
   if (Result<void> followed = follow(from, heartbeat.term); !followed) {
@@ -239,7 +245,8 @@ Result<void> Core::on(NodeId from, const Heartbeat& heartbeat) {
   }
   auto& follower = std::get<Follower>(role_);
   ensure(follower.leader == from, "who speaks in the current term leads it (R-215)");
-  if (!incoming_ || !incoming_->is_installing) {  // Else the log is about to be replaced.
+  // A damaged log may hold replaced entries again where it once acknowledged others, so only appends commit there.
+  if ((!incoming_ || !incoming_->is_installing) && !repair_.is_active()) {  // Else the log is about to be replaced.
     advance_commit_to(heartbeat.commit);
     follower.verified = std::max(follower.verified, heartbeat.commit);
   }
@@ -249,6 +256,177 @@ Result<void> Core::on(NodeId from, const Heartbeat& heartbeat) {
   }
   send(from, HeartbeatReply{.term = hard_state_.term, .round = heartbeat.round});
   return {};
+}
+
+// ---- Repair without a leader: the damaged server.
+
+bool Core::is_repairing() const {
+  ensure(!repair_.is_active() || role() == Role::follower, "a server that repairs its log does not campaign (R-125)");
+  return repair_.is_active() && leader() == NodeId{} && !(incoming_ && incoming_->is_installing);
+}
+
+void Core::tick_repair() {
+  if (!is_repairing()) {
+    return;
+  }
+  ensure(doubt_.has_value(), "a server that repairs its log is in doubt (R-125)");
+  splice_salvage();  // A leader or a snapshot may have brought what it follows.
+  for (const NodeId peer : repair_.take_due(configurations_.newest(), config_.self, now_)) {
+    send(peer, report(repair_.attempt(), true));
+  }
+  const NodeId before = repair_.last_source();
+  if (repair_.begin_fetch(log_.last(), commit_, now_)) {
+    if (repair_.last_source() != before) {
+      incoming_.reset();  // Two servers' snapshots of one state are different files.
+    }
+    // The damage may have hidden a batch that replaced entries, so all that are not known to be committed are compared.
+    request_repair(LogId{.term = *log_.term_at(commit_), .index = commit_});
+  }
+  review_repair();
+}
+
+// Only a durable log counts, because the next start finds no doubt any more.
+void Core::review_repair() {
+  if (!repair_.is_active() || log_.durable() < log_.last().index) {
+    return;
+  }
+  ensure(role() == Role::follower, "a server that repairs its log does not campaign (R-125)");
+  if (repair_.is_complete(log_.last(), commit_, configurations_.newest(), config_.self) ||
+      (repair_.has_given_up(now_) && is_repairing())) {
+    if (repair_.fetch() && incoming_ && !incoming_->is_installing) {
+      incoming_.reset();
+    }
+    end_repair();
+  }
+}
+
+void Core::splice_salvage() {
+  ensure(repair_.is_active(), "salvage is kept as long as the repair");
+  while (const std::optional<RepairEntries> found = repair_.take_salvage(log_, commit_)) {
+    if (found->last.term <= hard_state_.term) {
+      (void)mend(*found);  // A run that does not fit belongs to a tail that was replaced.
+    }
+  }
+}
+
+// Takes a part of a log that was once a leader's. It replaces entries only as that leader could have: if it is newer
+// than this log, or committed. Returns whether this log holds the part now.
+Result<bool> Core::mend(const RepairEntries& found) {
+  const AppendRequest& part = found.part;
+  ensure(part.term <= hard_state_.term, "no entry is newer than the own term (I-103)");
+  if ((part.previous.index >= commit_ && !log_.holds(part.previous)) || lost_commitment(part)) {
+    return false;
+  }
+  const Entry* const first_new = first_new_in(part.entries);
+  if (first_new != part.entries.end()) {
+    const bool may_replace = first_new->index > std::get<Follower>(role_).verified &&
+                             (found.last > log_.last() || first_new->index <= part.commit);
+    if ((first_new->index <= log_.last().index && !may_replace) || goes_back_in_time(*first_new)) {
+      return false;
+    }
+    const auto known = static_cast<std::size_t>(first_new - part.entries.begin());
+    if (const Result<void> appended = append_new(part.entries.from(known)); !appended) {
+      return std::unexpected(appended.error());
+    }
+  }
+  advance_commit_to(std::min(part.commit, Index{raw(part.previous.index) + part.entries.size()}));
+  return true;
+}
+
+void Core::request_repair(LogId after) {
+  ensure(repair_.fetch().has_value(), "a request belongs to a fetch");
+  send(repair_.fetch()->source, RepairRequest{.term = hard_state_.term,
+                                              .after = after,
+                                              .snapshot = incoming_ ? std::optional(incoming_->id) : std::nullopt,
+                                              .offset = incoming_ ? incoming_->stored : 0});
+}
+
+Result<void> Core::on(NodeId from, const RepairEntries& found) {
+  const AppendRequest& part = found.part;
+  ensure(part.term <= hard_state_.term, "admit() has adopted the term");
+  if (!is_well_formed(part)) {
+    return failure(ErrorCode::invalid, "a peer's entries for a repair are inconsistent (R-301)");
+  }
+  if (!is_repairing() || !repair_.is_fetching_from(from) || has_backlog()) {
+    return {};
+  }
+  const Result<bool> is_held = mend(found);
+  if (!is_held || !*is_held) {
+    return is_held ? Result<void>{} : std::unexpected(is_held.error());
+  }
+  const LogId end = part.entries.empty() ? part.previous
+                                         : LogId{.term = part.entries.back().term, .index = part.entries.back().index};
+  const bool is_news = end.index > repair_.fetch()->reached;  // A repeated part asks for nothing.
+  if (is_news) {
+    repair_.note_progress(end.index, now_);
+  }
+  if (end.index >= found.last.index) {
+    repair_.end_fetch();
+    splice_salvage();
+  } else if (is_news) {
+    request_repair(end);
+  }
+  return {};
+}
+
+// ---- Repair without a leader: its peers.
+
+LogReport Core::report(std::uint64_t attempt, bool is_inquiry) const {
+  ensure(role() != Role::leader, "a leader shows its log to nobody (R-125)");
+  const Incarnation incarnation = config_.incarnation.value_or(Incarnation{});
+  LogReport own{.term = hard_state_.term,
+                .attempt = attempt,
+                .incarnation = incarnation.high ^ incarnation.low,
+                .last = log_.last(),
+                .commit = commit_,
+                .ceiling = may_vouch() ? log_.last() : LogId{.term = Term{UINT64_MAX}, .index = unknown_index},
+                .configuration = configurations_.effective_id(),
+                .is_inquiry = is_inquiry,
+                .accepts_loss = repair_.accepts_loss()};
+  if (repair_.is_active()) {
+    own.ceiling = std::max(own.ceiling, repair_.ceiling());
+    own.configuration = std::max(own.configuration, repair_.configuration());
+  }
+  return own;
+}
+
+// A leader does not answer, because it may still count what the asking server acknowledged before its start.
+Result<void> Core::on(NodeId from, const LogReport& shown) {
+  ensure(shown.term <= hard_state_.term, "admit() has adopted the term");
+  if (shown.is_inquiry && role() != Role::leader && !is_sticky(from)) {
+    send(from, report(shown.attempt, false));
+  }
+  if (repair_.is_active()) {
+    repair_.note(from, shown, configurations_.newest(), config_.self, now_);
+  }
+  return {};
+}
+
+Result<void> Core::on(NodeId from, const RepairRequest& request) {
+  ensure(request.term <= hard_state_.term, "admit() has adopted the term");
+  if (role() == Role::leader || repair_.is_reading_for(from)) {
+    return {};
+  }
+  const Limits& limits = config_.limits;
+  if (request.snapshot) {
+    repair_.begin_read(from);
+    snapshot_reads_.push_back(SnapshotRead{.peer = from, .id = request.snapshot, .offset = request.offset});
+  } else if (request.after.index < log_.start().index) {
+    repair_.begin_read(from);
+    log_reads_.push_back(LogRead{
+        .peer = from, .bound = request.after, .up_to = log_.start().index, .bytes_max = limits.message_bytes_max});
+  } else if (log_.holds(request.after)) {
+    send_repair(from, request.after,
+                log_.range_within(next(request.after.index), limits.message_entries_max, limits.message_bytes_max));
+  }
+  return {};
+}
+
+void Core::send_repair(NodeId to, LogId before, Entries entries) {
+  ensure(entries.empty() || entries.front().index == next(before.index), "entries follow their previous one (R-301)");
+  send(to, RepairEntries{
+               .part = {.term = hard_state_.term, .previous = before, .commit = commit_, .entries = std::move(entries)},
+               .last = log_.last()});
 }
 
 }  // namespace quorate::raft

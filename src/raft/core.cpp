@@ -33,6 +33,11 @@ Core::Core(Config config, Recovered recovered, Blob noop_payload, Prng prng)
          "several heartbeats fit into an election timeout");
   restore(recovered);
   numbers_ = prng_.next_u64() >> 1;  // answers to an earlier life's questions match none of this one.
+  if (recovered.loss) {
+    repair_.begin(std::move(*recovered.loss), numbers_);
+    splice_salvage();
+    review_repair();
+  }
   if (electorate_.is_alone(config_.self) && may_campaign()) {
     campaign(false, false);  // nobody else could lead, so there is nothing to wait for.
   }
@@ -54,8 +59,10 @@ void Core::restore(Recovered& recovered) {
   log_.restore(std::move(recovered.entries));
   restored_bytes_ = log_.bytes();
   electorate_ = Electorate(configurations_.effective());
-  if (recovered.may_lack_last) {
+  if (recovered.may_lack_last || recovered.loss) {
     doubt_ = Doubt{};
+    doubt_->is_timed = recovered.may_lack_last;
+    doubt_->has_left_terms = !recovered.may_lack_last;  // A loss leaves term and vote intact.
   }
   // A term that only its entries show was durable with them, though no vote in it is known.
   if (log_.last().term > hard_state_.term) {
@@ -86,6 +93,7 @@ void Core::tick(MonoTime now) {
   }
   if (auto* follower = std::get_if<Follower>(&role_)) {
     tick_follower(*follower, jump_us, has_heard);
+    tick_repair();
   } else if (auto* candidate = std::get_if<Candidate>(&role_)) {
     tick_candidate(*candidate);
   } else {
@@ -253,6 +261,7 @@ void Core::persisted(PersistToken token) {
   ensure(durable_term_ <= hard_state_.term, "the disk knows no term that this server does not");
   if (auto* follower = std::get_if<Follower>(&role_)) {
     end_doubt(*follower);
+    review_repair();
     if (follower->unanswered_round && durable_term_ == hard_state_.term) {
       send(follower->leader, HeartbeatReply{.term = hard_state_.term, .round = *follower->unanswered_round});
       follower->unanswered_round.reset();

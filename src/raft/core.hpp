@@ -5,7 +5,7 @@
 // One class, spread by duty as the dissertation is by section:
 //   core.cpp         start, time, the door for messages, what leaves          (3.3; R-0xx, R-1xx)
 //   election.cpp     time-outs, pre-vote, votes, stickiness                    (3.4, 4.2.3, 9.6; R-2xx)
-//   append.cpp       a follower's half of replication                         (3.5)
+//   append.cpp       a follower's half of replication, and repair by peers    (3.5)
 //   replication.cpp  a leader's half of it, and commitment                     (3.5, 3.6, 10.2)
 //   read_index.cpp   linearizable reads and leases                             (6.4; R-70x)
 //   transfer.cpp     leadership transfer                                       (3.10; R-5xx)
@@ -25,6 +25,7 @@
 #include "base/prng.hpp"
 #include "base/result.hpp"
 #include "raft/log.hpp"
+#include "raft/log_repair.hpp"
 #include "raft/membership.hpp"
 #include "raft/proposal_room.hpp"
 #include "raft/quorum.hpp"
@@ -122,6 +123,10 @@ class Core {
   // The priority that a follower has announced to this leader. It only guides the choice of a successor.
   void set_priority_of(NodeId peer, unsigned priority);
 
+  // An operator accepts that the entries which this server has lost may be gone for good. The doubt ends once
+  // the servers that answer have nothing more to offer.
+  void accept_loss() { repair_.accept_loss(now_); }
+
   // ---- Output.
 
   // Takes what there is to do. The caller's buffers are reused.
@@ -153,6 +158,9 @@ class Core {
   [[nodiscard]] WallTime newest_time() const { return newest_time_; }
   // Whether it may still lack what it acknowledged before its start. Once it does not, all that is on disk.
   [[nodiscard]] bool is_in_doubt() const { return doubt_.has_value(); }
+  // It is active while damage has left the log short of what it may have acknowledged.
+  [[nodiscard]] const LogRepair& repair() const { return repair_; }
+  [[nodiscard]] LogRepair::Wait repair_wait() const { return repair_.wait(configuration(), config_.self, now_); }
   // Parts that it asked to be written may be wanted still.
   [[nodiscard]] bool is_receiving_snapshot() const { return incoming_.has_value(); }
   [[nodiscard]] std::size_t uncommitted_bytes() const { return uncommitted_bytes_; }
@@ -199,8 +207,9 @@ class Core {
     MonoTime at{};        // Never too early: the next tick's time, for a word after a tick came after that one.
     bool is_new = false;  // No tick has come since; `at` is the last one's time so far.
   };
-  // It may have forgotten what it acknowledged last.
+  // It may have forgotten what it acknowledged.
   struct Doubt {
+    bool is_timed = false;        // The cause is a torn write or a copy, and not only the damage that repair_ knows.
     LogId longest;                // The longest log that another voter has offered since.
     std::int64_t waited_us = 0;   // For others to elect a leader; without pauses.
     bool has_left_terms = false;  // In which it may have voted.
@@ -259,6 +268,8 @@ class Core {
   [[nodiscard]] std::int64_t handicap_us(std::int64_t wait_us) const;
   void look_into_doubt(const Follower& follower);
   void end_doubt(const Follower& follower);
+  void end_repair();
+  [[nodiscard]] bool may_vouch() const;
   [[nodiscard]] bool has_live_quorum(const Leader& leader) const;
   void answer_pre_vote(NodeId from, const VoteRequest& request);
   Result<void> on(NodeId from, const VoteRequest& request);
@@ -278,6 +289,18 @@ class Core {
   void answer(Follower& follower, bool is_asked);
   void acknowledge(Follower& follower);
   void advance_commit_to(Index index);
+  [[nodiscard]] const Entry* first_new_in(const Entries& entries) const;
+  [[nodiscard]] bool is_repairing() const;
+  void tick_repair();
+  void review_repair();
+  void splice_salvage();
+  Result<bool> mend(const RepairEntries& found);
+  void request_repair(LogId after);
+  void send_repair(NodeId to, LogId before, Entries entries);
+  [[nodiscard]] LogReport report(std::uint64_t attempt, bool is_inquiry) const;
+  Result<void> on(NodeId from, const LogReport& shown);
+  Result<void> on(NodeId from, const RepairRequest& request);
+  Result<void> on(NodeId from, const RepairEntries& found);
 
   // replication.cpp
   void tick_leader(Leader& leader);
@@ -334,6 +357,8 @@ class Core {
   void read_snapshot(Progress& peer);
   Result<void> on(NodeId from, SnapshotChunk& chunk);
   Result<void> on(NodeId from, const SnapshotReply& reply);
+  Result<void> on(NodeId from, RepairChunk& chunk);
+  Result<void> take_chunk(SnapshotChunk& chunk);
   void pass_snapshot(LogId point);
   void reply_snapshot(bool is_refused);
 
@@ -358,6 +383,7 @@ class Core {
   Heard heard_;                      // Outlives the term: a lease may rest on it.
   NodeId gone_leader_{};             // Proved gone, and not heard since.
   std::optional<Doubt> doubt_;
+  LogRepair repair_{config_.timing};
   unsigned lost_campaigns_ = 0;        // In a row.
   unsigned wait_doublings_ = 0;        // Doublings of the wait for votes after a proven death.
   std::size_t uncommitted_bytes_ = 0;  // Of commands, those that it inherited too.
@@ -367,10 +393,9 @@ class Core {
   std::uint64_t last_token_ = 0;
   std::vector<Pending> pending_;  // In order of their tokens.
   std::vector<Envelope> outbox_;
-  std::vector<Envelope> promises_;        // Wait for what is not durable yet.
-  std::uint64_t numbers_ = 0;             // For attempts and campaigns; begins anywhere.
-  std::vector<Read> waiting_reads_;       // With their index, for the state machine to reach it.
-  std::vector<ConfirmedRead> confirmed_;  // Scratch.
+  std::vector<Envelope> promises_;   // Wait for what is not durable yet.
+  std::uint64_t numbers_ = 0;        // For attempts and campaigns; begins anywhere.
+  std::vector<Read> waiting_reads_;  // With their index, for the state machine to reach it.
   std::uint64_t reads_by_lease_ = 0;
   std::vector<std::uint64_t> ready_reads_;
   std::vector<std::uint64_t> refused_reads_;

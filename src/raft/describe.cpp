@@ -81,11 +81,25 @@ std::string body(const ReadRequest& m) {
 std::string body(const ReadReply& m) {
   return "read index " + text(m.term) + (m.is_refused ? " refused" : " " + text(m.index));
 }
+std::string body(const LogReport& m) {
+  return std::string(m.is_inquiry ? "log? " : "log ") + text(m.term) + " last " + describe(m.last) + " commit " +
+         text(m.commit) + (m.ceiling > m.last ? " in doubt" : "") + (m.accepts_loss ? " loss accepted" : "");
+}
+std::string body(const RepairRequest& m) {
+  return "repair? " + text(m.term) +
+         (m.snapshot ? " snapshot from byte " + std::to_string(m.offset) : " after " + describe(m.after));
+}
+std::string body(const RepairEntries& m) {
+  return "repair by " + body(m.part);
+}
+std::string body(const RepairChunk& m) {
+  return "repair by " + body(m.part);
+}
 
 }  // namespace
 
 std::string describe(LogId id) {
-  return std::to_string(raw(id.term)) + "." + text(id.index);
+  return std::to_string(raw(id.term)) + "." + (id.index == unknown_index ? "?" : text(id.index));
 }
 
 std::string describe(const Entry& entry) {

@@ -68,8 +68,14 @@ void Core::tick_follower(Follower& follower, std::int64_t jump_us, bool has_hear
   const bool is_voting = durable_term_ < hard_state_.term && hard_state_.vote != NodeId{};
   if (may_campaign() && !is_voting) {
     campaign(config_.has_pre_vote, false);
-  } else {
-    follower.deadline = election_deadline();
+    return;
+  }
+  follower.deadline = election_deadline();
+  if (repair_.is_active()) {
+    // It cannot campaign, so it forgets the silent leader here, and turns to its peers.
+    leave_role();
+    follower.leader = NodeId{};
+    follower.unanswered_round.reset();
   }
 }
 
@@ -119,17 +125,23 @@ bool Core::may_campaign() const {
   const bool is_needed =
       counts_on_me(configurations_.effective()) || counts_on_me(configurations_.at(commit_).configuration);
   const bool is_installing = incoming_ && incoming_->is_installing;  // Its log is about to be replaced.
-  return is_needed && may_vote_for(log_.last()) && config_.priority > 0 && !is_installing;
+  return is_needed && may_vote_for(log_.last()) && config_.priority > 0 && !is_installing && !repair_.is_active();
 }
 
 // And R-123: what this server may have forgotten, others have with whose help it was committed. A leader that is
 // elected without this vote is one of them, or was chosen by one. If there is none for long, the others cannot do
 // without this server, and a write that a crash cut short is by far the likelier; still the longest log that it was
-// offered goes first, for a while.
+// offered goes first, for a while. R-125: after damage it votes as its former log would have, and no timeout ends that.
 bool Core::may_vote_for(LogId last) const {
   ensure(!doubt_ || role() != Role::leader, "who leads has nothing to doubt (R-123)");
   if (last < log_.last() || !doubt_) {
     return last >= log_.last();
+  }
+  if (repair_.is_active() && last < repair_.ceiling()) {
+    return false;
+  }
+  if (!doubt_->is_timed) {
+    return true;
   }
   const std::int64_t rounds = doubt_->waited_us / config_.timing.election_us;
   return rounds >= doubt_rounds && (rounds >= doubt_rounds_max || last >= doubt_->longest);
@@ -151,7 +163,23 @@ void Core::end_doubt(const Follower& follower) {
   ensure(follower.verified <= log_.last().index, "only what is here is verified (R-105)");
   if (doubt_ && doubt_->needed && std::min(follower.verified, log_.durable()) >= *doubt_->needed) {
     doubt_.reset();
+    repair_.end();
   }
+}
+
+void Core::end_repair() {
+  ensure(doubt_.has_value() && repair_.is_active(), "a server that repairs its log is in doubt (R-125)");
+  repair_.end();
+  if (!doubt_->is_timed) {
+    doubt_.reset();
+  }
+}
+
+// Whether it may tell a damaged peer that its log is all that it ever acknowledged. After a torn write it does so as
+// late as it would vote.
+bool Core::may_vouch() const {
+  ensure(role() != Role::leader, "a leader shows its log to nobody (R-125)");
+  return !doubt_ || !doubt_->is_timed || doubt_->waited_us >= doubt_rounds * config_.timing.election_us;
 }
 
 // a vote may be among what was forgotten, in any term up to the one asked for. Not before somebody
@@ -280,6 +308,8 @@ void Core::become_leader() {
   lost_campaigns_ = 0;
   ++wait_doublings_;  // Until end_haste(), in case it is deposed at once.
   doubt_.reset();     // Its log is the one that counts now.
+  repair_.on_leader();
+  repair_.forget_reads();
   count_uncommitted();
   Leader leader;
   leader.since = now_;
@@ -323,6 +353,10 @@ Result<void> Core::follow(NodeId leader, Term term) {
     doubt_->waited_us = 0;
     doubt_->ask_again = follower.leader == leader ? doubt_->ask_again : now_;  // The one before answers no more.
   }
+  if (repair_.fetch() && incoming_ && !incoming_->is_installing) {
+    incoming_.reset();  // The leader's file may differ from the peer's.
+  }
+  repair_.on_leader();
   follower.leader = leader;
   heard_ = Heard{.leader = leader, .at = now_, .is_new = true};
   follower.deadline = election_deadline();
@@ -394,6 +428,7 @@ void Core::answer_pre_vote(NodeId from, const VoteRequest& request) {
 }
 
 Result<void> Core::on(NodeId from, const VoteRequest& request) {
+  repair_.meet(from);
   // Where nobody else has a vote, whoever asks for one knows of members that were added since (F-706).
   if (doubt_ && (electorate_.contains(from) || electorate_.is_alone(config_.self))) {
     doubt_->longest = std::max(doubt_->longest, request.last);
@@ -408,7 +443,15 @@ Result<void> Core::on(NodeId from, const VoteRequest& request) {
     answer_pre_vote(from, request);
     return {};
   }
-  if (request.term < hard_state_.term || (!request.is_transfer && is_sticky(from))) {
+  if (!request.is_transfer && is_sticky(from)) {
+    return {};
+  }
+  if (request.term < hard_state_.term) {
+    // Without pre-votes a candidate gains one term a campaign, and a server in doubt may have left a thousand behind.
+    if (raw(hard_state_.term) - raw(request.term) > 1) {
+      send(from,
+           VoteReply{.term = hard_state_.term, .campaign = request.campaign, .is_pre = false, .is_granted = false});
+    }
     return {};
   }
   ensure(request.term == hard_state_.term, "admit() has adopted the term");

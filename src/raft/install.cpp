@@ -14,6 +14,15 @@ constexpr unsigned silent_rounds_max = 5;       // Election time-outs without a 
 constexpr unsigned installing_rounds_max = 60;  // and while the follower has everything and puts it in place.
 constexpr std::int64_t patience_max = 16;       // Election time-outs for the answer to a part.
 
+Result<void> check_bounds(const SnapshotChunk& chunk) {
+  const bool lies_inside = chunk.offset <= chunk.total && chunk.bytes.size() <= chunk.total - chunk.offset;
+  const bool is_question = chunk.bytes.size() == 0;
+  if (chunk.total == 0 || !lies_inside || (is_question && chunk.offset < chunk.total)) {
+    return failure(ErrorCode::invalid, "a part of a snapshot lies outside the whole");
+  }
+  return {};
+}
+
 }  // namespace
 
 // ---- The leader.
@@ -86,6 +95,11 @@ void Core::read_snapshot(Progress& peer) {
 }
 
 void Core::snapshot_chunk(NodeId id, SnapshotChunk chunk) {
+  if (repair_.end_read(id)) {
+    chunk.term = chunk.id.sender_term = hard_state_.term;
+    send(id, RepairChunk{std::move(chunk)});
+    return;
+  }
   Progress* peer = find_peer(id);
   if (peer == nullptr || !peer->snapshot || !peer->snapshot->reading) {
     return;  // It does not need it any more.
@@ -122,7 +136,7 @@ void Core::snapshot_chunk(NodeId id, SnapshotChunk chunk) {
 
 void Core::snapshot_unavailable(NodeId id) {
   ensure(id != config_.self, "nobody sends himself a snapshot");
-  Progress* peer = find_peer(id);
+  Progress* peer = repair_.end_read(id) ? nullptr : find_peer(id);
   if (peer != nullptr && peer->state() == ProgressState::snapshot) {
     peer->become_probe();
     peer->pause();
@@ -184,14 +198,37 @@ Result<void> Core::on(NodeId from, SnapshotChunk& chunk) {
     send(from, SnapshotReply{.term = hard_state_.term, .id = chunk.id, .offset = 0, .is_refused = true});
     return {};
   }
-  const bool lies_inside = chunk.offset <= chunk.total && chunk.bytes.size() <= chunk.total - chunk.offset;
-  const bool is_question = chunk.bytes.size() == 0;
-  if (chunk.total == 0 || !lies_inside || (is_question && chunk.offset < chunk.total)) {
-    return failure(ErrorCode::invalid, "a part of a snapshot lies outside the whole");
+  if (Result<void> valid = check_bounds(chunk); !valid) {
+    return valid;
   }
   if (Result<void> followed = follow(from, chunk.term); !followed) {
     return followed;
   }
+  return take_chunk(chunk);
+}
+
+// a snapshot holds only what is committed, so any server's will do.
+Result<void> Core::on(NodeId from, RepairChunk& chunk) {
+  ensure(chunk.part.term <= hard_state_.term, "admit() has adopted the term");
+  if (Result<void> valid = check_bounds(chunk.part); !valid) {
+    return valid;
+  }
+  if (chunk.part.id.point.term > chunk.part.term) {
+    return failure(ErrorCode::invalid, "a peer's snapshot is newer than its term");
+  }
+  if (!is_repairing() || !repair_.is_fetching_from(from)) {
+    return {};
+  }
+  const Index before = commit_;
+  Result<void> taken = take_chunk(chunk.part);
+  if (commit_ > before) {
+    repair_.end_fetch();  // The log has that snapshot's last entry, and the next fetch goes on from there.
+  }
+  return taken;
+}
+
+Result<void> Core::take_chunk(SnapshotChunk& chunk) {
+  ensure(role() == Role::follower, "only a follower takes a snapshot (RAFT-40)");
   if (chunk.id.point.index <= commit_) {
     const std::optional<Term> own = log_.known_term(chunk.id.point.index);
     if (own && *own != chunk.id.point.term) {
@@ -258,7 +295,13 @@ void Core::snapshot_stored(const SnapshotId& id, std::uint64_t offset) {
   incoming_->stored = offset;
   incoming_->writing = 0;
   reply_snapshot(false);
+  if (repair_.fetch()) {
+    repair_.note_progress(commit_, now_);
+  }
   if (offset < incoming_->total) {
+    if (repair_.fetch()) {
+      request_repair(LogId{});
+    }
     return;
   }
   if (log_.holds(id.point) || commit_ >= id.point.index) {
@@ -287,6 +330,7 @@ void Core::snapshot_installed(const SnapshotId& id, Configuration configuration,
   configurations_.reset(StoredConfiguration{.id = id.configuration, .configuration = std::move(configuration)});
   configuration_changed();
   incoming_.reset();
+  repair_.end_fetch();
   release_reads();
   auto* follower = std::get_if<Follower>(&role_);
   if (follower != nullptr && follower->leader != NodeId{}) {

@@ -24,6 +24,7 @@ class ConfigurationHistory {
   explicit ConfigurationHistory(StoredConfiguration base);
 
   [[nodiscard]] const Configuration& effective() const { return stack_.back().configuration; }
+  [[nodiscard]] const StoredConfiguration& newest() const { return stack_.back(); }
   [[nodiscard]] LogId effective_id() const { return stack_.back().id; }
   // The newest one at or below `index`.
   [[nodiscard]] const StoredConfiguration& at(Index index) const;

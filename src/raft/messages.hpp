@@ -4,6 +4,7 @@
 // known from the link that delivered a message; every message carries the sender's term.
 
 #include <cstdint>
+#include <optional>
 #include <variant>
 
 #include "base/bytes.hpp"
@@ -123,8 +124,50 @@ struct ReadReply {
   friend bool operator==(const ReadReply&, const ReadReply&) = default;
 };
 
+// How far the sender's log goes. A server that has lost entries sends it to ask for the receiver's own.
+struct LogReport {
+  Term term{};
+  std::uint64_t attempt = 0;      // An answer repeats that of its inquiry.
+  std::uint64_t incarnation = 0;  // The two halves of the sender's, combined by exclusive or.
+  LogId last{};
+  Index commit{};
+  LogId ceiling{};        // The highest entry that it may have acknowledged: `last`, unless it is in doubt.
+  LogId configuration{};  // The newest configuration entry that it has stored.
+  bool is_inquiry = false;
+  bool accepts_loss = false;  // An operator has accepted the loss there, and no leader has been elected since.
+
+  friend bool operator==(const LogReport&, const LogReport&) = default;
+};
+
+// Asks a server that need not lead for the entries after `after`, or for the next part of a snapshot.
+struct RepairRequest {
+  Term term{};
+  LogId after{};
+  std::optional<SnapshotId> snapshot{};
+  std::uint64_t offset = 0;
+
+  friend bool operator==(const RepairRequest&, const RepairRequest&) = default;
+};
+
+// The two answers to it. Neither says that its sender leads, and neither is acknowledged.
+struct RepairEntries {
+  AppendRequest part;
+  LogId last{};  // Of the sender's log.
+
+  friend bool operator==(const RepairEntries&, const RepairEntries&) = default;
+};
+struct RepairChunk {
+  SnapshotChunk part;
+
+  friend bool operator==(const RepairChunk&, const RepairChunk&) = default;
+};
+
 using Message = std::variant<VoteRequest, VoteReply, AppendRequest, AppendReply, Heartbeat, HeartbeatReply,
-                             SnapshotChunk, SnapshotReply, TimeoutNow, ReadRequest, ReadReply>;
+                             SnapshotChunk, SnapshotReply, TimeoutNow, ReadRequest, ReadReply, LogReport, RepairRequest,
+                             RepairEntries, RepairChunk>;
+
+// Whether it is one of the four above, which peers of older releases do not know.
+[[nodiscard]] bool is_for_repair(const Message& message);
 
 [[nodiscard]] Term term_of(const Message& message);
 

@@ -58,10 +58,10 @@ void Core::confirm_rounds(Leader& leader) {
   // Whoever lacks the term's first entry may not know that there are leases.
   const std::uint64_t leased = config_.has_leases ? answered(leader.term_start) : 0;
   ensure(round <= leader.rounds.newest(), "nobody answers a round that was never sent (R-703)");
-  confirmed_.clear();
-  leader.rounds.confirm(round, confirmed_, leased);
-  ensure(confirmed_.empty() || commit_ >= leader.term_start, "no index before a commit in the own term (R-702)");
-  for (const ConfirmedRead& read : confirmed_) {
+  leader.confirmed.clear();
+  leader.rounds.confirm(round, leader.confirmed, leased);
+  ensure(leader.confirmed.empty() || commit_ >= leader.term_start, "no index before a commit in the own term (R-702)");
+  for (const ConfirmedRead& read : leader.confirmed) {
     ensure(read.index <= commit_, "a read's index is committed (R-702)");
     answer_read(read.waiter, read.index);
   }
@@ -102,6 +102,7 @@ std::size_t Core::unconfirmed_reads() const {
 }
 
 void Core::connected(NodeId peer) {
+  repair_.meet(peer);
   if (Progress* const progress = find_peer(peer); progress != nullptr && progress->snapshot) {
     // The answer to the last part may have gone with the former link, which may have been far slower.
     SnapshotTransfer& transfer = *progress->snapshot;

@@ -162,6 +162,10 @@ void Core::read_log(Progress& peer) {
 }
 
 void Core::log_read(NodeId id, LogId before, Entries entries) {
+  if (repair_.end_read(id)) {
+    send_repair(id, before, entries.slice(0, count_for_message(entries, config_.limits)));
+    return;
+  }
   Progress* peer = find_peer(id);
   if (peer == nullptr || !std::exchange(peer->is_reading_log, false)) {
     return;  // Leadership, or the follower's state, has changed meanwhile.
@@ -193,6 +197,10 @@ void Core::log_read(NodeId id, LogId before, Entries entries) {
 }
 
 void Core::log_unavailable(NodeId id) {
+  if (repair_.is_reading_for(id)) {
+    snapshot_reads_.push_back(SnapshotRead{.peer = id, .id = std::nullopt, .offset = 0});
+    return;
+  }
   Progress* peer = find_peer(id);
   if (peer == nullptr || !std::exchange(peer->is_reading_log, false)) {
     return;
@@ -355,6 +363,10 @@ void Core::advance_commit() {
     return peer == nullptr ? Index{} : peer->match();
   });
   if (reached <= commit_ || reached < leader.term_start) {
+    return;
+  }
+  // a survey learns from the leader's disk which configuration a commit was counted by.
+  if (configurations_.effective_id().index > log_.durable()) {
     return;
   }
   ensure(log_.term_at(reached) == hard_state_.term, "after its no-op a leader appends entries of its own term only");

@@ -72,6 +72,7 @@ struct Leader {
   std::vector<Progress> peers;  // Every other member, and who was removed lately; by id.
   MonoTime next_heartbeat{};
   ReadRounds rounds;
+  std::vector<ConfirmedRead> confirmed;  // Scratch.
   std::optional<Transfer> transfer;
   std::optional<MemberChange> change;
   bool has_spoiled_lease = false;  // for the rest of the term.

@@ -26,7 +26,20 @@ bool Output::empty() const {
 }
 
 Term term_of(const Message& message) {
-  return std::visit([](const auto& content) { return content.term; }, message);
+  return std::visit(
+      [](const auto& content) {
+        if constexpr (requires { content.part; }) {
+          return content.part.term;
+        } else {
+          return content.term;
+        }
+      },
+      message);
+}
+
+bool is_for_repair(const Message& message) {
+  return std::holds_alternative<LogReport>(message) || std::holds_alternative<RepairRequest>(message) ||
+         std::holds_alternative<RepairEntries>(message) || std::holds_alternative<RepairChunk>(message);
 }
 
 }  // namespace quorate::raft

@@ -24,6 +24,23 @@ struct HardState {
   friend bool operator==(const HardState&, const HardState&) = default;
 };
 
+// The index of a ceiling that bounds only the term.
+inline constexpr Index unknown_index{UINT64_MAX};
+
+// Consecutive entries that were found behind damage. They were once in this server's log.
+struct SalvagedRun {
+  std::optional<Term> previous_term;  // Of the entry before the first one, if that is known.
+  Entries entries;
+  Index commit{};  // Those up to here are known to be committed.
+};
+
+// Damage has cost a log entries that it may have acknowledged. Its term and vote are intact.
+struct Loss {
+  LogId ceiling;        // The log did not go beyond this.
+  LogId configuration;  // The newest configuration entry that it held, or a later position.
+  std::vector<SalvagedRun> salvage = {};
+};
+
 // What storage hands back at start.
 struct Recovered {
   HardState hard_state;
@@ -35,6 +52,7 @@ struct Recovered {
   std::vector<Entry> entries;   // All durable entries after the snapshot, contiguous.
   // Behind them stood a write that does not check: cut short by a crash, or acknowledged and damaged since.
   bool may_lack_last = false;
+  std::optional<Loss> loss = {};
 };
 
 enum class Role : std::uint8_t { follower, candidate, leader };

@@ -267,6 +267,14 @@ void Replica::abandon_snapshot() {
   machine_->abandon_snapshot();
 }
 
+bool Replica::step_check(std::size_t items) {
+  return tree().step_check(items);
+}
+
+bool Replica::is_intact() const {
+  return machine_->is_intact();
+}
+
 std::unique_ptr<node::DetachedState> Replica::load() const {
   return std::make_unique<DetachedTree>();
 }

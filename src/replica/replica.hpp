@@ -113,6 +113,8 @@ class Replica final : private node::Application {
   void begin_snapshot(formats::ItemWriter write) override;
   bool step_snapshot(std::size_t items) override;
   void abandon_snapshot() override;
+  bool step_check(std::size_t items) override;
+  [[nodiscard]] bool is_intact() const override;
   [[nodiscard]] std::unique_ptr<node::DetachedState> load() const override;
   void install(const formats::SnapshotHeader& header, node::DetachedState& state) override;
   void on_tick(std::int64_t interval_us, bool is_ready_leader) override;

@@ -327,7 +327,7 @@ TEST(cluster, surplus_snapshots_make_room_for_the_one_that_a_lagging_server_is_s
   EXPECT_GT(trio[2].faults().refusals, 0U);
 }
 
-// it comes back as another one, and leaves what was damaged for whoever wants to look at it.
+// it keeps its identity, and leaves what was damaged for whoever wants to look at it.
 TEST(cluster, a_server_whose_log_is_damaged_is_filled_by_the_others) {
   Trio trio;
   trio.start();
@@ -341,7 +341,8 @@ TEST(cluster, a_server_whose_log_is_damaged_is_filled_by_the_others) {
   trio[2].start(trio.lines());
   ASSERT_TRUE(trio.stands());
   EXPECT_TRUE(finds(trio[2], "/before"));
-  EXPECT_TRUE(std::filesystem::exists(trio[2].directory() + "/damaged/identity"));
+  EXPECT_FALSE(std::filesystem::is_empty(trio[2].directory() + "/salvage"));
+  EXPECT_FALSE(std::filesystem::exists(trio[2].directory() + "/damaged"));
 }
 
 // A bit that flipped in memory, or a bug: the newest snapshot holds a session that no entry of the log began.
@@ -382,18 +383,26 @@ bool write_much(const Member& member) {
   return true;
 }
 
-TEST(cluster, a_server_whose_state_differs_ends_and_the_others_go_on) {
+TEST(cluster, a_server_whose_state_differs_resyncs_and_ends_the_second_time) {
   Trio trio;
   trio.start();
   ASSERT_TRUE(trio.stands());
-  ASSERT_TRUE(write_much(trio[0]));
-  trio[2].stop();
-  falsify(trio[2].directory(), NodeId{100});
-  trio[2].start(trio.lines());
-  ASSERT_TRUE(trio.stands());
-  EXPECT_TRUE(write_much(trio[0]));
-  ASSERT_TRUE(trio[2].ends());
-  EXPECT_EQ(trio[2].stop(), ExitCode::diverged);
+  for (const ExitCode code : {ExitCode::stopped, ExitCode::diverged}) {
+    ASSERT_TRUE(write_much(trio[0]));
+    trio[2].stop();
+    falsify(trio[2].directory(), NodeId{100});
+    trio[2].start(trio.lines());
+    ASSERT_TRUE(trio.stands());
+    EXPECT_TRUE(write_much(trio[0]));
+    ASSERT_TRUE(trio[2].ends());
+    ASSERT_EQ(trio[2].stop(), code);
+    if (code == ExitCode::stopped) {
+      trio[2].start(trio.lines());
+      ASSERT_TRUE(trio.stands());
+      EXPECT_TRUE(std::filesystem::exists(trio[2].directory() + "/damaged/identity"));
+      EXPECT_FALSE(std::filesystem::exists(trio[2].directory() + "/diverged"));
+    }
+  }
 }
 
 // Where the log's errors go, for as long as this lives; no server may run before or after it.

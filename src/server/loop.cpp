@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "host/startup/divergence_mark.hpp"
 #include "net/clock.hpp"
 #include "net/http/limits.hpp"
 #include "replica/sessions/session_expirer.hpp"
@@ -60,7 +59,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
       clients_(config_, {std::move(clients), std::move(secure)}, client_limits(config_, descriptors_max), replica_,
                poller_, inbox_, now_,
                [this](std::uint32_t front, replica::FrontOutput& output) { take_front_output(front, output); }),
-      storage_(config_, std::move(data.directory), std::move(data.wal), data.snapshots, replica_, clients_.loops(),
+      storage_(config_, std::move(data.directory), std::move(data.wal), data.findings, replica_, clients_.loops(),
                inbox_,
                [this](std::uint64_t id) {
                  ask_barrier(snapshot_order_front, {.id = id, .by_lease = false});
@@ -75,7 +74,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
              {replica_, clients_, storage_, service_log_.figures(), peers_, degradation_, inbox_, data.cluster.id,
               [this] { return migration_ ? std::optional(migration_->metrics()) : std::nullopt; }}),
       cluster_(config_,
-               {replica_, storage_.log(), storage_.history(), degradation_, admin_, inbox_,
+               {replica_, storage_.log(), storage_.repairs(), storage_.history(), degradation_, admin_, inbox_,
                 [this] { return migration_ ? migration_->old_leader() : ""; }},
                peers_) {
   ensure(poller_.add(inbox_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
@@ -114,11 +113,8 @@ ExitCode Loop::run(LoopLink& link) {
       flushed.wait_for(std::chrono::seconds(1));
     }
   }
-  if (divergence_) {
-    if (const Result<void> marked = host::mark_diverged(storage_.directory(), *divergence_); !marked) {
-      log_error("cannot record the divergence on disk; do not restart this server with its current data: " +
-                marked.error().message);
-    }
+  if (divergence_.found) {
+    record_divergence();
   }
   return exit_code();
 }
@@ -339,7 +335,7 @@ void Loop::pump() {
     end_barrier(barrier, false);
   }
   if (output_.divergence) {
-    divergence_ = output_.divergence;
+    divergence_.found = output_.divergence;
   }
 }
 
@@ -458,6 +454,9 @@ void Loop::ask_to_stop() {
 }
 
 Sequel Loop::sequel() const {
+  if (!stop_asked_ && divergence_.remedy != host::Remedy::stop) {
+    return Sequel::heal;
+  }
   if (stop_asked_ || !peers_) {
     return Sequel::none;
   }
@@ -471,7 +470,7 @@ Sequel Loop::sequel() const {
 }
 
 bool Loop::is_over() {
-  if (disk_failure() || divergence_ || sequel() != Sequel::none) {
+  if (disk_failure() || divergence_.found || sequel() != Sequel::none) {
     return true;
   }
   return stop_asked_ && !cluster_.hand_over_before_stop(now_);
@@ -481,12 +480,13 @@ bool Loop::is_over() {
 void Loop::finish() {
   host::LogWriter& log = storage_.log();
   clients_.stop_accepting();
-  if (disk_failure() || divergence_) {
+  if (disk_failure() || divergence_.found) {
     clients_.loops().stop();  // No reply may rest on this state any more.
     if (!disk_failure()) {
       // The next start reaches the same state, because everything that was applied is on disk.
       log.idle(replica_.applied());
       storage_.flush_all();
+      (void)storage_.seal();
     }
     return;
   }
@@ -503,6 +503,27 @@ void Loop::finish() {
   clients_.loops().finish();
   log.idle(replica_.core().commit_index());
   storage_.flush_all();  // On a slow disk idle() leaves the write to a thread, which nothing else waits for.
+  if (const Result<void> sealed = storage_.seal(); !sealed) {
+    log_warning("cannot record the end of the log, so the next start treats this stop as a crash: " +
+                sealed.error().message);
+  }
+}
+
+void Loop::record_divergence() {
+  const Result<host::Remedy> remedy = host::mark_diverged(storage_.directory(), *divergence_.found, net::wall_now());
+  if (!remedy) {
+    log_error("cannot record the divergence on disk; do not restart this server with its current data: " +
+              remedy.error().message);
+    return;
+  }
+  divergence_.remedy = *remedy;
+  if (*remedy != host::Remedy::stop) {
+    log_error(
+        fmt::format("this server's state is wrong: {}. It {}, and stops if this happens again within a day. Test "
+                    "the machine's memory",
+                    divergence_.found->reason,
+                    *remedy == host::Remedy::reload ? "reloads the state from its disk" : "resyncs from the leader"));
+  }
 }
 
 const std::optional<Error>& Loop::disk_failure() {
@@ -515,11 +536,11 @@ ExitCode Loop::exit_code() {
                           storage_.log().failed() ? "log" : "snapshot", failure->message));
     return ExitCode::disk_failed;
   }
-  if (divergence_) {
+  if (divergence_.found && divergence_.remedy == host::Remedy::stop) {
     log_error(
         fmt::format("stopping: this server's state has diverged from the cluster's: {}. Keep {} for analysis (quorate "
                     "rescue can read it), and start this server with an empty data directory",
-                    *divergence_, config_.data_directory));
+                    divergence_.found->reason, config_.data_directory));
     return ExitCode::diverged;
   }
   return ExitCode::stopped;

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "host/peers/peer_service.hpp"
+#include "host/startup/divergence_mark.hpp"
 #include "net/listener.hpp"
 #include "net/poller.hpp"
 #include "replica/members/full_disk_eviction.hpp"
@@ -77,6 +78,7 @@ class Loop {
   // Shutdown.
   [[nodiscard]] bool is_over();
   void finish();
+  void record_divergence();
   [[nodiscard]] const std::optional<Error>& disk_failure();
   [[nodiscard]] ExitCode exit_code();
 
@@ -106,7 +108,10 @@ class Loop {
   MonoTime next_tick_{};
   MonoTime idle_from_{};    // The server counts as idle from then on, unless more than heartbeats arrive.
   bool work_left_ = false;  // The next turn must not wait.
-  std::optional<std::string> divergence_;
+  struct {
+    std::optional<node::Divergence> found;
+    host::Remedy remedy = host::Remedy::stop;
+  } divergence_;
   node::Output output_;
   std::vector<net::Ready> ready_;
   std::vector<Task> tasks_;

@@ -1,7 +1,6 @@
 #include "sim/world.hpp"
 
 #include <algorithm>
-#include <array>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <iterator>
@@ -13,6 +12,7 @@
 #include "raft/describe.hpp"
 #include "sim/bootstrap/founding_program.hpp"
 #include "sim/checkers/majority.hpp"
+#include "sim/cluster/goals.hpp"
 #include "sim/cluster/nemesis.hpp"
 #include "sim/cluster/place.hpp"
 #include "sim/journal/history_workload.hpp"
@@ -66,39 +66,6 @@ std::unique_ptr<Workload> make_workload(const Plan& plan, const Surroundings& ar
     return std::make_unique<HistoryWorkload>(around, plan.seed);
   }
   return std::make_unique<RegisterWorkload>(around, plan.seed);
-}
-
-// I-505: everybody has to have met everything.
-void count_messages(const Counters& counters, std::map<std::string, std::uint64_t>& goals) {
-  constexpr std::array kinds{"a vote request",       "a vote",          "an append",
-                             "an append's answer",   "a heartbeat",     "a heartbeat's answer",
-                             "a part of a snapshot", "a part's answer", "an order to campaign",
-                             "a read request",       "a read's index"};
-  static_assert(kinds.size() == std::variant_size_v<raft::Message>);
-  constexpr std::size_t part = 6;
-  constexpr std::size_t parts_answer = 7;
-  constexpr std::size_t order = 8;
-  for (const raft::Role role : {raft::Role::follower, raft::Role::candidate, raft::Role::leader}) {
-    for (std::size_t kind = 0; kind < kinds.size(); ++kind) {
-      // Others get one only by the rarest of chances.
-      const bool is_for_followers = kind == part || kind == order;
-      if ((is_for_followers && role != raft::Role::follower) || (kind == parts_answer && role != raft::Role::leader)) {
-        continue;
-      }
-      goals[fmt::format("{} met {}", raft::describe(role), kinds[kind])] +=
-          counters.messages[std::to_underlying(role)][kind];
-    }
-  }
-}
-
-// F-005, I-505: every operation on a disk has failed, and has been the last one of a process.
-void count_strikes(const Disk& disk, std::map<std::string, std::uint64_t>& goals) {
-  for (std::size_t operation = 0; operation < disk.strikes().size(); ++operation) {
-    const Disk::Strikes& strikes = disk.strikes()[operation];
-    const std::string_view name = name_of(static_cast<Disk::Operation>(operation));
-    goals[fmt::format("a {} failed", name)] += strikes.failed;
-    goals[fmt::format("a {} was a process's last act", name)] += strikes.last;
-  }
 }
 
 }  // namespace
@@ -186,13 +153,13 @@ Report World::run() {
   if (!judges_.violation()) {
     heal();
   }
-  if (!judges_.violation() && !nemesis_->is_beyond_repair()) {
+  if (!judges_.violation() && !is_ended_) {
     judge_answers();
   }
-  if (!judges_.violation() && !nemesis_->is_beyond_repair()) {
+  if (!judges_.violation() && !is_ended_) {
     judge_quiet();
   }
-  if (!judges_.violation()) {
+  if (!judges_.violation() && !judges_.expects_loss()) {
     workload_->judge();
   }
   if (plan_.profile == "calm" && plan_.faults.empty() && judges_.leaders() > 1) {
@@ -253,7 +220,8 @@ void World::heal() {
       awake = std::max(awake, after_us(scheduler_.now(), asking_us));  // The next one may wait for its turn.
     }
   }
-  if (nemesis_->is_beyond_repair() && !judges_.violation()) {
+  is_ended_ = nemesis_->is_beyond_repair();
+  if (is_ended_ && !judges_.violation()) {
     judge_end();
   }
   judge_installations(installed);
@@ -294,14 +262,18 @@ bool World::may_elect() const {
       newest = &server->core();
     }
   }
-  return newest != nullptr && std::ranges::all_of(newest->configuration().members, [&](const raft::Member& member) {
-           const auto is_voter_of_this = [&](NodeId id) {
-             const raft::Member* named = raft::find_member(newest->configuration(), id);
-             return is_well(id) && named != nullptr && named->incarnation_high == servers_[raw(id) - 1]->incarnation();
-           };
-           return !is_voter_of_this(member.id) ||
-                  holds_for_quorum(servers_[raw(member.id) - 1]->core().configuration(), is_voter_of_this);
-         });
+  if (newest == nullptr) {
+    return false;
+  }
+  const auto is_well_member = [&](NodeId id) {
+    const raft::Member* named = raft::find_member(newest->configuration(), id);
+    return is_well(id) && named != nullptr && named->incarnation_high == servers_[raw(id) - 1]->incarnation();
+  };
+  const auto has_quorum = [&](NodeId id) {
+    return !is_well_member(id) || holds_for_quorum(servers_[raw(id) - 1]->core().configuration(), is_well_member);
+  };
+  return holds_for_quorum(newest->configuration(), is_well_member) &&
+         std::ranges::all_of(newest->configuration().members, has_quorum, &raft::Member::id);
 }
 
 // I-404: a member that is well and lags comes closer all the time, so it needs no longer than it has missed.
@@ -340,12 +312,18 @@ void World::watch_catch_up() {
   }
 }
 
-// F-004: those who are left are no majority. Whatever they still try, nobody leads and nothing is committed.
+// F-004: the judges have seen to it that nobody goes on without what is lost. With a majority of the identities, the
+// operator's one command must bring a leader back. Only the registers' clients can live with that.
 void World::judge_end() {
-  const Index committed = judges_.committed();
   run_for(elections_max * plan_.knobs.timing.election_us);
-  if (!judges_.violation() && (nemesis_->leader() != nullptr || judges_.committed() != committed)) {
-    judges_.violate("F-004", "a cluster goes on without a majority of its disks");
+  if (judges_.violation() || nemesis_->leader() != nullptr || plan_.program != ProgramKind::registers ||
+      !nemesis_->accept_loss()) {
+    return;
+  }
+  judges_.expect_loss();
+  run_while(elections_max * plan_.knobs.timing.election_us, [this] { return nemesis_->leader() == nullptr; });
+  if (nemesis_->leader() == nullptr) {
+    judges_.violate("R-116", "the operator has accepted the loss, and nobody leads");
   }
 }
 
@@ -528,41 +506,14 @@ Report World::report() {
   for (const auto& server : servers_) {
     const Counters& counters = server->counters();
     raised_levels += counters.raised_levels;
-    count("starts", counters.starts);
-    count("starts refused for damage", counters.refused_starts);
-    count("starts that set the data aside", counters.resyncs);
-    count("torn tails cut", counters.torn_tails);
-    count("flushes", counters.flushes);
-    count("flushes cut short by a crash", counters.torn_flushes);
-    count("processes stopped by their disk", counters.failed_disks);
-    count("flushes without space", counters.full_disks);
-    count("starts, snapshots and installations cut short", counters.cut_short);
-    count("recoveries cut short", counters.cut_short_recoveries);
-    count("snapshots taken", counters.snapshots_taken);
-    count("snapshots installed", counters.snapshots_installed);
-    count("log read back for a follower", counters.log_reads);
-    count("memberships changed", counters.changes_done);
-    count("membership changes given up", counters.changes_failed);
-    count("reads refused", counters.refused_reads);
-    count("reads by lease", counters.reads_by_lease);
-    count("messages of foreign incarnations", counters.foreign_messages);
-    count("messages of another cluster", counters.refused_strangers);
-    count("logs cut back across segments", counters.deep_truncations);
-    count("leaders deposed with a full window", counters.deposed_full);
-    count("snapshots superseded on their way", counters.superseded_snapshots);
-    if (plan_.program == ProgramKind::registers) {
-      // A replica's writes wait for a leader that takes them.
-      count("proposals refused by a leader", counters.refused_proposals);
-      count("servers that did not follow who had lost what they have", counters.last_witnesses);
-      count("reads of a leader without an entry of its own", counters.early_reads);
-    }
-    count_messages(counters, report.goals);
+    count_goals(counters, plan_.program, report.goals);
     count_strikes(std::as_const(*server).disk(), report.goals);
   }
   if (plan_.program == ProgramKind::replica && formats::known_feature_level() > formats::first_feature_level) {
     count("rises of the feature level", raised_levels);
   }
-  count("clusters that damage has ended", nemesis_->is_beyond_repair() ? 1 : 0);
+  count("clusters that damage has ended", is_ended_ ? 1 : 0);
+  count("waits that only the operator could end", nemesis_->acceptances());
   count("elections", judges_.leaders());
   count("logs cut back", judges_.truncations());
   count("last entries at one of two majorities", judges_.split_decisions());
@@ -579,7 +530,8 @@ void World::count_faults(Report& report) const {
     const auto fault = static_cast<Fault::Kind>(kind);
     const bool is_for_replicas = fault == Fault::Kind::crowded || fault == Fault::Kind::twin ||
                                  (fault >= Fault::Kind::edit_files && fault <= Fault::Kind::relocate);
-    if (plan_.program == ProgramKind::registers ? is_for_replicas : fault == Fault::Kind::relapse) {
+    if (plan_.program == ProgramKind::registers ? is_for_replicas
+                                                : fault == Fault::Kind::relapse || fault == Fault::Kind::flip) {
       continue;
     }
     report.goals["fault " + std::string(name_of(fault))] += nemesis_->counts()[kind];

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <fmt/format.h>
 #include <gtest/gtest.h>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -218,20 +219,21 @@ TEST(World, a_write_that_takes_too_long_is_found_out) {
   EXPECT_EQ(report.violation->invariant, "I-402");
 }
 
-// F-305: the log shows by its chain that one of its writes was lost, and the server does not start with what is left.
-TEST(World, a_lost_write_is_noticed_and_mended_by_the_others) {
-  std::uint64_t struck = 0;
-  std::uint64_t refused = 0;
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    Plan plan = make_plan(seed, PlanOptions{.profile = "rot", .servers = 3, .seconds = 20});
-    plan.faults = {Fault{.kind = Fault::Kind::stale, .at_us = 9'000'000, .server = NodeId{2}, .amount = 200'000}};
-    const Report report = run(plan);
+// F-004, R-124 to
+TEST(World, damage_at_any_time_is_repaired_and_nothing_is_lost) {
+  std::map<std::string, std::uint64_t> goals;
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    const Report report = run(make_plan(seed, PlanOptions{.profile = "rot"}));
     EXPECT_FALSE(report.violation) << seed << ": " << report.violation->invariant << " " << report.violation->words;
-    struck += report.goals.at("fault stale");
-    refused += report.goals.at("starts refused for damage");
+    for (const auto& [goal, count] : report.goals) {
+      goals[goal] += count;
+    }
   }
-  EXPECT_GT(struck, 0U);
-  EXPECT_EQ(refused, struck);
+  for (const char* goal : {"starts that cut damage out of the log", "repairs that ended without a leader",
+                           "damaged files that a running server replaced", "servers that healed a wrong state",
+                           "starts that followed a bootstrap", "follower met a snapshot for a repair"}) {
+    EXPECT_GT(goals.at(goal), 0U) << goal;
+  }
 }
 
 // F-205: a leader that is held up for longer than an election timeout does not stay one.
@@ -476,7 +478,6 @@ TEST(World, losses_of_power_tear_records_of_several_sectors) {  // I-505, R-115
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     large += make_plan(seed, PlanOptions{.profile = "power"}).knobs.padding > 200 ? 1U : 0U;
     EXPECT_EQ(make_plan(seed, PlanOptions{.profile = "crashes"}).knobs.padding, Knobs{}.padding);
-    EXPECT_EQ(make_plan(seed, PlanOptions{.profile = "rot"}).knobs.padding, Knobs{}.padding);
   }
   EXPECT_GT(large, 10U);
   EXPECT_LT(large, 30U);

@@ -14,6 +14,7 @@
 #include "formats/disk/log_format.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/flush_job.hpp"
+#include "storage/founding_file.hpp"
 #include "storage/segment.hpp"
 #include "storage/whole_file.hpp"
 
@@ -109,7 +110,14 @@ Result<DataDirectory> DataDirectory::open_nameless(const formats::ContentFormat&
       return directory;
     }
   }
-  return failure(ErrorCode::corrupt, directory->log_directory() + " does not identify the server that wrote the log");
+  if (const auto founding = read_founding(*directory); founding && *founding && (*founding)->cluster) {
+    directory->slot_.identity = {
+        .cluster_high = (*founding)->cluster->id.high, .node = node, .incarnation_high = 1, .starts = 1};
+    return directory;
+  }
+  // Nothing is left of whom it was, as in an empty directory, which would join any cluster of the listed servers.
+  directory->slot_.identity = {.node = node, .incarnation_high = 1, .starts = 1};
+  return directory;
 }
 
 // What an earlier act has set aside makes room: a disk that fails again and again must not fill up with copies. A set

@@ -5,29 +5,14 @@
 #include <utility>
 #include <vector>
 
-#include "base/checksum.hpp"
 #include "base/ensure.hpp"
-#include "formats/packing.hpp"
 #include "storage/flush_job.hpp"
 #include "storage/whole_file.hpp"
 
 namespace quorate::storage {
 namespace {
 
-// Each slot fills a block of its own, so that a torn write of one cannot touch the other.
-constexpr std::size_t slot_bytes = 4096;
 const std::string identity_name = "identity";
-constexpr std::string_view slot_magic = "QUORATID";
-constexpr std::uint32_t slot_version = 1;
-constexpr std::uint32_t extended_slot_version = 2;  // Of a server with an extended id, which follows the other fields.
-constexpr std::size_t slot_content_bytes = 8 + 4 + 8 + 8 + 8 + 4 + 8 + 8 + 8 + 8;
-
-// Behind a slot that has this checksum: the server is in doubt. Zeros are what an older program has written
-// there, and what it takes for nothing, so the version stays.
-std::uint64_t doubt_mark(std::uint64_t slot_checksum) {
-  return ~slot_checksum;
-}
-
 // The names that any version gives to files in log/ and snapshots/ (docs/internals/formats/data-directory.md).
 bool is_own_file_name(std::string_view name) {
   if (name == "incoming.tmp") {
@@ -48,73 +33,6 @@ bool is_own_file_name(std::string_view name) {
 }
 
 }  // namespace
-
-std::string DataDirectory::encode(const Slot& slot) {
-  std::string out;
-  formats::Packer packer{out};
-  packer.write_raw(slot_magic);
-  packer.write_fixed32(is_extended(slot.identity.node) ? extended_slot_version : slot_version);
-  packer.write_fixed64(slot.number);
-  packer.write_fixed64(slot.identity.cluster_high);
-  packer.write_fixed64(slot.identity.cluster_low);
-  packer.write_fixed32(static_cast<std::uint32_t>(encoded(slot.identity.node)));
-  packer.write_fixed64(slot.identity.incarnation_high);
-  packer.write_fixed64(slot.identity.incarnation_low);
-  packer.write_fixed64(slot.identity.starts);
-  packer.write_fixed64(slot.newest_segment);
-  ensure(out.size() == slot_content_bytes, "the slot's fields have fixed widths");
-  const std::uint64_t check = checksum(out);
-  packer.write_fixed64(check);
-  packer.write_fixed64(slot.is_in_doubt ? doubt_mark(check) : 0);
-  packer.write_fixed64(slot.birth);
-  if (is_extended(slot.identity.node)) {
-    packer.write_fixed64(encoded(slot.identity.node));
-    packer.write_fixed64(checksum(ByteView(out).substr(out.size() - 8), check));
-  }
-  out.resize(slot_bytes);
-  return out;
-}
-
-// nullopt: no valid slot stands here, as after a torn write.
-Result<std::optional<DataDirectory::Slot>> DataDirectory::decode(ByteView bytes, const std::string& path) {
-  if (bytes.size() < slot_content_bytes + 24) {
-    return std::optional<Slot>{};
-  }
-  formats::Unpacker unpacker{bytes};
-  const ByteView magic = unpacker.read_raw(slot_magic.size());
-  const std::uint32_t version = unpacker.read_fixed32();
-  Slot slot;
-  slot.number = unpacker.read_fixed64();
-  slot.identity.cluster_high = unpacker.read_fixed64();
-  slot.identity.cluster_low = unpacker.read_fixed64();
-  slot.identity.node = NodeId{unpacker.read_fixed32()};
-  slot.identity.incarnation_high = unpacker.read_fixed64();
-  slot.identity.incarnation_low = unpacker.read_fixed64();
-  slot.identity.starts = unpacker.read_fixed64();
-  slot.newest_segment = unpacker.read_fixed64();
-  const std::uint64_t stored = unpacker.read_fixed64();
-  const std::uint64_t mark = unpacker.read_fixed64();
-  slot.is_in_doubt = mark != 0;
-  slot.birth = unpacker.read_fixed64();  // Not under the checksum, which older programs know: damage costs a doubt.
-  const bool is_whole =
-      stored == checksum(bytes.substr(0, slot_content_bytes)) && (mark == 0 || mark == doubt_mark(stored));
-  if (magic != slot_magic || !is_whole) {
-    return std::optional<Slot>{};
-  }
-  if (version == extended_slot_version) {
-    const ByteView id = unpacker.read_raw(8);
-    if (unpacker.read_fixed64() != checksum(id, stored) || !unpacker.ok()) {
-      return std::optional<Slot>{};
-    }
-    slot.identity.node = NodeId{formats::Unpacker(id).read_fixed64()};
-  }
-  if (version > extended_slot_version) {
-    return failure(ErrorCode::unsupported,
-                   fmt::format("{} has format version {}, but this release supports up to {}: use a newer quorate",
-                               path, version, extended_slot_version));
-  }
-  return std::optional<Slot>{slot};
-}
 
 Result<DataDirectory> DataDirectory::lock(const formats::ContentFormat& format, Disk& disk, Paths paths) {
   DataDirectory directory;
@@ -301,11 +219,11 @@ Result<void> DataDirectory::found(const Identity& fresh) {
       return made;
     }
   }
-  slot_ = Slot{.number = 0, .identity = fresh, .newest_segment = 0};
+  slot_ = IdentitySlot{.number = 0, .identity = fresh, .newest_segment = 0};
   slot_.identity.starts = 0;
   is_new_ = true;
 
-  auto file = write_whole_file(*disk_, paths_.data, identity_name, encode(slot_) + std::string(slot_bytes, '\0'));
+  auto file = write_whole_file(*disk_, paths_.data, identity_name, encode_slot(slot_) + std::string(slot_bytes, '\0'));
   if (!file) {
     return std::unexpected(file.error());
   }
@@ -349,14 +267,14 @@ Result<void> DataDirectory::load() {
   if (!file) {
     return std::unexpected(file.error());
   }
-  std::optional<Slot> newest;
+  std::optional<IdentitySlot> newest;
   std::size_t valid = 0;
   for (std::size_t offset = 0; offset < 2 * slot_bytes; offset += slot_bytes) {
     std::string bytes(slot_bytes, '\0');
     if (const auto got = (*file)->read(offset, bytes); !got || *got < slot_bytes) {
       continue;  // A bad sector takes one copy, and the other one is there for that (F-304).
     }
-    const auto slot = decode(bytes, identity_path());
+    const auto slot = decode_slot(bytes, identity_path());
     if (!slot) {
       return std::unexpected(slot.error());
     }
@@ -411,20 +329,28 @@ Result<void> DataDirectory::begin_start(std::uint64_t starts_seen, std::uint64_t
   return write_slot();
 }
 
+Result<void> DataDirectory::replace_identity_file() {
+  slot_.birth = 0;  // The new file's is known when it is there.
+  auto own = write_whole_file(*disk_, paths_.data, identity_name, encode_slot(slot_) + encode_slot(slot_));
+  if (!own) {
+    return std::unexpected(own.error());
+  }
+  identity_file_ = std::move(*own);
+  return {};
+}
+
 Result<void> DataDirectory::write_slot() {
+  are_slots_equal_ = false;
   if (identity_file_ == nullptr || disk_->is_shared(identity_path())) {
-    slot_.birth = 0;  // The new file's is known when it is there.
-    auto own = write_whole_file(*disk_, paths_.data, identity_name, encode(slot_) + encode(slot_));
-    if (own) {
-      identity_file_ = std::move(*own);
-    } else if (identity_file_ == nullptr || own.error().code != ErrorCode::no_space) {
-      return std::unexpected(own.error());
+    const Result<void> own = replace_identity_file();
+    if (!own && (identity_file_ == nullptr || own.error().code != ErrorCode::no_space)) {
+      return own;
     }
     // On a full disk the server matters more than the backup.
   }
   ++slot_.number;
   slot_.birth = birth();
-  if (auto written = identity_file_->write((slot_.number % 2) * slot_bytes, encode(slot_)); !written) {
+  if (auto written = identity_file_->write((slot_.number % 2) * slot_bytes, encode_slot(slot_)); !written) {
     --slot_.number;  // The next attempt goes to the same slot: the other one may now be the only intact one.
     return written;
   }
@@ -433,28 +359,103 @@ Result<void> DataDirectory::write_slot() {
 
 // For what a start cannot work out from the older slot, should the newer one be damaged.
 Result<void> DataDirectory::write_both_slots() {
-  const Result<void> first = write_slot();
-  return first ? write_slot() : first;
+  Result<void> written = write_slot();
+  written = written ? write_slot() : written;
+  are_slots_equal_ = written.has_value();
+  return written;
+}
+
+// Writes the changed slot to both places. After a failure, memory says what it said before.
+template <class Change>
+Result<void> DataDirectory::record(Change change) {
+  const std::scoped_lock held(*writing_);
+  const IdentitySlot before = slot_;
+  change();
+  Result<void> written = write_both_slots();
+  if (!written) {
+    slot_.newest_segment = before.newest_segment;
+    slot_.is_in_doubt = before.is_in_doubt;
+    slot_.mark = before.mark;
+    slot_.loss = before.loss;
+  }
+  return written;
 }
 
 Result<void> DataDirectory::record_newest_segment(std::uint64_t sequence) {
-  if (slot_.newest_segment == sequence) {
-    return {};
-  }
-  const std::uint64_t before = std::exchange(slot_.newest_segment, sequence);
-  Result<void> written = write_both_slots();
-  slot_.newest_segment = written ? sequence : before;
-  return written;
+  return slot_.newest_segment == sequence ? Result<void>{} : record([&] { slot_.newest_segment = sequence; });
 }
 
 Result<void> DataDirectory::record_doubt(bool is_in_doubt) {
-  if (slot_.is_in_doubt == is_in_doubt) {
+  return slot_.is_in_doubt == is_in_doubt ? Result<void>{} : record([&] { slot_.is_in_doubt = is_in_doubt; });
+}
+
+Result<void> DataDirectory::record_loss(const StoredLoss& loss, const raft::HardState& hard_state) {
+  return record([&] {
+    slot_.mark = slot_.mark.value_or(LogMark{});
+    slot_.mark->hard_state = hard_state;
+    slot_.loss = loss;
+  });
+}
+
+Result<void> DataDirectory::record_complete() {
+  return record([this] {
+    slot_.is_in_doubt = false;
+    slot_.loss.reset();
+  });
+}
+
+std::optional<StoredLoss> DataDirectory::loss() const {
+  const std::scoped_lock held(*writing_);
+  return slot_.loss;
+}
+
+std::optional<LogMark> DataDirectory::mark() const {
+  const std::scoped_lock held(*writing_);
+  return slot_.mark;
+}
+
+Result<void> DataDirectory::record_mark(const LogMark& mark, bool to_both_slots) {
+  const std::scoped_lock held(*writing_);
+  slot_.mark = mark;
+  return to_both_slots ? write_both_slots() : write_slot();
+}
+
+Result<void> DataDirectory::advance_mark(const LogMark& mark) {
+  const std::scoped_lock held(*writing_);
+  ensure(slot_.mark.has_value(), "a log is marked when it is opened");
+  const bool is_news = mark.end > slot_.mark->end;
+  if (is_news) {
+    slot_.mark->end = mark.end;
+    slot_.mark->generation = mark.generation;
+    slot_.mark->last = mark.last;
+  } else if (are_slots_equal_) {
     return {};
   }
-  slot_.is_in_doubt = is_in_doubt;
-  Result<void> written = write_both_slots();
-  slot_.is_in_doubt = written ? is_in_doubt : !is_in_doubt;
+  Result<void> written = write_slot();
+  are_slots_equal_ = written && !is_news;
   return written;
+}
+
+Result<std::optional<std::string>> DataDirectory::scrub_identity() {
+  const std::scoped_lock held(*writing_);
+  std::optional<std::string> fault;
+  if (!identity_file_->is_at(identity_path()).value_or(true)) {
+    fault = "the file is gone, or another one has taken its place";
+  }
+  for (std::uint64_t number = slot_.number - 1; number <= slot_.number && !fault; ++number) {
+    std::string bytes(slot_bytes, '\0');
+    const Result<std::size_t> got = identity_file_->read_uncached((number % 2) * slot_bytes, bytes);
+    const auto slot = decode_slot(ByteView(bytes).substr(0, got.value_or(0)), identity_path());
+    if (!slot || !*slot || (*slot)->number + 1 < number) {
+      fault = got ? "one of its two copies fails its checksum or is out of date" : got.error().message;
+    }
+  }
+  if (!fault) {
+    return fault;
+  }
+  Result<void> mended = replace_identity_file();
+  mended = mended ? write_both_slots() : mended;
+  return mended ? Result<std::optional<std::string>>(identity_path() + ": " + *fault) : std::unexpected(mended.error());
 }
 
 Result<void> DataDirectory::remove_leftovers() {

@@ -6,6 +6,7 @@
 #include <array>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,20 +16,9 @@
 #include "base/result.hpp"
 #include "formats/entry/content_format.hpp"
 #include "storage/disk.hpp"
+#include "storage/identity_slot.hpp"
 
 namespace quorate::storage {
-
-// Durable from the first start on. Two alternating checksummed slots in one file.
-struct Identity {
-  std::uint64_t cluster_high = 0;  // 0, 0: not yet part of a cluster.
-  std::uint64_t cluster_low = 0;
-  NodeId node{};
-  std::uint64_t incarnation_high = 0;
-  std::uint64_t incarnation_low = 0;
-  std::uint64_t starts = 0;  // Raised durably by each start, before the first write leaves.
-
-  friend bool operator==(const Identity&, const Identity&) = default;
-};
 
 struct Paths {
   std::string data;  // dataDir: identity, lock, snapshots
@@ -72,8 +62,8 @@ class DataDirectory {
   // this cluster, with the same incarnation. Durable when it returns, and may be repeated after a crash.
   Result<void> trade_backup_for_cluster(std::uint64_t high, std::uint64_t low);
   // One whose identity is lost, as the server `node`, to begin anew and nothing else. Of whom it was only that is known
-  // which the log's headers tell: the first halves of the ids of its cluster and its incarnation. Errors: corrupt,
-  // where none of them can be read.
+  // which the log's headers or the bootstrap record tell: the first halves of the ids of its cluster and its
+  // incarnation. If none of them can be read, it names no cluster.
   static Result<DataDirectory> open_nameless(const formats::ContentFormat& format, Disk& disk, Paths paths,
                                              NodeId node);
   // Everything in it is damaged, and others have it: what it holds is set aside, durably, in place of what was set
@@ -87,6 +77,8 @@ class DataDirectory {
   [[nodiscard]] bool is_new() const { return is_new_; }
   [[nodiscard]] std::string founding_path() const { return paths_.data + "/founding"; }
   [[nodiscard]] std::string log_directory() const { return paths_.log + "/log"; }
+  // Keeps the segments that a start has cut out of the log.
+  [[nodiscard]] std::string salvage_directory() const { return paths_.log + "/salvage"; }
   [[nodiscard]] std::string snapshot_directory() const { return paths_.data + "/snapshots"; }
 
   // The newest segment that was ever durable here; 0: the log was never begun. A log that ends earlier has lost its
@@ -105,6 +97,23 @@ class DataDirectory {
   // Durable when it returns, for the starts to come.
   Result<void> record_doubt(bool is_in_doubt);
   [[nodiscard]] bool is_in_doubt() const { return slot_.is_in_doubt; }
+  // a start is about to cut damage out of the log. `hard_state` is the newest that the log or the mark holds.
+  Result<void> record_loss(const StoredLoss& loss, const raft::HardState& hard_state);
+  // The log is complete again, which ends both kinds of doubt.
+  Result<void> record_complete();
+  [[nodiscard]] std::optional<StoredLoss> loss() const;
+
+  // It is missing if an earlier release ran here last. Any thread may call these four.
+  [[nodiscard]] std::optional<LogMark> mark() const;
+  // Durable when it returns, with one flush, or with two if it goes to both slots.
+  Result<void> record_mark(const LogMark& mark, bool to_both_slots);
+  // Takes only how far the log goes, unless a later end is known. Each call writes one slot, until both are current.
+  Result<void> advance_mark(const LogMark& mark);
+  // Reads the identity file from the disk, and writes a new one if it is damaged or gone. Returns what was wrong.
+  Result<std::optional<std::string>> scrub_identity();
+  // Only one slot verified at the start, so the mark may not be the newest one.
+  [[nodiscard]] bool has_lost_slot() const { return slot_lost_; }
+
   // F-706: it was a copy when it was opened, as of a backup that was put back. What was promised since is missing, so
   // it is in doubt. A snapshot or an image of the whole file system does not show.
   [[nodiscard]] bool is_copy() const { return is_copy_; }
@@ -112,26 +121,19 @@ class DataDirectory {
   [[nodiscard]] std::string identity_path() const { return paths_.data + "/identity"; }
 
  private:
-  struct Slot {
-    std::uint64_t number = 0;  // Counts the writes of this file; the higher one is valid.
-    Identity identity;
-    std::uint64_t newest_segment = 0;
-    bool is_in_doubt = false;
-    std::uint64_t birth = 0;  // Of the file in which it was written; 0: cannot be told.
-  };
-
   DataDirectory() = default;
   static Result<DataDirectory> lock(const formats::ContentFormat& format, Disk& disk, Paths paths);
-  static std::string encode(const Slot& slot);
-  static Result<std::optional<Slot>> decode(ByteView bytes, const std::string& path);
   Result<void> found(const Identity& fresh);
   Result<bool> holds_data();
   [[nodiscard]] std::unexpected<Error> lacks_identity() const;
   [[nodiscard]] std::unexpected<Error> belongs_to_other(NodeId configured) const;
   Result<void> load();
   [[nodiscard]] std::uint64_t birth() const;
+  Result<void> replace_identity_file();
   Result<void> write_slot();
   Result<void> write_both_slots();
+  template <class Change>
+  Result<void> record(Change change);
   Result<void> remove_leftovers();
   Result<void> remove_former_aside(const Paths& aside);
   Result<void> declare_damaged(const std::vector<std::string>& log_names);
@@ -139,7 +141,10 @@ class DataDirectory {
   const formats::ContentFormat* format_ = nullptr;
   Disk* disk_ = nullptr;
   Paths paths_;
-  Slot slot_;
+  // The log's thread, the mark's and the scrubber's all write the identity file.
+  std::unique_ptr<std::mutex> writing_ = std::make_unique<std::mutex>();
+  IdentitySlot slot_;
+  bool are_slots_equal_ = false;
   bool slot_lost_ = false;  // One of the two did not check: its start may have been the last one.
   std::unique_ptr<File> lock_;
   std::unique_ptr<File> log_lock_;  // Of a separate dataLogDir.

@@ -22,6 +22,8 @@ class File {
   virtual ~File() = default;
   // Fills `into` from `offset`; fewer bytes only at the end of the file.
   virtual Result<std::size_t> read(std::uint64_t offset, std::span<char> into) = 0;
+  // As read(), but from the device and not from the page cache, where the file system can.
+  virtual Result<std::size_t> read_uncached(std::uint64_t offset, std::span<char> into) { return read(offset, into); }
   // All of it or an error; interruptions and short writes are completed inside.
   virtual Result<void> write(std::uint64_t offset, ByteView bytes) = 0;
   // As write(), for bytes that nobody will read soon. It bypasses the page cache where the file system can, which needs

@@ -1,6 +1,7 @@
 #include "storage/evidence.hpp"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "formats/disk/log_format.hpp"
@@ -36,20 +37,76 @@ void look_into(const Blob& payload, Evidence& evidence) {
   }
 }
 
+constexpr std::size_t sector_bytes = 512;  // The unit that a disk writes as a whole or not at all.
+
+bool is_blank(ByteView bytes) {
+  return bytes.find_first_not_of('\0') == ByteView::npos;
+}
+
+// A record's header has several times as many bytes that are not zero.
+bool is_nearly_blank(ByteView bytes) {
+  constexpr std::ptrdiff_t stray_bytes_max = 4;
+  return std::ssize(bytes) - std::ranges::count(bytes, '\0') <= stray_bytes_max;
+}
+
+// The part of a bad record, as offsets in it, that has to hold the fault: its first batch that does not verify. A
+// length that damage has made larger would otherwise take in the zeros behind the record.
+std::pair<std::size_t, std::size_t> first_bad_batch(const Blob& record) {
+  std::vector<raft::Entry> entries;
+  std::size_t at = formats::record_header_bytes;
+  while (at < record.size()) {
+    const Blob rest = record.slice(at, record.size() - at);
+    entries.clear();
+    const Result<std::size_t> length = formats::decode_batch(rest, entries);
+    if (!length) {
+      return {at, at + std::min(rest.size(), formats::peek_batch_bytes(rest.view()))};
+    }
+    at += *length;
+  }
+  return {at, at};
+}
+
 }  // namespace
 
-Result<Evidence> search(SegmentReader& segment, std::uint64_t from, std::uint64_t generation) {
+Remains examine(SegmentReader& segment, std::uint64_t offset, std::uint64_t generation) {
+  const ByteView blocks = segment.view(offset, 2 * formats::log_block_bytes).substr(0, 2 * formats::log_block_bytes);
+  if (is_nearly_blank(blocks.substr(0, sector_bytes))) {
+    return Remains::nothing;
+  }
+  const auto claim = formats::peek_record(blocks, generation);
+  constexpr std::size_t empty_record_bytes = formats::record_header_bytes + formats::record_link_bytes;
+  if (blocks.size() < formats::log_block_bytes) {
+    return Remains::damage;
+  }
+  // One that verifies was written for another place, and may have overwritten entries.
+  const std::uint64_t written_as = formats::peek_generation(blocks);
+  const bool is_own = written_as == generation || formats::peek_record(blocks, written_as).has_value();
+  if (is_own && is_nearly_blank(blocks.substr(empty_record_bytes)) && !formats::decode_record(blocks, written_as)) {
+    return Remains::empty_record;
+  }
+  if (!claim || claim->position != offset || claim->payload_bytes > formats::record_payload_bytes_max) {
+    return Remains::damage;
+  }
+  const std::size_t bytes = formats::record_header_bytes + claim->payload_bytes;
+  const ByteView whole = segment.view(offset, formats::record_bytes(claim->payload_bytes));
+  const auto [from, to] = first_bad_batch(Blob::copy(whole.substr(0, bytes)));
+  for (std::size_t sector = from / sector_bytes * sector_bytes; sector < to && from < to; sector += sector_bytes) {
+    if (is_blank(whole.substr(sector, sector_bytes))) {
+      return Remains::torn_write;
+    }
+  }
+  return Remains::damage;
+}
+
+Evidence search(SegmentReader& segment, std::uint64_t from, std::uint64_t generation) {
   Evidence evidence;
   // False claims of length cost a checksum over what they claim; honest segments hold each byte in one record.
   std::uint64_t budget = 4 * segment.bytes() + (1U << 20);
   std::uint64_t offset = from;
   while (offset + formats::log_block_bytes <= segment.bytes()) {
-    auto bytes = segment.view(offset, formats::log_block_bytes);
-    if (!bytes) {
-      return std::unexpected(bytes.error());
-    }
+    ByteView bytes = segment.view(offset, formats::log_block_bytes);
     const std::uint64_t start = offset;
-    const auto claim = formats::peek_record(*bytes, generation);
+    const auto claim = formats::peek_record(bytes, generation);
     offset += formats::log_block_bytes;
     if (!claim) {
       continue;
@@ -61,10 +118,7 @@ Result<Evidence> search(SegmentReader& segment, std::uint64_t from, std::uint64_
     }
     budget -= cost;
     bytes = segment.view(start, formats::record_bytes(claim->payload_bytes));
-    if (!bytes) {
-      return std::unexpected(bytes.error());
-    }
-    const auto record = formats::decode_record(*bytes, generation);
+    const auto record = formats::decode_record(bytes, generation);
     if (!record) {
       continue;
     }

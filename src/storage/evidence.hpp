@@ -5,7 +5,6 @@
 #include <cstdint>
 
 #include "base/ids.hpp"
-#include "base/result.hpp"
 #include "storage/segment_reader.hpp"
 
 namespace quorate::storage {
@@ -23,6 +22,15 @@ struct Evidence {
 
 // Looks through the segment from the given block border on. Records start at block borders and carry their own
 // position under the checksum, so looking at every border finds whatever a search byte by byte would.
-Result<Evidence> search(SegmentReader& segment, std::uint64_t from, std::uint64_t generation);
+Evidence search(SegmentReader& segment, std::uint64_t from, std::uint64_t generation);
+
+// What stands where no valid record does, in a segment that was filled with zeros before it was used.
+enum class Remains : std::uint8_t {
+  nothing,       // The first sector is unwritten.
+  empty_record,  // A damaged record that held no entries.
+  torn_write,    // A record of which some sector may never have been written.
+  damage,        // No interrupted write leaves this behind.
+};
+[[nodiscard]] Remains examine(SegmentReader& segment, std::uint64_t offset, std::uint64_t generation);
 
 }  // namespace quorate::storage

@@ -59,7 +59,7 @@ std::unexpected<Error> final_unless_full(const Error& error) {
 
 Result<void> Wal::Flush::Job::lay_records() {
   const std::uint64_t bytes = staged.bytes_on_disk();
-  if (writer.room() < bytes) {
+  if (writer.room() < bytes || std::exchange(staged.closes_segment, false)) {
     if (auto rolled = roll(bytes); !rolled) {
       return rolled;
     }
@@ -76,7 +76,8 @@ Result<void> Wal::Flush::Job::lay_records() {
   }
   start = writer.offset;
   buffer.clear();
-  staged.each_record([this](ByteView payload) { writer.lay(buffer, payload); });
+  staged.each_record(
+      [this](ByteView payload) { writer.lay(buffer, payload, buffer.empty() ? staged.follows : std::nullopt); });
   if (raw(staged.last_index) != 0) {
     writer.last_index = staged.last_index;
   }
@@ -105,8 +106,11 @@ Result<void> Wal::Flush::Job::append() {
     }
     writer.mark_synced();
   }
+  if (auto recorded = record_mark(); !recorded) {
+    return final_unless_full(recorded.error());
+  }
   if (staged.ends_doubt) {
-    const auto noted = directory->record_doubt(false);
+    const auto noted = directory->record_complete();
     if (!noted && noted.error().code != ErrorCode::no_space) {
       return failure(ErrorCode::io, noted.error().message);
     }
@@ -114,6 +118,26 @@ Result<void> Wal::Flush::Job::append() {
   }
   // What was written to a file without a name is written, and no start finds it.
   return directory->still_holds(writer.path, writer.file.get());
+}
+
+// a term, a vote or a configuration counts only once it is also durable apart from the log. Other writes cost
+// no second flush.
+Result<void> Wal::Flush::Job::record_mark() {
+  LogMark mark = staged.mark;
+  mark.hard_state = writer.hard_state;
+  mark.configuration = staged.configuration.value_or(mark.configuration);
+  const bool is_urgent = mark != staged.mark || kind == Kind::install;
+  if (is_urgent || !staged.payload.empty()) {
+    mark.end = log_position(writer.sequence, writer.offset);
+    mark.generation = writer.generation;
+  }
+  if (is_urgent && force_sync) {
+    if (auto recorded = directory->record_mark(mark, false); !recorded) {
+      return recorded;
+    }
+  }
+  staged.mark = mark;
+  return {};
 }
 
 // A file for a segment that holds this much.
@@ -208,6 +232,10 @@ Result<void> Wal::Flush::Job::install() {
   closed = Segment{.sequence = writer.sequence, .first_index = writer.first_index, .file_bytes = writer.bytes};
   writer = std::move(*begun);
   spare_used = true;
+  staged.mark.last = point;
+  if (auto recorded = record_mark(); !recorded && (recorded.error().code != ErrorCode::no_space || staged.hard_state)) {
+    return failure(ErrorCode::io, recorded.error().message);
+  }
   return finish_install(*directory, point.index);
 }
 
@@ -218,7 +246,7 @@ std::uint64_t Wal::Flush::Job::free_beside_snapshot() const {
 
 Result<void> Wal::Flush::Job::housekeep() {
   snapshot_room = room_for_snapshot(*directory);
-  auto done = let_go();
+  auto done = recycle();
   if (done && promoted) {
     done = promote();
   }
@@ -229,21 +257,36 @@ Result<void> Wal::Flush::Job::housekeep() {
   return done;
 }
 
-Result<void> Wal::Flush::Job::let_go() {
+// A recycled segment is filled with zeros again, so that a start can tell a sector that was never written from a
+// damaged one.
+Result<void> Wal::Flush::Job::recycle() {
+  std::vector<Spare> emptied;
+  Result<void> done = let_go(emptied);
+  for (Spare& each : emptied) {
+    if (done || done.error().code == ErrorCode::no_space) {
+      const Result<void> cleared = clear_spare(*directory, each);
+      done = cleared ? done : cleared;
+    }
+    made.push_back(std::move(each));
+  }
+  return done;
+}
+
+Result<void> Wal::Flush::Job::let_go(std::vector<Spare>& emptied) {
   Disk& disk = directory->disk();
   // Oldest first, each durable before the next: whatever a crash leaves has no gap.
   while (!released.empty()) {
     const Segment& oldest = released.front();
     const std::string path = segment_path(*directory, oldest.sequence);
     Result<void> gone;
-    if (oldest.file_bytes == segment_bytes && made.size() < recycle_max && !disk.is_shared(path) &&
-        free_beside_snapshot() > 0) {
+    if (oldest.file_bytes == segment_bytes && !oldest.is_damaged && emptied.size() < recycle_max &&
+        !disk.is_shared(path) && free_beside_snapshot() > 0) {
       Spare recycled{directory->log_directory() + "/" + std::string{spare_prefix} +
                          fmt::format("{}-{}", directory->identity().starts, name_counter++),
                      oldest.file_bytes};
       gone = disk.rename(path, recycled.path);
       if (gone) {
-        made.push_back(std::move(recycled));
+        emptied.push_back(std::move(recycled));
       }
     } else {
       gone = disk.remove(path);

@@ -42,6 +42,11 @@ struct Staged {
   std::vector<std::size_t> record_ends;  // Offsets into payload; what lies behind the last one is a record too.
   bool pending = false;                  // There is something to write, be it only a term or a marker.
   bool ends_doubt = false;               // Once it is written, nothing is missing that was acknowledged.
+  bool closes_segment = false;
+  std::optional<raft::LogId> configuration;
+  // These two are set when the flush is taken: the position that its first record follows, and the mark behind it.
+  std::optional<raft::LogId> follows;
+  LogMark mark;
   std::vector<StagedBatch> batches;
   std::optional<raft::HardState> hard_state;
   Index first_index{};  // The lowest one that is written or replaced; 0: no entries.
@@ -89,6 +94,8 @@ struct Staged {
     lower_first(later.first_index);
     pending = pending || later.pending;
     ends_doubt = ends_doubt || later.ends_doubt;
+    closes_segment = closes_segment || later.closes_segment;
+    configuration = later.configuration ? later.configuration : configuration;
     hard_state = later.hard_state ? later.hard_state : hard_state;
     last_index = raw(later.last_index) != 0 ? later.last_index : last_index;
     commit_hint = std::max(commit_hint, later.commit_hint);
@@ -113,6 +120,8 @@ struct Staged {
     drop_entries();
     pending = false;
     ends_doubt = false;
+    closes_segment = false;
+    configuration.reset();
     hard_state.reset();
   }
 };
@@ -158,11 +167,13 @@ struct Wal::Flush::Job {
 
   Result<void> append();
   Result<void> lay_records();
+  Result<void> record_mark();
   Result<void> take_spare(std::uint64_t bytes);
   Result<void> roll(std::uint64_t bytes);
   Result<void> install();
   Result<void> housekeep();
-  Result<void> let_go();
+  Result<void> recycle();
+  Result<void> let_go(std::vector<Spare>& emptied);
   Result<void> promote();
   Result<void> make_wanted();
   [[nodiscard]] std::uint64_t free_beside_snapshot() const;

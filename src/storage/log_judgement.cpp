@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <utility>
 
-#include "storage/evidence.hpp"
 #include "storage/log_reading.hpp"
 
 namespace quorate::storage {
@@ -26,74 +25,88 @@ void LogReader::report_header(const SegmentFile& segment, const std::string& fau
                 .explanation = fmt::format("the segment cannot be read: {}", fault)});
 }
 
-// A bad record stands at `offset`: torn, or damage?
-Result<void> LogReader::judge(const SegmentFile& file, SegmentReader& reader, bool newest) {
-  const std::uint64_t offset = offset_;
-  const auto bad = reader.view(offset, formats::log_block_bytes);
-  if (!bad) {
-    return unreadable(bad.error());
+// What shows that the bad record in the newest segment is no torn write; empty if nothing does.
+std::string LogReader::proof_of_damage(const SegmentFile& file, const Evidence& evidence, Remains remains) const {
+  const std::uint64_t position = log_position(file.sequence, offset_);
+  const std::optional<LogMark>& mark = contents_.mark;
+  const Index hint = std::max(hint_, evidence.commit_hint);
+  if (!evidence.judged) {
+    return "the data after the last valid record is neither empty nor a record";
   }
+  if (evidence.synced_through >= position) {
+    return "a record fails its checksum although a later record proves that it was flushed";
+  }
+  if (mark && mark->end > position) {
+    return fmt::format("{} although entries up to {} were flushed",
+                       remains == Remains::nothing ? "the log ends here" : "a record fails its checksum",
+                       raw(mark->last.index));
+  }
+  if (remains == Remains::nothing && evidence.records == 0) {
+    return {};  // Whether the log may end here is for judge_end().
+  }
+  if (hint > last_) {
+    return fmt::format("a record fails its checksum although entries up to {} were committed", raw(hint));
+  }
+  if (snapshot_.index > last_ && !is_installing_) {
+    return fmt::format("a record fails its checksum although a snapshot holds entries up to {}", raw(snapshot_.index));
+  }
+  const bool is_damage = remains == Remains::damage && mark && !mark->is_final;
+  return is_damage ? "the last record fails its checksum, and an interrupted write does not explain that" : "";
+}
+
+// No valid record stands at offset_: the log's end, a torn write, or damage?
+void LogReader::judge(const SegmentFile& file, SegmentReader& reader, bool newest) {
+  const std::uint64_t offset = offset_;
+  const ByteView bad = reader.view(offset, formats::log_block_bytes);
   // What named the record before it was its successor, even if no mark of a record is left.
   const bool was_chained =
-      chain_ != 0 && bad->size() >= formats::record_header_bytes && formats::peek_chain(*bad) == chain_;
-  const auto claim = formats::peek_record(*bad, file.header->generation);
-  const std::uint64_t written_as = was_chained ? formats::peek_generation(*bad) : file.header->generation;
-  bool has_old_header = false;
+      chain_ != 0 && bad.size() >= formats::record_header_bytes && formats::peek_chain(bad) == chain_;
+  const auto claim = formats::peek_record(bad, file.header->generation);
+  const std::uint64_t written_as = was_chained ? formats::peek_generation(bad) : file.header->generation;
   // Behind the newest start's own header it is a leftover of one that was cut short: earlier versions did not clear it.
-  if (written_as != file.header->generation && file.header->starts < directory_.identity().starts) {
-    const auto successor = reader.record(offset, written_as);
-    if (!successor) {
-      return unreadable(successor.error());
-    }
-    has_old_header = successor->has_value();
-  }
+  const bool has_old_header = written_as != file.header->generation &&
+                              file.header->starts < directory_.identity().starts &&
+                              reader.record(offset, written_as).has_value();
   const std::uint64_t generation = has_old_header ? written_as : file.header->generation;
-  const auto found = search(reader, offset + formats::log_block_bytes, generation);
-  if (!found) {
-    return unreadable(found.error());
-  }
-  const Evidence& evidence = *found;
+  // Earlier releases, which keep no mark, leave stale records in the segments that they recycle.
+  const bool is_own = was_chained || (claim && claim->position == offset);
+  const Remains remains = contents_.mark ? examine(reader, offset, generation)
+                          : is_own       ? Remains::torn_write
+                                         : Remains::nothing;
+  const bool is_readable = reader.read_error().empty();
+  const Evidence evidence = search(reader, offset + formats::log_block_bytes, generation);
   contents_.last_seen = std::max(contents_.last_seen, evidence.last_index);
   contents_.had_peers = contents_.had_peers || evidence.has_peers;
   term_behind_ = std::max(term_behind_, evidence.term);
-  const Index hint = std::max(hint_, evidence.commit_hint);
-  Damage damage{.kind = Damage::Kind::corrupt_record,
-                .stops_start = true,
-                .file = file.path,
-                .offset = offset,
-                .index = next(last_),
-                .explanation = {}};
-  const bool was_begun =
-      evidence.records > 0 || was_chained || (claim && claim->position == offset) || !evidence.judged;
-  if (newest && !was_begun) {
-    return {};  // The log just ends here; whether it may is for judge_end().
-  }
+  Damage damage{.kind = Damage::Kind::corrupt_record, .file = file.path, .offset = offset, .index = next(last_)};
   if (!newest) {
     damage.explanation = "a record in the middle of the log fails its checksum, and later segments follow it";
   } else if (has_old_header) {
     damage.explanation = "the log continues in this segment, but its header is older than its records";
-  } else if (!evidence.judged) {
-    damage.explanation = "the data after the last valid record is neither empty nor a record";
-  } else if (evidence.synced_through >= log_position(file.sequence, offset)) {
-    damage.explanation = "a record fails its checksum although a later record proves that it was flushed";
-  } else if (hint > last_) {
-    damage.explanation = fmt::format("a record fails its checksum although entries up to {} were committed", raw(hint));
-  } else if (snapshot_.index > last_ && !is_installing_) {
-    damage.explanation =
-        fmt::format("a record fails its checksum although a snapshot holds entries up to {}", raw(snapshot_.index));
   } else {
+    damage.explanation = proof_of_damage(file, evidence, remains);
+  }
+  if (!is_readable && (!damage.explanation.empty() || !contents_.mark)) {
+    damage.explanation = reader.read_error() +
+                         ". To repair a standalone server, first copy the directory to a healthy disk with a tool that "
+                         "replaces unreadable blocks with zeros (ddrescue)";
+  }
+  if (!damage.explanation.empty()) {
+    stopped_ = true;
+    report(std::move(damage));
+  } else if (remains != Remains::nothing || evidence.records > 0) {
+    // After a clean stop, or where the record was empty, no entry can be missing.
+    const bool is_harmless =
+        (contents_.mark && contents_.mark->is_final) || (remains == Remains::empty_record && evidence.records == 0);
+    contents_.recovered.may_lack_last = !is_harmless;
     damage.kind = Damage::Kind::torn_tail;
     damage.stops_start = false;
-    contents_.recovered.may_lack_last = true;
-    damage.explanation =
-        "the last write fails its checksum and is ignored; most likely a crash interrupted it before it was "
-        "acknowledged";
+    damage.explanation = is_harmless
+                             ? "the data after the last entry fails its checksum and is ignored; nothing is lost"
+                             : "the last write fails its checksum and is ignored; most likely a crash "
+                               "interrupted it before it was acknowledged";
     contents_.damage.push_back(std::move(damage));
-    return {};
   }
-  stopped_ = true;
-  report(std::move(damage));
-  return {};
 }
 
 // The log goes on behind what was read, in a segment after `newest`.
@@ -188,6 +201,10 @@ void LogReader::judge_end(std::size_t end) {
         .explanation = fmt::format(
             "the file has {} bytes but was created with {}: it was truncated, and any records past its end are lost",
             newest.bytes, newest.header->file_bytes)});
+  } else if (const auto& mark = contents_.mark; mark && segment_of(mark->end) == newest.sequence &&
+                                                mark->generation != newest.header->generation &&
+                                                newest.header->starts < directory_.identity().starts) {
+    report_header(newest, "it is an older file of the same name");
   } else if (hint_ > last_) {
     report(Damage{
         .kind = Damage::Kind::beyond_log,

@@ -27,7 +27,9 @@ struct OpenSegment {
   // The record at `offset`; its payload is valid until the next call.
   Result<formats::DecodedRecord> read(std::uint64_t offset);
   [[nodiscard]] std::unexpected<Error> damaged(std::uint64_t offset, std::string_view what) const {
-    return failure(ErrorCode::corrupt, fmt::format("{} at offset {}: {}", reader.path(), offset, what));
+    const bool is_readable = reader.read_error().empty();
+    return failure(is_readable ? ErrorCode::corrupt : ErrorCode::io,
+                   fmt::format("{} at offset {}: {}", reader.path(), offset, is_readable ? what : reader.read_error()));
   }
 };
 
@@ -37,11 +39,7 @@ Result<OpenSegment> OpenSegment::open(DataDirectory& directory, std::uint64_t se
     return std::unexpected(reader.error());
   }
   OpenSegment segment{.reader = std::move(*reader)};
-  const auto block = segment.reader.view(0, formats::log_block_bytes);
-  if (!block) {
-    return std::unexpected(block.error());
-  }
-  const auto header = formats::decode_segment_header(*block);
+  const auto header = formats::decode_segment_header(segment.reader.view(0, formats::log_block_bytes));
   if (!header || header->sequence != sequence) {
     return segment.damaged(0, "the segment header is corrupt");
   }
@@ -52,12 +50,9 @@ Result<OpenSegment> OpenSegment::open(DataDirectory& directory, std::uint64_t se
 Result<formats::DecodedRecord> OpenSegment::read(std::uint64_t offset) {
   auto record = reader.record(offset, generation);
   if (!record) {
-    return std::unexpected(record.error());
-  }
-  if (!*record) {
     return damaged(offset, "a flushed record fails its checksum");
   }
-  return **record;
+  return *record;
 }
 
 }  // namespace

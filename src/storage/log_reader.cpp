@@ -6,7 +6,6 @@
 #include "formats/entry/batch.hpp"
 #include "formats/entry/content_format.hpp"
 #include "formats/packing.hpp"
-#include "storage/evidence.hpp"
 #include "storage/log_reading.hpp"
 
 namespace quorate::storage {
@@ -22,17 +21,6 @@ constexpr std::uint64_t ask_bytes = 4U << 20;
 
 }  // namespace
 
-std::unexpected<Error> unreadable(const Error& error) {
-  // What the disk does not give back is damage like any other (R-117, F-304): other servers may have it.
-  const ErrorCode code = error.code == ErrorCode::io ? ErrorCode::corrupt : error.code;
-  return failure(
-      code,
-      fmt::format(
-          "{}; a cluster member resyncs from the leader. For a standalone server, copy the directory to a healthy disk "
-          "with a tool that replaces unreadable blocks with zeros (ddrescue), and run `quorate verify` on the copy",
-          error.message));
-}
-
 Result<SegmentFile> LogReader::open_segment(std::uint64_t sequence) {
   SegmentFile found{
       .sequence = sequence, .path = segment_path(directory_, sequence), .bytes = 0, .header = {}, .fault = {}};
@@ -41,18 +29,13 @@ Result<SegmentFile> LogReader::open_segment(std::uint64_t sequence) {
     return std::unexpected(reader.error());
   }
   found.bytes = reader->bytes();
-  const auto block = reader->view(0, formats::log_block_bytes);
-  if (!block) {
-    found.fault = block.error().message;  // Damage like any other: perhaps nobody needs the segment.
-    return found;
-  }
-  const auto header = formats::decode_segment_header(*block);
+  const auto header = formats::decode_segment_header(reader->view(0, formats::log_block_bytes));
   if (!header && header.error().code == ErrorCode::unsupported) {
     return failure(ErrorCode::unsupported, fmt::format("{}: {}", found.path, header.error().message));
   }
   const Identity& identity = directory_.identity();
   if (!header) {
-    found.fault = header.error().message;
+    found.fault = reader->read_error().empty() ? header.error().message : reader->read_error();
   } else if (header->sequence != sequence) {
     found.fault = fmt::format("its header belongs to segment {}", header->sequence);
   } else if (header->incarnation != identity.incarnation_high) {
@@ -83,6 +66,8 @@ Result<void> LogReader::find_segments() {
     }
   }
   contents_.segments = files_.size();
+  // A segment of a later start shows that the identity file is an older one, or that an earlier release has run since.
+  contents_.mark = contents_.starts <= directory_.identity().starts ? directory_.mark() : std::nullopt;
   return {};
 }
 
@@ -244,6 +229,20 @@ void LogReader::settle_all() {
   unproven_.clear();
 }
 
+// The mark proves records durable as a later record does.
+void LogReader::settle_marked(std::size_t newest) {
+  const std::optional<LogMark>& mark = contents_.mark;
+  if (!mark || mark->generation != files_[newest].header->generation) {
+    return;
+  }
+  const auto first_unproven = std::ranges::lower_bound(unproven_, mark->end, {}, &Unproven::position);
+  for (auto record = unproven_.begin(); record != first_unproven; ++record) {
+    settle(*record);
+    synced_through_ = std::max(synced_through_, record->position);
+  }
+  unproven_.erase(unproven_.begin(), first_unproven);
+}
+
 // Adds a record that checks; empty, or what is wrong with what it says.
 Result<std::string> LogReader::take_record(const SegmentFile& segment, const formats::DecodedRecord& record,
                                            const Blob& payload) {
@@ -335,17 +334,14 @@ Result<void> LogReader::read_segment(std::size_t at, std::size_t end) {
     if (auto wanted = go_on(bytes_before + offset_); !wanted) {
       return wanted;
     }
-    const auto read = reader->record(offset_, segment.header->generation);
-    if (!read) {
-      return unreadable(read.error());
-    }
-    const std::optional<formats::DecodedRecord>& record = *read;
+    const std::optional<formats::DecodedRecord> record = reader->record(offset_, segment.header->generation);
     if (!record || record->header.chain != chain_) {
       if (at + 1 < end && (follower == nullptr || begins_anew(*follower))) {
         return {};  // Where this one ends is unknown, for the next one does not say it: that is reported, if it
                     // matters.
       }
-      return judge(segment, *reader, at + 1 == end);
+      judge(segment, *reader, at + 1 == end);
+      return {};
     }
     const std::uint64_t position = log_position(segment.sequence, offset_);
     const Index last_before = last_;
@@ -439,6 +435,7 @@ Result<void> LogReader::read_run(std::size_t start, std::size_t stop, std::size_
     }
     if (stopped_ || at + 1 == end) {
       cut_off_from(at + 1);
+      settle_marked(at);
       continue_here(at);
       return {};
     }
@@ -484,13 +481,10 @@ Result<void> LogReader::look_behind() {
     if (!reader) {
       return std::unexpected(reader.error());
     }
-    const auto evidence = search(*reader, formats::log_block_bytes, segment.header->generation);
-    if (!evidence) {
-      return unreadable(evidence.error());
-    }
-    contents_.last_seen = std::max(contents_.last_seen, evidence->last_index);
-    contents_.had_peers = contents_.had_peers || evidence->has_peers;
-    term_behind_ = std::max(term_behind_, evidence->term);
+    const Evidence evidence = search(*reader, formats::log_block_bytes, segment.header->generation);
+    contents_.last_seen = std::max(contents_.last_seen, evidence.last_index);
+    contents_.had_peers = contents_.had_peers || evidence.has_peers;
+    term_behind_ = std::max(term_behind_, evidence.term);
   }
   return {};
 }
@@ -510,6 +504,7 @@ Result<LogContents> LogReader::read(bool everything) {
       }
     }
     const std::size_t end = end_of_run(*start);
+    contents_.first_segment = files_[*start].sequence;
     if (auto done = read_run(*start, end, end); !done) {
       return std::unexpected(done.error());
     }
@@ -537,11 +532,16 @@ Result<LogContents> LogReader::read(bool everything) {
   if (hard_state_.term < newest_term) {
     hard_state_ = raft::HardState{.term = newest_term, .vote = NodeId{}};
   }
-  recovered.hard_state = hard_state_;
+  recovered.hard_state = contents_.mark ? later_of(hard_state_, contents_.mark->hard_state) : hard_state_;
   recovered.snapshot = snapshot_;
   recovered.commit_hint = std::clamp(hint_, snapshot_.index, last_);
   contents_.position.hard_state = recovered.hard_state;
   contents_.position.commit_hint = recovered.commit_hint;
+  const raft::LogId last = recovered.entries.empty()
+                               ? snapshot_
+                               : raft::LogId{recovered.entries.back().term, recovered.entries.back().index};
+  contents_.position.last_term = last.term;
+  contents_.position.configuration = contents_.mark ? contents_.mark->configuration : last;
   return std::move(contents_);
 }
 

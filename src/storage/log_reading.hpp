@@ -14,6 +14,7 @@
 #include "base/bytes.hpp"
 #include "formats/disk/log_format.hpp"
 #include "raft/types.hpp"
+#include "storage/evidence.hpp"
 #include "storage/log_map.hpp"
 #include "storage/log_reader.hpp"
 #include "storage/segment_reader.hpp"
@@ -36,9 +37,6 @@ struct SegmentFile {
 inline constexpr std::string_view log_advice =
     "do not edit or delete files. Run `quorate verify` on the directory for a full report; then restore a backup, let "
     "the server resync from the leader or, if it is standalone, truncate the log with `quorate repair`";
-
-// With what to do about it.
-[[nodiscard]] std::unexpected<Error> unreadable(const Error& error);
 
 class LogReader {
  public:
@@ -87,7 +85,9 @@ class LogReader {
   [[nodiscard]] Before before(Index index) const;
   Result<void> note(const raft::Entry& entry);
   void compare_with_snapshot(const SegmentFile& segment, const std::vector<raft::Entry>& batch);
-  Result<void> judge(const SegmentFile& file, SegmentReader& reader, bool newest);
+  void judge(const SegmentFile& file, SegmentReader& reader, bool newest);
+  [[nodiscard]] std::string proof_of_damage(const SegmentFile& file, const Evidence& evidence, Remains remains) const;
+  void settle_marked(std::size_t newest);
   void judge_end(std::size_t end);
   void judge_stranger();
   void judge_early();

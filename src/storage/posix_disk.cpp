@@ -1,6 +1,7 @@
 #include "storage/posix_disk.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <cerrno>
 #include <cstring>
 #include <dirent.h>
@@ -8,6 +9,7 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <linux/fs.h>
+#include <memory>
 #include <optional>
 #include <sys/file.h>
 #include <sys/ioctl.h>
@@ -88,6 +90,29 @@ class PosixFile final : public File {
       done += static_cast<std::size_t>(got);
     }
     return done;
+  }
+
+  // Direct I/O needs whole pages. Without it, the file's clean pages are dropped from the cache first.
+  Result<std::size_t> read_uncached(std::uint64_t offset, std::span<char> into) override {
+    constexpr std::size_t page_bytes = 4096;
+    const int file = descriptor_.value();
+    const int flags = ::fcntl(file, F_GETFL);
+    if (flags >= 0 && ::fcntl(file, F_SETFL, flags | O_DIRECT) == 0) {
+      const std::size_t lead = offset % page_bytes;
+      const std::size_t bytes = (lead + into.size() + page_bytes - 1) / page_bytes * page_bytes;
+      const auto buffer = std::make_unique_for_overwrite<char[]>(bytes + page_bytes);
+      char* const pages = buffer.get() + page_bytes - (std::bit_cast<std::uintptr_t>(buffer.get()) % page_bytes);
+      const ssize_t got = ::pread(file, pages, bytes, static_cast<off_t>(offset - lead));
+      if (::fcntl(file, F_SETFL, flags) != 0) {
+        return system_failure("read", path_);
+      }
+      if (std::cmp_greater_equal(got, lead + into.size())) {
+        std::copy_n(pages + lead, into.size(), into.data());
+        return into.size();
+      }
+    }
+    (void)::posix_fadvise(file, static_cast<off_t>(offset), static_cast<off_t>(into.size()), POSIX_FADV_DONTNEED);
+    return read(offset, into);
   }
 
   Result<void> write(std::uint64_t offset, ByteView bytes) override {

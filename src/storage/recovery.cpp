@@ -133,6 +133,7 @@ Result<void> load_newest(DataDirectory& directory, const std::vector<SnapshotFil
     return sink.block ? sink.block(block) : directory.format().count_items(block);
   };
   recovery.snapshots = files.size();
+  recovery.is_incomplete = directory.loss().has_value();
   bool delivered = false;
   for (const SnapshotFile& file : files) {
     if (recovery.snapshot && !options.everything) {
@@ -141,8 +142,7 @@ Result<void> load_newest(DataDirectory& directory, const std::vector<SnapshotFil
       }
       continue;
     }
-    auto header =
-        recovery.snapshot ? verify_snapshot(directory, file) : load_snapshot(directory, file, watched, executor);
+    auto header = load_snapshot(directory, file, watched, executor);
     if (!header && !is_damage(header.error())) {
       return std::unexpected(header.error());
     }

@@ -36,8 +36,8 @@ struct Damage {
   bool stops_start = true;
   std::string file;
   std::uint64_t offset = 0;
-  Index index{};            // The first entry that is affected, as far as known.
-  std::string explanation;  // What it is, what it would cost, what to do.
+  Index index{};              // The first entry that is affected, as far as known.
+  std::string explanation{};  // What it is, what it would cost, what to do.
 
   friend bool operator==(const Damage&, const Damage&) = default;
 };
@@ -57,10 +57,13 @@ struct LogContents {
   std::uint32_t feature_level = 0;  // The highest one that a term's start after the snapshot names.
   // Segments that lie behind damage: not part of what was read. Repair moves them away.
   std::vector<std::uint64_t> cut_off;
+  std::uint64_t first_segment = 0;  // Reading began there; 0: no segment reaches the snapshot.
+  std::optional<LogMark> mark;      // Unless the log is newer than the identity file.
 };
 
 struct RecoverOptions {
   bool everything = false;  // For verify: segments and snapshots that a start does not need are read as well.
+  // The sink then gets every snapshot in turn, so its state is of no use afterwards.
   // Asked every few MiB of the log that are scanned, from any thread of the executor; true: reading ends with
   // ErrorCode::refused. (The snapshot's reader is the sink's own, and may end it there.)
   std::function<bool()> should_stop = nullptr;
@@ -75,7 +78,9 @@ struct Recovery {
   std::uint64_t starts = 0;         // The highest start counter of this server that snapshot or log show.
   std::uint32_t feature_level = 0;  // The highest one that snapshot or log name.
 
-  // with damage that may have cost acknowledged entries nothing starts.
+  bool is_incomplete = false;  // An earlier start has cut damage out of the log, and its repair is not over.
+
+  // False: damage may have cost acknowledged entries, so the log cannot be continued as it is.
   [[nodiscard]] bool may_start() const;
 };
 
@@ -84,7 +89,7 @@ struct Recovery {
 
 // Reads without changing anything, the log beside the snapshot where the executor has threads;
 // DataDirectory::begin_start(recovery.starts) is the first write, and then Wal::open(recovery.log.position). Errors are
-// what kept it from reading: corrupt (a log that the disk does not give back), io, invalid (a snapshot of another
+// what kept it from reading: io, invalid (a snapshot of another
 // cluster or server), unsupported (R-121: anything in a header, an entry or an item that a newer version wrote). What
 // it found wrong is in `damage`; entries that are handed out can be carried out (formats::ContentFormat).
 Result<Recovery> recover(DataDirectory& directory, const formats::SnapshotSink& sink, const Executor& executor,

@@ -138,7 +138,23 @@ Result<void> lengthen(DataDirectory& directory, const Spare& spare, std::uint64_
   return made;
 }
 
-void SegmentWriter::lay(std::string& buffer, ByteView payload) {
+Result<void> clear_spare(DataDirectory& directory, const Spare& spare) {
+  auto file = directory.disk().open(spare.path, Disk::Open::existing);
+  if (!file) {
+    return file.error().code == ErrorCode::not_found ? Result<void>{} : std::unexpected(file.error());
+  }
+  std::string beginning(std::min<std::uint64_t>(spare.bytes, zeros_unsynced_max), '\0');
+  const bool is_blank = (*file)->read(0, beginning) && beginning.find_first_not_of('\0') == std::string::npos;
+  Result<void> done;
+  if (!is_blank) {
+    done = write_zeros(**file, beginning.size(), spare.bytes - beginning.size());
+    done = done ? write_zeros(**file, 0, beginning.size()) : done;
+  }
+  (*file)->forget_contents();
+  return done || done.error().code == ErrorCode::no_space ? Result<void>{} : done;
+}
+
+void SegmentWriter::lay(std::string& buffer, ByteView payload, std::optional<raft::LogId> follows) {
   const std::uint64_t length = formats::record_bytes(payload.size());
   ensure(length <= room(), "the caller rolls over to a new segment when the room is short");
   const formats::RecordHeader header{
@@ -152,6 +168,7 @@ void SegmentWriter::lay(std::string& buffer, ByteView payload) {
   const std::size_t before = buffer.size();
   chain = formats::encode_record(buffer, header, payload, generation);
   ensure(buffer.size() - before == length, "a record fills whole blocks");
+  formats::put_record_link(std::span(buffer).subspan(before), payload.size(), follows);
   last_record = log_position(sequence, offset);
   offset += length;
 }

@@ -24,6 +24,7 @@ struct Segment {
   std::uint64_t sequence = 0;
   Index first_index{};  // It and later segments hold this entry and those after it.
   std::uint64_t file_bytes = 0;
+  bool is_damaged = false;  // Its file is never used again.
 };
 
 // A prewritten file that waits to become a segment.
@@ -57,6 +58,9 @@ Result<void> sync_newest_segment(const DataDirectory& directory);
 Result<void> prewrite(DataDirectory& directory, const std::string& path, std::uint64_t bytes);
 // Adds so many zeros to such a file, durably. no_space leaves it as it was.
 Result<void> lengthen(DataDirectory& directory, const Spare& spare, std::uint64_t bytes);
+// Overwrites a spare with zeros, durably, unless it is blank. Its beginning tells, because that is cleared last. A
+// copy-on-write file system without space leaves it as it is.
+Result<void> clear_spare(DataDirectory& directory, const Spare& spare);
 
 // The open end of the log: where the next record goes and what it must say.
 struct SegmentWriter {
@@ -77,7 +81,8 @@ struct SegmentWriter {
 
   [[nodiscard]] std::uint64_t room() const { return bytes - offset; }
   // Appends the encoded record to `buffer`, to be written at the offset that stood before.
-  void lay(std::string& buffer, ByteView payload);
+  // `follows` is the position before its first entry, or the log's last one if it has none.
+  void lay(std::string& buffer, ByteView payload, std::optional<raft::LogId> follows = {});
   void mark_synced();
 };
 

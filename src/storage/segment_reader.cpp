@@ -6,7 +6,7 @@
 
 namespace quorate::storage {
 
-Result<SegmentReader> SegmentReader::open(Disk& disk, std::string path, std::size_t chunk_bytes) {
+Result<SegmentReader> SegmentReader::open(Disk& disk, std::string path, std::size_t chunk_bytes, bool is_uncached) {
   auto file = disk.open(path, Disk::Open::existing);
   if (!file) {
     return std::unexpected(file.error());
@@ -15,10 +15,10 @@ Result<SegmentReader> SegmentReader::open(Disk& disk, std::string path, std::siz
   if (!bytes) {
     return std::unexpected(bytes.error());
   }
-  return SegmentReader{std::move(path), std::move(*file), *bytes, chunk_bytes};
+  return SegmentReader{std::move(path), std::move(*file), *bytes, chunk_bytes, is_uncached};
 }
 
-Result<ByteView> SegmentReader::view(std::uint64_t offset, std::size_t bytes) {
+ByteView SegmentReader::view(std::uint64_t offset, std::size_t bytes) {
   offset = std::min(offset, bytes_);
   const std::uint64_t there = buffer_start_ + buffer_.size();
   const std::uint64_t needed = std::min(offset + bytes, bytes_);
@@ -26,44 +26,54 @@ Result<ByteView> SegmentReader::view(std::uint64_t offset, std::size_t bytes) {
     const bool overlaps = offset >= buffer_start_ && offset < there;
     buffer_.erase(0, overlaps ? offset - buffer_start_ : buffer_.size());
     buffer_start_ = offset;
-    if (auto read = read_on(std::min(std::max(needed, offset + chunk_bytes_), bytes_)); !read) {
-      return std::unexpected(read.error());
-    }
+    read_on(std::min(std::max(needed, offset + chunk_bytes_), bytes_));
   }
   return ByteView{buffer_}.substr(offset - buffer_start_);
 }
 
 // Behind what the buffer holds, up to `end`.
-Result<void> SegmentReader::read_on(std::uint64_t end) {
+void SegmentReader::read_on(std::uint64_t end) {
   const std::size_t kept = buffer_.size();
   const std::size_t wanted = end - buffer_start_;
-  Result<void> outcome;
   // libstdc++ 12 hands the callback the grown capacity, not the size that was asked for.
   buffer_.resize_and_overwrite(wanted, [&](char* data, std::size_t /*size*/) {
-    const std::uint64_t from = buffer_start_ + kept;
-    const auto got = file_->read(from, std::span{data + kept, wanted - kept});
-    if (!got) {
-      outcome = failure(got.error().code, fmt::format("{} cannot be read between offsets {} and {}: {}", path_, from,
-                                                      end, got.error().message));
-    }
-    return kept + got.value_or(0);
+    return kept + read(buffer_start_ + kept, std::span{data + kept, wanted - kept});
   });
-  return outcome;
 }
 
-Result<std::optional<formats::DecodedRecord>> SegmentReader::record(std::uint64_t offset, std::uint64_t generation) {
-  auto bytes = view(offset, formats::log_block_bytes);
-  if (!bytes) {
-    return std::unexpected(bytes.error());
+std::size_t SegmentReader::read(std::uint64_t offset, std::span<char> into) {
+  const auto read_part = [&](std::size_t from, std::size_t bytes) {
+    const std::span<char> part = into.subspan(from, bytes);
+    return is_uncached_ ? file_->read_uncached(offset + from, part) : file_->read(offset + from, part);
+  };
+  if (const Result<std::size_t> whole = read_part(0, into.size())) {
+    return *whole;
   }
-  const auto claim = formats::peek_record(*bytes, generation);
+  for (std::size_t at = 0; at < into.size();) {
+    const std::size_t bytes =
+        std::min(into.size() - at, formats::log_block_bytes - (offset + at) % formats::log_block_bytes);
+    const Result<std::size_t> got = read_part(at, bytes);
+    if (got && *got < bytes) {
+      return at + *got;
+    }
+    if (!got) {
+      std::ranges::fill(into.subspan(at, bytes), '\xFF');
+      if (read_error_.empty()) {
+        read_error_ = fmt::format("the block at offset {} cannot be read: {}", offset + at, got.error().message);
+      }
+    }
+    at += bytes;
+  }
+  return into.size();
+}
+
+std::optional<formats::DecodedRecord> SegmentReader::record(std::uint64_t offset, std::uint64_t generation) {
+  ByteView bytes = view(offset, formats::log_block_bytes);
+  const auto claim = formats::peek_record(bytes, generation);
   if (claim && claim->payload_bytes <= formats::record_payload_bytes_max) {
     bytes = view(offset, formats::record_bytes(claim->payload_bytes));
-    if (!bytes) {
-      return std::unexpected(bytes.error());
-    }
   }
-  const auto record = formats::decode_record(*bytes, generation);
+  const auto record = formats::decode_record(bytes, generation);
   return record && record->header.position == offset ? record : std::nullopt;
 }
 

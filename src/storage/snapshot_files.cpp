@@ -37,10 +37,10 @@ std::unexpected<Error> damaged(const SnapshotFile& file, std::uint64_t offset, c
 // are checked on the way.
 class SnapshotReader {
  public:
-  static Result<SnapshotReader> open(DataDirectory& directory, const SnapshotFile& file);
+  static Result<SnapshotReader> open(DataDirectory& directory, const SnapshotFile& file, bool is_uncached = false);
   // Does not compare the header's index with that of `file`.
   static Result<SnapshotReader> open_any(const formats::ContentFormat& format, Result<std::unique_ptr<File>> handle,
-                                         const SnapshotFile& file);
+                                         const SnapshotFile& file, bool is_uncached = false);
 
   [[nodiscard]] const formats::ContentFormat& format() const { return *format_; }
   [[nodiscard]] const formats::SnapshotHeader& header() const { return header_; }
@@ -63,6 +63,7 @@ class SnapshotReader {
   const formats::ContentFormat* format_;
   SnapshotFile file_;
   std::unique_ptr<File> handle_;
+  bool is_uncached_ = false;
   formats::SnapshotHeader header_;
   formats::SnapshotFooter footer_;
   std::uint64_t offset_ = 0;
@@ -72,8 +73,8 @@ class SnapshotReader {
   std::size_t read_bytes_ = wave_bytes;  // About as much as a wave takes.
 };
 
-Result<SnapshotReader> SnapshotReader::open(DataDirectory& directory, const SnapshotFile& file) {
-  auto reader = open_any(directory.format(), directory.disk().open(file.path, Disk::Open::existing), file);
+Result<SnapshotReader> SnapshotReader::open(DataDirectory& directory, const SnapshotFile& file, bool is_uncached) {
+  auto reader = open_any(directory.format(), directory.disk().open(file.path, Disk::Open::existing), file, is_uncached);
   if (reader && reader->header_.point.index != file.index) {
     return damaged(file, 0, Error{ErrorCode::corrupt, "the index in the header differs from the file name"});
   }
@@ -81,8 +82,10 @@ Result<SnapshotReader> SnapshotReader::open(DataDirectory& directory, const Snap
 }
 
 Result<SnapshotReader> SnapshotReader::open_any(const formats::ContentFormat& format,
-                                                Result<std::unique_ptr<File>> handle, const SnapshotFile& file) {
+                                                Result<std::unique_ptr<File>> handle, const SnapshotFile& file,
+                                                bool is_uncached) {
   SnapshotReader reader(format, file);
+  reader.is_uncached_ = is_uncached;
   if (!handle) {
     return std::unexpected(handle.error());
   }
@@ -101,7 +104,7 @@ Result<std::string> SnapshotReader::read(std::uint64_t offset, std::size_t bytes
   Result<std::size_t> got = std::size_t{0};
   // libstdc++ 12 hands the callback the grown capacity, not the size that was asked for.
   into.resize_and_overwrite(bytes, [&](char* data, std::size_t /*size*/) {
-    got = handle_->read(offset, std::span{data, bytes});
+    got = is_uncached_ ? handle_->read_uncached(offset, {data, bytes}) : handle_->read(offset, {data, bytes});
     return got ? *got : std::size_t{0};
   });
   if (!got) {
@@ -394,6 +397,22 @@ Result<formats::SnapshotHeader> verify_snapshot(DataDirectory& directory, const 
       return reader->header();
     }
   }
+}
+
+Result<SnapshotScan> scan_snapshot(DataDirectory& directory, const SnapshotFile& file) {
+  auto opened = SnapshotReader::open(directory, file, true);
+  if (!opened) {
+    return std::unexpected(opened.error());
+  }
+  return SnapshotScan([reader = std::move(*opened)]() mutable -> Result<std::uint64_t> {
+    const Result<SnapshotReader::Wave> wave = reader.next_wave();
+    return wave ? Result<std::uint64_t>(wave->bytes.size()) : std::unexpected(wave.error());
+  });
+}
+
+Result<void> SnapshotKeeper::discard(Index index) {
+  const Result<void> gone = remove({.path = snapshot_path(*directory_, index), .index = index});
+  return gone || gone.error().code == ErrorCode::not_found ? Result<void>{} : gone;
 }
 
 void SnapshotKeeper::trust(Index index) {

@@ -55,6 +55,11 @@ Result<SnapshotBeginning> read_snapshot_beginning(DataDirectory& directory, cons
 // The same checks without decompression: that all bytes are what was written.
 Result<formats::SnapshotHeader> verify_snapshot(DataDirectory& directory, const SnapshotFile& file);
 
+// The checks of verify_snapshot() in steps of a few MiB, reading past the page cache. Each call returns how many bytes
+// it has read, and 0 once the whole file has verified.
+using SnapshotScan = std::move_only_function<Result<std::uint64_t>()>;
+[[nodiscard]] Result<SnapshotScan> scan_snapshot(DataDirectory& directory, const SnapshotFile& file);
+
 // Takes items on the loop, compresses and writes blocks wherever the shell runs the jobs. Over 8 MiB is_full() asks the
 // loop to let the jobs catch up (design chapter 7); over 64 MiB, is_overfull(), it has to wait for them.
 class SnapshotWriter {
@@ -106,6 +111,9 @@ class SnapshotKeeper {
   void begin_anew(Index installed) { log_start_ = std::max(log_start_, installed); }
   // It did not load, whatever its checksums say: it never counts.
   void distrust(Index index);
+
+  // Removes the file of a damaged snapshot that a newer one has made needless.
+  Result<void> discard(Index index);
 
   // Keeps the newest `retain` verified snapshots and removes what is older, damaged files among it; fewer verified
   // ones: nothing goes (K-105), except that a distrusted one goes as soon as there are two. The log is kept back to the

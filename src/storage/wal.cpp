@@ -46,6 +46,15 @@ void Wal::stage(const std::optional<raft::HardState>& hard_state, std::span<cons
   staged.pending = true;
 }
 
+void Wal::stage_configuration(raft::LogId newest) {
+  state_->staged.configuration = newest;
+}
+
+void Wal::close_segment() {
+  state_->staged.closes_segment = true;
+  state_->staged.pending = true;
+}
+
 void Wal::end_doubt() {
   state_->staged.ends_doubt = state_->is_in_doubt;
 }
@@ -92,6 +101,13 @@ std::unique_ptr<Wal::Flush::Job> Wal::State::take_end() {
   spent.token = staged.token;
   spent.commit_hint = staged.commit_hint;
   job->staged = std::exchange(staged, std::move(spent));
+  Staged& taken = job->staged;
+  taken.mark = flushed.mark;
+  taken.follows = taken.mark.last;
+  if (!taken.batches.empty()) {
+    taken.follows = map.newest_up_to({.term = Term{UINT64_MAX}, .index = previous(taken.batches.front().first)});
+    taken.mark.last = {.term = taken.batches.back().term, .index = taken.batches.back().last};
+  }
   flushing = true;
   return job;
 }
@@ -107,7 +123,7 @@ Wal::Flush Wal::take_flush() {
   auto job = state.take_end();
   const std::uint64_t bytes = job->staged.bytes_on_disk();
   state.flush_bytes = bytes;
-  if (job->writer.room() < bytes) {
+  if (job->writer.room() < bytes || job->staged.closes_segment) {
     job->generation = state.next_generation();
     job->spare = state.take_ready(formats::log_block_bytes + bytes, false);
     job->hasty_path = state.next_spare_path();
@@ -184,6 +200,8 @@ bool Wal::State::give_end_back(Flush::Job& job) {
   if (job.closed) {
     closed.push_back(*std::exchange(job.closed, std::nullopt));
     writer_bytes = writer.bytes;
+    flushed.end = log_position(writer.sequence, formats::log_block_bytes);
+    flushed.first_index = writer.first_index;
   }
   if (job.spare && !job.spare_used) {
     spares.push_back(std::move(*job.spare));  // Of whatever size: it exists, so the next attempt takes it.
@@ -198,7 +216,12 @@ bool Wal::State::give_end_back(Flush::Job& job) {
     return false;
   }
   durable = std::max(durable, job.staged.token);
+  note_flushed(job.staged.mark);
   return true;
+}
+
+void Wal::State::note_flushed(const LogMark& mark) {
+  flushed = {.mark = mark, .end = log_position(writer.sequence, writer.offset), .first_index = writer.first_index};
 }
 
 void Wal::State::finish_append(Flush::Job& job) {
@@ -241,7 +264,7 @@ void Wal::State::finish_install(Flush::Job& job) {
   map.begin_anew(job.point.index, job.point.term);
   milestones.clear();
   milestones.push_back(Milestone{job.point.index, written});
-  recovered_bytes = 0;
+  recovered.written = 0;
   refused = false;
   unproven = false;
   spent_buffer = std::move(job.buffer);
@@ -376,12 +399,56 @@ void Wal::State::finish_housekeeping(Flush::Job& job) {
   blocked = false;
 }
 
+std::optional<LogMark> Wal::mark() const {
+  return state_->config.force_sync ? std::optional(state_->flushed.mark) : std::nullopt;
+}
+
+Result<void> Wal::seal() {
+  State& state = *state_;
+  if (state.flushing || state.unwritten || std::exchange(state.dead, true)) {
+    return {};
+  }
+  LogMark mark = state.flushed.mark;
+  mark.is_final = true;
+  const Result<void> synced = state.config.force_sync ? Result<void>{} : state.writer.file->sync_data();
+  return synced ? state.directory->record_mark(mark, true) : synced;
+}
+
+Wal::Extent Wal::extent() const {
+  const State& state = *state_;
+  Extent extent{.first = segment_of(state.flushed.end),
+                .last = segment_of(state.flushed.end),
+                .end = offset_of(state.flushed.end)};
+  Index following = state.flushed.first_index;
+  for (auto segment = state.closed.rbegin(); segment != state.closed.rend() && following > state.release_before;
+       ++segment) {
+    extent.first = segment->sequence;
+    following = segment->first_index;
+  }
+  return extent;
+}
+
+Index Wal::condemn(std::uint64_t sequence) {
+  Index following = state_->flushed.first_index;
+  Index needed{};
+  for (auto segment = state_->closed.rbegin(); segment != state_->closed.rend(); ++segment) {
+    if (segment->sequence <= sequence) {
+      needed = std::max(needed, following);  // Segments go oldest first.
+    }
+    if (segment->sequence == sequence) {
+      segment->is_damaged = true;
+    }
+    following = segment->first_index;
+  }
+  return needed;
+}
+
 std::uint64_t Wal::bytes_since(Index index) const {
   const State& state = *state_;
   // The newest milestone at or below the index; before the first one lies what recovery found.
   const auto behind = std::ranges::upper_bound(state.milestones, index, {}, &State::Milestone::index);
   const std::uint64_t before = behind == state.milestones.begin() ? 0 : std::prev(behind)->written;
-  const std::uint64_t recovered = index < state.recovered_last ? state.recovered_bytes : 0;
+  const std::uint64_t recovered = index < state.recovered.index ? state.recovered.written : 0;
   return state.written - before + recovered;
 }
 

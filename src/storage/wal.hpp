@@ -1,6 +1,6 @@
 #pragma once
 
-// The write-ahead log: segments written once with zeros and then recycled (design chapter 8,
+// The write-ahead log: segments that are filled with zeros before each use (design chapter 8,
 // docs/internals/formats/log.md and data-directory.md).
 //
 // A flush is a value: stage() and take_flush() belong to the loop, Flush::run() does the I/O on whatever thread the
@@ -56,7 +56,9 @@ class Wal {
     std::vector<std::string> tail;
     Index tail_first{};  // The first entry that the tail holds or replaces; 0: none.
     Index last_index{};  // With the tail.
+    Term last_term{};
     raft::HardState hard_state;
+    raft::LogId configuration{};  // As in LogMark.
     Index commit_hint{};
     LogMap map;                    // Of what stays where it is: all but the tail.
     std::vector<Segment> voided;   // Of a log that a snapshot took the place of: they go.
@@ -73,6 +75,11 @@ class Wal {
   //
   void stage(const std::optional<raft::HardState>& hard_state, std::span<const raft::Entry> entries, Index commit_hint,
              raft::PersistToken token);
+  // The newest configuration entry of the log that is staged. The flush that changes it also records it apart from the
+  // log, as it does a new term or vote.
+  void stage_configuration(raft::LogId newest);
+  // The next flush begins a new segment, which is then worth taking.
+  void close_segment();
   // Queues an empty record if the last one written has no successor that proves it durable: done when idle, it lets
   // recovery tell damage of that record from a torn write. The same if more is committed than the log says: a
   // restarted server holds on to what it knows to be committed. True if a flush is now worth taking.
@@ -146,6 +153,23 @@ class Wal {
   // meanwhile. nullopt: nothing to do, or one is under way. Its no_space is the disk-full signal, its success
   // clears it; while low_on_space() it is worth asking about once a second.
   [[nodiscard]] std::optional<Flush> take_spare_job();
+
+  // How far the log is durable, for DataDirectory::advance_mark(). Empty with forceSync=no.
+  [[nodiscard]] std::optional<LogMark> mark() const;
+  // At a clean stop: records that the log ends here, and takes no more writes. It waits for the disk, and does nothing
+  // while a write is under way or has failed.
+  Result<void> seal();
+
+  // The segments that are still needed, oldest first; the last one is open.
+  struct Extent {
+    std::uint64_t first = 1;
+    std::uint64_t last = 0;
+    std::uint64_t end = 0;  // The offset in the last one up to which records are written.
+  };
+  [[nodiscard]] Extent extent() const;
+  // This closed segment is damaged, so its file is removed and not recycled. Returns the index at which the segment
+  // after it begins: release() takes it from there on.
+  Index condemn(std::uint64_t sequence);
 
   [[nodiscard]] std::uint64_t bytes_since(Index index) const;  // Log volume after the snapshot (snapSizeLimitInKb).
   // So much log has followed the newest snapshot, at `newest`, that there may soon be no room for the next one beside

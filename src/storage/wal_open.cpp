@@ -19,7 +19,7 @@ constexpr std::uint64_t start_room_bytes = 4 * formats::log_block_bytes;
 
 }  // namespace
 
-// Spares that an earlier start left are as good as new: a new generation voids whatever they hold. Those of another
+// Spares that an earlier start left are as good as new once they are blank. Those of another
 // size may be all that a start on a full disk has.
 Result<void> Wal::State::adopt_spares() {
   Disk& disk = directory->disk();
@@ -46,6 +46,9 @@ Result<void> Wal::State::adopt_spares() {
     const auto bytes = (*file)->size();
     if (!bytes) {
       return std::unexpected(bytes.error());
+    }
+    if (auto cleared = clear_spare(*directory, Spare{path, *bytes}); !cleared) {
+      return cleared;
     }
     if (name == reserve_name) {
       reserve = Spare{path, *bytes};
@@ -204,7 +207,18 @@ Result<void> Wal::State::begin(const Position& position) {
   writer = std::move(*begun);
   writer_bytes = writer.bytes;
   map_tail(position);
-  return {};
+  return record_first_mark(position);
+}
+
+// In both slots, so that neither says any more that the server has stopped.
+Result<void> Wal::State::record_first_mark(const Position& position) {
+  const std::uint64_t marker_bytes = position.tail.empty() ? 0 : formats::log_block_bytes;
+  note_flushed(LogMark{.hard_state = position.hard_state,
+                       .configuration = position.configuration,
+                       .end = log_position(writer.sequence, writer.offset - marker_bytes),
+                       .generation = writer.generation,
+                       .last = {.term = position.last_term, .index = position.last_index}});
+  return directory->record_mark(flushed.mark, true);
 }
 
 // Where the copies stand.
@@ -263,14 +277,14 @@ Result<std::unique_ptr<Wal>> Wal::open(DataDirectory& directory, WalConfig confi
   state.closed.assign(position.segments.begin(), position.segments.end());
   state.voided = position.voided;
   state.release_before = Index{};
-  state.recovered_last = position.last_index;
+  state.recovered.index = position.last_index;
   if (auto adopted = state.adopt_spares(); !adopted) {
     return std::unexpected(adopted.error());
   }
   if (auto noted = directory.record_doubt(position.may_lack_last); !noted) {
     return std::unexpected(noted.error());
   }
-  state.is_in_doubt = position.may_lack_last;
+  state.is_in_doubt = position.may_lack_last || directory.loss().has_value();
   if (auto begun = state.begin(position); !begun) {
     return std::unexpected(begun.error());
   }
@@ -289,7 +303,7 @@ Result<std::unique_ptr<Wal>> Wal::open(DataDirectory& directory, WalConfig confi
     return std::unexpected(dropped.error());
   }
   for (const Segment& segment : state.closed) {
-    state.recovered_bytes += segment.file_bytes;
+    state.recovered.written += segment.file_bytes;
   }
   return wal;
 }

@@ -54,8 +54,13 @@ struct Wal::State {
     std::uint64_t written;
   };
   std::deque<Milestone> milestones;
-  std::uint64_t recovered_bytes = 0;
-  Index recovered_last{};
+  Milestone recovered{};  // The log that the start found.
+  // As of the last flush.
+  struct Written {
+    LogMark mark;
+    std::uint64_t end = 0;  // The log_position() behind the last record, which may be empty.
+    Index first_index{};    // Of the open segment.
+  } flushed;
   std::uint64_t growth_max = UINT64_MAX;  // So much log may follow the newest snapshot before the next one is due.
   bool flushing = false;
   std::uint64_t flush_bytes = 0;  // Of the flush that is under way.
@@ -102,6 +107,8 @@ struct Wal::State {
   Result<Spare> share_reserve(Spare whole, std::uint64_t bytes);
   Result<void> begin(const Position& position);
   void map_tail(const Position& position);
+  Result<void> record_first_mark(const Position& position);
+  void note_flushed(const LogMark& mark);
   Result<void> cut(const Position& position);
   Result<void> restore_reserve();
   Result<void> drop_surplus();

@@ -95,9 +95,13 @@ struct PendingEvent {
 };
 
 // A running snapshot (design chapter 7). Znodes before the cursor are written; those ahead of it are written unless
-// they carry the epoch: written early, because they were about to change, or created since.
+// they carry the epoch: written early, because they were about to change, or created since. Every walk also computes
+// the digest of what it passes anew.
 struct SnapshotWalk {
-  std::function<void(const SnapshotItem&)> write;
+  std::function<void(const SnapshotItem&)> write;  // Empty in a walk that only checks.
+  std::uint64_t terms_left = 0;                    // The digest at the beginning, less the terms that were passed.
+  std::size_t acl = 0;                             // ACLs below this id have been checked.
+  bool has_found_fault = false;                    // This walk or an earlier one.
   bool running = false;
   std::size_t chunk = 0;
   std::uint32_t position = 0;
@@ -254,6 +258,9 @@ struct TreeState {
   void before_session_change(SessionId id);
   void mark_new_session(SessionId id);
   void write_image(SlotNumber slot, std::uint64_t key);
+  void write_session(const Session& session);
+  void begin_walk(std::function<void(const SnapshotItem&)> write);
+  void end_walk(std::size_t bare_abandons);
   void sweep_marks();
 
   ZnodeStore znodes;

@@ -228,6 +228,10 @@ class Tree {
   bool step_snapshot(std::size_t items);
   void abandon_snapshot();
   [[nodiscard]] bool snapshot_running() const;
+  // Continues or begins a walk that writes nothing, by up to `items`; true when it has ended. It waits for a snapshot.
+  bool step_check(std::size_t items);
+  // False once either kind of walk has found that the contents do not match the digest.
+  [[nodiscard]] bool is_intact() const;
 
   // Loading: items in any order into an empty tree made by for_loading(); then finish_loading links and checks the
   // structure (I-303), side by side where the executor can, and refuses what does not hold together.

@@ -317,6 +317,16 @@ struct TimeError {
   static void fields(auto& it, auto& pass) { pass(it.is_ahead, it.amount_ms); }
 };
 
+// See host::RepairStats.
+struct DamageReport {
+  std::uint64_t found = 0;
+  std::uint64_t repaired = 0;
+  std::string latest_fault = {};
+  std::string wait = {};
+
+  static void fields(auto& it, auto& pass) { pass(it.found, it.repaired, it.latest_fault, it.wait); }
+};
+
 // What `quorate doctor` examines beyond the MemberReport.
 struct Checkup {
   std::optional<MachineReport> machine = {};  // Missing if the operating system did not answer in time.
@@ -328,10 +338,11 @@ struct Checkup {
   std::vector<SettingReport> settings = {};  // Those that should be the same on all members.
   std::optional<TimeError> time_error = {};  // Missing unless a majority of the clocks agrees.
   std::string zookeeper_leader = {};         // Its address, if ZooKeeper has come back after a live migration.
+  DamageReport damage = {};
 
   static void fields(auto& it, auto& pass) {
     pass(it.machine, it.tree_bytes, it.tree_bytes_max, it.flush_wait_ms, it.certificates, it.open_ports, it.settings,
-         it.time_error, it.zookeeper_leader);
+         it.time_error, it.zookeeper_leader, it.damage);
   }
 };
 

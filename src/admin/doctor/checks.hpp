@@ -10,7 +10,7 @@
 
 namespace quorate::admin {
 
-// Shared hosts and disks, flushes, clocks, disk space and memory.
+// Shared hosts and disks, flushes, clocks, disk space, memory and damage.
 void check_machines(const Survey& survey, Diagnoses& findings);
 // Certificates, ports, versions and settings.
 void check_configuration(const Survey& survey, Diagnoses& findings);

@@ -212,6 +212,29 @@ void check_tree_limit(NodeId server, const Checkup& checkup, Diagnoses& findings
   }
 }
 
+void check_damage(NodeId server, const DamageReport& damage, Diagnoses& findings) {
+  if (!damage.wait.empty()) {
+    findings.push_back(
+        {critical,
+         "incomplete_log",
+         {server},
+         fmt::format("Server {} has a damaged log, and is {}.", raw(server), damage.wait),
+         "Start all members, which repair each other. If the missing writes are gone for good, run quorate "
+         "repair DIR --accept-loss on that server."});
+  } else if (damage.found > 0) {
+    const bool is_repaired = damage.repaired >= damage.found;
+    findings.push_back(
+        {is_repaired ? warning : critical,
+         "damage",
+         {server},
+         fmt::format("Server {} has found {} in its files or its memory, and has repaired {}. The latest: {}.",
+                     raw(server), damage.found == 1 ? "a fault" : fmt::format("{} faults", damage.found),
+                     is_repaired ? (damage.found == 1 ? "it" : "them") : std::to_string(damage.repaired),
+                     damage.latest_fault),
+         "Test that machine's disk and memory, and replace what fails."});
+  }
+}
+
 }  // namespace
 
 void check_machines(const Survey& survey, Diagnoses& findings) {
@@ -221,6 +244,7 @@ void check_machines(const Survey& survey, Diagnoses& findings) {
     }
     if (answer.report.checkup) {
       check_tree_limit(answer.server, *answer.report.checkup, findings);
+      check_damage(answer.server, answer.report.checkup->damage, findings);
     }
     check_flushes(answer, findings);
   }

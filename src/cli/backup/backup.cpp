@@ -5,37 +5,28 @@
 #include <fmt/format.h>
 #include <unistd.h>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "cli/backup/admin_port.hpp"
 #include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
-#include "storage/backup_file.hpp"
+#include "server/startup/rescue.hpp"
 #include "storage/posix_disk.hpp"
-#include "wire/disk/content_format.hpp"
-#include "wire/disk/snapshot_items.hpp"
 
 namespace quorate::cli::backup {
 
 namespace {
 
-// Reads the file back, and checks every checksum and item without building the tree.
+// Reads the file back, and builds the tree as a restore does.
 Result<std::string> verify_backup(const std::string& path) {
   progress_step("verifying", "znodes");
-  std::uint64_t znodes = 0;
-  const formats::SnapshotSink sink = wire::sink_of({.item = [&znodes](const tree::SnapshotItem& item) {
-    const unsigned count = std::holds_alternative<tree::ZnodeImage>(item) ? 1U : 0U;
-    znodes += count;
-    progress_add(count);
-    return Result<void>();
-  }});
-  const Result<formats::SnapshotHeader> header = storage::load_backup(wire::content_format, path, sink, {});
-  if (!header) {
-    return std::unexpected(header.error());
+  const Result<replica::Restored> backup =
+      server::read_backup(path, {.on_step = nullptr, .on_znode_read = [] { progress_add(); }});
+  if (!backup) {
+    return std::unexpected(backup.error());
   }
-  return fmt::format("{} znodes as of zxid 0x{:x}", znodes,
-                     raw(header->zxid_base) + static_cast<std::int64_t>(raw(header->point.index)));
+  return fmt::format("{} znodes as of zxid 0x{:x}", backup->tree.znode_count(),
+                     raw(backup->header.zxid_base) + static_cast<std::int64_t>(raw(backup->header.point.index)));
 }
 
 // Downloads into `file`, which is at `path`, and verifies it.

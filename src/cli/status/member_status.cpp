@@ -70,10 +70,13 @@ std::string notes_on_unknowns(const ClusterStatus& cluster) {
 std::string notes_on_degradation(const ClusterStatus& cluster) {
   std::string notes;
   for (const MemberStatus& member : cluster.members) {
+    const std::string name = member.line ? std::to_string(member.line->id) : member.address;
     if (member.report.is_degraded()) {
-      notes += fmt::format("Server {} is degraded to {}: {}.\n",
-                           member.line ? std::to_string(member.line->id) : member.address, member.report.degradation,
+      notes += fmt::format("Server {} is degraded to {}: {}.\n", name, member.report.degradation,
                            member.report.degradation_reason);
+    }
+    if (!member.report.repair_wait.empty()) {
+      notes += fmt::format("Server {} has a damaged log, and is {}.\n", name, member.report.repair_wait);
     }
   }
   return notes;
@@ -113,6 +116,7 @@ ServerReport parse_report(std::string_view srvr, std::string_view mntr) {
   const bool is_running = !report.mode.empty() || srvr.contains("not currently serving");
   report.health = is_serving ? Health::healthy : is_running ? Health::no_quorum : Health::down;
   report.is_quorate = value_after(srvr, "Zookeeper version: ").contains("-quorate-");
+  report.repair_wait = value_after(srvr, "Incomplete log: ");
   report.zxid = parse_number<std::int64_t>(value_after(srvr, "Zxid: 0x"), 16);
   if (const auto connections = parse_number<std::int64_t>(value_after(srvr, "Connections: "))) {
     report.clients = std::max<std::int64_t>(*connections - 1, 0);  // One of them asked for this answer.
@@ -214,6 +218,7 @@ std::string status_json(const ClusterStatus& cluster) {
                           .field("clients", member.report.clients)
                           .text_or_null("degradation", member.report.degradation)
                           .text_or_null("degradation_reason", member.report.degradation_reason)
+                          .text_or_null("repair", member.report.repair_wait)
                           .text_or_null("cluster_id", member.report.cluster_id));
   }
   const auto quorum = cluster.is_quorum_unknown ? std::nullopt : std::optional(cluster.trouble.empty());

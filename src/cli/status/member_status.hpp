@@ -29,6 +29,7 @@ struct ServerReport {
   std::optional<std::int64_t> clients{};
   std::string degradation{};  // "normal", "no-new-sessions", "read-only" or "drained". ZooKeeper has no levels.
   std::string degradation_reason{};
+  std::string repair_wait{};  // What its incomplete log is waiting for; empty if the log is complete.
   std::string cluster_id{};   // ZooKeeper and Quorate 0.1.0 tell none.
   std::string tls_failure{};  // Of a server that counts as down because no TLS connection could be made.
 

@@ -125,11 +125,12 @@ Result<paxos::FoundingState> decode_founding_record(ByteView bytes) {
   const std::uint32_t written = unpacker.read_fixed32();
   const ByteView content = unpacker.read_raw(unpacker.read_fixed32());
   const std::size_t covered = unpacker.position();
-  if (mark == magic && unpacker.ok() && written > restore_version) {
-    return newer_than_known("founding", "version " + std::to_string(written));
-  }
   if (unpacker.read_fixed64() != checksum(bytes.substr(0, covered)) || !unpacker.finished() || mark != magic) {
     return failure(ErrorCode::corrupt, "the bootstrap record is damaged");
+  }
+  // After the checksum, which keeps its place in every version, because damage may have changed the number.
+  if (written > restore_version) {
+    return newer_than_known("founding", "version " + std::to_string(written));
   }
   return decode_content(content, written);
 }

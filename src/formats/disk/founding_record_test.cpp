@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "base/checksum.hpp"
+#include "formats/packing.hpp"
+
 namespace quorate::formats {
 namespace {
 
@@ -65,6 +68,9 @@ TEST(FoundingRecord, a_newer_version_is_unsupported) {  // R-121
   std::string bytes;
   encode_founding_record(bytes, samples().back());
   bytes[8] = 3;
+  EXPECT_EQ(decode_founding_record(bytes).error().code, ErrorCode::corrupt) << "a flipped bit is no version";
+  bytes.resize(bytes.size() - 8);
+  Packer(bytes).write_fixed64(checksum(bytes));
   const auto decoded = decode_founding_record(bytes);
   ASSERT_FALSE(decoded);
   EXPECT_EQ(decoded.error().code, ErrorCode::unsupported);

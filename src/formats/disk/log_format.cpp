@@ -202,4 +202,26 @@ std::optional<DecodedRecord> decode_record(ByteView bytes, std::uint64_t generat
   return record;
 }
 
+void put_record_link(std::span<char> record, std::size_t payload_bytes, std::optional<raft::LogId> previous) {
+  ensure(record.size() == record_bytes(payload_bytes), "the record is whole");
+  const std::span<char> padding = record.subspan(record_header_bytes + payload_bytes);
+  if (previous && padding.size() >= record_link_bytes) {
+    char* const sum_at = put_little(put_little(padding.data(), ~raw(previous->term)), raw(previous->index));
+    put_little(sum_at, checksum(ByteView(padding.data(), sum_at), get_little<std::uint64_t>(record.data())));
+  } else if (!padding.empty()) {
+    padding.front() = '\xFF';
+  }
+}
+
+std::optional<raft::LogId> record_link(const DecodedRecord& record) {
+  if (record.bytes - record_header_bytes - record.payload.size() < record_link_bytes) {
+    return std::nullopt;
+  }
+  const ByteView link(record.payload.data() + record.payload.size(), record_link_bytes);
+  Unpacker unpacker(link);
+  const raft::LogId previous{.term = Term{~unpacker.read_fixed64()}, .index = Index{unpacker.read_fixed64()}};
+  const ByteView covered = link.substr(0, unpacker.position());
+  return unpacker.read_fixed64() == checksum(covered, record.checksum) ? std::optional(previous) : std::nullopt;
+}
+
 }  // namespace quorate::formats

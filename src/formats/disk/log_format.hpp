@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "base/bytes.hpp"
@@ -75,6 +76,15 @@ struct DecodedRecord {
 // position is the caller's to compare. nullopt: no valid record (zeros, torn, damaged, of a former life). Looks at any
 // bytes safely, and cheaply unless they carry a record's mark and this generation.
 [[nodiscard]] std::optional<DecodedRecord> decode_record(ByteView bytes, std::uint64_t generation);
+
+// The padding of a record begins with a note of the log position that its first entry follows, so that a record which
+// survives behind damage can be linked to a log again. Where the note does not fit, or the position is not
+// known, the padding begins with a byte that is not zero: the record's last sector then never looks unwritten.
+// `record` is the whole of one that finish_record() has made.
+inline constexpr std::size_t record_link_bytes = 24;
+void put_record_link(std::span<char> record, std::size_t payload_bytes, std::optional<raft::LogId> previous);
+// Of a record that decode_record() has accepted, whose bytes are still there. Earlier releases wrote none.
+[[nodiscard]] std::optional<raft::LogId> record_link(const DecodedRecord& record);
 
 // What stands in the place of a record's header, unverified: for saying what a record that does not check may have
 // been, and for bounding what checking it would cost. nullopt: no record's mark, or another generation's.

@@ -164,6 +164,12 @@ Result<std::size_t> decode_batch(const Blob& bytes, std::vector<raft::Entry>& in
   return header->bytes;
 }
 
+std::size_t peek_batch_bytes(ByteView bytes) {
+  Unpacker unpacker(bytes);
+  const bool is_marked = (unpacker.read_fixed32() & magic_mask) == magic;
+  return batch_header_bytes + (is_marked ? unpacker.read_fixed32() : 0);
+}
+
 std::size_t batch_length(std::span<const raft::Entry> entries) {
   if (entries.empty()) {
     return 0;

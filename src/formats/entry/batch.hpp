@@ -29,6 +29,9 @@ void encode_batch(std::string& out, std::span<const raft::Entry> entries);
 // unsupported (a newer version or an unknown kind of entry).
 Result<std::size_t> decode_batch(const Blob& bytes, std::vector<raft::Entry>& into);
 
+// The length that the batch at the start of `bytes` claims, unverified; that of a header if none begins there.
+[[nodiscard]] std::size_t peek_batch_bytes(ByteView bytes);
+
 // How many of the first entries make one batch: same term and time, contiguous, at most limits::batch_entries_max, and
 // closed by the entry that reaches limits::batch_bytes_soft. At least 1 unless there are none.
 [[nodiscard]] std::size_t batch_length(std::span<const raft::Entry> entries);

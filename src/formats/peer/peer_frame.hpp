@@ -35,6 +35,10 @@ enum class FrameType : std::uint8_t {
   timeout_now = 24,
   read_request = 25,
   read_reply = 26,
+  log_report = 27,
+  repair_request = 28,
+  repair_entries = 29,
+  repair_chunk = 30,
   stream_writes = 32,
   stream_expected = 33,
   application = 34,
@@ -61,6 +65,8 @@ inline constexpr std::uint16_t status_frame_version = 3;
 inline constexpr std::size_t status_bytes_max = 256U << 10;
 // The first version that has the clock reading.
 inline constexpr std::uint16_t clock_reading_version = 4;
+// The first version in which servers repair each other's logs.
+inline constexpr std::uint16_t repair_version = 5;
 
 // One direction of one connection.
 struct FrameCounter {

@@ -94,6 +94,36 @@ void pass_fields(auto& io, Is<raft::ReadReply> auto& message) {
   io.flag(message.is_refused);
 }
 
+// A server that has seen no term yet has none.
+void pass_fields(auto& io, Is<raft::LogReport> auto& message) {
+  io.number(message.term);
+  io.fixed(message.attempt);
+  io.fixed(message.incarnation);
+  io.position(message.last);
+  io.number(message.commit);
+  io.position(message.ceiling);
+  io.position(message.configuration);
+  io.flag(message.is_inquiry);
+  io.flag(message.accepts_loss);
+}
+
+void pass_fields(auto& io, Is<raft::RepairRequest> auto& message) {
+  io.number(message.term);
+  io.position(message.after);
+  io.maybe(message.snapshot, [](auto& to, auto& id) { pass_fields(to, id); });
+  io.number(message.offset);
+}
+
+// The entries follow, as in an append.
+void pass_fields(auto& io, Is<raft::RepairEntries> auto& message) {
+  io.position(message.last);
+  pass_fields(io, message.part);
+}
+
+void pass_fields(auto& io, Is<raft::RepairChunk> auto& message) {
+  pass_fields(io, message.part);
+}
+
 void pass_fields(auto& io, Is<StreamId> auto& stream) {
   io.server(stream.server);
   io.fixed(stream.incarnation);
@@ -144,9 +174,10 @@ void pass_fields(auto& io, Is<ClockReading> auto& message) {
 // ---- Types of frames: in the order of the variants' alternatives.
 
 constexpr std::array raft_types = {
-    FrameType::vote_request, FrameType::vote_reply,      FrameType::append_request, FrameType::append_reply,
-    FrameType::heartbeat,    FrameType::heartbeat_reply, FrameType::snapshot_chunk, FrameType::snapshot_reply,
-    FrameType::timeout_now,  FrameType::read_request,    FrameType::read_reply,
+    FrameType::vote_request,   FrameType::vote_reply,      FrameType::append_request, FrameType::append_reply,
+    FrameType::heartbeat,      FrameType::heartbeat_reply, FrameType::snapshot_chunk, FrameType::snapshot_reply,
+    FrameType::timeout_now,    FrameType::read_request,    FrameType::read_reply,     FrameType::log_report,
+    FrameType::repair_request, FrameType::repair_entries,  FrameType::repair_chunk,
 };
 static_assert(raft_types.size() == std::variant_size_v<raft::Message>);
 constexpr std::array own_types = {FrameType::stream_writes, FrameType::stream_expected, FrameType::application,
@@ -175,12 +206,17 @@ Result<PeerMessage> decode(const Blob& payload) {
   FieldReader reader(payload);
   Message message;
   pass_fields(reader, message);
-  if constexpr (std::is_same_v<Message, raft::AppendRequest>) {
+  constexpr bool is_repair = std::is_same_v<Message, raft::RepairEntries>;
+  if constexpr (std::is_same_v<Message, raft::AppendRequest> || is_repair) {
     Result<raft::Entries> entries = decode_entries(reader.rest());
     if (!entries) {
       return std::unexpected(std::move(entries.error()));
     }
-    message.entries = std::move(*entries);
+    if constexpr (is_repair) {
+      message.part.entries = std::move(*entries);
+    } else {
+      message.entries = std::move(*entries);
+    }
   }
   if (!reader.finished()) {
     return impossible();
@@ -242,6 +278,8 @@ void encode_peer_message(std::string& out, const PeerMessage& message, FrameCoun
     std::visit([&writer](const auto& content) { pass_fields(writer, content); }, *from_core);
     if (const auto* const append = std::get_if<raft::AppendRequest>(from_core)) {
       out.append(entries.encode(append->entries));
+    } else if (const auto* const repair = std::get_if<raft::RepairEntries>(from_core)) {
+      out.append(entries.encode(repair->part.entries));
     }
   } else {
     std::visit(

@@ -68,7 +68,8 @@ TEST(peer_payload, refuses_what_is_cut_short_or_goes_on) {
     for (std::size_t length = 0; length < frame.payload.size(); ++length) {
       const Result<PeerMessage> part =
           decode_peer_message({.type = frame.type, .payload = frame.payload.slice(0, length)});
-      EXPECT_TRUE(!part || frame.type == FrameType::append_request) << static_cast<int>(frame.type) << " at " << length;
+      EXPECT_TRUE(!part || frame.type == FrameType::append_request || frame.type == FrameType::repair_entries)
+          << static_cast<int>(frame.type) << " at " << length;
       EXPECT_FALSE(part && *part == message);
     }
     const Blob longer = Blob::adopt(std::string(frame.payload.view()) + '\0');

@@ -3,6 +3,8 @@
 // What the disk classes and the peer port have counted since the start.
 
 #include <cstdint>
+#include <string>
+#include <utility>
 
 #include "base/histogram.hpp"
 
@@ -18,6 +20,26 @@ struct SnapshotStats {
   std::uint64_t taken = 0;
   std::uint64_t failed = 0;
   Histogram took_us;
+};
+
+// Damage in files or in memory, which the start or the scrubbers have found.
+struct RepairStats {
+  std::uint64_t found = 0;
+  std::uint64_t repaired = 0;
+  std::string latest_fault;
+  std::uint64_t file_passes = 0;
+  std::uint64_t file_bytes = 0;
+  std::uint64_t state_checks = 0;
+  std::string wait;  // What an incomplete log is waiting for, as a clause. Empty if the log is complete.
+
+  void note_found(std::string fault) {
+    ++found;
+    latest_fault = std::move(fault);
+  }
+  void note_repaired(std::string fault) {
+    note_found(std::move(fault));
+    ++repaired;
+  }
 };
 
 struct PeerPortStats {

@@ -59,7 +59,7 @@ void CatchUpDesk::tick(MonoTime now) {
   const bool is_wanted = std::ranges::any_of(tools_.node.core().peers(), [](const raft::Progress& peer) {
     return peer.state() == raft::ProgressState::snapshot;
   });
-  if (is_sending_ && !is_wanted) {
+  if (is_sending_ && !is_wanted && !std::exchange(has_read_lately_, false)) {
     is_sending_ = false;
     environment_.run_on(DiskThread::catch_up, [this] { sender_.close(); });
   }
@@ -99,6 +99,7 @@ void CatchUpDesk::read_log(const raft::LogRead& wanted) {
 
 void CatchUpDesk::read_snapshot(const raft::SnapshotRead& wanted) {
   is_sending_ = true;
+  has_read_lately_ = tools_.node.core().role() != raft::Role::leader;
   snapshots_sent_ += wanted.id ? 0U : 1U;
   environment_.run_on(DiskThread::catch_up, [this, wanted] {
     auto part = sender_.read(wanted, options_.snapshot_part_bytes);

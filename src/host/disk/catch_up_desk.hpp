@@ -77,6 +77,7 @@ class CatchUpDesk {
   Index unreadable_{};  // What does not read stands before this.
   std::atomic<bool> is_stopping_ = false;
   bool is_sending_ = false;
+  bool has_read_lately_ = false;  // For a peer's repair, since the last tick.
   bool is_receiving_ = false;
   std::uint64_t snapshots_sent_ = 0;
   std::map<NodeId, MonoTime> log_asked_;  // When a peer's last part of the log was.

@@ -4,6 +4,7 @@
 // disk, and a way back to the loop. A server has real ones. The simulator runs the same tasks on its one thread, each
 // after a delay, and may end the process inside any of them.
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 
@@ -21,7 +22,10 @@ enum class DiskThread : std::uint8_t {
   segments,   // Prepares and releases its segments.
   snapshots,  // Writes and deletes this server's snapshots.
   catch_up,   // Reads for followers that lag, and receives the leader's snapshot.
+  mark,       // Records how far the log is durable.
+  scrub,      // Rereads files.
 };
+inline constexpr std::size_t disk_threads = 6;
 
 class DiskEnvironment {
  public:

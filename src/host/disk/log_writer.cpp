@@ -21,6 +21,7 @@ LogWriter::LogWriter(const StorageOptions& options, storage::Wal& wal, DiskEnvir
 void LogWriter::stage(const node::Output& output) {
   if (output.token) {
     wal_.stage(output.hard_state, output.append, output.commit_hint, *output.token);
+    wal_.stage_configuration(output.configuration);
     staged_entries_ += output.append.size();
   }
 }
@@ -192,6 +193,11 @@ void LogWriter::idle(Index commit) {
   if (!failed_ && !wal_.flush_under_way() && !disk_full_ && wal_.stage_marker(commit)) {
     flush(may_wait_);
   }
+}
+
+void LogWriter::close_segment() {
+  wal_.close_segment();
+  flush(false);
 }
 
 void LogWriter::tick() {

@@ -44,6 +44,8 @@ class LogWriter {
 
   // With nothing else to do: proves the last record durable, and notes how much is committed; each once.
   void idle(Index commit);
+  // Continues the log in a new segment.
+  void close_segment();
   // Once a second: asks for room again if there was none.
   void tick();
   // Segments wholly below may be reused.

@@ -61,7 +61,7 @@ void Snapshotter::consider(bool due, bool disk_full, std::uint64_t log_segments,
   // While writes are refused none becomes due by their number. None begins behind a purge, which may have to read an
   // old snapshot first: what changes meanwhile would wait in memory.
   const bool relieves = disk_full && log_segments > 1 && node_.applied() > newest_;
-  if ((due || relieves) && !is_running() && !failed_ && purges_ == 0 && now >= not_before_) {
+  if ((due || relieves) && !is_running() && !failed_ && !node_.has_diverged() && purges_ == 0 && now >= not_before_) {
     begin(now);
   }
 }
@@ -111,6 +111,9 @@ bool Snapshotter::step(MonoTime turn) {
   if (walking_ && writer_->has_room()) {
     walk(turn);
   }
+  if (!is_running() || is_abandoned_) {
+    return true;
+  }
   hand_over();
   give_up_if_stalled(turn);
   return walking_ && writer_->has_room();
@@ -131,7 +134,9 @@ void Snapshotter::walk(MonoTime turn) {
       done = node_.application().step_snapshot(items);
     } while (!done && left > 0 && writer_->has_room() && environment_.now() < end);
   });
-  if (done) {
+  if (done && !node_.confirm_state()) {
+    abandon();  // It would not load, and must not displace one that does.
+  } else if (done) {
     walking_ = false;
     writer_->end();
   }
@@ -185,6 +190,19 @@ void Snapshotter::installed(Index index) {
   environment_.run_on(DiskThread::snapshots, [this, index, retain = kept()] {
     keeper_.begin_anew(index);
     keeper_.trust(index);
+    purge(retain);
+  });
+}
+
+void Snapshotter::distrust(Index index) {
+  environment_.run_on(DiskThread::snapshots, [this, index] { keeper_.distrust(index); });
+}
+
+void Snapshotter::discard(Index index) {
+  ensure(index < newest_, "only a newer snapshot makes one needless");
+  ++purges_;
+  environment_.run_on(DiskThread::snapshots, [this, index, retain = kept()] {
+    (void)keeper_.discard(index);  // A file that stays is found again by the next pass.
     purge(retain);
   });
 }

@@ -46,6 +46,9 @@ class Snapshotter {
   void abandon();
   // It has its name on disk, and the log begins behind it.
   void installed(Index index);
+  // The file of this snapshot is damaged. It no longer counts, and may be discarded once there is a newer one.
+  void distrust(Index index);
+  void discard(Index index);
   // A snapshot, this server's own or one that it is sent, found no space: from now on two are kept, and if there are no
   // more than that, the newest that can be read has to be enough until there is another one.
   void make_room();

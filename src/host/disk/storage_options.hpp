@@ -3,9 +3,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "base/ids.hpp"
+#include "host/common/host_stats.hpp"
 #include "host/common/logger.hpp"
 
 namespace quorate::host {
@@ -27,7 +29,11 @@ struct StorageOptions {
   // Of a snapshot that is sent. The next part is asked for when one has arrived, so it must be worth the way.
   std::size_t snapshot_part_bytes = 1U << 20;
   std::size_t segments_for_followers_max = 64;  // A longer log is not kept for a follower that lags.
+  // Scrubbing. A pass over the files is followed by a pause of four times its length, or this minimum.
+  std::uint64_t scrub_bytes_a_second = 4U << 20;
+  std::int64_t scrub_pause_ms = 5'000;
   bool has_peers = true;
+  std::string accept_command = {};  // How the operator accepts a loss.
   Logger logger = {};
 };
 
@@ -37,6 +43,10 @@ struct KnownSnapshots {
   std::vector<Index> damaged;  // Did not load.
   std::uint64_t bytes = 0;     // Of all.
   WallTime loaded_time{};      // When its file was written.
+};
+struct StartFindings {
+  KnownSnapshots snapshots;
+  RepairStats repairs;
 };
 
 }  // namespace quorate::host

@@ -7,14 +7,19 @@
 namespace quorate::host {
 
 StorageService::StorageService(StorageOptions options, std::unique_ptr<storage::DataDirectory> directory,
-                               std::unique_ptr<storage::Wal> wal, const KnownSnapshots& snapshots, node::Node& node,
+                               std::unique_ptr<storage::Wal> wal, const StartFindings& findings, node::Node& node,
                                DiskEnvironment& environment)
     : options_(std::move(options)),
       node_(node),
       directory_(std::move(directory)),
       wal_(std::move(wal)),
       log_(options_, *wal_, environment),
-      snapshotter_(options_, *directory_, node, environment, snapshots) {
+      snapshotter_(options_, *directory_, node, environment, findings.snapshots),
+      marks_(*directory_, *wal_, environment),
+      repairs_(findings.repairs),
+      repair_watch_(options_, *directory_, node.core(), environment, repairs_),
+      file_scrubber_(options_, {*directory_, *wal_, log_, snapshotter_, node}, environment, repairs_),
+      state_scrubber_(options_, node, environment, repairs_) {
   if (options_.has_peers) {
     catch_up_ = std::make_unique<CatchUpDesk>(
         options_, CatchUpDesk::Tools{*directory_, *wal_, log_, snapshotter_, node}, environment);
@@ -31,7 +36,7 @@ std::optional<raft::PersistToken> StorageService::report_durable() {
 
 bool StorageService::step_snapshot(bool is_wanted, MonoTime now) {
   const Index newest = snapshotter_.newest();
-  const bool is_due = is_wanted || (catch_up_ && catch_up_->wants_snapshot()) ||
+  const bool is_due = is_wanted || (catch_up_ && catch_up_->wants_snapshot()) || file_scrubber_.wants_snapshot() ||
                       (node_.applied() > newest && wal_->crowds_snapshot(newest));
   snapshotter_.consider(is_due, log_.is_disk_full(), wal_->segments(), now);
   const bool has_work = snapshotter_.step(now);
@@ -39,7 +44,10 @@ bool StorageService::step_snapshot(bool is_wanted, MonoTime now) {
     obsolete_before_ = std::max(obsolete_before_, *release);
     release_segments();
   }
-  return has_work;
+  if (!snapshotter_.is_running()) {
+    state_scrubber_.step(now);
+  }
+  return has_work || node_.has_diverged();
 }
 
 // Entries that a live follower lacks are kept, unless the disk is full or the log has grown too long.
@@ -64,6 +72,9 @@ void StorageService::end_turn(bool is_idle) {
 
 void StorageService::tick(MonoTime now) {
   log_.tick();
+  marks_.tick();
+  repair_watch_.tick(now);
+  file_scrubber_.tick(now);
   if (catch_up_) {
     catch_up_->tick(now);
     release_segments();
@@ -71,8 +82,10 @@ void StorageService::tick(MonoTime now) {
 }
 
 const std::optional<Error>& StorageService::failure() const {
-  if (log_.failed()) {
-    return log_.failed();
+  for (const std::optional<Error>* failed : {&log_.failed(), &marks_.failed(), &file_scrubber_.failed()}) {
+    if (*failed) {
+      return *failed;
+    }
   }
   return catch_up_ && catch_up_->failed() ? catch_up_->failed() : snapshotter_.failed();
 }

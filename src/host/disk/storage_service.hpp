@@ -1,7 +1,7 @@
 #pragma once
 
 // Everything that the main loop has on disk: the data directory, the write-ahead log, and the snapshots.
-// It decides when a snapshot is due and which log segments are released.
+// It decides when a snapshot is due and which log segments are released, and runs the scrubbers.
 //
 // The node learns that an entry is durable only after the flush has returned, and a segment is released only if no
 // retained snapshot needs it. After failure() has reported an error, the process must stop. Only the main loop may call
@@ -12,8 +12,12 @@
 
 #include "host/disk/catch_up_desk.hpp"
 #include "host/disk/disk_environment.hpp"
+#include "host/disk/file_scrubber.hpp"
 #include "host/disk/log_writer.hpp"
+#include "host/disk/mark_writer.hpp"
+#include "host/disk/repair_watch.hpp"
 #include "host/disk/snapshotter.hpp"
+#include "host/disk/state_scrubber.hpp"
 #include "host/disk/storage_options.hpp"
 #include "node/node.hpp"
 
@@ -23,7 +27,7 @@ class StorageService {
  public:
   // The constructor does not call `environment`, whose threads must have ended before this object does.
   StorageService(StorageOptions options, std::unique_ptr<storage::DataDirectory> directory,
-                 std::unique_ptr<storage::Wal> wal, const KnownSnapshots& snapshots, node::Node& node,
+                 std::unique_ptr<storage::Wal> wal, const StartFindings& findings, node::Node& node,
                  DiskEnvironment& environment);
   StorageService(const StorageService&) = delete;
   StorageService& operator=(const StorageService&) = delete;
@@ -38,6 +42,8 @@ class StorageService {
   void end_turn(bool is_idle);
   // Once a second: retries what found no space, and releases the segments that followers no longer need.
   void tick(MonoTime now);
+  // At a clean stop, after the last flush: records where the log ends. It waits for the disk.
+  Result<void> seal() { return wal_->seal(); }
 
   // Replaces StorageOptions::segments_for_followers_max.
   void keep_for_followers(std::size_t segments_max) { options_.segments_for_followers_max = segments_max; }
@@ -45,6 +51,7 @@ class StorageService {
   // The write or sync that has failed.
   [[nodiscard]] const std::optional<Error>& failure() const;
 
+  [[nodiscard]] const RepairStats& repairs() const { return repairs_; }
   [[nodiscard]] storage::DataDirectory& directory() { return *directory_; }
   [[nodiscard]] LogWriter& log() { return log_; }
   [[nodiscard]] Snapshotter& snapshotter() { return snapshotter_; }
@@ -61,6 +68,11 @@ class StorageService {
   LogWriter log_;
   Snapshotter snapshotter_;
   std::unique_ptr<CatchUpDesk> catch_up_;
+  MarkWriter marks_;
+  RepairStats repairs_;
+  RepairWatch repair_watch_;
+  FileScrubber file_scrubber_;
+  StateScrubber state_scrubber_;
   Index obsolete_before_{};  // No retained snapshot needs the entries before this one.
   Index last_when_idle_{};   // The log's last entry in the latest idle turn.
 };

@@ -1,6 +1,6 @@
 // What a data directory's past means for the founding of a cluster.
 
-#include "host/peers/founding_desk.hpp"
+#include "host/startup/founding_desk.hpp"
 
 #include <array>
 #include <cstdlib>

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "host/peers/founding_desk.hpp"
 #include "host/peers/loop_tags.hpp"
+#include "host/startup/founding_desk.hpp"
 #include "net/clock.hpp"
 #include "node/members/relocation.hpp"
 

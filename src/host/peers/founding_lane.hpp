@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "host/peers/peer_options.hpp"
+#include "host/common/peer_options.hpp"
 #include "host/peers/peer_port.hpp"
 #include "net/listener.hpp"
 #include "net/poller.hpp"

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "host/peers/founding_desk.hpp"
 #include "host/peers/founding_lane.hpp"
+#include "host/startup/founding_desk.hpp"
 #include "net/clock.hpp"
 
 namespace quorate::host {

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "host/peers/peer_options.hpp"
+#include "host/common/peer_options.hpp"
 #include "host/startup/start_failure.hpp"
 #include "net/listener.hpp"
 #include "paxos/cluster.hpp"

@@ -258,7 +258,7 @@ void PeerPort::send(NodeId to, const formats::PeerMessage& message) {
   const formats::FrameRule* const rule = formats::find_frame_rule(formats::frame_type_of(message));
   Neighbour* const neighbour = table_.find(to);
   Link* const link = neighbour != nullptr ? neighbour->route(rule->lane) : nullptr;
-  if (link != nullptr && link->version < rule->version_min) {
+  if (link != nullptr && neighbour->version < rule->version_min) {
     return;
   }
   if (link == nullptr || link->io.is_choked) {

@@ -34,7 +34,7 @@ Started<bool> await_others(const PeerOptions& options, const storage::Identity& 
     }
     now = net::monotonic_now();
     for (const auto& [from, message] : received) {
-      survey.hear(message, now);
+      survey.hear(from, message, now);
     }
   }
   listeners = lane.take_listeners();

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include "host/peers/peer_options.hpp"
+#include "host/common/peer_options.hpp"
 #include "host/startup/start_failure.hpp"
 #include "net/listener.hpp"
 #include "storage/data_directory.hpp"

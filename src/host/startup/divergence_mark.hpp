@@ -1,21 +1,36 @@
 #pragma once
 
-// A server whose state differs from its cluster's stays out until somebody has looked, also where a supervisor
-// starts it again whatever its exit code: the next comparison of states may be hours away.
+// What becomes of a server whose state is wrong. It heals itself once a day at most. Otherwise it stays out
+// until somebody has looked, also where a supervisor starts it again whatever its exit code. The file `diverged` keeps
+// it from serving, and `last-divergence` remembers the last healing.
 
+#include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "base/result.hpp"
+#include "node/common/node_types.hpp"
 #include "storage/data_directory.hpp"
 
 namespace quorate::host {
 
-// Leaves `reason` in the file `diverged` of the directory, durably. Errors: the disk's.
-Result<void> mark_diverged(const storage::DataDirectory& directory, std::string_view reason);
+enum class Remedy : std::uint8_t {
+  stop,    // The next start refuses.
+  reload,  // Only the memory was wrong, so the next start is an ordinary one.
+  resync,  // The next start sets the data aside, once the other servers have a leader.
+};
 
-// What to tell the operator, if that file is in this data directory.
+// Chooses the remedy, and records it durably. Errors: the disk's.
+Result<Remedy> mark_diverged(const storage::DataDirectory& directory, const node::Divergence& divergence, WallTime now);
+
+// What to tell the operator, if this data directory's server has to stay out.
 [[nodiscard]] std::optional<std::string> find_divergence(storage::Disk& disk, const std::string& directory);
+
+// Whether the remedy is a resync, and the directory still holds the data that diverged.
+[[nodiscard]] bool wants_resync(const storage::DataDirectory& directory);
+// Removes the mark once it does not.
+Result<void> clear_divergence(const storage::DataDirectory& directory);
+// The reason of the last healing, if that was less than a day ago.
+[[nodiscard]] std::optional<std::string> find_recent_healing(const storage::DataDirectory& directory, WallTime now);
 
 }  // namespace quorate::host

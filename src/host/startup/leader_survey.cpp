@@ -5,7 +5,8 @@
 namespace quorate::host {
 
 LeaderSurvey::LeaderSurvey(const ClusterOptions& cluster, const storage::Identity& identity)
-    : others_(node::listed_ids(cluster.servers)),
+    : self_(identity.node),
+      others_(node::listed_ids(cluster.servers)),
       election_ms_(cluster.election_ms),
       cluster_{.high = identity.cluster_high, .low = identity.cluster_low},
       incarnation_{.high = identity.incarnation_high, .low = identity.incarnation_low} {
@@ -26,9 +27,20 @@ std::vector<paxos::FoundingEnvelope> LeaderSurvey::ask(MonoTime now) {
   return questions;
 }
 
-void LeaderSurvey::hear(const paxos::FoundingMessage& message, MonoTime now) {
+void LeaderSurvey::hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now) {
   const auto* const answer = std::get_if<paxos::Answer>(&message.content);
-  if (answer == nullptr || !answer->is_led || !answer->cluster || !paxos::may_be(cluster_, answer->cluster->id)) {
+  if (answer != nullptr) {
+    answered_[from] = now;
+  } else if (const auto* const ask = std::get_if<paxos::Ask>(&message.content); ask != nullptr && from < self_) {
+    // Only a server that runs this survey asks in the cluster's name, and answers nothing.
+    const auto last = answered_.find(from);
+    if (ask->cluster && paxos::may_be(cluster_, *ask->cluster) &&
+        (last == answered_.end() || after_ms(last->second, election_ms_) < now)) {
+      led_since_ = now;
+    }
+  }
+  if (answer == nullptr || !answer->is_led || !answer->cluster ||
+      (cluster_ != paxos::ClusterId{} && !paxos::may_be(cluster_, answer->cluster->id))) {
     return;
   }
   if (!is_known_ || after_ms(led_last_, election_ms_) < now) {

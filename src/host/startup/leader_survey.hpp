@@ -2,9 +2,10 @@
 
 // LeaderSurvey decides whether a server with damaged data may set it aside. It asks the other servers whether
 // they follow a leader. If they have done so for several election timeouts without this server, they hold all that was
-// acknowledged.
+// acknowledged. Of several servers that ask at once, the one with the lowest id goes first.
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "host/common/cluster_options.hpp"
@@ -22,11 +23,13 @@ class LeaderSurvey {
 
   // The questions to send. It is empty while the last ones are young.
   [[nodiscard]] std::vector<paxos::FoundingEnvelope> ask(MonoTime now);
-  void hear(const paxos::FoundingMessage& message, MonoTime now);
+  void hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now);
   [[nodiscard]] bool is_led() const;
 
  private:
+  NodeId self_;
   std::vector<NodeId> others_;
+  std::map<NodeId, MonoTime> answered_;  // When each of them last did.
   std::int64_t election_ms_;
   paxos::ClusterId cluster_;
   paxos::Incarnation incarnation_;

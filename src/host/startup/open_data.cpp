@@ -8,6 +8,7 @@
 #include "formats/entry/configuration.hpp"
 #include "host/startup/cluster_record.hpp"
 #include "host/startup/divergence_mark.hpp"
+#include "host/startup/log_opening.hpp"
 #include "host/startup/restored_directory.hpp"
 #include "host/startup/sole_voter.hpp"
 
@@ -150,10 +151,9 @@ Started<paxos::Cluster> settle_cluster(const StartOptions& options, storage::Dat
 
 // Damage that may have cost something, and a cluster that is not meant to be one.
 std::optional<StartFailure> refuse(const StartOptions& options, const storage::DataDirectory& directory,
-                                   const Voters& voters, const storage::Recovery& recovery,
-                                   const StartEnvironment& environment) {
+                                   const Voters& voters, const storage::Recovery& recovery, bool is_damaged) {
   report_damage(options, recovery);
-  if (!recovery.may_start() || (!recovery.snapshot && environment.needs_snapshot(directory))) {
+  if (is_damaged) {
     std::string message = fmt::format("the data in {} is damaged (see above), and acknowledged writes may be missing",
                                       options.paths.data);
     if (options.cluster.is_alone()) {
@@ -170,21 +170,6 @@ std::optional<StartFailure> refuse(const StartOptions& options, const storage::D
     return start_failure_of(*role);
   }
   return std::nullopt;
-}
-
-KnownSnapshots known_snapshots(storage::DataDirectory& directory, const storage::Recovery& recovery) {
-  KnownSnapshots snapshots;
-  snapshots.bytes =
-      storage::bytes_of(storage::list_snapshots(directory).value_or(std::vector<storage::SnapshotFile>{}));
-  if (recovery.snapshot) {
-    snapshots.loaded = recovery.snapshot->index;
-  }
-  for (const storage::Damage& damage : recovery.damage) {
-    if (damage.kind == storage::Damage::Kind::bad_snapshot) {
-      snapshots.damaged.push_back(damage.index);
-    }
-  }
-  return snapshots;
 }
 
 // Takes `directory` once nothing can go wrong any more.
@@ -206,8 +191,17 @@ Started<OpenedData> read_back(const StartOptions& options, std::unique_ptr<stora
   const Voters voters = find_voters(*directory, *cluster, *recovery);
   // a promise was given to others, if at all: to those that the log knows, or that this server was listed with.
   const bool has_others = !voters.others.empty() || lists_others(options);
-  recovery->log.recovered.may_lack_last = recovery->log.recovered.may_lack_last && has_others;
-  if (std::optional<StartFailure> refusal = refuse(options, *directory, voters, *recovery, environment)) {
+  // With a slot of the identity file, a crash may have taken the only other trace of the last vote.
+  const bool may_lack_vote = directory->has_lost_slot() && recovery->log.mark && !recovery->log.mark->is_final;
+  recovery->log.recovered.may_lack_last = (recovery->log.recovered.may_lack_last || may_lack_vote) && has_others;
+  recovery->log.position.may_lack_last = recovery->log.position.may_lack_last || (may_lack_vote && has_others);
+  // The damage may have hidden the configuration that names the others.
+  const bool has_peers = !options.cluster.is_alone();
+  const std::optional<storage::LogCut> cut = plan_repair(*directory, *recovery, has_peers);
+  const bool is_incomplete = directory->loss() ? !has_peers && !storage::is_accepted(*directory, *directory->loss())
+                                               : !recovery->snapshot && environment.needs_snapshot(*directory);
+  if (std::optional<StartFailure> refusal =
+          refuse(options, *directory, voters, *recovery, !cut && (!recovery->may_start() || is_incomplete))) {
     return std::unexpected(std::move(*refusal));
   }
   // The first writes: what is here is known to be this version's to continue.
@@ -222,7 +216,7 @@ Started<OpenedData> read_back(const StartOptions& options, std::unique_ptr<stora
   if (!awaits_voters) {
     return failed(awaits_voters.error());
   }
-  if (voters.is_self_alone() && lists_others(options)) {
+  if (voters.is_self_alone() && lists_others(options) && !cut && !directory->loss()) {
     const Started<bool> has_grown = environment.avoid_second_cluster(*directory, *cluster);
     if (!has_grown) {
       return std::unexpected(has_grown.error());
@@ -231,11 +225,7 @@ Started<OpenedData> read_back(const StartOptions& options, std::unique_ptr<stora
     recovery->log.recovered.may_lack_last = recovery->log.recovered.may_lack_last || *has_grown;
     recovery->log.position.may_lack_last = recovery->log.recovered.may_lack_last;
   }
-  if (recovery->log.recovered.may_lack_last) {
-    options.logger.info(
-        "this server will not vote until a leader confirms that its log is complete, or three election timeouts pass");
-  }
-  Result<std::unique_ptr<storage::Wal>> wal = storage::Wal::open(*directory, options.wal, recovery->log.position);
+  Result<std::unique_ptr<storage::Wal>> wal = open_log(options, *directory, cut, *recovery);
   if (!wal) {
     return failed(wal.error());
   }
@@ -243,8 +233,9 @@ Started<OpenedData> read_back(const StartOptions& options, std::unique_ptr<stora
                     .wal = std::move(*wal),
                     .stored = stored_log(*directory, *cluster, *recovery),
                     .cluster = std::move(*cluster),
-                    .snapshots = known_snapshots(*directory, *recovery),
+                    .findings = find_at_start(*directory, *recovery, environment.wall_time()),
                     .is_sole_voter = voters.is_self_alone()};
+  mend_founding(options.logger, *directory, opened.findings.repairs);
   opened.stored.is_forming = *awaits_voters;
   opened.directory = std::move(directory);
   return opened;
@@ -256,23 +247,29 @@ Started<OpenedData> begin_anew(const StartOptions& options, const StartFailure& 
                                std::unique_ptr<storage::DataDirectory> directory, StartEnvironment& environment) {
   options.logger.error(damage.message);
   options.logger.warning("checking whether the other servers have a leader from which this server can resync");
-  const Started<bool> others = environment.await_leader(directory->identity());
+  const bool has_diverged = damage.kind == diverged;
+  const Started<bool> others = environment.await_leader(directory->identity(), has_diverged);
   if (!others) {
     return std::unexpected(others.error());
   }
   if (!*others) {
-    return start_failure(damaged,
+    return start_failure(damage.kind,
                          fmt::format("cannot resync: no listed server reports a leader. Nothing was changed. Start a "
                                      "majority of the servers and then this one, or see what would be lost with: {}",
                                      options.verify_command));
   }
-  if (const Result<void> begun = directory->begin_anew(environment.fresh_identity()); !begun) {
+  Result<void> begun = directory->begin_anew(environment.fresh_identity());
+  if (begun = begun ? clear_divergence(*directory) : begun; !begun) {
     return failed(begun.error());
   }
   options.logger.warning(fmt::format(
       "resyncing from the leader; this server votes again once it has caught up. The damaged data is kept in {}",
       storage::set_aside_paths(directory->paths()).data));
-  return read_back(options, directory, environment);
+  Started<OpenedData> opened = read_back(options, directory, environment);
+  if (opened && !has_diverged) {
+    opened->findings.repairs.note_repaired(damage.message);
+  }
+  return opened;
 }
 
 }  // namespace
@@ -324,7 +321,7 @@ std::optional<StartFailure> predict_refusal(const StartOptions& options, storage
   if (!recovery) {
     return start_failure_of(recovery.error());
   }
-  if (!recovery->may_start()) {
+  if (!recovery->may_start() && !plan_repair(directory, *recovery, !options.cluster.is_alone())) {
     return StartFailure{.kind = damaged,
                         .message = fmt::format("the data in {} is damaged; for details run {}", options.paths.data,
                                                options.verify_command)};
@@ -358,12 +355,19 @@ Started<OpenedData> open_data(const StartOptions& options, storage::Disk& disk, 
                     "empty data. The old data is kept in {}",
                     storage::set_aside_paths((*directory)->paths()).data));
   }
+  if (wants_resync(**directory)) {
+    const StartFailure failure{.kind = diverged, .message = "this server's state has diverged from the cluster's"};
+    return options.cluster.is_alone() ? std::unexpected(failure)
+                                      : begin_anew(options, failure, std::move(*directory), environment);
+  }
+  if (const Result<void> cleared = clear_divergence(**directory); !cleared) {
+    return failed(cleared.error());
+  }
   Started<OpenedData> opened = read_back(options, *directory, environment);
   if (opened || opened.error().kind != damaged) {
     return opened;
   }
-  const storage::Identity& identity = (*directory)->identity();
-  if (options.cluster.is_alone() || (identity.cluster_high == 0 && identity.cluster_low == 0)) {
+  if (options.cluster.is_alone()) {
     return opened;
   }
   return begin_anew(options, opened.error(), std::move(*directory), environment);

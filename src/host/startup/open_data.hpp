@@ -3,7 +3,7 @@
 // The decisions of a start: which cluster a data directory belongs to, and what becomes of one that is new, damaged,
 // copied or restored. The server and the simulator run this code, each with its own StartEnvironment.
 //
-// A start never goes on with damage that may have cost acknowledged writes, and it writes nothing before
+// A start never hides damage that may have cost acknowledged writes, and it writes nothing before
 // it knows that this version may continue the data.
 
 #include <cstdint>
@@ -23,12 +23,13 @@ struct OpenedData {
   std::unique_ptr<storage::Wal> wal;
   node::StoredLog stored;
   paxos::Cluster cluster;  // That this server belongs to.
-  KnownSnapshots snapshots;
+  StartFindings findings;
   bool is_sole_voter = false;
 };
 
 // Opens or creates the directory, reads snapshot and log back, and continues the log. A member of a cluster whose data
-// is damaged sets it aside and begins anew, if the others have a leader.
+// is damaged goes on with what is intact, and leaves the rest to the core's repair. If it cannot, or has
+// diverged, it sets its data aside and begins anew, provided that the others have a leader.
 [[nodiscard]] Started<OpenedData> open_data(const StartOptions& options, storage::Disk& disk,
                                             StartEnvironment& environment);
 // How open_data() would fail, as far as the directories tell. Takes no lock and changes nothing. `reads_log`: snapshot

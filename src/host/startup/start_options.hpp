@@ -47,8 +47,8 @@ class StartEnvironment {
   // For a sole voter that lists others: waits while one of them belongs to another cluster (F-704). Returns whether
   // one belongs to this cluster.
   virtual Started<bool> avoid_second_cluster(storage::DataDirectory& directory, const paxos::Cluster& cluster) = 0;
-  // Runs a LeaderSurvey until it succeeds or patience ends, and returns its result.
-  virtual Started<bool> await_leader(const storage::Identity& identity) = 0;
+  // Runs a LeaderSurvey until it succeeds, or its patience ends unless `is_endless`, and returns its result.
+  virtual Started<bool> await_leader(const storage::Identity& identity, bool is_endless) = 0;
 };
 
 }  // namespace quorate::host

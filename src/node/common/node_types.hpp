@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "base/histogram.hpp"
 #include "formats/disk/snapshot_format.hpp"
@@ -37,6 +38,17 @@ struct StateSize {
   std::uint64_t bytes = 0;                   // In memory.
   std::uint64_t entries_worth_snapshot = 0;  // Applying so many entries costs about as much as writing the state.
   bool is_busy = false;                      // No snapshot can begin now.
+};
+
+// How a server has learned that its state is wrong.
+struct Divergence {
+  enum class Kind : std::uint8_t {
+    own_check,  // The state in memory does not match its own digest. Nothing of that has reached a snapshot.
+    majority,   // A majority of the voters has another digest.
+    history,    // The leader lacks entries that this server has committed, so it may be their last holder.
+  };
+  Kind kind{};
+  std::string reason;
 };
 
 struct NodeStats {

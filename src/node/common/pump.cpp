@@ -68,6 +68,7 @@ void Output::swap(Output& other) noexcept {
   std::swap(append, other.append);
   std::swap(token, other.token);
   std::swap(commit_hint, other.commit_hint);
+  std::swap(configuration, other.configuration);
   send.swap(other.send);
   reads.swap(other.reads);
   refused_reads.swap(other.refused_reads);
@@ -95,6 +96,7 @@ void Pump::take(Output& into) {
   pull(into);
   has_batch_ = false;
   into.commit_hint = core_.commit_index();
+  into.configuration = core_.configuration_id();
   into.can_apply = has_committed();
 }
 

@@ -8,11 +8,11 @@
 #include <deque>
 #include <optional>
 #include <span>
-#include <string>
 #include <vector>
 
 #include "base/ids.hpp"
 #include "formats/peer/peer_message.hpp"
+#include "node/common/node_types.hpp"
 #include "raft/core.hpp"
 #include "raft/types.hpp"
 
@@ -25,6 +25,7 @@ struct Output {
   raft::Entries append;
   std::optional<raft::PersistToken> token;
   Index commit_hint{};
+  raft::LogId configuration{};               // The log's newest configuration entry.
   std::vector<formats::PeerEnvelope> send;   // All of it may leave now.
   std::vector<std::uint64_t> reads;          // May be served from what is applied.
   std::vector<std::uint64_t> refused_reads;  // To be asked again.
@@ -34,9 +35,8 @@ struct Output {
   std::optional<raft::SnapshotId> snapshot_install;
   std::optional<raft::Role> role;  // The newest one, if it changed.
   std::optional<raft::ChangeOutcome> change;
-  // How this server's state is not that of the others. From here on it sends, acknowledges and applies nothing: it
-  // stops, and its data is kept.
-  std::optional<std::string> divergence;
+  // From here on this server acknowledges and applies nothing, and has to stop.
+  std::optional<Divergence> divergence;
   bool can_apply = false;       // There are committed entries that are not applied yet.
   bool start_snapshot = false;  // It is time, says the state machine: the shell begins one when storage is ready.
 

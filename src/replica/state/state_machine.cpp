@@ -105,7 +105,7 @@ void StateMachine::reclaim_all() {
 
 bool StateMachine::step_snapshot(std::size_t items) {
   const bool has_ended = (snapshot_tree_ ? *snapshot_tree_ : tree_).step_snapshot(items);
-  if (has_ended) {
+  if (has_ended && (!snapshot_tree_ || snapshot_tree_->is_intact())) {
     snapshot_tree_.reset();
   }
   return has_ended;

@@ -91,6 +91,7 @@ class StateMachine {
   // As in tree::Tree. A running snapshot goes on with its tree if a migration has replaced that meanwhile.
   bool step_snapshot(std::size_t items);
   void abandon_snapshot();
+  [[nodiscard]] bool is_intact() const { return tree_.is_intact() && (!snapshot_tree_ || snapshot_tree_->is_intact()); }
   // Validates a reconfig against the current state, and changes nothing.
   [[nodiscard]] Reconfiguration check_reconfig(const wire::Command& command, AddressRule rule) const;
 

@@ -227,7 +227,7 @@ void Cluster::obey(Machine& machine) {
     machine.change = output.change;
   }
   if (output.divergence) {
-    machine.divergence = output.divergence;
+    machine.divergence = output.divergence->reason;
     machine.is_up = false;  // Stopped, with its data.
     return;
   }

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <fmt/format.h>
 
 #include "admin/four_letter_words.hpp"
 #include "server/config/auth_config.hpp"
 #include "server/process/audit_log.hpp"
 #include "server/process/process_facts.hpp"
 #include "server/process/true_random.hpp"
+#include "storage/posix_disk.hpp"
 
 namespace quorate::server {
 
@@ -94,6 +96,12 @@ replica::ReplicaConfig replica_config(const Config& config, const storage::Ident
   made.tree_bytes_max = config.tree_bytes_max.value_or(0);
   made.memory_bytes = config.memory_bytes;
   return made;
+}
+
+std::string directory_command(const Config& config, std::string_view command) {
+  const bool is_apart = !storage::is_same_directory(config.data_directory, config.log_directory);
+  return fmt::format("quorate {} {}{}{}", command, config.data_directory, is_apart ? " --log-dir " : "",
+                     is_apart ? config.log_directory : "");
 }
 
 int client_backlog(const Config& config) {

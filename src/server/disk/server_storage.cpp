@@ -5,12 +5,13 @@
 #include <vector>
 
 #include "net/clock.hpp"
+#include "server/config/loop_config.hpp"
 #include "server/process/logging.hpp"
 
 namespace quorate::server {
 
 ServerStorage::ServerStorage(const Config& config, std::unique_ptr<storage::DataDirectory> directory,
-                             std::unique_ptr<storage::Wal> wal, const host::KnownSnapshots& snapshots,
+                             std::unique_ptr<storage::Wal> wal, const host::StartFindings& findings,
                              replica::Replica& replica, ClientLoops& readers, Inbox& inbox,
                              SnapshotOrder::AskBarrier ask_barrier)
     : host::StorageService({.sync_warning_us = config.sync_warning_us,
@@ -18,8 +19,9 @@ ServerStorage::ServerStorage(const Config& config, std::unique_ptr<storage::Data
                             .force_sync = config.force_sync,
                             .snapshots_kept = config.snapshots_kept,
                             .has_peers = !config.cluster.is_alone(),
+                            .accept_command = directory_command(config, "repair") + " --accept-loss",
                             .logger = {log_at}},
-                           std::move(directory), std::move(wal), snapshots, replica.node(), *this),
+                           std::move(directory), std::move(wal), findings, replica.node(), *this),
       readers_(readers),
       inbox_(inbox),
       snapshot_order_(replica, snapshotter(), this->directory(), std::move(ask_barrier)),
@@ -68,6 +70,10 @@ void ServerStorage::run_on(host::DiskThread thread, Task task) {
       return threads_->snapshots.post(std::move(task));
     case host::DiskThread::catch_up:
       return threads_->catch_up->post(std::move(task));
+    case host::DiskThread::mark:
+      return threads_->marker.post(std::move(task));
+    case host::DiskThread::scrub:
+      return threads_->scrubber.post(std::move(task));
   }
 }
 

@@ -20,7 +20,7 @@ class ServerStorage final : private host::DiskEnvironment, public host::StorageS
  public:
   // The threads report to `inbox`. `readers` are the loops that have to wait while a snapshot changes the tree.
   ServerStorage(const Config& config, std::unique_ptr<storage::DataDirectory> directory,
-                std::unique_ptr<storage::Wal> wal, const host::KnownSnapshots& snapshots, replica::Replica& replica,
+                std::unique_ptr<storage::Wal> wal, const host::StartFindings& findings, replica::Replica& replica,
                 ClientLoops& readers, Inbox& inbox, SnapshotOrder::AskBarrier ask_barrier);
   ~ServerStorage() override { stop(); }
   // Waits for the threads to end, and drops all tasks in the inbox. Nothing else may be called afterwards.
@@ -38,6 +38,8 @@ class ServerStorage final : private host::DiskEnvironment, public host::StorageS
     Worker flusher{"flush", Worker::Priority::normal};
     Worker housekeeper{"segments", Worker::Priority::background};
     Worker snapshots{"snapshot", Worker::Priority::background};
+    Worker marker{"mark", Worker::Priority::normal};
+    Worker scrubber{"scrub", Worker::Priority::background};
     std::optional<Worker> catch_up;
   };
 

@@ -30,7 +30,7 @@ struct StorageRig : testing::OpenedReplica {
   ClientLimits limits{{}};
   net::Poller main_poller;
   ClientLoops readers{config, 0, replica.tree(), limits, main_poller, inbox, {}};
-  ServerStorage storage{config, std::move(data.directory), std::move(data.wal), data.snapshots, replica, readers,
+  ServerStorage storage{config, std::move(data.directory), std::move(data.wal), data.findings, replica, readers,
                         inbox,  [](std::uint64_t) {}};
 };
 

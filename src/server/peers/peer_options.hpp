@@ -2,7 +2,7 @@
 
 // What the configuration and an import mean for the host's dealings with the other servers.
 
-#include "host/peers/peer_options.hpp"
+#include "host/common/peer_options.hpp"
 #include "server/config/config.hpp"
 
 namespace quorate::server {

@@ -23,6 +23,7 @@ enum class Sequel {
   none,
   start_again,  // With a start counter beyond the one that its log has shown (F-706).
   begin_anew,   // The cluster has removed it and wants another one in its place: Config::begins_anew.
+  heal,         // Its state is wrong, and the next start reloads or resyncs it.
   new_lines,    // It waits for listed servers, and the server lines have changed.
 };
 

@@ -11,7 +11,7 @@
 
 #include "admin/four_letter_words.hpp"
 #include "base/ids.hpp"
-#include "host/peers/peer_options.hpp"
+#include "host/common/peer_options.hpp"
 #include "net/listener.hpp"
 #include "net/stream.hpp"
 #include "server/clients/tls_acceptor.hpp"

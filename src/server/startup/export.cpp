@@ -8,7 +8,7 @@
 #include "migrate/snapshot_file.hpp"
 #include "server/startup/stored_state.hpp"
 #include "server/startup/survivor.hpp"
-#include "storage/verify.hpp"
+#include "storage/damage/verify.hpp"
 #include "storage/whole_file.hpp"
 #include "wire/disk/content_format.hpp"
 
@@ -22,7 +22,7 @@ Result<void> refuse_to_export(const storage::DataDirectory& directory, const sto
                                                    "(dataLogDir) with --log-dir",
                                                    directory.paths().log));
   }
-  if (!recovery.may_start()) {
+  if (!recovery.may_start() || recovery.is_incomplete) {
     return failure(ErrorCode::corrupt, storage::describe(directory, recovery) +
                                            "export another server's data, or run quorate rescue and export its result");
   }

@@ -15,8 +15,8 @@
 #include "server/startup/stored_state.hpp"
 #include "server/startup/survivor.hpp"
 #include "storage/backup_file.hpp"
+#include "storage/damage/verify.hpp"
 #include "storage/founding_file.hpp"
-#include "storage/verify.hpp"
 #include "storage/whole_file.hpp"
 #include "wire/disk/content_format.hpp"
 #include "wire/disk/snapshot_items.hpp"
@@ -47,7 +47,7 @@ End end_of(const storage::Recovery& recovery) {
           .last = last_of(log),
           .acknowledged = std::max(log.commit_hint, log.snapshot.index),
           .damage = {}};
-  if (!recovery.may_start()) {
+  if (!recovery.may_start() || recovery.is_incomplete) {
     end.damage = recovery.log.last_seen > end.last.index
                      ? fmt::format("at least entries {} to {}, which are damaged here, and ", raw(end.last.index) + 1,
                                    raw(recovery.log.last_seen))

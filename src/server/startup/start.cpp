@@ -17,6 +17,7 @@
 #include "host/startup/divergence_mark.hpp"
 #include "host/startup/open_data.hpp"
 #include "net/clock.hpp"
+#include "server/config/loop_config.hpp"
 #include "server/peers/peer_options.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/true_random.hpp"
@@ -59,12 +60,6 @@ std::uint64_t microseconds(MonoTime from, MonoTime to) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(0, elapsed_us(from, to)));
 }
 
-std::string verify_command(const Config& config) {
-  const bool is_apart = !storage::is_same_directory(config.data_directory, config.log_directory);
-  return fmt::format("quorate verify {}{}{}", config.data_directory, is_apart ? " --log-dir " : "",
-                     is_apart ? config.log_directory : "");
-}
-
 // Null where the system has no thread left for it.
 Worker* page_worker() {
   static const std::unique_ptr<Worker> worker = []() -> std::unique_ptr<Worker> {
@@ -102,7 +97,7 @@ host::StartOptions start_options(const Config& config) {
           .cluster = config.cluster,
           .reconfig_enabled = config.reconfig_enabled,
           .begins_anew = config.begins_anew,
-          .verify_command = verify_command(config),
+          .verify_command = directory_command(config, "verify"),
           .logger = {log_at}};
 }
 
@@ -175,9 +170,14 @@ class ServerStart final : public host::StartEnvironment {
     }
     return host::avoid_second_cluster(options_, directory, cluster, peers_, hooks_);
   }
-  host::Started<bool> await_leader(const storage::Identity& identity) override {
+  host::Started<bool> await_leader(const storage::Identity& identity, bool is_endless) override {
     tree_.reset();  // It is of no use any more, and may be large.
-    return host::await_others(options_, identity, peers_, hooks_);
+    host::Started<bool> is_led = host::await_others(options_, identity, peers_, hooks_);
+    while (is_endless && is_led && !*is_led) {
+      log_warning("still waiting for the other servers to have a leader, from which this server can resync");
+      is_led = host::await_others(options_, identity, peers_, hooks_);
+    }
+    return is_led;
   }
 
   // Adds the tree and the figures to what the host has opened.
@@ -188,11 +188,11 @@ class ServerStart final : public host::StartEnvironment {
                          .entries = data.stored.log.entries.size(),
                          .whole_us = microseconds(began_, now)};
     std::string source = "no snapshot";
-    if (data.snapshots.loaded) {
+    if (data.findings.snapshots.loaded) {
       figures.snapshot_us = microseconds(began_, snapshot_read_);
-      source = storage::snapshot_path(*data.directory, *data.snapshots.loaded);
+      source = storage::snapshot_path(*data.directory, *data.findings.snapshots.loaded);
       if (struct stat file{}; ::stat(source.c_str(), &file) == 0) {
-        data.snapshots.loaded_time = WallTime{std::int64_t{file.st_mtime} * 1000};
+        data.findings.snapshots.loaded_time = WallTime{std::int64_t{file.st_mtime} * 1000};
       }
     }
     log_info(fmt::format("data in {}: {} znodes from {}, then {} log entries, read in {} ms", config.data_directory,
@@ -203,7 +203,7 @@ class ServerStart final : public host::StartEnvironment {
             .wal = std::move(data.wal),
             .restored = std::move(restored),
             .cluster = std::move(data.cluster),
-            .snapshots = std::move(data.snapshots),
+            .findings = std::move(data.findings),
             .figures = figures};
   }
 

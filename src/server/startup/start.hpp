@@ -54,7 +54,7 @@ struct OpenedData {
   std::unique_ptr<storage::Wal> wal;
   replica::Restored restored;
   paxos::Cluster cluster;  // That this server belongs to.
-  host::KnownSnapshots snapshots;
+  host::StartFindings findings;
   StartFigures figures;  // Until the log was read.
 };
 

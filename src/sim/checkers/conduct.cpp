@@ -38,10 +38,13 @@ void Conduct::violate(const raft::Core& core, const char* rule, std::string_view
 
 // ---- A process.
 
-void Conduct::begins(const raft::Core& core) {
-  life_ = Life{.first_term = core.term(), .needed = judges_->committed(), .is_in_doubt = core.is_in_doubt()};
+void Conduct::begins(const raft::Core& core, bool may_lack_last) {
+  life_ = Life{.first_term = core.term(),
+               .needed = judges_->committed(),
+               .may_lack_last = may_lack_last,
+               .is_in_doubt = may_lack_last && core.is_in_doubt()};
   leader_ = LeaderConduct(*judges_);
-  if (ended_in_doubt_ && !core.is_in_doubt() && core.role() != raft::Role::leader) {
+  if (ended_in_doubt_ && !life_.is_in_doubt && core.role() != raft::Role::leader) {
     violate(core, "R-123", "has forgotten that it may lack something");
   }
 }
@@ -150,7 +153,10 @@ void Conduct::judge_answer(const raft::Core& core, const raft::VoteRequest& requ
     if (!request.is_transfer && is_patient(core, before_, from_, now_)) {
       violate(core, "R-210", fmt::format("votes for server {} although it has a leader", raw(from_)));
     }
-    if (before_.is_in_doubt) {
+    if (core.repair().is_active() && request.last < judges_->owed(core.self())) {
+      violate(core, "R-125", fmt::format("votes for server {}, whose log may lack what it has lost", raw(from_)));
+    }
+    if (before_.is_in_doubt && life_.may_lack_last) {
       judge_vote_in_doubt(core, request);
     }
     return;
@@ -215,7 +221,8 @@ void Conduct::judge_campaign(const raft::Core& core, const raft::Candidate& cand
     violate(core, "R-009", "numbers a campaign like an earlier one, whose answers may still come");
   }
   const raft::Timing& timing = core.config().timing;
-  if (core.is_in_doubt() && elapsed_us(life_.began.value_or(now), now) < doubt_rounds * timing.election_us) {
+  if (life_.may_lack_last && core.is_in_doubt() &&
+      elapsed_us(life_.began.value_or(now), now) < doubt_rounds * timing.election_us) {
     violate(core, "R-123", "campaigns although it may lack something, and others may not");
   }
   if (candidate.is_transfer && !life_.is_ordered) {
@@ -257,7 +264,7 @@ void Conduct::judge_doubt(const raft::Core& core) {
             fmt::format("trusts a log that ends at {}, and {} was committed when it began", raw(core.durable_index()),
                         raw(life_.needed)));
   }
-  life_.is_in_doubt = core.is_in_doubt();
+  life_.is_in_doubt = life_.is_in_doubt && core.is_in_doubt();
 }
 
 }  // namespace quorate::sim

@@ -24,8 +24,9 @@ class Conduct {
   explicit Conduct(Judges& judges) : judges_(&judges), leader_(judges) {}
 
   // ---- A process.
-  void begins(const raft::Core& core);
-  void ends(const raft::Core& core) { ended_in_doubt_ = core.is_in_doubt(); }
+  // `may_lack_last`: its doubt is that of R-123, and not only that of a loss that it knows.
+  void begins(const raft::Core& core, bool may_lack_last);
+  void ends(const raft::Core& core) { ended_in_doubt_ = life_.may_lack_last && core.is_in_doubt(); }
   void ticks(const raft::Core& core, MonoTime now);  // Right before its core does.
 
   // ---- What it is told: before and behind the core's step.
@@ -68,6 +69,7 @@ class Conduct {
     raft::LogId longest{};  // The longest log that another voter has offered since.
     // Whom it may answer, and in which campaigns: they asked when it had promised nobody its patience.
     std::set<std::pair<NodeId, std::uint64_t>> askers = {};
+    bool may_lack_last = false;
     bool is_in_doubt = false;
     Heard heard = {};
     bool is_ordered = false;  // To campaign at once.

@@ -19,7 +19,7 @@ std::uint64_t key_of(Term term, Index index) {
 }  // namespace
 
 void Judges::violate(std::string invariant, std::string words) {
-  if (!violation_ && (!has_loss_ || invariant == "R-907")) {
+  if (!violation_ && (!has_loss_ || invariant == "R-907" || invariant == "R-116")) {
     violation_ = Violation{.invariant = std::move(invariant), .words = std::move(words)};
   }
 }
@@ -49,13 +49,9 @@ std::string Judges::name(NodeId id) const {
 
 // ---- The disk: I-106, I-107.
 
-// The oldest write under way is on disk, as a part of `flush`.
-void Judges::land(Server& server, Flush& flush) {
+// The oldest write under way is on disk.
+void Judges::land(Server& server) {
   const Write& write = server.writes.front();
-  flush.is_news = flush.is_news || write.hard_state || !write.entries.empty();
-  if (!write.entries.empty()) {
-    flush.first = raw(flush.first) == 0 ? write.first : std::min(flush.first, write.first);
-  }
   if (write.hard_state) {
     server.hard_state = *write.hard_state;
   }
@@ -74,12 +70,6 @@ bool Judges::matches(const Server& server, const raft::Recovered& log, const Log
   const bool is_replaced = log.entries.empty() && log.snapshot.index > server.commit &&
                            server.durable.at(log.snapshot.index) != recovered.back();
   return server.hard_state == log.hard_state && (is_same || is_replaced);
-}
-
-bool Judges::lacks_last_record(const Server& server, const raft::Recovered& log, const LogModel& recovered) {
-  const Index last = raw(server.flushed.first) == 0 ? server.durable.last() : previous(server.flushed.first);
-  return recovered.last() == last && server.durable.at(last) == recovered.back() &&
-         (log.hard_state == server.flushed.before || log.hard_state == server.hard_state);
 }
 
 // What was appended in a term that never became durable was never said: the term may be led again.
@@ -117,19 +107,21 @@ bool Judges::recovered(NodeId id, const raft::Recovered& log, bool has_rot) {
     model.put(entry.index, *position);
     judge_match(id, entry.index, *position);
   }
-  const bool lacks_last = has_rot && lacks_last_record(server, log, model);
   // Every write that was reported durable, and any number of those behind it, in order.
+  const bool is_older = std::exchange(server.is_older, false);
+  const bool knows_loss = log.loss && has_rot && !is_older;
+  if (knows_loss) {
+    judge_loss(id, server, log);
+  }
   bool is_promised = matches(server, log, model);
-  Flush flush{.before = server.hard_state};
   while (!is_promised && !server.writes.empty()) {
-    land(server, flush);
+    land(server);
     is_promised = matches(server, log, model);
   }
-  const bool is_older = std::exchange(server.is_older, false);
-  if (!is_promised && (lacks_last || is_older)) {
+  if (!is_promised && is_older) {
     server.former = server.durable;
     forget_votes(id, log.hard_state.term);
-  } else if (!is_promised) {
+  } else if (!is_promised && !knows_loss) {
     violate("I-107",
             fmt::format("{} recovers a log that ends at {}.{} in term {}, voting {}: it had promised {}.{}", name(id),
                         raw(model.back().term), raw(model.last()), raw(log.hard_state.term), raw(log.hard_state.vote),
@@ -140,11 +132,6 @@ bool Judges::recovered(NodeId id, const raft::Recovered& log, bool has_rot) {
   server.memory = std::move(model);
   server.hard_state = log.hard_state;
   server.newest = log.hard_state;
-  if (!is_promised) {
-    server.flushed = Flush{.before = log.hard_state};
-  } else if (flush.is_news) {  // Else the newest record is the one that it was.
-    server.flushed = flush;
-  }
   server.led = Term{};
   server.writes.clear();
   server.commit = start;
@@ -156,7 +143,8 @@ bool Judges::recovered(NodeId id, const raft::Recovered& log, bool has_rot) {
 
 void Judges::wiped(NodeId id, std::uint64_t incarnation) {
   Server& server = server_of(id);
-  server = Server{.former = std::move(server.durable), .counted = {}, .incarnation = incarnation};
+  LogModel former = std::move(raw(server.owed.term) != 0 ? server.former : server.durable);
+  server = Server{.former = std::move(former), .counted = {}, .incarnation = incarnation};
   forget_votes(id, Term{});
 }
 
@@ -221,12 +209,8 @@ void Judges::judge_hard_state(NodeId id, Server& server, const raft::HardState& 
 
 void Judges::persisted(NodeId id, raft::PersistToken token) {
   Server& server = server_of(id);
-  Flush flush{.before = server.hard_state};
   while (!server.writes.empty() && server.writes.front().token <= token) {
-    land(server, flush);
-  }
-  if (flush.is_news) {
-    server.flushed = flush;
+    land(server);
   }
 }
 
@@ -353,6 +337,9 @@ void Judges::turned(const raft::Core& core) {
     judge_commit(core, server);
   }
   judge_bounds(core);
+  if (raw(server.owed.term) != 0 && !core.repair().is_active()) {
+    judge_repair(core.self(), server);
+  }
   if (core.role() == raft::Role::leader) {
     judge_progress(core);
   }

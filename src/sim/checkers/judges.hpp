@@ -34,9 +34,17 @@ struct Violation {
 
 class Judges {
  public:
-  // What recovery made of a disk, before the core gets it. All that was durable has to be there; `has_rot`: but for the
-  // very last record, which cannot be told from a torn one when it was damaged. False: that is missing.
+  // What recovery made of a disk, before the core gets it. All that was durable has to be there. If `has_rot`, entries
+  // may be missing, provided that the server knows how far its log went. False: something is missing.
   bool recovered(NodeId server, const raft::Recovered& log, bool has_rot);
+  // The last entry that it had on disk before damage, until its repair has ended.
+  [[nodiscard]] raft::LogId owed(NodeId server) { return server_of(server).owed; }
+  [[nodiscard]] const LogModel& durable_log(NodeId server) { return server_of(server).durable; }
+  [[nodiscard]] raft::HardState durable_hard_state(NodeId server) { return server_of(server).hard_state; }
+  // The entries after `after` that are committed, or that may still be because two servers have acknowledged them.
+  [[nodiscard]] std::vector<raft::LogId> entries_that_count(Index after) const;
+  // The newest committed configuration and all that may follow it.
+  [[nodiscard]] std::vector<const raft::Configuration*> open_configurations(const raft::Configuration& founding) const;
   // Its disk is new, and holds this term without a vote.
   void begins_at(NodeId server, Term term) { server_of(server).hard_state.term = server_of(server).newest.term = term; }
   // An older copy is on its disk, which lacks what it promised since, until its next start has shown that.
@@ -129,19 +137,14 @@ class Judges {
     std::size_t refusals = 0;
     std::size_t refusals_max = 0;
   };
-  struct Flush {
-    raft::HardState before = {};  // What it took the place of.
-    Index first{};                // Its first entry; 0: it had none.
-    bool is_news = false;
-  };
   struct Server {
     LogModel memory = {};   // With what is not durable yet.
     LogModel durable = {};  //
     LogModel former = {};   // As it was when the disk, or the end of its log, was lost: what it held was acknowledged.
     raft::HardState hard_state = {};
     raft::HardState newest = {};  // With what is not durable yet.
-    Flush flushed = {};           // The newest one that brought anything.
-    Term led{};                   // The newest term that it led in this life.
+    raft::LogId owed = {};
+    Term led{};  // The newest term that it led in this life.
     bool is_candidate = false;
     bool is_older = false;        // Its disk.
     raft::Configuration counted;  // By which it counted when it was looked at last.
@@ -166,10 +169,11 @@ class Judges {
   [[nodiscard]] Server& make_server(NodeId id);
   void accuse_of_excess(NodeId id, std::string_view what, std::size_t found, std::size_t limit);
   [[nodiscard]] const Server* find_server(NodeId id) const;
-  static void land(Server& server, Flush& flush);
+  static void land(Server& server);
   void forget_unsaid(NodeId id, Term durable_term);
   static bool matches(const Server& server, const raft::Recovered& log, const LogModel& recovered);
-  static bool lacks_last_record(const Server& server, const raft::Recovered& log, const LogModel& recovered);
+  void judge_loss(NodeId id, Server& server, const raft::Recovered& log);
+  void judge_repair(NodeId id, Server& server);
   [[nodiscard]] std::string name(NodeId id) const;
   [[nodiscard]] bool is_committed(const LogModel& log, Index index) const;
   void judge_match(NodeId id, Index index, const Position& position);
@@ -195,6 +199,7 @@ class Judges {
   std::set<std::tuple<NodeId, Term, NodeId>> former_votes_;        // Of disks that were lost since.
   boost::unordered_flat_map<std::uint64_t, std::uint64_t> known_;  // Log id to running hash.
   std::map<Term, Index> committed_in_;                             // What was committed by then.
+  std::map<raft::LogId, raft::Configuration> configurations_;      // All that were ever appended.
   LogModel canon_;                                                 // What is committed.
   std::vector<std::optional<std::uint64_t>> digests_;              // Of the state, by index.
   boost::unordered_flat_map<std::uint64_t, Mark> marks_;

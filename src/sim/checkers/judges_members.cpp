@@ -1,4 +1,5 @@
-// The judges' part in changes of the members and of leadership: I-108, R-403, R-406, R-501.
+// The judges' part in changes of the members and of leadership: I-108, R-403, R-406, R-501. And in what
+// becomes of a member after damage: R-125.
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -6,6 +7,7 @@
 #include <iterator>
 #include <optional>
 
+#include "raft/describe.hpp"
 #include "sim/checkers/judges.hpp"
 #include "sim/checkers/majority.hpp"
 
@@ -53,6 +55,7 @@ void Judges::judge_configuration(const raft::Core& core, Server& server, const r
   server.configuration = entry.index;
   const raft::Configuration& before = core.configuration_at(previous(entry.index)).configuration;
   const raft::Configuration& after = core.configuration_at(entry.index).configuration;
+  configurations_.try_emplace({.term = entry.term, .index = entry.index}, after);
   if (!before.members.empty() && !quorums_meet(before, after)) {
     violate("I-108", fmt::format("{} appends configuration {}, whose quorums need not meet those of the one before",
                                  name(core.self()), raw(entry.index)));
@@ -66,6 +69,73 @@ void Judges::judge_configuration(const raft::Core& core, Server& server, const r
       violate("R-406", fmt::format("{} gives server {} a vote that was no learner", name(core.self()), raw(member.id)));
     }
   }
+}
+
+std::vector<const raft::Configuration*> Judges::open_configurations(const raft::Configuration& founding) const {
+  std::vector<const raft::Configuration*> open{&founding};
+  for (const auto& [id, configuration] : configurations_) {
+    if (id.index <= canon_.last() && committed_id(id.index) == id) {
+      open.assign(1, &configuration);
+    } else if (id > committed_id(canon_.last())) {
+      open.push_back(&configuration);
+    }
+  }
+  return open;
+}
+
+// damage takes no term and no vote, and the server knows how far its log may have gone.
+void Judges::judge_loss(NodeId id, Server& server, const raft::Recovered& log) {
+  const auto is_written = [&log](const Write& write) { return write.hard_state == log.hard_state; };
+  if (log.hard_state != server.hard_state && std::ranges::none_of(server.writes, is_written)) {
+    violate("R-124", fmt::format("after damage {} is in term {}, voting {}: it had promised term {}, voting {}",
+                                 name(id), raw(log.hard_state.term), raw(log.hard_state.vote),
+                                 raw(server.hard_state.term), raw(server.hard_state.vote)));
+  }
+  if (const raft::LogId had{.term = server.durable.back().term, .index = server.durable.last()}; had > server.owed) {
+    server.owed = had;
+    server.former = server.durable;
+  }
+  const raft::LogId last =
+      log.entries.empty() ? log.snapshot : raft::LogId{log.entries.back().term, log.entries.back().index};
+  if (std::max(last, log.loss->ceiling) < server.owed) {
+    violate("R-125", fmt::format("{} had {}, and believes that its log ended by {}", name(id),
+                                 raft::describe(server.owed), raft::describe(log.loss->ceiling)));
+  }
+}
+
+// when a repair ends, the server has every committed entry again that it had before.
+void Judges::judge_repair(NodeId id, Server& server) {
+  server.owed = {};
+  for (Index index = std::min(server.former.last(), canon_.last()); server.former.at(index); index = previous(index)) {
+    if (is_committed(server.former, index)) {
+      if (index > server.durable.last() || server.durable.at(index).value_or(*canon_.at(index)) != canon_.at(index)) {
+        violate("R-125", fmt::format("{} ends its repair without the committed entry {}", name(id), raw(index)));
+      }
+      return;
+    }
+  }
+}
+
+std::vector<raft::LogId> Judges::entries_that_count(Index after) const {
+  std::vector<raft::LogId> ids;
+  for (Index index = next(after); index <= canon_.last(); index = next(index)) {
+    ids.push_back(committed_id(index));
+  }
+  std::map<raft::LogId, std::set<const Server*>> holders;
+  for (const std::unique_ptr<Server>& server : servers_) {
+    for (const LogModel* log : {server ? &server->durable : nullptr, server ? &server->former : nullptr}) {
+      const bool continues = log != nullptr && is_committed(*log, canon_.last());
+      for (Index index = next(canon_.last()); continues && index <= log->last(); index = next(index)) {
+        holders[{.term = log->at(index)->term, .index = index}].insert(server.get());
+      }
+    }
+  }
+  for (const auto& [id, servers] : holders) {
+    if (servers.size() > 1) {
+      ids.push_back(id);
+    }
+  }
+  return ids;
 }
 
 // who is told to campaign at once has all that its leader has, or it would lose. But for a leader that is no

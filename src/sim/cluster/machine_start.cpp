@@ -36,15 +36,22 @@ std::optional<Result<storage::Recovery>> MachineStart::recover(storage::DataDire
 
 host::Started<paxos::Cluster> MachineStart::find_cluster(storage::DataDirectory& directory,
                                                          const paxos::FoundingState& state) {
+  if (state.cluster) {
+    return *state.cluster;
+  }
+  if (!cluster) {
+    asks_for_cluster = true;
+    return host::start_failure(host::StartFailure::Kind::stopped, {});
+  }
   paxos::FoundingState decided = state;
   decided.cluster = cluster;
   if (const Result<void> written = storage::write_founding(directory, decided); !written) {
     return host::start_failure(host::StartFailure::Kind::unusable, written.error().message);
   }
-  return cluster;
+  return *cluster;
 }
 
-host::Started<bool> MachineStart::await_leader(const storage::Identity& identity) {
+host::Started<bool> MachineStart::await_leader(const storage::Identity& identity, bool /*is_endless*/) {
   if (!has_found_leader) {
     asks_for_leader = identity;
   }

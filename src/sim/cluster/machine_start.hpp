@@ -1,8 +1,8 @@
 #pragma once
 
 // The surroundings of one start of a simulated machine, for the production host::open_data(). The questions to the
-// other servers have the answers that are set beforehand, because nothing can wait here. The bootstrap protocol that
-// would find them has a program of its own (sim/bootstrap/).
+// other servers have the answers that are set beforehand, because nothing can wait here. A start that lacks an answer
+// ends, and is repeated once a BootstrapLane or a host::LeaderSurvey has found it.
 
 #include <functional>
 #include <optional>
@@ -33,17 +33,18 @@ struct MachineStart final : host::StartEnvironment {
                                            const paxos::Cluster& /*cluster*/) override {
     return reaches_member;
   }
-  host::Started<bool> await_leader(const storage::Identity& identity) override;
+  host::Started<bool> await_leader(const storage::Identity& identity, bool is_endless) override;
 
   WallTime wall{};
   storage::Identity fresh;
-  paxos::Cluster cluster;
+  std::optional<paxos::Cluster> cluster;        // Empty: the bootstrap protocol has to find it.
   std::function<formats::SnapshotSink()> sink;  // Of an empty state.
   bool reaches_member = false;
   bool has_found_leader = false;  // A LeaderSurvey has succeeded since the start before.
 
   // What the start has done.
   std::optional<storage::Identity> asks_for_leader;  // As this server, and has ended for lack of an answer.
+  bool asks_for_cluster = false;
   std::vector<storage::Damage> damage;
 };
 

@@ -1,5 +1,6 @@
 #include "sim/cluster/message_fields.hpp"
 
+#include <algorithm>
 #include <array>
 #include <fmt/format.h>
 #include <variant>
@@ -8,8 +9,9 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::array<std::string_view, std::variant_size_v<raft::Message>> plain_raft_types = {
-    "vote",     "vote-reply",     "append",      "append-reply", "heartbeat",       "heartbeat-reply",
-    "snapshot", "snapshot-reply", "timeout-now", "read-index",   "read-index-reply"};
+    "vote",           "vote-reply",     "append",         "append-reply", "heartbeat",        "heartbeat-reply",
+    "snapshot",       "snapshot-reply", "timeout-now",    "read-index",   "read-index-reply", "log-report",
+    "repair-request", "repair-entries", "repair-snapshot"};
 
 // All but the term.
 std::string raft_message_fields(const raft::Message& message) {
@@ -44,14 +46,26 @@ std::string raft_message_fields(const raft::Message& message) {
   if (const auto* read = std::get_if<raft::ReadReply>(&message)) {
     return fmt::format(R"(,"refused":{},"index":{})", read->is_refused, raw(read->index));
   }
-  return {};
+  if (const auto* report = std::get_if<raft::LogReport>(&message)) {
+    return fmt::format(R"(,"last_index":{},"last_term":{},"commit":{})", raw(report->last.index),
+                       raw(report->last.term), raw(report->commit));
+  }
+  if (const auto* request = std::get_if<raft::RepairRequest>(&message)) {
+    return fmt::format(R"(,"prev_index":{},"offset":{})", raw(request->after.index), request->offset);
+  }
+  if (const auto* entries = std::get_if<raft::RepairEntries>(&message)) {
+    return raft_message_fields(entries->part);
+  }
+  const auto* chunk = std::get_if<raft::RepairChunk>(&message);
+  return chunk != nullptr ? raft_message_fields(chunk->part) : "";
 }
 
 }  // namespace
 
 std::vector<std::string_view> raft_message_types() {
   std::vector<std::string_view> types = {"pre-vote", "pre-vote-reply", "commit"};
-  types.insert(types.end(), plain_raft_types.begin(), plain_raft_types.end());
+  const auto* const for_repair = std::ranges::find(plain_raft_types, "log-report");  // The lab's disks take no damage.
+  types.insert(types.end(), plain_raft_types.begin(), for_repair);
   return types;
 }
 

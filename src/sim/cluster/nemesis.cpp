@@ -37,6 +37,9 @@ void Nemesis::begin(const std::vector<Fault>& faults) {
       }
     });
   }
+  if (prng_.chance(1, 16)) {
+    guard_.allow_waits();
+  }
   around_.judges.tell_of_configurations([this](NodeId leader) { lie_in_wait(leader); });
   supervise();
 }
@@ -308,14 +311,15 @@ void Nemesis::flap(Server& server, std::int64_t every_us, MonoTime end) {
 
 // ---- Processes.
 
-void Nemesis::down(Server& server, bool power, std::int64_t for_us) {
+void Nemesis::down(Server& server, bool power, std::int64_t for_us, bool is_clean) {
   MonoTime& until = down_until_[raw(server.id()) - 1];
   until = std::max(until, after_us(around_.scheduler.now(), std::max(for_us, start_us)));
-  if (!server.is_up() && !power) {
+  if (!server.is_up() && !server.is_bootstrapping() && !power) {
     return;
   }
   const bool was_up = server.is_up();
-  server.crash(power);  // Of a machine whose process is down, too: what that had not synced was there still (F-302).
+  // Of a machine whose process is down, too: what that had not synced was there still (F-302).
+  is_clean ? server.stop() : server.crash(power);
   if (was_up && !power) {
     notice_death(server);
   }
@@ -399,62 +403,6 @@ bool Nemesis::strike_process(const Fault& fault, Server& server) {
 
 // ---- Disks.
 
-// A minority of the voters, this one included, is without what it promised; nothing about the members is open.
-bool Nemesis::may_lose(const Server& server) const {
-  const Server* leading = leader();
-  if (leading == nullptr || !is_settled(leading->core()) || leading->core().role() != raft::Role::leader ||
-      std::get<raft::Leader>(leading->core().role_state()).change || workload_.changes_members()) {
-    return false;
-  }
-  const raft::Configuration& configuration = leading->core().configuration();
-  std::size_t voters = 0;
-  std::size_t lost = 0;
-  for (const raft::Member& member : configuration.members) {
-    const Server* each = find(member.id);
-    if (member.role == raft::MemberRole::learner && around_.knobs.spares == 0) {
-      continue;  // What it promised counts for nobody, and it will never vote.
-    }
-    if (member.role != raft::MemberRole::voter) {
-      return false;
-    }
-    ++voters;
-    const bool is_lost = each == &server || each == nullptr || each->incarnation() != member.incarnation_high ||
-                         each->is_out() || each->is_in_doubt() ||
-                         (around_.knobs.scenario == Scenario::files && !supervisor_.is_listed(member.id));
-    lost += is_lost ? 1U : 0U;
-  }
-  return lost <= (voters - 1) / 2 && is_followed(*leading);
-}
-
-// The leader is the real one: a majority that is up agrees on it.
-bool Nemesis::is_followed(const Server& leading) const {
-  const raft::Configuration& configuration = leading.core().configuration();
-  const auto is_voter = [&configuration](const auto& server) { return raft::is_voter(configuration, server->id()); };
-  const auto follows = [&](const auto& server) {
-    return is_voter(server) && server->is_serving() && server->core().leader() == leading.id() &&
-           server->core().term() == leading.core().term();
-  };
-  return std::ranges::count_if(servers_, follows) > std::ranges::count_if(servers_, is_voter) / 2;
-}
-
-// The others may be able to mend it, or not: then the cluster has to stop, and nobody may answer for what is missing.
-void Nemesis::ruin(std::uint64_t of) {
-  is_ruined_ = true;
-  for (const auto& server : servers_) {
-    down(*server, false, start_us);
-    const bool is_hit = ((of >> (raw(server->id()) - 1)) & 1U) != 0;
-    for (std::int64_t times = is_hit ? prng_.between(1, 8) : 0; times > 0; --times) {
-      (void)server->damage(static_cast<Server::Damage>(prng_.below(4)), true, prng_);
-    }
-  }
-}
-
-bool Nemesis::is_beyond_repair() const {
-  const auto out =
-      static_cast<std::size_t>(std::ranges::count_if(servers_, [](const auto& server) { return server->is_out(); }));
-  return is_ruined_ && leader() == nullptr && servers_.size() - out <= servers_.size() / 2;
-}
-
 // No signal ends a process that waits for its disk.
 void Nemesis::end_hang(Server& server) {
   server.set_hung(false);
@@ -492,40 +440,26 @@ bool Nemesis::strike_disk(const Fault& fault, Server& server) {
       ruin(static_cast<std::uint64_t>(fault.amount));
       return true;
     case Fault::Kind::rot:
-      return lose_some(fault, server, Server::Damage::bit);
+      return lose_some(fault, server, prng_.chance(2, 3) ? Damage::bit : Damage::garbage);
+    case Fault::Kind::zeros:
+      return lose_some(fault, server, Damage::zeros);
+    case Fault::Kind::scatter:
+      return scatter(fault);
+    case Fault::Kind::flip:
+      return (fault.amount == 0 || guard_.may_lose(server)) && server.flip_memory(fault.amount != 0);
     case Fault::Kind::unreadable:
-      return lose_some(fault, server, Server::Damage::sector);
+      return lose_some(fault, server, Damage::sector);
     case Fault::Kind::misplace:
-      return lose_some(fault, server, Server::Damage::block);
+      return lose_some(fault, server, Damage::block);
     case Fault::Kind::stale:
-      return lose_some(fault, server, Server::Damage::stale);
+      return lose_some(fault, server, Damage::stale);
     case Fault::Kind::unlink:
-      return lose_some(fault, server, Server::Damage::file);
+      return lose_some(fault, server, prng_.chance(1, 2) ? Damage::file : Damage::length);
     case Fault::Kind::wipe:
       return lose_some(fault, server, std::nullopt);
     default:
       fail("only disks are struck here");
   }
-}
-
-// Of a minority at a time (F-004). Without a damage: all of the disk.
-bool Nemesis::lose_some(const Fault& fault, Server& server, std::optional<Server::Damage> damage) {
-  if (!may_lose(server)) {
-    return false;
-  }
-  disk_lost_ = around_.scheduler.now();
-  const bool runs_on = damage == Server::Damage::sector && server.is_up() && prng_.chance(1, 2);
-  if (!runs_on) {
-    down(server, false, fault.for_us);
-  }
-  if (damage) {
-    return server.damage(*damage, false, prng_);
-  }
-  server.wipe();
-  if (prng_.chance(1, 3)) {
-    server.restore_backup();
-  }
-  return true;
 }
 
 // ---- Clocks.

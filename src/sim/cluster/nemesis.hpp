@@ -1,7 +1,7 @@
 #pragma once
 
 // Carries a plan's faults out, and does what operators do: starts what is down, replaces what is lost, changes
-// the members. Damage that only peers can mend is done to a minority at a time (F-004).
+// the members. A DamageGuard limits the damage to disks (F-004).
 
 #include <cstdint>
 #include <functional>
@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/prng.hpp"
+#include "sim/cluster/damage_guard.hpp"
 #include "sim/cluster/server.hpp"
 #include "sim/cluster/supervisor.hpp"
 #include "sim/cluster/workload.hpp"
@@ -29,8 +30,12 @@ class Nemesis {
   // Operators leave the members as they are from now on.
   void rest() { is_at_rest_ = true; }
 
-  // So many disks are damaged that those who are left are no majority, and nobody may replace the others (F-004).
-  [[nodiscard]] bool is_beyond_repair() const;
+  // Damage has taken the last copy of an entry, or the identities of a majority (F-004), and nobody leads.
+  [[nodiscard]] bool is_beyond_repair() const { return ruin_ > Ruin::borne && leader() == nullptr; }
+  // An operator accepts the loss on one server that is waiting. False: none is, or that would not help.
+  bool accept_loss();
+  // How often an operator had to do that although nothing was lost.
+  [[nodiscard]] std::uint64_t acceptances() const { return acceptances_; }
   // Most disks have forgotten what was committed (F-706): nothing is as it should be any more, but for R-907.
   [[nodiscard]] bool has_relapsed() const { return has_relapsed_; }
   // Who leads the highest term, if anybody does.
@@ -66,7 +71,10 @@ class Nemesis {
   bool lose_joiner(const Fault& fault);
   bool exchange_directories(const Fault& fault, Server& server);
   bool put_back(const Fault& fault, Server& server);
-  bool lose_some(const Fault& fault, Server& server, std::optional<Server::Damage> damage);
+  bool lose_some(const Fault& fault, Server& server, std::optional<Damage> damage);
+  bool scatter(const Fault& fault);
+  void halt(Server& server, std::int64_t for_us);
+  void watch_repairs();
   [[nodiscard]] bool may_join_lost(const raft::Core& leading) const;
   bool cut_for(const Fault& fault, const std::function<bool(NodeId from, NodeId to)>& is_cut);
   void thin_out(NodeId id, std::int64_t for_us);
@@ -75,7 +83,7 @@ class Nemesis {
   void storm(Server& server, std::int64_t every_us, MonoTime end);
   void starve(Server& server, std::int64_t pause_max_us, MonoTime end);
   void strobe(Server& server, std::int64_t jump_ms, MonoTime end);
-  void down(Server& server, bool power, std::int64_t for_us);
+  void down(Server& server, bool power, std::int64_t for_us, bool is_clean = false);
   void end_hang(Server& server);
   void notice_death(const Server& dead);
   void ruin(std::uint64_t of);
@@ -83,7 +91,6 @@ class Nemesis {
   void meet_again(Server& witness, Index until, MonoTime deadline);
   void supervise();
   void replace_lost();
-  [[nodiscard]] bool may_lose(const Server& server) const;
   [[nodiscard]] bool is_followed(const Server& leading) const;
   [[nodiscard]] Server& chosen(NodeId id) const;
   [[nodiscard]] Server* find(NodeId id) const;
@@ -104,10 +111,14 @@ class Nemesis {
   const Workload& workload_;
   Prng prng_;
   Supervisor supervisor_;
+  DamageGuard guard_{around_, servers_, workload_, supervisor_};
   MachineSet relocated_;  // An operator has asked for their second hosts.
   bool is_healed_ = false;
   bool is_at_rest_ = false;
-  bool is_ruined_ = false;
+  enum class Ruin : std::uint8_t { none, borne, entry_lost, majority_lost };
+  Ruin ruin_ = Ruin::none;
+  MonoTime led_{};  // When there was a leader last, or a reason not to accept a loss.
+  std::uint64_t acceptances_ = 0;
   bool has_relapsed_ = false;
   std::vector<MonoTime> down_until_;
   // F-502: waits for so many configurations more that a leader appends, until then.

@@ -155,7 +155,10 @@ bool Nemesis::exchange_directories(const Fault& fault, Server& server) {
 
 // F-706: it has forgotten votes and entries, so the others have to be able to do without it (docs/backups.md).
 bool Nemesis::put_back(const Fault& fault, Server& server) {
-  if (!may_lose(server)) {
+  const Server* leading = leader();
+  const bool has_doubt = std::ranges::any_of(
+      servers_, [&server](const auto& each) { return each.get() != &server && each->is_in_doubt(); });
+  if (leading == nullptr || !is_followed(*leading) || has_doubt || !guard_.may_lose(server)) {
     return false;
   }
   down(server, false, fault.for_us);
@@ -218,32 +221,33 @@ std::vector<raft::Member> Nemesis::draw_members(const Server& leading, std::uint
     }
   }
   std::ranges::sort(target, {}, &raft::Member::id);
-  // A server runs on with a bad sector and loses its data at its next start. That must stay a minority's loss (F-004).
+  // A server runs on with damaged files, and may lose its data at its next start. That must stay a minority's loss
+  // (F-004).
   std::size_t voters = 0;
   std::size_t doomed = 0;
   for (const raft::Member& member : target) {
     const Server* server = find(member.id);
     voters += member.role == raft::MemberRole::voter ? 1U : 0U;
-    doomed += member.role == raft::MemberRole::voter && server != nullptr && server->disk().has_bad_sectors() ? 1U : 0U;
+    doomed += member.role == raft::MemberRole::voter && server != nullptr && server->is_in_doubt() ? 1U : 0U;
   }
   return doomed > 0 && 2 * doomed >= voters ? leading.core().configuration().members : target;
 }
 
 // Somebody starts what is down, and takes care of what cannot start or is not who it was.
 void Nemesis::supervise() {
-  const Server* leading = leader();
-  const bool may_replace = !is_ruined_ || (leading != nullptr && is_followed(*leading));
+  watch_repairs();
   for (const auto& server : servers_) {
     if (supervisor_.is_switched_off(server->id())) {
       continue;
     }
     if (server->is_recalled() && server->is_up()) {
       down(*server, false, start_us);  // Its next start sets the data aside.
-    } else if (server->needs_operator() && may_replace && !has_relapsed_) {
+    } else if (server->needs_operator() && servers_.size() > 1 && !has_relapsed_) {
       down(*server, false, start_us);
       server->wipe();
     }
-    if (!server->is_up() && !server->is_out() && around_.scheduler.now() >= down_until_[raw(server->id()) - 1]) {
+    if (!server->is_up() && !server->is_bootstrapping() && !server->is_out() &&
+        around_.scheduler.now() >= down_until_[raw(server->id()) - 1]) {
       server->start();
     }
   }

@@ -249,7 +249,16 @@ void Network::stray(Speaker from, NodeId to, const formats::PeerMessage& message
     return;
   }
   raft::Message other = *known;
-  std::visit([this](auto& it) { it.term = Term{raw(it.term) + 1 + prng_.below(3)}; }, other);
+  const Term later{raw(raft::term_of(other)) + 1 + prng_.below(3)};
+  std::visit(
+      [later](auto& it) {
+        if constexpr (requires { it.part; }) {
+          it.part.term = later;
+        } else {
+          it.term = later;
+        }
+      },
+      other);
   if (auto* append = std::get_if<raft::AppendRequest>(&other)) {
     append->commit = Index{raw(append->commit) + 1'000'000};
   }

@@ -11,6 +11,7 @@
 #include "sim/cluster/machine_start.hpp"
 #include "sim/cluster/place.hpp"
 #include "sim/cluster/server_process.hpp"
+#include "storage/damage/log_cut.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -45,7 +46,7 @@ std::int64_t draw_uptime_us(Prng& prng) {
 
 }  // namespace
 
-Server::Server(NodeId id, const Surroundings& around, const raft::Configuration& founding, bool is_founder,
+Server::Server(NodeId id, const Surroundings& around, raft::Configuration& founding, bool is_founder,
                std::uint64_t seed)
     : id_(id),
       around_(around),
@@ -119,6 +120,7 @@ void Server::crash(bool power) {
     process_->cut_short(around_.knobs.tears_writes, prng_, disk_, counters_);
   }
   tell(power ? "power" : "kill");
+  startup_.lane.reset();
   process_.reset();
   ended(power);
   if (power) {
@@ -132,8 +134,17 @@ void Server::crash(bool power) {
   paused_until_ = MonoTime{};
 }
 
+void Server::stop() {
+  if (process_ != nullptr && !is_paused() && !is_hung_ && !process_->is_amid_turn) {
+    wear_.was_stopped_cleanly = process_->storage->seal() && process_->storage->directory().mark()->is_final;
+    counters_.clean_stops += wear_.was_stopped_cleanly ? 1U : 0U;
+  }
+  crash(disk_.has_crashed());
+}
+
 void Server::heal() {
   is_spared_ = true;
+  mend_memory();
   if (process_ != nullptr) {
     process_->storage->keep_for_followers(SIZE_MAX);
   }
@@ -173,10 +184,9 @@ void Server::wipe() {
 void Server::become(std::uint64_t incarnation) {
   incarnation_ = incarnation;
   is_founder_ = false;
-  former_disk_.reset();
   is_out_ = false;
-  damage_ = {};
-  survey_.reset();
+  wear_ = {};
+  startup_ = {};
   around_.judges.wiped(id_, incarnation_);
   conduct_ = Conduct(around_.judges);
 }
@@ -213,6 +223,7 @@ void Server::tick() {
   reconnect();
   judge_leadership();
   judge_duties();
+  watch_repair();
   later(clock_.world_us(around_.knobs.tick_us) * 100 / speed_percent_, &Server::tick);
   turn();
   if (process_ != nullptr) {
@@ -362,6 +373,11 @@ Result<void> Server::transfer(NodeId target) {
   return begun;
 }
 
+void Server::accept_loss() {
+  tell("report", "the operator accepts the loss");
+  (void)storage::write_acceptance(process_->storage->directory(), *process_->storage->directory().loss());
+}
+
 // ---- A turn.
 
 void Server::turn() {
@@ -402,7 +418,7 @@ void Server::obey() {
   process.node->take_output(output);
   on_output(output);
   if (output.divergence) {
-    stop_diverged(std::string(*output.divergence));
+    stop_diverged(node::Divergence(*output.divergence));
     return;
   }
   stage();
@@ -464,14 +480,17 @@ void Server::send(NodeId to, formats::PeerMessage&& message) {
     conduct_.says(core(), to, *known);
   }
   // An answer goes back over the link that brought the request.
-  const Speaker speaker{
-      .id = id_,
-      .message_id = message_id,
-      .incarnation = incarnation_,
-      .expects = is_answer(message) ? process_->peers[raw(to)].heard : incarnation_of(core().configuration(), to),
-      .life = lives_,
-      .other_life = process_->peers[raw(to)].life,
-      .version = process_->version};
+  // A repair reaches whoever runs there, because a shortened log may name a former member.
+  const auto* const to_core = std::get_if<raft::Message>(&message);
+  const std::uint64_t member =
+      to_core != nullptr && raft::is_for_repair(*to_core) ? 0 : incarnation_of(core().configuration(), to);
+  const Speaker speaker{.id = id_,
+                        .message_id = message_id,
+                        .incarnation = incarnation_,
+                        .expects = is_answer(message) ? process_->peers[raw(to)].heard : member,
+                        .life = lives_,
+                        .other_life = process_->peers[raw(to)].life,
+                        .version = process_->version};
   around_.network.send(speaker, to, std::move(message));
 }
 
@@ -486,6 +505,12 @@ void Server::stage() {
   }
   for (const raft::Entry& entry : output.append) {
     around_.trace.append(id_, entry);
+  }
+  const bool changes_members =
+      std::exchange(process.repair.configuration, output.configuration) != output.configuration;
+  process.repair.marks_owed += output.hard_state || changes_members ? 1U : 0U;
+  for (Index& marked : wear_.marked) {
+    marked = output.append.empty() ? marked : std::min(marked, previous(output.append.front().index));
   }
   if (!output.append.empty() && output.append.front().index <= process.closed_through) {
     process.closed_through = previous(output.append.front().index);

@@ -22,9 +22,11 @@
 #include "node/node.hpp"
 #include "raft/core.hpp"
 #include "sim/checkers/conduct.hpp"
+#include "sim/cluster/bootstrap_lane.hpp"
 #include "sim/cluster/deployment.hpp"
 #include "sim/cluster/network.hpp"
 #include "sim/cluster/surroundings.hpp"
+#include "sim/damage/wear.hpp"
 #include "sim/kernel/clock.hpp"
 #include "sim/kernel/disk.hpp"
 #include "storage/data_directory.hpp"
@@ -40,9 +42,9 @@ struct Restart {
 
 class Server : private host::DiskEnvironment {
  public:
-  // `founding`: the members that the cluster was founded with; this machine is one of them or not.
-  Server(NodeId id, const Surroundings& around, const raft::Configuration& founding, bool is_founder,
-         std::uint64_t seed);
+  // `founding`: the members that the cluster was founded with; this machine is one of them or not. Where
+  // restored servers elect the first member, the server that starts first sets it.
+  Server(NodeId id, const Surroundings& around, raft::Configuration& founding, bool is_founder, std::uint64_t seed);
 
   ~Server() override;
   Server(const Server&) = delete;
@@ -55,6 +57,8 @@ class Server : private host::DiskEnvironment {
   // The process ends; with `power` everything that was not synced may go too. An I/O that is under way may be cut
   // short.
   void crash(bool power);
+  // The same as an operator's stop, which records the end of the log unless a flush is under way.
+  void stop();
   void pause(std::int64_t microseconds);
   // The disk is replaced by an empty one: another incarnation (F-311). It is down.
   void wipe();
@@ -64,8 +68,12 @@ class Server : private host::DiskEnvironment {
   [[nodiscard]] bool is_serving() const { return is_up() && !is_out_; }
   // Its disk is damaged so that it does not start without help.
   [[nodiscard]] bool is_out() const { return is_out_; }
-  // It is out, and does not even wait for a leader from which it could resync.
-  [[nodiscard]] bool needs_operator() const { return is_out_ && !survey_; }
+  // It is out, and has told the operator to empty its directory.
+  [[nodiscard]] bool needs_operator() const { return is_out_ && !startup_.survey; }
+  // A process of it runs the bootstrap protocol, and has no cluster yet.
+  [[nodiscard]] bool is_bootstrapping() const { return !is_up() && startup_.lane != nullptr; }
+  // A process has run with this disk as a member of the cluster.
+  [[nodiscard]] bool has_joined() const { return startup_.has_joined; }
   [[nodiscard]] bool is_paused() const { return paused_until_ > around_.scheduler.now(); }
   [[nodiscard]] std::int64_t pause_left_us() const;
   // A flush that began while its disk hung (F-308) is not over: it can promise nothing.
@@ -82,6 +90,7 @@ class Server : private host::DiskEnvironment {
   Result<void> change_members(std::vector<raft::Member> target, const MachineSet& moved = {});
   Result<void> transfer(NodeId target);
   void take_snapshot();
+  void accept_loss();
 
   // ---- Faults of disk and clock.
   [[nodiscard]] Disk& disk() { return disk_; }
@@ -109,18 +118,12 @@ class Server : private host::DiskEnvironment {
   [[nodiscard]] bool is_recalled() const { return recalled_ == incarnation_; }
   // Disk and clock are well from now on, and nothing more happens to them.
   void heal();
-  enum class Damage : std::uint8_t {
-    bit,     // F-304: one is another one.
-    sector,  // F-304: it cannot be read any more, nor what follows it.
-    block,   // F-305: one has the contents of another one.
-    stale,   // F-305: one is as it was when the disk was remembered, for the write was lost or the read brings old
-             // bytes.
-    file,    // F-707: one is gone.
-  };
-  // Of the log or a snapshot; the machine is down. `but_end`: not where a log ends, which a crash may have torn as well
-  // . False: there is nothing to damage.
-  bool damage(Damage how, bool but_end, Prng& prng);
-  void remember_disk() { former_disk_ = disk_; }
+  [[nodiscard]] Wear& wear() { return wear_; }
+  [[nodiscard]] const Wear& wear() const { return wear_; }
+  void remember_disk() { wear_.earlier = disk_; }
+  // A bit flips in the memory of its process (F-312). `is_in_digest`: so that only the comparison with the others shows
+  // it. False: its application has no such fault.
+  virtual bool flip_memory(bool /*is_in_digest*/) { return false; }
   // F-706: the machine is put back to an image, of when the disk was remembered. It is down. False: there is none.
   bool goes_back();
   // F-706: it is started with a copy of that server's directory in place of its own, and gets its own back. Whether it
@@ -129,11 +132,13 @@ class Server : private host::DiskEnvironment {
   // F-706: the disk as it was remembered takes the place of what is there, copied file by file. It is down. False:
   // nobody has remembered it since it was new.
   bool put_back_copy();
-  // Some of what it promised may be missing, until a start has shown that all is there.
-  [[nodiscard]] bool is_in_doubt() const { return damage_.is_in_doubt; }
+  // Some of what it promised may be missing, now or after its next start.
+  [[nodiscard]] bool is_in_doubt() const { return wear_.is_in_doubt; }
 
   // ---- What can be seen.
   [[nodiscard]] NodeId id() const { return id_; }
+  [[nodiscard]] virtual const formats::ContentFormat& format() const = 0;
+  [[nodiscard]] const raft::Configuration& founding() const { return founding_; }
   [[nodiscard]] std::uint64_t lives() const { return lives_; }
   // The highest feature level that its running process supports.
   [[nodiscard]] std::uint32_t version() const { return version_; }
@@ -146,7 +151,7 @@ class Server : private host::DiskEnvironment {
     return is_serving() && from.other_life != 0 && from.other_life != lives_;
   }
   // Bits of its disk have rotted, once: it may lack something that its earlier process acknowledged.
-  [[nodiscard]] bool was_damaged() const { return damage_.was_damaged; }
+  [[nodiscard]] bool was_damaged() const { return wear_.was_damaged; }
   [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
   [[nodiscard]] raft::Member as_member(raft::MemberRole role) const;
   [[nodiscard]] const raft::Core& core() const;  // It is up and serving.
@@ -158,7 +163,6 @@ class Server : private host::DiskEnvironment {
 
  protected:
   // ---- The application of a process, in the order of its life.
-  [[nodiscard]] virtual const formats::ContentFormat& format() const = 0;
   // A process starts, and may still change what its start is told.
   virtual void boot(host::StartOptions& options, Counters& counters) = 0;
   // Forgets what the start has loaded so far, and returns the sink for a snapshot.
@@ -171,6 +175,9 @@ class Server : private host::DiskEnvironment {
   virtual void apply() = 0;
   virtual void answer_reads(const node::Output& output) = 0;
   virtual void before_snapshot() {}
+  // Of the state, without a flipped bit.
+  [[nodiscard]] virtual std::uint64_t true_digest() const;
+  virtual void mend_memory() {}
   virtual void after_installation() {}
   // That process has ended, by a loss of power or not.
   virtual void ended(bool power) = 0;
@@ -210,20 +217,19 @@ class Server : private host::DiskEnvironment {
 
  private:
   struct Process;
-  // What has happened to the disk of this incarnation.
-  struct DamageRecord {
-    bool was_damaged = false;    // Some file of this disk rotted, once.
-    bool may_refuse = false;     // No start has shown since that nothing is missing.
-    bool may_be_purged = false;  // That damage: it came while the server ran on.
-    bool may_lack_end = false;   // The same, and the damage was where its log ended.
-    bool is_in_doubt = false;
+  // What a start of this incarnation waits for, and has found.
+  struct Startup {
+    std::optional<host::LeaderSurvey> survey = {};  // From a start that found damage, until it has begun anew.
+    std::unique_ptr<BootstrapLane> lane = {};       // Of the process, in runs with a bootstrap.
+    bool is_joining = false;                        // That has found the cluster without this server.
+    bool has_joined = false;
   };
 
   void later(std::int64_t microseconds, void (Server::*what)()) {
     later(microseconds, [this, what] { (this->*what)(); });
   }
   [[nodiscard]] bool lets_in(const Speaker& stranger) const;
-  void stop_diverged(const std::string& reason);
+  void stop_diverged(const node::Divergence& divergence);
   void note_life(NodeId peer, std::uint64_t life);
   bool agree_on_version();
   void tick();
@@ -241,8 +247,16 @@ class Server : private host::DiskEnvironment {
   void refuse_start(const host::StartFailure& failure);
   void begin_process(host::OpenedData data);
   void ask_for_leader(std::uint64_t life);
+  [[nodiscard]] host::PeerOptions peer_options() const;
+  void begin_bootstrap();
+  void send_founding(const paxos::FoundingEnvelope& envelope);
+  void turn_bootstrap();
+  void tick_bootstrap(std::uint64_t life);
+  void judge_cluster(const host::OpenedData& data);
+  void judge_syncs(std::uint64_t syncs);
+  void watch_repair();
   [[nodiscard]] bool reaches(const Server& other) const;
-  [[nodiscard]] bool may_begin_anew() const { return is_recalled() || (survey_ && survey_->is_led()); }
+  [[nodiscard]] bool may_begin_anew() const { return is_recalled() || (startup_.survey && startup_.survey->is_led()); }
   void become(std::uint64_t incarnation);
 
   // The disk's threads.
@@ -262,19 +276,11 @@ class Server : private host::DiskEnvironment {
   [[nodiscard]] bool has_met_fate();
   void fail_stop(const Error& error);
   [[nodiscard]] raft::Config config();
-  [[nodiscard]] std::vector<std::string> written_files();
-  [[nodiscard]] std::uint64_t sound_bytes(const std::string& path, bool but_end);
-  [[nodiscard]] std::string damage_bit(const std::string& path, std::uint64_t bytes, Prng& prng);
-  [[nodiscard]] std::string lose_sectors(const std::string& path, std::uint64_t bytes, Prng& prng);
-  [[nodiscard]] std::string age_block(const std::string& path, Prng& prng);
-  [[nodiscard]] std::string newest_remembered(const std::vector<std::string>& files) const;
-  [[nodiscard]] std::string misplace_block(const std::string& path, std::uint64_t bytes, const std::string& source,
-                                           Prng& prng);
   void tell(std::string_view what, std::string_view words = {});
 
   NodeId id_;
   Surroundings around_;
-  const raft::Configuration& founding_;
+  raft::Configuration& founding_;
   const std::vector<std::unique_ptr<Server>>* machines_ = nullptr;
   bool is_founder_;
   Prng prng_;
@@ -283,8 +289,7 @@ class Server : private host::DiskEnvironment {
   std::uint64_t incarnation_ = 0;
   std::uint64_t lives_ = 0;
   bool is_out_ = false;
-  DamageRecord damage_;
-  std::optional<host::LeaderSurvey> survey_;  // From a start that found damage, until it has begun anew.
+  Wear wear_;
   bool is_spared_ = false;
   bool is_crowded_ = false;
   std::uint64_t twin_ = 0;
@@ -297,8 +302,8 @@ class Server : private host::DiskEnvironment {
   std::int64_t flush_lag_us_ = 0;
   bool is_hung_ = false;
   std::int64_t speed_percent_ = 100;
-  std::optional<Disk> former_disk_;
   std::unique_ptr<Process> process_;
+  Startup startup_;
   Conduct conduct_;
   Counters counters_;
 };

@@ -2,7 +2,9 @@
 // code. This file lets each task take its time, and any of them may be the last thing that the process does.
 
 #include <algorithm>
+#include <array>
 #include <fmt/format.h>
+#include <functional>
 #include <utility>
 
 #include "base/ensure.hpp"
@@ -98,17 +100,15 @@ void Server::restore_backup() {
 
 void Server::start() {
   ensure(process_ == nullptr && !is_out_, "only what is down is started");
-  if (lives_ == 0 && is_founder_ && around_.knobs.scenario == Scenario::imported) {
+  const Scenario scenario = around_.knobs.scenario;
+  if (lives_ == 0 && is_founder_ &&
+      (scenario == Scenario::imported || (scenario == Scenario::restored && (raw(id_) == 2 || prng_.chance(1, 2))))) {
     restore_backup();
   }
   ++lives_;
   ++counters_.starts;
   if (around_.knobs.forgets_everything) {
     disk_.replace();
-  }
-  if (std::exchange(damage_.may_be_purged, false) && !disk_.has_bad_sectors()) {
-    damage_.may_refuse = false;
-    damage_.may_lack_end = false;
   }
   tempt_fate();
   const std::string aside = set_aside_on(disk_);
@@ -122,6 +122,8 @@ void Server::start() {
     (void)has_met_fate();
   } else if (data) {
     begin_process(std::move(*data));
+  } else if (data.error().kind == host::StartFailure::Kind::stopped) {
+    begin_bootstrap();
   } else {
     refuse_start(data.error());
   }
@@ -144,13 +146,16 @@ host::Started<host::OpenedData> Server::open_data() {
   }
   options.cluster.servers = server_lines(installed);
   options.cluster.election_ms = knobs.timing.election_us / 1000;
+  options.logger = logger();
   boot(options, counters_);
 
   MachineStart start;
   start.wall = wall_time();
   start.fresh = {
       .node = id_, .incarnation_high = incarnation_ + (may_begin_anew() ? 100 : 0), .incarnation_low = raw(id_)};
-  start.cluster = cluster_of(founding_);
+  if (!knobs.runs_bootstrap() || startup_.is_joining) {
+    start.cluster = cluster_of(founding_);
+  }
   start.sink = [this] { return sink(); };
   start.reaches_member = std::ranges::any_of(*machines_, [this](const auto& other) { return reaches(*other); });
   start.has_found_leader = may_begin_anew();
@@ -163,7 +168,7 @@ host::Started<host::OpenedData> Server::open_data() {
     // The servers that it asks are all those that run: an operator would bring its file up to date.
     options.cluster.servers =
         server_lines(Deployment{.listed = MachineSet::first(static_cast<unsigned>(machines_->size())), .moved = {}});
-    survey_.emplace(options.cluster, *start.asks_for_leader);
+    startup_.survey.emplace(options.cluster, *start.asks_for_leader);
     around_.scheduler.after(0, [this, life = lives_] { ask_for_leader(life); });
   }
   return data;
@@ -171,8 +176,7 @@ host::Started<host::OpenedData> Server::open_data() {
 
 void Server::refuse_start(const host::StartFailure& failure) {
   using enum host::StartFailure::Kind;
-  // Bad sectors are for the operator: whoever cannot read its disk does not write to it either.
-  if (failure.kind != damaged && failure.kind != diverged && !disk_.has_bad_sectors()) {
+  if (failure.kind != damaged && failure.kind != diverged) {
     tell("exits", failure.message);
     crash(false);
     return;
@@ -180,11 +184,85 @@ void Server::refuse_start(const host::StartFailure& failure) {
   is_out_ = true;
   ++counters_.refused_starts;
   tell("refuses", failure.message);
-  if (may_begin_anew()) {
-    survey_.reset();  // Even that has not helped.
-  }
-  if (failure.kind == damaged && !damage_.may_refuse && !disk_.has_bad_sectors()) {
+  if (failure.kind == damaged && !wear_.faults.is_damaged) {
     around_.judges.violate("I-107", "after a crash alone " + failure.message);
+  } else if (failure.kind == damaged && (may_begin_anew() || !startup_.survey) && machines_->size() > 1) {
+    around_.judges.violate("R-117", fmt::format("server {} does not resync: {}", raw(id_), failure.message));
+  }
+}
+
+host::PeerOptions Server::peer_options() const {
+  // Whoever founds the cluster draws the id that the judges know.
+  host::PeerOptions options{.node = id_, .random = [draws = 0U, seed = lives_ * 100 + raw(id_)]() mutable {
+                              return std::array{simulated_cluster.high, simulated_cluster.low,
+                                                seed}[std::min(draws++, 2U)];
+                            }};
+  options.cluster.servers = server_lines(deployment_);
+  return options;
+}
+
+void Server::begin_bootstrap() {
+  const host::PeerOptions options = peer_options();
+  auto lane = BootstrapLane::open(format(), disk_, options, host::clock_for_starts(options.cluster, wall_time()),
+                                  std::bind_front(&Server::send_founding, this));
+  if (!lane) {
+    return fail_stop(lane.error());
+  }
+  startup_.lane = std::move(*lane);
+  tick_bootstrap(lives_);
+}
+
+void Server::send_founding(const paxos::FoundingEnvelope& envelope) {
+  const Weather& weather = around_.network.weather();
+  if (around_.network.is_cut(id_, envelope.to) || prng_.chance(weather.loss_per_mille, 1000)) {
+    return;
+  }
+  around_.scheduler.after(
+      prng_.between(1, weather.delay_max_us), [this, sent = std::make_shared<paxos::FoundingEnvelope>(envelope)] {
+        if (Server& to = *(*machines_)[raw(sent->to) - 1]; to.startup_.lane != nullptr && !to.is_paused()) {
+          to.startup_.lane->desk().receive(id_, sent->message);
+          to.turn_bootstrap();
+        }
+      });
+}
+
+void Server::turn_bootstrap() {
+  BootstrapLane& lane = *startup_.lane;
+  if (is_up()) {
+    lane.desk().follow(node().state().configuration());
+    lane.desk().set_led(elapsed_us(node().contact().last_contact(), now()) < around_.knobs.timing.election_us);
+  }
+  if (const Result<void> turned = lane.turn(now()); !turned) {
+    return fail_stop(turned.error());
+  }
+  if (!is_up() && lane.has_found_cluster()) {
+    startup_.is_joining = lane.is_joining();
+    counters_.bootstraps += lane.is_joining() ? 0U : 1U;
+    startup_.lane.reset();
+    start();
+  }
+}
+
+void Server::tick_bootstrap(std::uint64_t life) {
+  constexpr std::int64_t bootstrap_tick_us = 50'000;
+  if (lives_ == life && startup_.lane != nullptr) {
+    around_.scheduler.after(bootstrap_tick_us, [this, life] { tick_bootstrap(life); });
+    if (!is_paused()) {
+      turn_bootstrap();
+    }
+  }
+}
+
+// all servers have the same cluster.
+void Server::judge_cluster(const host::OpenedData& data) {
+  const auto seats = [](const paxos::Cluster& cluster) { return paxos::seats_of(cluster); };
+  const bool is_first = std::ranges::none_of(*machines_, [](const auto& each) { return each->has_joined(); });
+  if (around_.knobs.scenario == Scenario::restored && is_first && founding_.members.size() > 1) {
+    std::erase_if(founding_.members, [this](const raft::Member& member) { return member.id != id_; });
+  }
+  if (data.directory->identity().cluster_high != simulated_cluster.high ||
+      (seats(data.cluster) != seats(cluster_of(founding_)) && !wear_.was_damaged)) {
+    around_.judges.violate("R-421", fmt::format("server {} starts a second cluster", raw(id_)));
   }
 }
 
@@ -195,35 +273,34 @@ bool Server::reaches(const Server& other) const {
 
 // The others answer as host::PeerService does. When the survey has succeeded, somebody starts this machine again.
 void Server::ask_for_leader(std::uint64_t life) {
-  if (lives_ != life || !is_out_ || !survey_) {
+  if (lives_ != life || !is_out_ || !startup_.survey) {
     return;
   }
   const std::int64_t election_us = around_.knobs.timing.election_us;
-  for (const paxos::FoundingEnvelope& question : survey_->ask(now())) {
+  for (const paxos::FoundingEnvelope& question : startup_.survey->ask(now())) {
     if (const Server& other = *(*machines_)[raw(question.to) - 1]; reaches(other)) {
       paxos::Answer answer;
       answer.cluster = cluster_of(founding_);
       answer.is_led = elapsed_us(other.process_->node->contact().last_contact(), other.now()) < election_us;
-      survey_->hear({.sender = {}, .content = std::move(answer)}, now());
+      startup_.survey->hear(question.to, {.sender = {}, .content = std::move(answer)}, now());
     }
   }
-  is_out_ = !survey_->is_led();
+  is_out_ = !startup_.survey->is_led();
   around_.scheduler.after(election_us / 8, [this, life] { ask_for_leader(life); });
 }
 
 void Server::begin_process(host::OpenedData data) {
   const Knobs& knobs = around_.knobs;
   const storage::Identity identity = data.directory->identity();
-  if (identity.cluster_high != simulated_cluster.high) {
-    around_.judges.violate("R-421", fmt::format("server {} starts a second cluster from a backup", raw(id_)));
-  }
+  judge_cluster(data);
   if (identity.incarnation_high != incarnation_) {
     tell("wipe", "it has set its data aside");
     ++counters_.resyncs;
     disk_.mend_sectors();  // They are in files that nobody reads any more.
     become(identity.incarnation_high);
   }
-  survey_.reset();
+  startup_.survey.reset();
+  startup_.has_joined = true;
   Restart restart{.config = {.raft = config(),
                              .stream = {.server = id_, .incarnation = incarnation_, .start = identity.starts},
                              .snapshot_entries = knobs.snapshot_entries},
@@ -239,12 +316,12 @@ void Server::begin_process(host::OpenedData data) {
   process_->snapshots.files_at_start = disk_.count("data/snapshots/");
   newest_version_ = std::max(newest_version_, version_);
   around_.network.begin_anew(id_);
-  const bool has_all = around_.judges.recovered(id_, log, damage_.may_lack_end);
-  damage_.is_in_doubt = !has_all || disk_.has_bad_sectors();  // A later start may look where this one did not.
-  if (!damage_.is_in_doubt) {  // The damage has cost nothing, and is no excuse for what comes later.
-    damage_.may_refuse = false;
-    damage_.may_lack_end = false;
-  }
+  (void)around_.judges.recovered(id_, log, wear_.faults.is_damaged);
+  counters_.cuts += log.loss ? 1U : 0U;
+  wear_.was_stopped_cleanly = wear_.has_wrong_digest = wear_.is_lost = false;
+  wear_.marked.fill(Index{raw(log.snapshot.index) + log.entries.size()});
+  const bool may_lack_last = log.may_lack_last;
+  process_->repair.was_in_doubt = may_lack_last || log.loss;
   tell("start", fmt::format("life {} at {} with {} entries", lives_, raft::describe(log.snapshot), log.entries.size()));
   process_->node = &begin(std::move(restart), founding_, counters_);
   // Until the faults end, some followers lose the entries that they need, as they do at a server that would have to
@@ -255,9 +332,20 @@ void Server::begin_process(host::OpenedData data) {
                                      .segments_for_followers_max = is_spared_ || lives_ % 2 == 0 ? SIZE_MAX : 4,
                                      .logger = logger()};
   host::DiskEnvironment& environment = *this;
-  process_->storage.emplace(options, std::move(data.directory), std::move(data.wal), data.snapshots, *process_->node,
+  process_->storage.emplace(options, std::move(data.directory), std::move(data.wal), data.findings, *process_->node,
                             environment);
-  conduct_.begins(core());
+  conduct_.begins(core(), may_lack_last);
+  for (const auto& other : *machines_) {
+    if (other.get() != this && core().repair().is_active()) {
+      process_->node->connected(other->id());
+    }
+  }
+  if (knobs.runs_bootstrap()) {
+    const paxos::FoundingState state{.enrolled = {}, .decree = {}, .cluster = data.cluster};
+    startup_.lane = std::make_unique<BootstrapLane>(peer_options(), process_->storage->directory(), state,
+                                                    std::bind_front(&Server::send_founding, this));
+    tick_bootstrap(lives_);
+  }
   process_->role = core().role();
   tick_storage();
   tick();
@@ -275,8 +363,8 @@ host::Logger Server::logger() {
 // ---- The disk's threads.
 
 void Server::Process::cut_short(bool tears, Prng& prng, Disk& disk, Counters& counters) {
-  for (const DiskThread thread :
-       {DiskThread::segments, DiskThread::snapshots, DiskThread::catch_up, DiskThread::flush}) {
+  for (const DiskThread thread : {DiskThread::segments, DiskThread::snapshots, DiskThread::catch_up, DiskThread::scrub,
+                                  DiskThread::mark, DiskThread::flush}) {
     if (!tasks_of(thread).empty()) {
       run_cut_short(tasks_of(thread).front(), tears && thread == DiskThread::flush, prng, disk, counters);
     }
@@ -302,6 +390,8 @@ void Server::schedule_task(DiskThread thread) {
     lag_us = prng_.between(around_.knobs.flush_min_us, around_.knobs.flush_max_us) + flush_lag_us_ +
              (is_hung_ ? for_ever_us : 0);
     process_->writes_end = std::max(process_->writes_end, after_us(around_.scheduler.now(), lag_us));
+  } else if (thread == DiskThread::mark) {
+    lag_us = around_.knobs.flush_max_us + flush_lag_us_ + (is_hung_ ? for_ever_us : 0);
   } else if (thread == DiskThread::catch_up) {
     lag_us = read_us + std::min(flush_lag_us_, read_lag_us_max);  // Slow disks are slow for all.
   }
@@ -312,9 +402,13 @@ void Server::schedule_task(DiskThread thread) {
 void Server::run_task(DiskThread thread) {
   Process& process = *process_;
   host::StorageService& storage = *process.storage;
-  if (thread == DiskThread::snapshots || (thread != DiskThread::segments && core().is_receiving_snapshot())) {
+  if (thread == DiskThread::snapshots ||
+      ((thread == DiskThread::flush || thread == DiskThread::catch_up) && core().is_receiving_snapshot())) {
     tempt_fate();
   }
+  const std::uint64_t syncs = disk_.syncs();
+  const bool was_installing = core().is_receiving_snapshot();
+  const std::uint64_t segment = storage.directory().newest_segment();
   process.tasks_of(thread).front()();
   process.tasks_of(thread).pop_front();
   if (has_met_fate()) {
@@ -330,6 +424,10 @@ void Server::run_task(DiskThread thread) {
   if (const std::optional<Error> failure = storage.failure()) {
     fail_stop(*failure);
     return;
+  }
+  if (thread == DiskThread::flush && storage.directory().newest_segment() == segment &&
+      !storage.log().wal().low_on_space() && !was_installing) {
+    judge_syncs(disk_.syncs() - syncs);
   }
   counters_.flushes += thread == DiskThread::flush ? 1U : 0U;
   counters_.full_disks += storage.log().is_disk_full() ? 1U : 0U;
@@ -355,6 +453,10 @@ void Server::run_task(DiskThread thread) {
 
 void Server::tick_storage() {
   later(clock_.world_us(1'000'000), &Server::tick_storage);
+  if (process_->tasks_of(DiskThread::mark).empty()) {
+    std::ranges::rotate(wear_.marked, wear_.marked.begin() + 1);
+    wear_.marked.back() = core().durable_index();
+  }
   process_->storage->tick(now());
 }
 
@@ -378,7 +480,7 @@ void Server::step_snapshot() {
 
 void Server::on_snapshot_begun(raft::LogId point) {
   before_snapshot();
-  around_.judges.snapshot_saved(point, process_->node->application().digest());
+  around_.judges.snapshot_saved(point, true_digest());
 }
 
 void Server::on_snapshot_installed(raft::LogId point) {
@@ -387,7 +489,7 @@ void Server::on_snapshot_installed(raft::LogId point) {
   process_->staging.reset();
   process_->closed_through = Index{};
   after_installation();
-  around_.judges.snapshot_installed(id_, point, process_->node->application().digest());
+  around_.judges.snapshot_installed(id_, point, true_digest());
 }
 
 // each part goes behind the one before, and what is installed is whole.

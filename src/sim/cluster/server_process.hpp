@@ -1,7 +1,7 @@
 #pragma once
 
 // What a Server's process is made of; private to it. Spread by duty: server.cpp (life, messages, turns),
-// server_disk.cpp (the start, and the disk's threads), server_damage.cpp (what rots).
+// server_disk.cpp (the start, and the disk's threads), server_duties.cpp (what is asked of it).
 
 #include <array>
 #include <cstdint>
@@ -23,7 +23,7 @@ struct Server::Process {
   // In the order in which they depend on each other.
   node::Node* node = nullptr;  // The application's.
   std::optional<host::StorageService> storage;
-  std::array<std::deque<host::Task>, 4> tasks;  // By thread. The first one of each is under way.
+  std::array<std::deque<host::Task>, host::disk_threads> tasks;  // By thread. The first one of each is under way.
   std::deque<host::Task> for_loop;
 
   node::Output output;
@@ -37,6 +37,15 @@ struct Server::Process {
     bool is_walk_due = false;        // A turn for the next slice is scheduled.
     std::size_t files_at_start = 0;  // Each crash between a snapshot and its purge may have left one more.
   } snapshots;
+
+  struct Repair {
+    bool is_active = false;
+    std::uint64_t scrubbed = 0;  // As of the last tick, as is the next one.
+    std::uint64_t passes = 0;
+    raft::LogId configuration{};   // That was staged last.
+    std::uint64_t marks_owed = 0;  // Changes of term, vote or configuration that may still cost a sync.
+    bool was_in_doubt = false;
+  } repair;
 
   Index closed_through{};  // Entries up to here stand in earlier segments of the log than the newest one.
   MonoTime writes_end{};   // Of all that were begun: of the log, and of a snapshot that comes in.

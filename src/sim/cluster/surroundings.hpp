@@ -32,8 +32,14 @@ struct Surroundings {
 // Rare states that a campaign must have reached (I-505), and what a run was like.
 struct Counters {
   std::uint64_t starts = 0;
-  std::uint64_t refused_starts = 0;  // Damage that only peers can mend.
-  std::uint64_t resyncs = 0;         // Starts that set the data aside, and began anew.
+  std::uint64_t refused_starts = 0;      // Damage that only peers can mend.
+  std::uint64_t resyncs = 0;             // Starts that set the data aside, and began anew.
+  std::uint64_t cuts = 0;                // Starts that went on with a part of a damaged log.
+  std::uint64_t leaderless_repairs = 0;
+  std::uint64_t scrubbed = 0;            // Damaged files that a running server replaced.
+  std::uint64_t healed_states = 0;
+  std::uint64_t clean_stops = 0;
+  std::uint64_t bootstraps = 0;  // Starts that found their cluster by the bootstrap protocol.
   std::uint64_t torn_tails = 0;
   std::uint64_t flushes = 0;
   std::uint64_t torn_flushes = 0;  // The process ended inside of one.

@@ -23,7 +23,7 @@ class Workload {
   Workload& operator=(const Workload&) = delete;
 
   // Servers are made in the order of their ids, before anything else happens, and outlive this.
-  virtual std::unique_ptr<Server> make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
+  virtual std::unique_ptr<Server> make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                               std::uint64_t seed) = 0;
   virtual void begin() = 0;
   // No new calls; those under way come to their end.

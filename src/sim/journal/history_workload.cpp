@@ -24,7 +24,7 @@ HistoryWorkload::HistoryWorkload(const Surroundings& around, std::uint64_t seed)
 
 HistoryWorkload::~HistoryWorkload() = default;
 
-std::unique_ptr<Server> HistoryWorkload::make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
+std::unique_ptr<Server> HistoryWorkload::make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                                      std::uint64_t seed) {
   auto server = std::make_unique<ReplicaServer>(id, stage_.around, founding, is_founder, seed, servers_, chronicle_);
   server->keep_history(*hosts_.emplace_back(std::make_unique<JournalHost>(stage_, Prng(prng_.next_u64()))));

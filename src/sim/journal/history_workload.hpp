@@ -19,7 +19,7 @@ class HistoryWorkload final : public Workload {
   HistoryWorkload(const Surroundings& around, std::uint64_t seed);
   ~HistoryWorkload() override;
 
-  std::unique_ptr<Server> make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
+  std::unique_ptr<Server> make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                       std::uint64_t seed) override;
   void begin() override;
   void stop() override;

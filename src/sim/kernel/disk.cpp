@@ -46,7 +46,7 @@ class Disk::OpenFile final : public storage::File {
     if (offset >= bytes->cache.size()) {
       return std::size_t{0};
     }
-    if (offset + into.size() > bytes->unreadable_from) {
+    if (offset + into.size() > bytes->unreadable_from && offset < bytes->unreadable_end) {
       return failure(ErrorCode::io, "a sector cannot be read");
     }
     return bytes->cache.read(offset, into);
@@ -114,24 +114,31 @@ void Disk::lose_power(std::uint64_t seed) {
   switch (prng.below(4)) {
     case 0:
       kept = std::uint64_t{1} << prng.below(9);
-      return lose_power([&kept] {
-        const bool is_kept = kept > 0;
-        kept -= is_kept ? 1 : 0;
-        return is_kept ? Fate::kept : Fate::lost;
-      });
+      return lose_power(
+          [&kept] {
+            const bool is_kept = kept > 0;
+            kept -= is_kept ? 1 : 0;
+            return is_kept ? Fate::kept : Fate::lost;
+          },
+          true);
     case 1:
-      return lose_power([&prng] { return prng.chance(1, 10) ? static_cast<Fate>(prng.below(3)) : Fate::kept; });
+      return lose_power([&prng] { return prng.chance(1, 10) ? static_cast<Fate>(prng.below(3)) : Fate::kept; }, true);
     case 2:
-      return lose_power([&prng] { return prng.chance(1, 10) ? static_cast<Fate>(prng.below(3)) : Fate::lost; });
+      return lose_power([&prng] { return prng.chance(1, 10) ? static_cast<Fate>(prng.below(3)) : Fate::lost; }, true);
     default:
-      return lose_power([&prng] { return static_cast<Fate>(prng.below(3)); });
+      return lose_power([&prng] { return static_cast<Fate>(prng.below(3)); }, true);
   }
 }
 
-void Disk::lose_power(const Judge& judge) {
+void Disk::lose_power(const Judge& judge, bool spares_segments) {
+  std::set<const Bytes*> segments;
+  for (const auto& [path, content] : names_) {
+    segments.insert(spares_segments && path.ends_with(".log") ? &at(content) : nullptr);
+  }
+  const Judge whole_sectors = [&judge] { return judge() == Fate::kept ? Fate::kept : Fate::lost; };
   for (std::optional<Bytes>& bytes : contents_) {
     if (bytes && !bytes->is_directory) {
-      lose_bytes(*bytes, judge);
+      lose_bytes(*bytes, segments.contains(&*bytes) ? whole_sectors : judge);
     }
   }
   for (const NameChange& change : changes_) {
@@ -334,6 +341,7 @@ Result<void> Disk::write(Bytes& bytes, std::uint64_t offset, ByteView from) {
 }
 
 Result<void> Disk::sync(Bytes& bytes, bool with_size) {
+  ++syncs_;
   if (auto begun = begin_operation(Operation::sync); !begun) {
     if (!crashed_) {
       bytes.dirty.clear();  // Clean, and not on disk: what a failed fsync leaves behind (F-306).
@@ -499,6 +507,7 @@ Result<void> Disk::remove(const std::string& path) {
 }
 
 Result<void> Disk::sync_directory(const std::string& path) {
+  ++syncs_;
   if (auto begun = begin_operation(Operation::sync_directory); !begun) {
     return begun.error().code == ErrorCode::not_found ? begun : final_error(begun.error());  // It has to be opened.
   }

@@ -26,12 +26,13 @@ class Disk final : public storage::Disk {
   static constexpr std::size_t sector_bytes = Image::sector_bytes;
 
   // What a power loss does to one unsynced sector, name or size; `mangled` is for sectors, and `lost` for the others.
+  // A seed mangles no sector of a log segment, because the log relies on whole sectors. Damage does that.
   enum class Fate : std::uint8_t { kept, lost, mangled };
   using Judge = std::function<Fate()>;
 
   // Loses power: what was synced stays, the rest is judged piece by piece. All open files are void.
   void lose_power(std::uint64_t seed);
-  void lose_power(const Judge& judge);
+  void lose_power(const Judge& judge, bool spares_segments = false);
   // The process ends, the machine goes on: the page cache stays. All open files are void, locks are free.
   void restart();
 
@@ -42,8 +43,8 @@ class Disk final : public storage::Disk {
   void fail_at(std::uint64_t operation, ErrorCode code);
   // What was told before and has not come to pass never will.
   void fail_no_more() { fail_at_ = crash_at_ = 0; }
-  // From now on reads of this file that reach `offset` fail: a bad sector (F-304). The file exists.
-  void fail_reads(const std::string& path, std::uint64_t offset);
+  // From now on reads of this file that touch these bytes fail: bad sectors (F-304). The file exists.
+  void fail_reads(const std::string& path, std::uint64_t offset, std::uint64_t end = UINT64_MAX);
   [[nodiscard]] bool has_bad_sectors() const;
   void mend_sectors();
   // From now on this file cannot be opened, or not asked for its size: damage of the file system (F-304). It exists.
@@ -63,6 +64,9 @@ class Disk final : public storage::Disk {
   // An empty one takes its place.
   void replace();
   [[nodiscard]] std::uint64_t operations() const { return operations_; }
+  [[nodiscard]] std::uint64_t syncs() const { return syncs_; }  // Of files and of directories.
+  // What the disk surely holds after a loss of power, without the failures that it was told to have.
+  [[nodiscard]] Disk durable_copy() const;
 
   // F-005: production's points of failure are its operations on the disk. How often one failed, and how often one was
   // the last of its process, before it or behind it.
@@ -78,6 +82,8 @@ class Disk final : public storage::Disk {
   // Changes bytes behind everyone's back, durably (F-304, F-305).
   void corrupt(const std::string& path, std::uint64_t offset, std::uint8_t mask);
   void overwrite(const std::string& path, std::uint64_t offset, ByteView bytes);
+  void cut_off(const std::string& path, std::uint64_t size);
+  void erase(const std::string& path);
   // What a reader would see now. The file exists.
   [[nodiscard]] std::string contents(const std::string& path) const;
   [[nodiscard]] std::uint64_t used_bytes() const;
@@ -111,6 +117,7 @@ class Disk final : public storage::Disk {
     Image durable;
     std::vector<Sectors> dirty;  // As they came; they may overlap.
     std::uint64_t unreadable_from = UINT64_MAX;
+    std::uint64_t unreadable_end = UINT64_MAX;
     std::optional<Access> failing = std::nullopt;
 
     void soil(std::uint64_t from, std::uint64_t to);
@@ -154,6 +161,7 @@ class Disk final : public storage::Disk {
   std::set<std::string> locks_;
   std::uint64_t epoch_ = 1;  // Files of an earlier one are void.
   std::uint64_t operations_ = 0;
+  std::uint64_t syncs_ = 0;
   std::uint64_t capacity_ = UINT64_MAX;
   bool is_read_only_ = false;
   bool is_failing_ = false;

@@ -7,8 +7,35 @@
 
 namespace quorate::sim {
 
-void Disk::fail_reads(const std::string& path, std::uint64_t offset) {
-  at(names_.at(path)).unreadable_from = offset;
+void Disk::fail_reads(const std::string& path, std::uint64_t offset, std::uint64_t end) {
+  Bytes& bytes = at(names_.at(path));
+  bytes.unreadable_from = offset;
+  bytes.unreadable_end = end;
+}
+
+Disk Disk::durable_copy() const {
+  Disk copy = *this;
+  copy.lose_power([] { return Fate::lost; });
+  copy.capacity_ = UINT64_MAX;
+  copy.is_read_only_ = copy.is_failing_ = false;
+  copy.fail_no_more();
+  return copy;
+}
+
+void Disk::cut_off(const std::string& path, std::uint64_t size) {
+  Bytes& bytes = at(names_.at(path));
+  for (Image* copy : {&bytes.cache, &bytes.durable}) {
+    copy->resize(std::min<std::size_t>(copy->size(), size));
+  }
+  bytes.dirty.clear();
+}
+
+void Disk::erase(const std::string& path) {
+  const Content content = names_.at(path);
+  names_.erase(path);
+  std::erase_if(durable_names_, [content](const auto& name) { return name.second == content; });
+  std::erase_if(changes_,
+                [content](const NameChange& change) { return !change.to.empty() && change.content == content; });
 }
 
 void Disk::mend_sectors() {

@@ -100,7 +100,11 @@ constexpr std::array rot_rates{
     Rate{Kind::unreadable, 15 * second, 100 * ms, 3 * second, 0, 0},
     Rate{Kind::misplace, 15 * second, 100 * ms, 3 * second, 0, 0},
     Rate{Kind::unlink, 20 * second, 100 * ms, 3 * second, 0, 0},
-    Rate{Kind::stale, 10 * second, 100 * ms, 3 * second, 50 * ms, 2 * second},
+    Rate{Kind::stale, 10 * second, 100 * ms, 3 * second, 50 * ms, 5 * second},
+    Rate{Kind::zeros, 10 * second, 100 * ms, 3 * second, 0, 0},
+    Rate{Kind::scatter, 15 * second, 100 * ms, 8 * second, 0, 0},
+    Rate{Kind::isolate, 15 * second, second, 8 * second, 0, 0},
+    Rate{Kind::flip, 40 * second, 0, 0, 0, 1},
 };
 constexpr std::array clock_rates{
     Rate{Kind::wall_jump, 5 * second, 0, 0, -1'000'000'000, 1'000'000'000},
@@ -197,6 +201,9 @@ constexpr std::array names{
     Name{Kind::full_disk, "full_disk"},
     Name{Kind::read_only, "read_only"},
     Name{Kind::rot, "rot"},
+    Name{Kind::zeros, "zeros"},
+    Name{Kind::scatter, "scatter"},
+    Name{Kind::flip, "flip"},
     Name{Kind::misplace, "misplace"},
     Name{Kind::unlink, "unlink"},
     Name{Kind::wipe, "wipe"},
@@ -343,10 +350,8 @@ void draw_company(std::uint64_t seed, Plan& plan) {
   }
   // Not where members leave: without those three they may disturb the others for ever (K-29).
   knobs.mixes_switches = !knobs.has_leases && prng.chance(1, 4);
-  const bool is_replaced = std::ranges::any_of(plan.faults, [](const Fault& fault) {
-    return fault.kind == Kind::rot || fault.kind == Kind::unreadable || fault.kind == Kind::misplace ||
-           fault.kind == Kind::unlink || fault.kind == Kind::wipe || fault.kind == Kind::stale;
-  });
+  const bool is_replaced = std::ranges::any_of(
+      plan.faults, [](const Fault& fault) { return fault.kind >= Kind::rot && fault.kind <= Kind::wipe; });
   const bool may_be_missed = knobs.servers >= 3 && !knobs.mixes_switches && !is_replaced;
   if (plan.program == ProgramKind::registers && may_be_missed && prng.chance(1, 2)) {
     for (std::uint64_t left = 1 + prng.below((knobs.servers - 1) / 2); left > 0; --left) {
@@ -378,14 +383,8 @@ void draw_records(Prng& prng, Plan& plan) {
   const bool loses_power = std::ranges::any_of(
       plan.faults, [](const Fault& fault) { return fault.kind == Kind::power || fault.kind == Kind::power_all; });
   plan.knobs.fatal_per_mille = loses_power ? 50 : 0;
-  // Records of several sectors, which a loss of power tears; those of 100 bytes are whole or gone. Not where
-  // bits rot: a last record that has rotted is taken for a torn one, so a voter forgets what it has promised, and the
-  // longer records are the more often.
-  const bool rots = std::ranges::any_of(plan.faults, [](const Fault& fault) {
-    return fault.kind == Kind::rot || fault.kind == Kind::unreadable || fault.kind == Kind::misplace ||
-           fault.kind == Kind::ruin || fault.kind == Kind::stale;
-  });
-  if (loses_power && !rots && prng.chance(1, 2)) {
+  // Records of several sectors, which a loss of power tears; those of 100 bytes are whole or gone.
+  if (loses_power && prng.chance(1, 2)) {
     plan.knobs.padding = 200 + prng.below(3000);
     plan.knobs.flush_max_us = std::max(plan.knobs.flush_max_us, 5 * ms);  // So that it finds one under way.
   }
@@ -526,7 +525,7 @@ const std::vector<ProfileInfo>& profiles() {
       {"crashes", "process crashes, pauses, starvation, restart loops, version changes, leadership transfers"},
       {"power", "power loss on one or all machines, which drops unflushed writes"},
       {"disks", "slow, failing, full and read-only disks"},
-      {"rot", "damaged, swapped and deleted files and lost disks, on a minority at a time"},
+      {"rot", "damaged and deleted files, lost disks and flipped memory, while one good copy of each write remains"},
       {"ruin", "crashes, followed by damage to more disks than the cluster tolerates"},
       {"clocks", "drifting, jumping and stopped clocks, distant dates, pauses"},
       {"leases", "lease reads under bounded clock drift, pauses, partitions, restarts and transfers"},

@@ -66,11 +66,14 @@ struct Fault {
     dead_disk,   // F-306: each sync fails, whoever is started there.
     full_disk,   // F-307: for a while, but for `amount` bytes.
     read_only,   // F-309: nothing can be changed, for a while.
-    rot,         // F-304: a byte of a stopped server's files.
+    rot,         // F-304: a bit or a sector of a server's files.
+    zeros,       // F-305: blocks of them read as zeros.
+    scatter,     // F-004: all servers stop, and each finds some damage.
+    flip,        // F-312: a bit in its memory; `amount` 1: in its digest.
     unreadable,  // F-304: sectors of them that cannot be read any more.
     misplace,    // F-305: a block of them is where another one belongs.
-    stale,       // F-305: a block of the log is as it was `amount` us ago.
-    unlink,      // F-707: one of them is gone.
+    stale,       // F-305: a block is as it was `amount` us ago.
+    unlink,      // F-707: one of them is gone, or cut short.
     wipe,        // F-311: it comes back with an empty disk.
     relapse,     // F-706: all disks but that of `server` are as they were `amount` us ago. The end of a run.
     ruin,        // F-004: everybody is down, and the disks of those whose bits are set in `amount` are damaged.

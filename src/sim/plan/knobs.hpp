@@ -15,9 +15,11 @@ inline constexpr unsigned weak_keys = 2;  // Registers behind the others.
 
 enum class Scenario : std::uint8_t {
   none,
-  files,     // F-507: reconfig is off, and a supervisor edits the server lines.
-  imported,  // server 1 starts as the only voter, and the others are listed and empty.
-  upgrade,   // F-207: every server starts in the release of the first feature level.
+  files,      // F-507: reconfig is off, and a supervisor edits the server lines.
+  imported,   // server 1 starts as the only voter, and the others are listed and empty.
+  upgrade,    // F-207: every server starts in the release of the first feature level.
+  bootstrap,  // empty servers run the bootstrap protocol, and each starts Raft as soon as it knows its cluster.
+  restored,   // the same, and several of them hold a backup.
 };
 
 struct Knobs {
@@ -96,6 +98,7 @@ struct Knobs {
     snapshot_entries = 10;
     limits.tail_entries_max = 10;
   }
+  [[nodiscard]] bool runs_bootstrap() const { return scenario >= Scenario::bootstrap; }
   [[nodiscard]] bool is_outcast(NodeId id) const { return ((outcasts >> (raw(id) - 1)) & 1U) != 0; }
   // I-402: what a request may take where all is well: ten round trips and flushes, and a heartbeat.
   [[nodiscard]] std::int64_t answer_max_us() const {

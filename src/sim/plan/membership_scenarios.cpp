@@ -72,12 +72,25 @@ void draw_added_scenario(Plan& plan) {
   }
 }
 
+// The servers appear one by one. A bootstrap names neither learners nor a first term.
+void draw_bootstrap(Plan& plan) {
+  constexpr std::array<std::string_view, 4> without{"calm", "episodes", "scenes", "leases"};
+  Prng prng(plan.seed * 2 + 29'000'000'001);
+  Knobs& knobs = plan.knobs;
+  if (knobs.scenario != Scenario::none || knobs.spares + knobs.learners + knobs.outcasts > 0 || knobs.servers < 2 ||
+      raw(knobs.first_term) != 0 || std::ranges::count(without, plan.profile) > 0 || !prng.chance(1, 4)) {
+    return;
+  }
+  knobs.scenario = plan.program == ProgramKind::replica && prng.chance(1, 2) ? Scenario::restored : Scenario::bootstrap;
+  draw_for_each_server(prng, plan, {.kind = Fault::Kind::power, .at_us = 1'500'000, .for_us = 2'000'000});
+}
+
 }  // namespace
 
 void draw_membership_scenario(Plan& plan) {
   constexpr std::array<std::string_view, 6> hosts{"network", "partitions", "crashes", "power", "disks", "clocks"};
   if (plan.program != ProgramKind::replica) {
-    return;
+    return draw_bootstrap(plan);
   }
   if (std::ranges::find(hosts, plan.profile) != hosts.end()) {
     draw_added_scenario(plan);
@@ -89,6 +102,7 @@ void draw_membership_scenario(Plan& plan) {
       plan.knobs.allows_single_voter = prng.chance(1, 2);
     }
   }
+  draw_bootstrap(plan);
 }
 
 }  // namespace quorate::sim

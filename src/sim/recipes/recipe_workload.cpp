@@ -35,7 +35,7 @@ RecipeWorkload::RecipeWorkload(const Surroundings& around, std::uint64_t seed)
 
 RecipeWorkload::~RecipeWorkload() = default;
 
-std::unique_ptr<Server> RecipeWorkload::make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
+std::unique_ptr<Server> RecipeWorkload::make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                                     std::uint64_t seed) {
   auto server = std::make_unique<ReplicaServer>(id, around_, founding, is_founder, seed, servers_, chronicle_);
   servers_.push_back(server.get());

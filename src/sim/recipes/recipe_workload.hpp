@@ -23,7 +23,7 @@ class RecipeWorkload final : public Workload {
   RecipeWorkload(const Surroundings& around, std::uint64_t seed);
   ~RecipeWorkload() override;
 
-  std::unique_ptr<Server> make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
+  std::unique_ptr<Server> make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                       std::uint64_t seed) override;
   void begin() override;
   void stop() override;

@@ -13,6 +13,27 @@ node::Node& RegisterServer::begin(Restart restart, const raft::Configuration& /*
   return registers_.emplace(std::move(loaded_), std::move(restart), around(), counters).node();
 }
 
+// Once for each disk, because a server stops the second time.
+bool RegisterServer::flip_memory(bool is_in_digest) {
+  if (!is_serving() || wear().was_flipped || disk().holds("data/last-divergence")) {
+    return false;
+  }
+  registers_->flip(is_in_digest);
+  wear().was_flipped = true;
+  wear().has_wrong_digest = is_in_digest;
+  wear().is_lost = wear().is_lost || is_in_digest;
+  wear().is_in_doubt = wear().is_in_doubt || is_in_digest;
+  return true;
+}
+
+// A flipped bit may show only much later, when a healed cluster has to be quiet.
+void RegisterServer::mend_memory() {
+  if (registers_) {
+    registers_->mend();
+    wear().has_wrong_digest = false;
+  }
+}
+
 // It waits in the socket, and is read before the next tick: a process may stop just before it looks.
 template <class Call>
 void RegisterServer::after_pause(Call call) {

@@ -18,6 +18,7 @@ class RegisterServer final : public Server {
   void write(const RegisterWrite& wanted, Reply reply);
   void read(std::uint32_t key, Reply reply);
   void read_here(std::uint32_t key, Index at_least, const Reply& reply);
+  bool flip_memory(bool is_in_digest) override;
 
  private:
   template <class Call>
@@ -30,6 +31,8 @@ class RegisterServer final : public Server {
   void on_output(const node::Output& output) override { registers_->note_proposals(output); }
   void apply() override { registers_->node().apply(SIZE_MAX); }
   void answer_reads(const node::Output& output) override { registers_->answer_reads(output); }
+  [[nodiscard]] std::uint64_t true_digest() const override { return registers_->true_digest(); }
+  void mend_memory() override;
   void ended(bool /*power*/) override { registers_.reset(); }
 
   RegisterStore loaded_{0};             // What the start is loading.

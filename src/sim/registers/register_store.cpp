@@ -134,7 +134,7 @@ void RegisterStore::set(std::size_t key, std::int64_t value) {
   values_[key] = value;
 }
 
-void RegisterStore::write_items(const formats::ItemWriter& write) const {
+void RegisterStore::write_items(const formats::ItemWriter& write, std::uint64_t flipped) const {
   const auto write_item = [&write](std::int64_t key, auto value) {
     std::array<char, item_bytes> item{};
     char* at = item.data();
@@ -143,7 +143,7 @@ void RegisterStore::write_items(const formats::ItemWriter& write) const {
     write({item.data(), item.size()});
   };
   write_item(time_key, time_);
-  write_item(log_digest_key, digest_);
+  write_item(log_digest_key, digest_ ^ flipped);
   write_item(digest_key, digest());
   for (std::size_t key = 0; key < values_.size(); ++key) {
     write_item(static_cast<std::int64_t>(key), values_[key]);

@@ -55,7 +55,7 @@ class RegisterStore final : public node::DetachedState {
   [[nodiscard]] std::uint64_t digest() const { return digest_ ^ values_digest_; }
 
   // To a snapshot and back. The sink refuses what does not hold together, and refers to this object.
-  void write_items(const formats::ItemWriter& write) const;
+  void write_items(const formats::ItemWriter& write, std::uint64_t flipped = 0) const;
   [[nodiscard]] formats::SnapshotSink sink() override;
 
  private:

@@ -16,7 +16,7 @@ constexpr std::uint64_t last_call_mark = std::uint64_t{1} << 62U;
 
 }  // namespace
 
-std::unique_ptr<Server> RegisterWorkload::make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
+std::unique_ptr<Server> RegisterWorkload::make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                                       std::uint64_t seed) {
   auto server = std::make_unique<RegisterServer>(id, around_, founding, is_founder, seed);
   servers_.push_back(server.get());

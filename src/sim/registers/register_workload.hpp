@@ -20,7 +20,7 @@ class RegisterWorkload final : public Workload {
  public:
   RegisterWorkload(const Surroundings& around, std::uint64_t seed) : around_(around), seed_(seed) {}
 
-  std::unique_ptr<Server> make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
+  std::unique_ptr<Server> make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                       std::uint64_t seed) override;
   void begin() override;
   void stop() override;

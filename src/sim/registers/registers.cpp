@@ -118,6 +118,17 @@ bool Registers::execute(const node::Committed& committed) {
   return true;
 }
 
+// With a flipped bit the snapshot does not load.
+void Registers::begin_snapshot(formats::ItemWriter write) {
+  store_.write_items(write, flips_.state);
+  (void)step_check(0);
+}
+
+bool Registers::step_check(std::size_t /*items*/) {
+  flips_.is_found = flips_.state != 0;
+  return true;
+}
+
 std::unique_ptr<node::DetachedState> Registers::load() const {
   return std::make_unique<RegisterStore>(around_.knobs.keys + weak_keys);
 }

@@ -15,6 +15,13 @@ struct BodyWriter {
   void operator()(const raft::Heartbeat& m) const { code.put(m.commit, m.round); }
   void operator()(const raft::HeartbeatReply& m) const { code.put(m.round); }
   void operator()(const raft::TimeoutNow& /*m*/) const {}
+  void operator()(const raft::LogReport& m) const {
+    code.put(m.attempt, m.last, m.commit, m.ceiling, m.configuration, m.is_inquiry);
+  }
+  void operator()(const raft::RepairRequest& m) const { code.put(m.after); }
+  void operator()(const raft::RepairEntries& m) const {
+    code.put(m.part.previous, m.part.commit, m.part.entries, m.last);
+  }
   void operator()(const auto& /*m*/) const { fail("no scope of the search has snapshots or reads"); }
 
   Code& code;

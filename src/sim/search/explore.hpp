@@ -1,9 +1,9 @@
 #pragma once
 
 // Exhaustive search of the real raft::Core in a small scope: breadth first over every order of messages (lost,
-// repeated, reordered), time-outs, disk writes, crashes, proposals and changes of the members that the scope's bounds
-// allow, with all invariants checked in every state. docs/internals/raft.md, "Exhaustive search", has the reductions
-// and the numbers.
+// repeated, reordered), time-outs, disk writes, crashes, damage, proposals and changes of the members that the scope's
+// bounds allow, with all invariants checked in every state. docs/internals/raft.md, "Exhaustive search", has the
+// reductions and the numbers.
 
 #include <cstddef>
 #include <cstdint>
@@ -30,6 +30,7 @@ struct Scope {
   std::uint32_t proposals = 0;
   std::uint32_t crashes = 0;
   std::uint32_t changes = 0;
+  std::uint32_t damages = 0;  // Crashes after which a log lacks its last one or two entries.
   // Of appends, that make one leader change its course towards one follower; no scope reaches the default.
   std::uint32_t refusals = 255;
   std::vector<std::vector<NodeId>> targets = {};  // Voters after a change: one of these.
@@ -38,6 +39,7 @@ struct Scope {
   bool has_heartbeats = true;    // Otherwise what is lost is not sent again.
   bool disk_is_instant = false;  // Otherwise every write is a step of its own.
   bool disk_lies = false;        // A crash loses term and vote, durable or not: breaks the rules, so it must be found.
+  bool trusts_timeout = false;   // Damage is taken for a torn write: loses a write, so it must be found.
   bool is_symmetric = false;     // The servers are interchangeable: the first time-out is server 1's.
 };
 

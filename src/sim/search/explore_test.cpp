@@ -87,6 +87,18 @@ TEST(explore, a_disk_that_forgets_votes_is_found_by_the_shortest_path) {
   EXPECT_FALSE(report.is_exhausted);
 }
 
+// I-104.
+TEST(explore, a_log_that_loses_its_end_costs_no_committed_entry) {
+  const SearchReport report = search(scope_named("lost-end"), 100'000);
+  EXPECT_GE(report.committed, 3U) << "a second leader has committed";
+}
+
+TEST(explore, a_timeout_that_ends_the_doubt_loses_a_write) {
+  const SearchReport report = explore(scope_named("doubt-timeout"), {});
+  ASSERT_TRUE(report.broken.has_value());
+  EXPECT_EQ(report.broken->invariant, "I-104: a leader lacks what was committed in an earlier term");
+}
+
 TEST(explore, a_run_is_the_same_each_time) {
   const SearchReport first = search(scope_named("pre-votes"), 5000);
   const SearchReport second = search(scope_named("pre-votes"), 5000);

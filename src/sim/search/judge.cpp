@@ -8,10 +8,18 @@ namespace {
 
 constexpr std::uint32_t servers_max = 5;
 
+// What damage has taken was acknowledged all the same.
+bool has_held(const View& view, std::size_t place, std::uint64_t chain) {
+  const auto holds = [place, chain](const std::vector<Mark>& log) {
+    return place < log.size() && log[place].chain == chain;
+  };
+  return holds(view.disk) || std::ranges::any_of(view.former, holds);
+}
+
 std::uint32_t disks_with(std::span<const View* const> views, std::size_t place, std::uint64_t chain) {
   std::uint32_t servers = 0;
   for (const View* view : views) {
-    if (place < view->disk.size() && view->disk[place].chain == chain) {
+    if (has_held(*view, place, chain)) {
       servers |= bit_of(view->id);
     }
   }
@@ -139,8 +147,7 @@ const char* judge_progress(const View& leader, std::span<const View* const> view
       continue;  // A newer leader may have changed that log since.
     }
     const std::size_t place = raw(match) - 1;
-    const std::vector<Mark>& disk = (*found)->disk;
-    if (place >= disk.size() || disk[place] != leader.log[place]) {
+    if (!has_held(**found, place, leader.log[place].chain)) {
       return "I-111: a leader counts on entries that its follower does not have on disk";
     }
   }

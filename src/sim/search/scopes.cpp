@@ -100,10 +100,41 @@ std::vector<Scope> changes() {
   return {removal, addition, replacement, whole};
 }
 
+std::vector<Scope> damage() {
+  const Scope lost_end = {.name = "lost-end",
+                          .words = "one leader, one proposal, one log loses its end, one time-out",
+                          .has_leader = true,
+                          .term_max = Term{2},
+                          .time_outs = 1,
+                          .proposals = 1,
+                          .damages = 1,
+                          .has_pre_vote = false,
+                          .has_step_down = false,
+                          .has_heartbeats = false,
+                          .disk_is_instant = true};
+  Scope timeout = lost_end;
+  timeout.name = "doubt-timeout";
+  timeout.words = "lost-end, with a timeout that ends the doubt: has to be found";
+  timeout.term_max = Term{2000};  // Such a server leaves a thousand terms behind.
+  timeout.time_outs = 3;
+  timeout.trusts_timeout = true;
+  Scope elections = lost_end;
+  elections.name = "lost-end-elections";
+  elections.words = "lost-end, with two more elections";
+  elections.term_max = Term{3};
+  elections.time_outs = 2;
+  Scope two = lost_end;
+  two.name = "two-lost-ends";
+  two.words = "lost-end, with damage twice, to one log or two";
+  two.damages = 2;
+  return {lost_end, timeout, elections, two};
+}
+
 std::vector<Scope> all() {
   std::vector<Scope> known = elections();
   std::ranges::move(replication(), std::back_inserter(known));
   std::ranges::move(changes(), std::back_inserter(known));
+  std::ranges::move(damage(), std::back_inserter(known));
   return known;
 }
 

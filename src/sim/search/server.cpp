@@ -25,6 +25,7 @@ constexpr int half_time_outs_max = 8;
 raft::Config config_of(NodeId self, const ServerSettings& settings) {
   raft::Config config;
   config.self = self;
+  config.incarnation = raft::Incarnation{.high = 0, .low = 1};
   config.timing =
       raft::Timing{.heartbeat_us = beat_us, .election_us = time_out_us, .stall_us = never_us, .catch_up_us = never_us};
   config.has_pre_vote = settings.has_pre_vote;
@@ -98,6 +99,8 @@ raft::Core Server::start() {
   raft::Recovered recovered;
   recovered.hard_state = disk_.hard_state;
   recovered.entries = disk_.entries;
+  recovered.loss = disk_.loss;
+  recovered.may_lack_last = disk_.may_lack_last;
   if (std::ranges::find(settings_.founders, self_) != settings_.founders.end()) {
     recovered.configuration.members = members_of(settings_.founders);
   }
@@ -115,6 +118,7 @@ void Server::pass(std::int64_t microseconds) {
 
 // By halves: a leap would count as a pause of this server.
 void Server::time_out() {
+  time_outs_in_doubt_ += disk_.may_lack_last ? 1U : 0U;
   const std::optional<std::uint64_t> before = view().campaign;
   for (int half = 0; half < half_time_outs_max; ++half) {
     pass(time_out_us / 2);
@@ -164,6 +168,24 @@ void Server::crash() {
   collect();
 }
 
+void Server::damage(std::size_t entries, bool knows_end) {
+  const raft::LogId ceiling = knows_end
+                                  ? raft::LogId{.term = disk_.entries.back().term, .index = disk_.entries.back().index}
+                                  : raft::LogId{.term = disk_.hard_state.term, .index = raft::unknown_index};
+  raft::Loss loss = disk_.loss.value_or(raft::Loss{});
+  loss.ceiling = std::max(loss.ceiling, ceiling);
+  for (const raft::Entry& entry : disk_.entries) {
+    if (entry.kind == raft::EntryKind::configuration) {
+      loss.configuration = std::max(loss.configuration, raft::LogId{.term = entry.term, .index = entry.index});
+    }
+  }
+  disk_.may_lack_last = settings_.trusts_timeout;
+  disk_.loss = settings_.trusts_timeout ? std::nullopt : std::optional(std::move(loss));
+  disk_.former.push_back(disk_.entries);
+  disk_.entries.resize(disk_.entries.size() - entries);
+  crash();
+}
+
 void Server::deliver(const Packet& packet) {
   const auto* follower = std::get_if<raft::Follower>(&core_.role_state());
   if (std::holds_alternative<raft::VoteRequest>(packet.message) && follower != nullptr && raw(follower->leader) != 0) {
@@ -206,6 +228,10 @@ void Server::collect() {
   }
   if (const auto* candidate = std::get_if<raft::Candidate>(&core_.role_state())) {
     last_campaign_ = candidate->campaign;
+  }
+  if (!core_.is_in_doubt()) {
+    disk_.loss.reset();
+    disk_.may_lack_last = false;
   }
   if (settings_.disk_is_instant && !writes_.empty()) {
     finish_first();
@@ -316,6 +342,9 @@ const Server::Course* Server::find_course(NodeId peer) const {
 
 // Into canonical form.
 void Server::depart(raft::Envelope&& envelope, std::vector<Packet>& into) {
+  if (std::holds_alternative<raft::ReadRequest>(envelope.message)) {
+    return;
+  }
   Packet packet{.from = self_, .to = envelope.to, .message = std::move(envelope.message)};
   auto* append = std::get_if<raft::AppendRequest>(&packet.message);
   if (append != nullptr && append->sequence != 0) {
@@ -413,6 +442,7 @@ View Server::view() const {
             .term_start = {},
             .log = marks(),
             .disk = marks_of(disk_.entries),
+            .former = {},
             .configurations = {},
             .voters = voters_of(core_.configuration()),
             .refusals = 0,
@@ -423,6 +453,8 @@ View Server::view() const {
       view.configurations.emplace_back(index, voters_of(core_.configuration_at(index).configuration));
     }
   }
+  std::ranges::transform(disk_.former, std::back_inserter(view.former),
+                         [](const auto& entries) { return marks_of(entries); });
   for (const raft::Progress& peer : core_.peers()) {
     view.matches.emplace_back(peer.id(), peer.match());
   }

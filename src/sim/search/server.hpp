@@ -7,6 +7,8 @@
 // other input moves a clock far: heartbeats are a microsecond apart, time-outs days. What the core decides by time:
 //   - stickiness: a vote request that reaches a follower finds it impatient; to refuse it in silence, as a
 //     patient one does, is to lose the message, which the network does anyway;
+//   - a repair: a time-out lets all reports and the fetch grow old. A server in doubt does not ask its leader
+//     what it needs, so only its log or the survey end the doubt;
 //   - CheckQuorum: a leader that lost its quorum steps down, an input of its own.
 // Numbers that only have to differ, or to be newer, are replaced in messages by small ones that say as much (canonical
 // form): the round of a heartbeat by 0 (no scope reads), an append's sequence by how often its course had changed, and
@@ -29,6 +31,7 @@ struct ServerSettings {
   bool has_pre_vote = true;
   bool disk_is_instant = false;  // Every write is durable before anything else happens.
   bool disk_lies = false;        // A crash loses term and vote, durable or not.
+  bool trusts_timeout = false;   // Damage is taken for a torn write.
 };
 
 // Position by position: the term, and a hash over everything up to there.
@@ -64,6 +67,7 @@ struct View {
   Index term_start{};                                         // Of a leader.
   std::vector<Mark> log = {};                                 // As the core has it.
   std::vector<Mark> disk = {};                                // What survives.
+  std::vector<std::vector<Mark>> former = {};                 // What the disk held before each damage.
   std::vector<std::pair<Index, Voters>> configurations = {};  // In the log, in order.
   Voters voters;                                              // In force at this server.
   std::uint64_t refusals = 0;                                 // Of a leader: the most that one follower's appends had.
@@ -78,11 +82,13 @@ class Server {
   // ---- Inputs. What they make the server say comes in take_sent().
   void time_out();             // The election timer runs out.
   void lose_quorum();          // A leader hears nobody for an election time-out.
-  void beat();                 // A leader's heartbeat is due.
+  void beat();                 // A leader's heartbeat is due, or the next step of a repair.
   bool propose(char command);  // False: refused.
   bool change(const std::vector<NodeId>& voters);
   void finish_write();  // The oldest one is durable.
   void crash();         // What is not durable is lost; it starts again at once.
+  // The same, and the log loses so many durable entries. `knows_end`: the mark is that of a clean stop.
+  void damage(std::size_t entries, bool knows_end);
   void deliver(const Packet& packet);
 
   [[nodiscard]] std::vector<Packet> take_sent();
@@ -99,6 +105,9 @@ class Server {
   struct Disk {
     raft::HardState hard_state;
     std::vector<raft::Entry> entries;
+    std::optional<raft::Loss> loss;
+    bool may_lack_last = false;
+    std::vector<std::vector<raft::Entry>> former;  // For the judges.
   };
   struct Write {
     raft::PersistToken token{};
@@ -143,6 +152,7 @@ class Server {
   raft::Core core_;
   std::deque<Write> writes_;
   std::vector<Course> courses_;
+  unsigned time_outs_in_doubt_ = 0;
   std::uint64_t last_campaign_ = 0;  // In this life.
   std::vector<Packet> sent_;
   std::optional<std::string> broken_;

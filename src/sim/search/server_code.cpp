@@ -47,6 +47,15 @@ void put_peer(Code& code, const raft::Progress& peer, const raft::Limits& limits
   code.put(peer.is_open(limits), is_quiet(peer), peer.told_commit, peer.departs.has_value());
 }
 
+void put_repair(Code& code, const raft::Core& core) {
+  const raft::LogRepair& repair = core.repair();
+  code.put(repair.ceiling(), repair.configuration(), repair.attempt(), core.repair_wait().absent, repair.last_source());
+  code.put(repair.fetch().has_value(), repair.fetch().value_or(raft::LogRepair::Fetch{}).reached);
+  for (const auto& [id, peer] : repair.peers()) {
+    code.put(id, peer.has_answered, peer.report ? std::optional(raft::Message(*peer.report)) : std::nullopt);
+  }
+}
+
 }  // namespace
 
 std::string Server::code() const {
@@ -60,6 +69,10 @@ std::string Server::code() const {
     put_peer(code, peer, core_.config().limits);
     const Course* course = find_course(peer.id());
     code.put(course == nullptr ? 0 : course->changes + 1);
+  }
+  code.put(disk_.former, core_.repair().is_active(), disk_.may_lack_last, time_outs_in_doubt_);
+  if (core_.repair().is_active()) {
+    put_repair(code, core_);
   }
   code.put(disk_.hard_state, disk_.entries, writes_.size());
   for (const Write& write : writes_) {

@@ -35,7 +35,8 @@ World::World(const Scope& scope)
       settings_{.founders = scope.founders,
                 .has_pre_vote = scope.has_pre_vote,
                 .disk_is_instant = scope.disk_is_instant,
-                .disk_lies = scope.disk_lies} {
+                .disk_lies = scope.disk_lies,
+                .trusts_timeout = scope.trusts_timeout} {
   for (std::uint32_t i = 0; i < servers_count; ++i) {
     start_.servers[i] = number_server(Server(NodeId{i + 1}, settings_));
   }
@@ -104,6 +105,8 @@ void World::perform(Server& server, const Action& action) const {
       return server.finish_write();
     case Act::crash:
       return server.crash();
+    case Act::damage:
+      return server.damage(action.detail / 2, action.detail % 2 == 1);
     case Act::deliver:
       return server.deliver(packets_[action.detail]);
   }
@@ -140,6 +143,13 @@ void World::list_actions(const State& state, std::vector<Action>& into) const {
     }
     if (state.budget.crashes < scope_.crashes) {
       into.push_back({.act = Act::crash, .server = i});
+    }
+    const std::size_t lost_max = state.budget.damages < scope_.damages ? std::min<std::size_t>(view.disk.size(), 2) : 0;
+    for (std::uint32_t detail = 2; detail < 2 * lost_max + 2; ++detail) {
+      into.push_back({.act = Act::damage, .server = i, .detail = detail});
+    }
+    if (servers_[state.servers[i]].core().repair().is_active()) {
+      into.push_back({.act = Act::beat, .server = i});
     }
     if (view.role != raft::Role::leader) {
       const bool is_first = state.budget.time_outs == 0 && scope_.is_symmetric;
@@ -182,6 +192,7 @@ bool World::step(const State& state, const Action& action, State& into) {
   into.budget.time_outs += action.act == Act::time_out ? 1U : 0U;
   into.budget.proposals += action.act == Act::propose ? 1U : 0U;
   into.budget.crashes += action.act == Act::crash ? 1U : 0U;
+  into.budget.damages += action.act == Act::damage ? 1U : 0U;
   into.budget.changes += action.act == Act::change ? 1U : 0U;
   into.messages.clear();
   std::ranges::set_union(state.messages, effect.sent, std::back_inserter(into.messages));
@@ -214,7 +225,9 @@ bool World::is_dead(const Facts& message, const State& state) const {
   switch (message.kind) {
     case 0: {  // VoteRequest
       const bool is_asked = from.role == raft::Role::candidate && from.campaign == message.campaign;
-      return message.is_pre ? !is_asked && !sender_learns : message.term < to.disk_term;
+      return message.is_pre
+                 ? !is_asked && !sender_learns
+                 : message.term < to.disk_term && (!sender_learns || raw(scope_.term_max) <= raw(message.term) + 1);
     }
     case 1: {  // VoteReply
       const bool is_awaited = to.role == raft::Role::candidate && to.campaign == message.campaign;
@@ -305,7 +318,7 @@ std::string World::announce(const Action& action) const {
     case Act::lose_quorum:
       return name + " has lost its quorum";
     case Act::beat:
-      return name + " sends heartbeats";
+      return name + " sends heartbeats, or goes on with its repair";
     case Act::propose:
       return name + " is asked to commit '" + std::string(1, static_cast<char>('a' + action.detail)) + "'";
     case Act::change: {
@@ -319,6 +332,9 @@ std::string World::announce(const Action& action) const {
       return name + " finishes its oldest write";
     case Act::crash:
       return name + " crashes, forgets what is not on its disk, and starts again";
+    case Act::damage:
+      return name + " starts again without its last " + std::to_string(action.detail / 2) + " entries, after " +
+             (action.detail % 2 == 1 ? "a clean stop" : "a crash");
     case Act::deliver: {
       const Packet& packet = packets_[action.detail];
       return name + " gets from " + std::to_string(raw(packet.from)) + ": " + raft::describe(packet.message);

@@ -21,12 +21,13 @@ namespace quorate::sim::search {
 
 inline constexpr std::size_t servers_count = 3;
 
-enum class Act : std::uint8_t { time_out, lose_quorum, beat, propose, change, finish_write, crash, deliver };
+enum class Act : std::uint8_t { time_out, lose_quorum, beat, propose, change, finish_write, crash, deliver, damage };
 
 struct Action {
   Act act = Act::beat;
   std::uint32_t server = 0;  // From 0; a message's receiver.
   std::uint32_t detail = 0;  // deliver: the message; propose: which one; change: the target.
+  // damage: twice the number of lost entries, and one more if the server knows where its log ended.
 
   [[nodiscard]] std::uint32_t packed() const;
   [[nodiscard]] static Action unpacked(std::uint32_t word);
@@ -36,16 +37,18 @@ struct Budget {
   std::uint32_t time_outs = 0;  // What was used; below 256, each.
   std::uint32_t proposals = 0;
   std::uint32_t crashes = 0;
-  std::uint32_t changes = 0;
+  std::uint32_t changes = 0;  // These two below 16.
+  std::uint32_t damages = 0;
 
   [[nodiscard]] std::uint32_t packed() const {
-    return time_outs | (proposals << 8U) | (crashes << 16U) | (changes << 24U);
+    return time_outs | (proposals << 8U) | (crashes << 16U) | (changes << 24U) | (damages << 28U);
   }
   [[nodiscard]] static Budget unpacked(std::uint32_t word) {
     return Budget{.time_outs = word & 0xffU,
                   .proposals = (word >> 8U) & 0xffU,
                   .crashes = (word >> 16U) & 0xffU,
-                  .changes = word >> 24U};
+                  .changes = (word >> 24U) & 0xfU,
+                  .damages = word >> 28U};
   }
 };
 

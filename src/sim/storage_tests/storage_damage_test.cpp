@@ -102,7 +102,7 @@ TEST(StorageDamage, a_last_write_torn_at_any_byte_is_cut_and_nothing_else_is) { 
     segment = "data/log/00000000000000000002.log";
   }
   after.restart();
-  const std::string whole = after.contents(segment);
+  forget_mark(after);  // With one, only whole sectors may be missing.
   const std::size_t start =
       std::size_t{3} * formats::log_block_bytes;  // Behind the header, the copied tail and its marker.
   const std::size_t length = formats::record_bytes(5200);
@@ -129,7 +129,15 @@ TEST(StorageDamage, whatever_sectors_of_the_last_write_arrive_nothing_before_it_
   for (std::uint32_t fates = 0; fates < 6561; ++fates) {  // 3^8
     Disk disk = before;
     std::uint32_t rest = fates;
-    disk.lose_power([&rest] { return static_cast<Disk::Fate>(std::exchange(rest, rest / 3) % 3); });
+    bool is_mangled = false;
+    disk.lose_power([&] {
+      const auto fate = static_cast<Disk::Fate>(std::exchange(rest, rest / 3) % 3);
+      is_mangled = is_mangled || fate == Disk::Fate::mangled;
+      return fate;
+    });
+    if (is_mangled) {
+      forget_mark(disk);  // With one, noise is damage.
+    }
     const auto recovery = look(disk);
     ASSERT_TRUE(recovery.may_start()) << "fates " << fates << ": " << all_of(recovery);
     ASSERT_GE(last_of(recovery), promises.last()) << "fates " << fates;
@@ -162,8 +170,11 @@ TEST(StorageDamage, the_very_last_record_is_protected_by_the_idle_marker) {  // 
   for (const bool marked : {false, true}) {
     Sample sample{marked};
     sample.disk.corrupt(first_segment, sample.end - formats::log_block_bytes + 200, 0x10);
+    EXPECT_FALSE(look(sample.disk).may_start()) << "no torn write flips a bit (R-124)";
+    forget_mark(sample.disk);
     const auto recovery = look(sample.disk);
-    // Without a successor nothing tells it from a torn write that nobody was told about.
+    // In a recycled segment of an earlier release, and without a successor, nothing tells it from a torn write that
+    // nobody was told about.
     EXPECT_EQ(recovery.may_start(), !marked) << all_of(recovery);
     EXPECT_TRUE(reports(recovery, marked ? Damage::Kind::corrupt_record : Damage::Kind::torn_tail));
     EXPECT_EQ(last_of(recovery), Index{5});
@@ -210,6 +221,7 @@ TEST(StorageDamage, a_header_of_the_file_before_is_found) {  // F-305
   auto header = formats::decode_segment_header(block);
   ASSERT_TRUE(header);
   ++header->generation;
+  forget_mark(disk);
   for (const bool is_newest : {true, false}) {
     header->starts -= is_newest ? 0 : 1;
     std::string before;

@@ -21,10 +21,11 @@ struct Forgetful {
     Life life{disk, promises, doubtful_segments};
     EXPECT_TRUE(life.start() && life.append(2, 100));
     const Promises kept = promises;
-    EXPECT_TRUE(life.append(1, 100));
+    EXPECT_TRUE(life.append(1, 2000));
     promises = kept;
     disk.restart();
-    disk.corrupt("data/log/00000000000000000001.log", 2 * formats::log_block_bytes + 200, 0x10);
+    disk.overwrite("data/log/00000000000000000001.log", 2 * formats::log_block_bytes + Disk::sector_bytes,
+                   std::string(Disk::sector_bytes, '\0'));
   }
 };
 

@@ -9,8 +9,8 @@
 #include "formats/entry/configuration.hpp"
 #include "formats/packing.hpp"
 #include "sim/testing/storage_life.hpp"
-#include "storage/repair.hpp"
-#include "storage/verify.hpp"
+#include "storage/damage/repair.hpp"
+#include "storage/damage/verify.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -321,6 +321,7 @@ TEST(StorageRecovery, a_torn_replacement_of_what_was_never_committed_is_no_damag
   ASSERT_TRUE(first && formats::decode_record(segment.substr(4096 + first->bytes), generation));
   // As if power had gone before the second one was on the disk, and nobody had been told of it.
   disk.overwrite(second_segment, 4096 + first->bytes, std::string(4096, '\0'));
+  forget_mark(disk);
   const auto recovery = look(disk);
   ASSERT_TRUE(recovery) << recovery.error().message;
   ASSERT_TRUE(recovery->may_start()) << describe(recovery->damage.front());
@@ -387,6 +388,8 @@ TEST(StorageRecovery, a_newest_segment_that_was_cut_shorter_is_damage) {  // R-1
   for (const std::uint64_t left : {bytes - 1, std::uint64_t{5} * 4096, std::uint64_t{2} * 4096, std::uint64_t{4096}}) {
     Sample damaged = sample;
     damaged.cut(first_segment, left);
+    EXPECT_FALSE(look(damaged.disk)->may_start()) << left;
+    forget_mark(damaged.disk);
     const auto recovery = look(damaged.disk);
     ASSERT_TRUE(recovery) << recovery.error().message;
     EXPECT_FALSE(recovery->may_start()) << left;
@@ -547,10 +550,10 @@ TEST(StorageRecovery, a_log_that_cannot_be_read_names_file_and_offset) {  // R-1
   ASSERT_TRUE(sample.disk.exists("data/log/00000000000000000002.log").value());
   sample.disk.fail_reads("data/log/00000000000000000002.log", (1U << 20) + 10);
   const auto recovery = look(sample.disk);
-  ASSERT_FALSE(recovery);
-  EXPECT_EQ(recovery.error().code, ErrorCode::corrupt) << "to be healed like other damage";
-  EXPECT_NE(recovery.error().message.find("0002.log cannot be read between offsets 4096 and "), std::string::npos)
-      << recovery.error().message;
+  ASSERT_TRUE(recovery) << recovery.error().message;
+  ASSERT_FALSE(recovery->may_start()) << "to be healed like other damage";
+  const std::string words = describe(recovery->damage.front());
+  EXPECT_TRUE(words.contains("0002.log at offset 4096") && words.contains("cannot be read")) << words;
 }
 
 // --- repair ---

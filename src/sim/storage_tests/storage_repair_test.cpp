@@ -5,9 +5,9 @@
 
 #include "formats/disk/log_format.hpp"
 #include "sim/testing/storage_life.hpp"
+#include "storage/damage/repair.hpp"
+#include "storage/damage/verify.hpp"
 #include "storage/founding_file.hpp"
-#include "storage/repair.hpp"
-#include "storage/verify.hpp"
 
 namespace quorate::sim {
 namespace {

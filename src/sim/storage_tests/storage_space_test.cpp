@@ -527,7 +527,7 @@ TEST(StorageSpace, a_start_that_finds_too_little_says_how_much_is_enough) {  // 
   Promises promises;
   {
     Life life{disk, promises, segments};
-    ASSERT_TRUE(life.start() && life.append(1, 90000));
+    ASSERT_TRUE(life.start() && life.append(1, 10) && life.append(1, 90000));
   }
   disk.restart();
   const std::uint64_t used = disk.used_bytes();
@@ -576,6 +576,7 @@ TEST(StorageSpace, a_start_that_finds_too_little_takes_nothing) {  // R-902
     Life life{disk, promises, small_segments};
     ASSERT_TRUE(life.start() && life.keep_house() && life.append(1, 90000));
   }
+  forget_mark(disk);  // The last record has to be copied.
   disk.set_capacity(disk.used_bytes());
   for (int start = 0; start < 5; ++start) {
     const std::uint64_t before = bytes_in_log_directory(disk);

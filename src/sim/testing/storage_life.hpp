@@ -46,6 +46,14 @@ inline void end_life(Disk& disk, int fate, std::uint64_t seed) {
   }
 }
 
+// Makes the identity file one of a release before 0.3.0, which has no mark.
+inline void forget_mark(Disk& disk) {
+  constexpr std::size_t mark_at = 112;
+  for (const std::size_t slot : {std::size_t{0}, storage::slot_bytes}) {
+    disk.overwrite("data/identity", slot + mark_at, std::string(storage::slot_bytes - mark_at, '\0'));
+  }
+}
+
 // What the outside knows, across all lives.
 struct Promises {
   std::map<Index, std::string> acked;               // Commands whose flush was finished.

@@ -202,8 +202,8 @@ void MembershipDriver::check_addresses() const {
 void MembershipDriver::check_first_voters() const {
   counters_.forming_rounds += node_.is_forming() ? 1U : 0U;
   const auto voters = std::ranges::count(current().members, raft::MemberRole::voter, &raft::Member::role);
-  if (around_.knobs.scenario == Scenario::imported && voters < std::ssize(listed_ids_) &&
-      (voters > 1 || node_.is_serving())) {
+  if ((around_.knobs.scenario == Scenario::imported || around_.knobs.scenario == Scenario::restored) &&
+      current().removed.empty() && voters < std::ssize(listed_ids_) && (voters > 1 || node_.is_serving())) {
     around_.judges.violate("R-422", fmt::format("server {} {} {} of the {} listed voters", raw(settings_.self.id),
                                                 voters > 1 ? "counts on" : "serves with", voters, listed_ids_.size()));
   }

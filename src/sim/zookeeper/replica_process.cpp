@@ -32,6 +32,9 @@ formats::SnapshotSink ReplicaProcess::sink() {
 }
 
 void ReplicaProcess::begin(Restart restart) {
+  if (raw(restart.stored.log.snapshot.index) == 0) {
+    loaded_ = tree::Tree(0);  // A damaged snapshot may have been loaded in part.
+  }
   const Knobs& knobs = around_.knobs;
   replica::ReplicaConfig config;
   static_cast<node::NodeConfig&>(config) = restart.config;

@@ -12,9 +12,8 @@ constexpr std::uint64_t connections_step = 16;  // Ids of different servers neve
 
 }  // namespace
 
-ReplicaServer::ReplicaServer(NodeId id, const Surroundings& around, const raft::Configuration& founding,
-                             bool is_founder, std::uint64_t seed, const std::vector<ReplicaServer*>& all,
-                             const Chronicle& chronicle)
+ReplicaServer::ReplicaServer(NodeId id, const Surroundings& around, raft::Configuration& founding, bool is_founder,
+                             std::uint64_t seed, const std::vector<ReplicaServer*>& all, const Chronicle& chronicle)
     : Server(id, around, founding, is_founder, seed),
       all_(all),
       chronicle_(chronicle),

@@ -33,7 +33,7 @@ class ClientEnd {
 
 class ReplicaServer final : public Server {
  public:
-  ReplicaServer(NodeId id, const Surroundings& around, const raft::Configuration& founding, bool is_founder,
+  ReplicaServer(NodeId id, const Surroundings& around, raft::Configuration& founding, bool is_founder,
                 std::uint64_t seed, const std::vector<ReplicaServer*>& all, const Chronicle& chronicle);
 
   // Before its first start. `history` outlives the run.

@@ -53,7 +53,7 @@ void ReplicaWorkload::judge_level(std::uint32_t level) {
 
 ReplicaWorkload::~ReplicaWorkload() = default;
 
-std::unique_ptr<Server> ReplicaWorkload::make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
+std::unique_ptr<Server> ReplicaWorkload::make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                                      std::uint64_t seed) {
   auto server = std::make_unique<ReplicaServer>(id, around_, founding, is_founder, seed, servers_, chronicle_);
   if (around_.knobs.has_keeper_extensions && around_.knobs.scenario != Scenario::upgrade &&

@@ -21,7 +21,7 @@ class ReplicaWorkload final : public Workload {
   ReplicaWorkload(const Surroundings& around, std::uint64_t seed);
   ~ReplicaWorkload() override;
 
-  std::unique_ptr<Server> make_server(NodeId id, const raft::Configuration& founding, bool is_founder,
+  std::unique_ptr<Server> make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                       std::uint64_t seed) override;
   void begin() override;
   void stop() override {

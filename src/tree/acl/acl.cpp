@@ -232,6 +232,10 @@ AclView AclTable::entries(AclId id) const {
   return list(id).entries;
 }
 
+bool AclTable::is_intact(AclId id) const {
+  return !contains(id) || checksum(ByteView(list(id).text.get(), list(id).text_bytes)) == list(id).hash;
+}
+
 std::uint64_t AclTable::content_hash(AclId id) const {
   return list(id).hash;
 }

@@ -49,6 +49,8 @@ class AclTable {
 
   // Hash of the list's contents, equal on every replica; the digest uses it in place of the id.
   [[nodiscard]] std::uint64_t content_hash(AclId id) const;
+  // False if the list's text no longer has that hash. An id that is not in use is intact.
+  [[nodiscard]] bool is_intact(AclId id) const;
 
   // While frozen, ids that fall out of use are kept aside (a snapshot may still write znodes that name them).
   void freeze();

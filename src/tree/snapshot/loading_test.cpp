@@ -67,6 +67,45 @@ struct Damage {
   std::function<void(std::vector<SnapshotItem>&)> inflict;
 };
 
+// The views of a snapshot's items point into the tree's memory.
+TEST_F(LoadingTest, a_flipped_bit_is_found_by_a_snapshot_and_by_a_check) {
+  const std::vector<SnapshotItem> items = take();
+  std::vector<const char*> places;
+  for (const SnapshotItem& item : items) {
+    if (const auto* znode = std::get_if<ZnodeImage>(&item); znode != nullptr && znode->name == "b") {
+      places = {znode->name.data(), znode->data.data()};
+    }
+  }
+  ASSERT_EQ(places.size(), 2U);
+  for (const bool is_snapshot : {false, true}) {
+    for (const std::size_t place : {0U, 1U}) {
+      Tree copy = *load(items);
+      copy.begin_snapshot([&](const SnapshotItem& item) {
+        if (const auto* znode = std::get_if<ZnodeImage>(&item); znode != nullptr && znode->name == "b") {
+          places = {znode->name.data(), znode->data.data()};
+        }
+      });
+      ASSERT_TRUE(copy.step_snapshot(1000) && copy.is_intact());
+      *const_cast<char*>(places[place]) ^= 1;  // NOLINT(cppcoreguidelines-pro-type-const-cast)
+      if (is_snapshot) {
+        copy.begin_snapshot([](const SnapshotItem&) {});
+      }
+      ASSERT_TRUE(is_snapshot ? copy.step_snapshot(1000) : copy.step_check(1000));
+      EXPECT_FALSE(copy.is_intact());
+    }
+  }
+}
+
+TEST_F(LoadingTest, a_check_sees_one_instant_and_gives_way_to_a_snapshot) {
+  for (int number = 0; !tree.step_check(1); ++number) {
+    ASSERT_EQ(create("/a/b/n" + std::to_string(number)), Status::ok);
+    ASSERT_TRUE(tree.create_session(next(), NodeId{1}, 4000, {}));
+  }
+  EXPECT_FALSE(tree.step_check(1) || tree.snapshot_running());
+  EXPECT_TRUE(load(take()));
+  EXPECT_TRUE(tree.is_intact());
+}
+
 TEST_F(LoadingTest, refuses_what_does_not_hold_together) {  // I-303.
   const std::vector<Damage> damages{
       {"no state record", [](auto& items) { items.erase(items.begin()); }},

@@ -1,4 +1,5 @@
-// A snapshot of one instant without a pause and without a copy of the tree (design chapter 7, R-601).
+// A snapshot of one instant without a pause and without a copy of the tree (design chapter 7, R-601), and the
+// same walk as a check of the tree against its digest.
 
 #include <functional>
 #include <utility>
@@ -14,14 +15,6 @@ namespace {
 constexpr std::uint32_t epoch_max = 15;   // What fits beside the data length.
 constexpr std::size_t steps_an_item = 8;  // Freed blocks are stepped over at this rate, so a slice stays a slice.
 
-SessionImage image_of(const Session& session) {
-  return {.id = session.id,
-          .password = session.password,
-          .timeout_ms = session.timeout_ms,
-          .owner = session.owner,
-          .generation = session.generation};
-}
-
 }  // namespace
 
 bool TreeState::is_ahead(SlotNumber slot) const {
@@ -30,7 +23,22 @@ bool TreeState::is_ahead(SlotNumber slot) const {
   return chunk < walk.chunk_end && (chunk > walk.chunk || (chunk == walk.chunk && position >= walk.position));
 }
 
+void TreeState::write_session(const Session& session) {
+  walk.terms_left -= session_term(session);
+  if (walk.write) {
+    walk.write(SessionImage{.id = session.id,
+                            .password = session.password,
+                            .timeout_ms = session.timeout_ms,
+                            .owner = session.owner,
+                            .generation = session.generation});
+  }
+}
+
 void TreeState::write_image(SlotNumber slot, std::uint64_t key) {
+  walk.terms_left -= terms_of(slot, key);
+  if (!walk.write) {
+    return;
+  }
   const Znode& znode = znodes.at(slot);
   const Extra* extra = znodes.find_extra(slot);
   ZnodeImage image{.slot = Slot{slot},
@@ -73,7 +81,7 @@ void TreeState::before_session_change(SessionId id) {
   if (walk.sessions_excepted.emplace(raw(id), true).second) {
     const Session* session = sessions.find(id);
     ensure(session != nullptr, "only what exists changes");
-    walk.write(image_of(*session));
+    write_session(*session);
   }
 }
 
@@ -83,21 +91,34 @@ void TreeState::mark_new_session(SessionId id) {
   }
 }
 
+void TreeState::begin_walk(std::function<void(const SnapshotItem&)> write) {
+  ensure(!walk.running, "at most one walk runs at a time");
+  ensure(!undoing && !loading.active, "a snapshot stands between operations");
+  ensure(leftovers.empty(), "a snapshot would take unlinked znodes for part of the tree");
+  walk.write = std::move(write);
+  walk.terms_left = znode_digest + session_digest;
+  walk.running = true;
+  walk.sessions_done = false;
+  walk.chunk_end = znodes.chunk_count();
+  walk.epoch = static_cast<std::uint32_t>(walk.bare_abandons) + 1;  // Marks of abandoned walks are older epochs'.
+  acls.freeze();
+}
+
+void TreeState::end_walk(std::size_t bare_abandons) {
+  acls.thaw();
+  const bool has_found_fault = walk.has_found_fault;
+  walk = SnapshotWalk{};
+  walk.has_found_fault = has_found_fault;
+  walk.bare_abandons = bare_abandons;
+}
+
 void Tree::begin_snapshot(std::function<void(const SnapshotItem&)> write) {
   TreeState& state = *state_;
   SnapshotWalk& walk = state.walk;
-  ensure(!walk.running, "at most one snapshot runs at a time");
-  ensure(!state.undoing && !state.loading.active, "a snapshot stands between operations");
-  ensure(state.leftovers.empty(), "a snapshot would take unlinked znodes for part of the tree");
-  const std::size_t abandons = walk.bare_abandons;
-  walk = SnapshotWalk{};
-  walk.write = std::move(write);
-  walk.running = true;
-  walk.sessions_done = false;
-  walk.chunk_end = state.znodes.chunk_count();
-  walk.bare_abandons = abandons;
-  walk.epoch = static_cast<std::uint32_t>(abandons) + 1;  // Marks that abandoned walks left are older epochs'.
-  state.acls.freeze();
+  if (!snapshot_running()) {
+    abandon_snapshot();  // A check gives way.
+  }
+  state.begin_walk(std::move(write));
   walk.write(StateImage{.last_zxid = state.last_zxid,
                         .last_time = state.time.last,
                         .switches = state.switches,
@@ -116,6 +137,9 @@ bool Tree::step_snapshot(std::size_t items) {
   SnapshotWalk& walk = state.walk;
   ensure(walk.running, "a snapshot was begun");
   std::size_t steps = items * steps_an_item;
+  for (; walk.acl < state.acls.id_end() && steps > 1; ++walk.acl, --steps) {
+    walk.has_found_fault = walk.has_found_fault || !state.acls.is_intact(static_cast<AclId>(walk.acl));
+  }
   while (!walk.sessions_done && items > 0 && steps-- > 0) {
     const Session* session =
         walk.sessions_started ? state.sessions.find_after(walk.session_cursor) : state.sessions.find_first();
@@ -126,7 +150,7 @@ bool Tree::step_snapshot(std::size_t items) {
     walk.sessions_started = true;
     walk.session_cursor = session->id;
     if (!walk.sessions_excepted.contains(raw(session->id))) {
-      walk.write(image_of(*session));
+      state.write_session(*session);
       --items;
     }
   }
@@ -154,12 +178,27 @@ bool Tree::step_snapshot(std::size_t items) {
     }
     state.znodes.set_epoch(slot, 0);
   }
-  if (!walk.sessions_done || walk.chunk < walk.chunk_end) {
+  if (!walk.sessions_done || walk.chunk < walk.chunk_end || walk.acl < state.acls.id_end()) {
     return false;
   }
-  state.acls.thaw();
-  walk = SnapshotWalk{};  // The walk has passed and cleared every mark.
+  walk.has_found_fault = walk.has_found_fault || walk.terms_left != 0;
+  state.end_walk(0);  // The walk has passed and cleared every mark.
   return true;
+}
+
+bool Tree::step_check(std::size_t items) {
+  TreeState& state = *state_;
+  if (snapshot_running() || (!state.walk.running && has_leftovers())) {
+    return false;
+  }
+  if (!state.walk.running) {
+    state.begin_walk(nullptr);
+  }
+  return step_snapshot(items);
+}
+
+bool Tree::is_intact() const {
+  return !state_->walk.has_found_fault;
 }
 
 void Tree::abandon_snapshot() {
@@ -167,10 +206,8 @@ void Tree::abandon_snapshot() {
   if (!state.walk.running) {
     return;
   }
-  state.acls.thaw();
   const std::size_t abandons = state.walk.bare_abandons + 1;
-  state.walk = SnapshotWalk{};
-  state.walk.bare_abandons = abandons;
+  state.end_walk(abandons);
   if (abandons + 1 > epoch_max) {
     state.sweep_marks();  // Epochs have run out: once in fifteen failures in a row, all marks are wiped.
   }
@@ -188,7 +225,7 @@ void TreeState::sweep_marks() {
 }
 
 bool Tree::snapshot_running() const {
-  return state_->walk.running;
+  return state_->walk.running && state_->walk.write;
 }
 
 }  // namespace quorate::tree

@@ -249,6 +249,11 @@ void MemberReporter::report(const admin::Inquiry& inquiry, Receiver receiver) {
       [this, inquiry, then = std::move(receiver)](const std::optional<admin::MachineReport>& machine) mutable {
         admin::Checkup checkup = checkup_of(config_, sources_.replica);
         checkup.machine = machine;
+        const host::RepairStats& repairs = sources_.repairs;
+        checkup.damage = {.found = repairs.found,
+                          .repaired = repairs.repaired,
+                          .latest_fault = repairs.latest_fault,
+                          .wait = repairs.wait};
         checkup.zookeeper_leader = sources_.zookeeper_leader();
         visit_fronts(inquiry, [found = std::move(checkup), last = std::move(then)](admin::Report report) mutable {
           report.checkup = std::move(found);

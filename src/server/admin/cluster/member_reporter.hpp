@@ -27,6 +27,7 @@ class MemberReporter {
   struct Sources {
     replica::Replica& replica;
     const host::LogWriter& log;
+    const host::RepairStats& repairs;
     const HistoryService& history;
     const DegradationControl& degradation;
     AdminDesk& admin;

@@ -260,6 +260,7 @@ void AdminDesk::gather_server(admin::ServerStatus& into) const {
     into.serving = has_service(sources_.replica, config_.cluster, now_);
     into.role = role_in(sources_.replica);
     into.ensemble = ensemble_status(sources_.replica, *sources_.peers, config_.cluster, now_);
+    into.ensemble->repair_wait = sources_.storage.repairs().wait;
     into.read_only_mode = sources_.clients.loops().is_read_only();
     into.serving = into.serving || into.read_only_mode;
     into.role = into.read_only_mode ? admin::Role::read_only : into.role;
@@ -301,6 +302,7 @@ std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontSt
   metrics->node = sources_.replica.node().stats();
   metrics->log = sources_.storage.log().stats();
   metrics->snapshots = sources_.storage.snapshotter().stats();
+  metrics->repairs = sources_.storage.repairs();
   if (sources_.peers) {
     metrics->peers = sources_.peers->link_stats();
     metrics->snapshots_sent = sources_.storage.catch_up()->snapshots_sent();

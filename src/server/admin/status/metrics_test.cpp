@@ -147,6 +147,9 @@ const std::map<std::string_view, std::string_view> constant = {
     {"ensemble_auth_success", "the scheme is off here; test/ensemble_auth.py moves it"},
     {"ensemble_auth_fail", "the scheme is off here; test/ensemble_auth.py moves it"},
     {"ensemble_auth_skip", "the scheme is off here; test/ensemble_auth.py moves it"},
+    {"damage_found", "nothing is damaged here; test/damage.py moves it"},
+    {"damage_repaired", "nothing is damaged here; test/damage.py moves it"},
+    {"log_incomplete", "nothing is damaged here; test/damage.py moves it"},
     {"caps", "there is no cap here; test/caps.py moves it"},
     {"caps_ignored", "there is no cap here; test/caps.py moves it"},
     {"requests_delayed_by_caps", "there is no cap here; test/caps.py moves it"},
@@ -373,6 +376,9 @@ TEST(metrics, every_name_moves_or_is_listed_as_constant) {
     ASSERT_FALSE(first.empty()) << metric.name;
     if (metric.name == "degradation_level") {
       continue;  // It moves only if a tick falls into the moment at maxCnxns. test/admin_http.py walks the levels.
+    }
+    if (metric.name.starts_with("scrub_")) {
+      continue;  // They move every few seconds. test/damage.py waits for that.
     }
     bool moved = false;
     for (const Figures& look : looks) {

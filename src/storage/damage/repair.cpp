@@ -1,13 +1,14 @@
-#include "storage/repair.hpp"
+#include "storage/damage/repair.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>
 
 #include "base/ensure.hpp"
 #include "formats/entry/configuration.hpp"
+#include "storage/damage/log_cut.hpp"
+#include "storage/damage/verify.hpp"
 #include "storage/founding_file.hpp"
 #include "storage/segment.hpp"
-#include "storage/verify.hpp"
 #include "storage/wal.hpp"
 #include "storage/whole_file.hpp"
 
@@ -84,6 +85,11 @@ Result<void> Repair::plan() {
       snapshots_.push_back(damage.file);
     }
   }
+  if (recovery_.is_incomplete) {
+    return failure(ErrorCode::refused,
+                   "this server's log is being repaired from the other servers: start them all. If the missing writes "
+                   "are gone for good, run this command with --accept-loss");
+  }
   if (recovery_.may_start()) {
     if (snapshots_.empty()) {
       return failure(ErrorCode::refused, "nothing to repair: a server can start from this directory");
@@ -94,10 +100,11 @@ Result<void> Repair::plan() {
       return std::unexpected(has_peers.error());
     }
     if (*has_peers) {
-      return failure(ErrorCode::refused,
-                     "cannot repair a cluster member: it would vote without entries that it has acknowledged. Start a "
-                     "majority of the other servers and then this one, so that it resyncs from the leader. If they are "
-                     "permanently lost, create a new cluster from this data with quorate rescue");
+      return failure(
+          ErrorCode::refused,
+          "cannot repair a cluster member: it would vote without entries that it has acknowledged. Start "
+          "it and the other servers, and it fetches what is missing from them. If they are permanently lost, "
+          "create a new cluster from this data with quorate rescue");
     }
     if (!recovery_.snapshot && raw(log.position.last_index) == 0) {
       return failure(ErrorCode::refused,
@@ -148,7 +155,7 @@ std::string Repair::describe() const {
     text += fmt::format("lost: an unknown number of entries after entry {}\n", raw(good));
   }
   return text +
-         "do not repair a server whose configuration lists other servers: it resyncs from the leader\n"
+         "do not repair a server whose configuration lists other servers: it fetches what is missing from them\n"
          "clients that have seen the lost writes must start new sessions; quarantined files are never read again\n";
 }
 
@@ -217,12 +224,12 @@ Result<void> Repair::act() {
 }  // namespace
 
 Result<RepairReport> repair(const formats::ContentFormat& format, Disk& disk, const Paths& paths,
-                            const Executor& executor, bool act, bool is_log_named) {
+                            const Executor& executor, bool act, bool is_log_named, const formats::SnapshotSink& sink) {
   auto directory = DataDirectory::inspect(format, disk, paths);
   if (!directory) {
     return std::unexpected(directory.error());
   }
-  const auto recovery = recover_everything(*directory, executor);
+  const auto recovery = recover_everything(*directory, executor, sink);
   if (!recovery) {
     return std::unexpected(recovery.error());
   }
@@ -243,7 +250,7 @@ Result<RepairReport> repair(const formats::ContentFormat& format, Disk& disk, co
   if (auto done = repair.act(); !done) {
     return std::unexpected(done.error());
   }
-  const auto after = recover_everything(*directory, executor);
+  const auto after = recover_everything(*directory, executor, sink);
   if (!after) {
     return std::unexpected(after.error());
   }
@@ -251,6 +258,46 @@ Result<RepairReport> repair(const formats::ContentFormat& format, Disk& disk, co
     return failure(ErrorCode::corrupt, fmt::format("the repair failed; the removed data is in {}:\n{}",
                                                    repair.quarantine(), describe(*directory, *after)));
   }
+  return report;
+}
+
+Result<RepairReport> accept_loss(const formats::ContentFormat& format, Disk& disk, const Paths& paths, bool act) {
+  const auto directory = DataDirectory::peek(format, disk, paths, NodeId{});
+  if (!directory) {
+    return std::unexpected(directory.error());
+  }
+  if (!*directory) {
+    return failure(ErrorCode::not_found, paths.data + " is not a data directory");
+  }
+  const std::optional<StoredLoss> loss = (*directory)->loss();
+  if (!loss) {
+    return failure(ErrorCode::refused,
+                   "there is no loss to accept: this server is not waiting for missing entries. A damaged member finds "
+                   "that out when it starts. For a standalone server, run this command without --accept-loss");
+  }
+  if (!disk.exists((*directory)->salvage_directory()).value_or(false)) {
+    return failure(ErrorCode::refused,
+                   fmt::format("{} does not exist: pass the log's directory (dataLogDir) with --log-dir",
+                               (*directory)->salvage_directory()));
+  }
+  const std::string extent = loss->ceiling.index == raft::unknown_index
+                                 ? "an unknown number of entries"
+                                 : fmt::format("entries up to {}", raw(loss->ceiling.index));
+  RepairReport report{
+      .done = act,
+      .quarantine = (*directory)->salvage_directory(),
+      .text = fmt::format(
+          "server {} may have acknowledged {}, and has lost some of them\n"
+          "accepting that lets it vote again, with what the running servers can still give it; other members that wait "
+          "follow this decision\n"
+          "lost: every acknowledged write that only absent servers have. If one of those returns, it stops with exit "
+          "code "
+          "25, and has to start empty\n",
+          raw((*directory)->identity().node), extent)};
+  if (const Result<void> written = act ? write_acceptance(**directory, *loss) : Result<void>{}; !written) {
+    return std::unexpected(written.error());
+  }
+  report.text += act ? "the loss is accepted; a running server goes on within a few seconds\n" : "";
   return report;
 }
 

@@ -10,7 +10,7 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "formats/peer/peer_hello.hpp"
-#include "host/peers/peer_options.hpp"
+#include "host/common/peer_options.hpp"
 #include "paxos/founding.hpp"
 #include "raft/configuration.hpp"
 #include "storage/data_directory.hpp"

@@ -20,8 +20,13 @@ struct RepairReport {
 
 // With `act` false it only says what it would do. Refused where nothing is wrong, where nothing usable is left, and
 // where the whole log is missing, unless `is_log_named`: then that is the place where it was. A crash in the middle
-// leaves a directory that still does not start; repairing it again ends what was begun.
+// leaves a directory that still does not start; repairing it again ends what was begun. `sink` is as for verify().
 Result<RepairReport> repair(const formats::ContentFormat& format, Disk& disk, const Paths& paths,
-                            const Executor& executor, bool act, bool is_log_named = false);
+                            const Executor& executor, bool act, bool is_log_named = false,
+                            const formats::SnapshotSink& sink = {});
+
+// `quorate repair --accept-loss`: lets a member whose log is incomplete stop waiting for the others. Its server
+// may be running. Refused where no loss is recorded.
+Result<RepairReport> accept_loss(const formats::ContentFormat& format, Disk& disk, const Paths& paths, bool act);
 
 }  // namespace quorate::storage

@@ -1,9 +1,10 @@
-#include "storage/verify.hpp"
+#include "storage/damage/verify.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>
 
 #include "storage/flush_job.hpp"
+#include "storage/founding_file.hpp"
 
 namespace quorate::storage {
 namespace {
@@ -80,7 +81,7 @@ std::string describe_loss(const Recovery& recovery) {
 }  // namespace
 
 Verdict judge(const Recovery& recovery) {
-  if (!recovery.may_start()) {
+  if (!recovery.may_start() || recovery.is_incomplete) {
     return Verdict::stops_start;
   }
   const bool sound =
@@ -97,26 +98,35 @@ std::string describe(const DataDirectory& directory, const Recovery& recovery, b
   for (const Damage& damage : recovery.damage) {
     text += fmt::format("- {}\n", describe(damage));
   }
+  if (recovery.is_incomplete) {
+    text += fmt::format("- an earlier start has moved damaged segments to {}, and the log is not complete again yet\n",
+                        directory.salvage_directory());
+  }
   switch (judge(recovery)) {
     case Verdict::sound:
       return text + fmt::format("OK: {}\n", describe_contents(recovery));
     case Verdict::damaged_spares:
       return text +
-             "WARNING: damaged without data loss; a server can start. Check the disk, and let the server take two new "
-             "snapshots\n";
+             "WARNING: damaged without data loss; a server can start. It replaces the damaged files when it runs; "
+             "check the "
+             "disk\n";
     case Verdict::stops_start:
-      return text + fmt::format("DAMAGED: acknowledged writes may be missing, so a server will not start ({})\n",
-                                describe_loss(recovery));
+      return text +
+             fmt::format(
+                 "DAMAGED: acknowledged writes may be missing ({}). A standalone server will not start; a member "
+                 "of a cluster fetches them from the others\n",
+                 describe_loss(recovery));
   }
   return text;
 }
 
-Result<Recovery> recover_everything(DataDirectory& directory, const Executor& executor) {
-  return recover(directory, {}, executor, RecoverOptions{.everything = true});
+Result<Recovery> recover_everything(DataDirectory& directory, const Executor& executor,
+                                    const formats::SnapshotSink& sink) {
+  return recover(directory, sink, executor, RecoverOptions{.everything = true});
 }
 
 Result<VerifyReport> verify(const formats::ContentFormat& format, Disk& disk, const Paths& paths,
-                            const Executor& executor, bool is_verbose) {
+                            const Executor& executor, bool is_verbose, const formats::SnapshotSink& sink) {
   auto directory = DataDirectory::inspect(format, disk, paths);
   if (!directory) {
     return std::unexpected(directory.error());
@@ -124,7 +134,10 @@ Result<VerifyReport> verify(const formats::ContentFormat& format, Disk& disk, co
   if (auto opened = open_ready_files(*directory, disk); !opened) {
     return std::unexpected(opened.error());
   }
-  const auto recovery = recover_everything(*directory, executor);
+  if (const auto founding = read_founding(*directory); !founding) {
+    return std::unexpected(founding.error());
+  }
+  const auto recovery = recover_everything(*directory, executor, sink);
   if (!recovery) {
     return std::unexpected(recovery.error());
   }

@@ -1,4 +1,4 @@
-#include "host/peers/founding_desk.hpp"
+#include "host/startup/founding_desk.hpp"
 
 #include <fmt/format.h>
 #include <iterator>
@@ -43,8 +43,8 @@ FoundingDesk::FoundingDesk(const PeerOptions& options, storage::DataDirectory& d
                            const paxos::FoundingState& state)
     : directory_(directory),
       import_(options.read_import ? options.read_import(directory) : ImportDecision{}),
-      founding_(founding_config(options, directory, import_.has_imported, state.restore.backup.has_value()), state,
-                Prng(options.random())) {}
+      founding_{founding_config(options, directory, import_.has_imported, state.restore.backup.has_value()), state,
+                Prng(options.random())} {}
 
 void FoundingDesk::receive(NodeId from, const paxos::FoundingMessage& message) {
   founding_.step(from, message);

@@ -1,0 +1,140 @@
+#include "host/disk/file_scrubber.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "storage/founding_file.hpp"
+
+namespace quorate::host {
+
+namespace {
+
+constexpr std::int64_t pause_a_pass = 4;
+
+}  // namespace
+
+void FileScrubber::tick(MonoTime now) {
+  std::erase_if(bad_, [this](Repair& repair) { return finish_repair(repair); });
+  if (is_reading_ || failed_ || now < next_slice_) {
+    return;
+  }
+  const bool is_first = !scan_;
+  if (is_first) {
+    scan_.emplace(tools_.directory, tools_.wal.extent(), tools_.snapshotter.newest());
+    pass_began_ = now;
+  }
+  is_reading_ = true;
+  environment_.run_on(DiskThread::scrub, [this, is_first] {
+    environment_.run_on_loop([this, slice = read_slice(is_first)] { take(slice); });
+  });
+}
+
+FileScrubber::Slice FileScrubber::read_slice(bool is_first) {
+  Slice slice;
+  if (is_first) {
+    scrub_small_files(slice);
+  }
+  slice.bytes = scan_->step(options_.scrub_bytes_a_second, slice.found);
+  slice.is_last = scan_->is_done();
+  return slice;
+}
+
+void FileScrubber::scrub_small_files(Slice& slice) {
+  storage::DataDirectory& directory = tools_.directory;
+  const auto note = [&slice](const Result<std::optional<std::string>>& fault) {
+    if (fault && *fault) {
+      slice.rewritten.push_back(**fault);
+    } else if (!fault && fault.error().code == ErrorCode::io) {
+      slice.failure = fault.error();
+    }
+  };
+  note(directory.scrub_identity());
+  if (!founding_) {
+    founding_ = storage::read_founding(directory).value_or(std::nullopt);
+  }
+  if (founding_ && founding_->cluster) {
+    note(storage::scrub_founding(directory, *founding_));
+  }
+}
+
+void FileScrubber::take(const Slice& slice) {
+  is_reading_ = false;
+  failed_ = slice.failure;
+  stats_.file_bytes += slice.bytes;
+  for (const std::string& fault : slice.rewritten) {
+    options_.logger.error(
+        fmt::format("scrubbing found a damaged file, and has written it again; check the disk. {}", fault));
+    stats_.note_repaired(fault);
+  }
+  for (const storage::BadFile& file : slice.found) {
+    begin_repair(file);
+  }
+  // A record or a block is read whole, so a slice may be larger than a second's share.
+  const MonoTime now = environment_.now();
+  const auto extra_seconds = static_cast<std::int64_t>(slice.bytes / options_.scrub_bytes_a_second) - 1;
+  next_slice_ = after_ms(now, std::max<std::int64_t>(extra_seconds, 0) * 1000);
+  if (slice.is_last) {
+    scan_.reset();
+    ++stats_.file_passes;
+    next_slice_ = after_us(now, std::max(options_.scrub_pause_ms * 1000, pause_a_pass * elapsed_us(pass_began_, now)));
+  }
+}
+
+void FileScrubber::begin_repair(const storage::BadFile& file) {
+  const auto is_same = [&file](const Repair& repair) {
+    return repair.file.segment == file.segment && repair.file.snapshot == file.snapshot;
+  };
+  // The server may have released the segment, or replaced the snapshot by two newer ones, since the pass began.
+  const bool is_snapshot = file.segment == 0;
+  const bool is_purged = is_snapshot && file.is_gone && file.snapshot < tools_.snapshotter.newest();
+  if (is_purged || (!is_snapshot && file.segment < tools_.wal.extent().first) || std::ranges::any_of(bad_, is_same)) {
+    return;
+  }
+  options_.logger.error(
+      fmt::format("scrubbing found a damaged file, which a new snapshot will replace; check the disk. {}", file.fault));
+  stats_.note_found(file.fault);
+  const Snapshotter& snapshotter = tools_.snapshotter;
+  bad_.push_back({.file = file,
+                  .snapshots_before = snapshotter.stats().taken + (snapshotter.is_running() ? 1 : 0),
+                  .needed = is_snapshot ? std::optional(file.snapshot) : std::nullopt});
+  if (is_snapshot) {
+    tools_.snapshotter.distrust(file.snapshot);
+  } else if (file.segment == tools_.wal.extent().last) {
+    tools_.log.close_segment();
+  }
+}
+
+// A snapshot from before the finding does not count, because it may be the damaged one, or not have been reread yet.
+bool FileScrubber::is_covered(const Repair& repair) const {
+  const Snapshotter& snapshotter = tools_.snapshotter;
+  return repair.needed && snapshotter.stats().taken > repair.snapshots_before && snapshotter.newest() >= *repair.needed;
+}
+
+bool FileScrubber::is_snapshot_due() const {
+  const Index applied = tools_.node.applied();
+  return raw(applied) > 0 && std::ranges::any_of(bad_, [&](const Repair& repair) {
+           return repair.needed && applied >= *repair.needed && !is_covered(repair);
+         });
+}
+
+bool FileScrubber::finish_repair(Repair& repair) {
+  const storage::BadFile& file = repair.file;
+  if (!repair.needed && file.segment < tools_.wal.extent().last) {
+    repair.needed = previous(std::max(tools_.wal.condemn(file.segment), Index{1}));
+  }
+  if (!is_covered(repair)) {
+    return false;
+  }
+  if (file.segment != 0) {
+    tools_.log.release(next(*repair.needed));
+  } else if (file.snapshot < tools_.snapshotter.newest()) {
+    tools_.snapshotter.discard(file.snapshot);
+  }
+  ++stats_.repaired;
+  options_.logger.info(
+      fmt::format("the snapshot at index {} has replaced the damaged file", raw(tools_.snapshotter.newest())));
+  return true;
+}
+
+}  // namespace quorate::host

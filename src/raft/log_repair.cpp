@@ -1,0 +1,265 @@
+#include "raft/log_repair.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "raft/quorum.hpp"
+
+namespace quorate::raft {
+
+namespace {
+
+constexpr std::size_t strangers_max = 64;        // Of the servers that are asked without being members here.
+constexpr std::int64_t fetch_patience_max = 16;  // Election timeouts for one part.
+constexpr std::int64_t give_up_timeouts = 3;     // Without progress, before an accepted loss takes effect.
+
+// The position of `log` that an entry of `run` is known to follow.
+std::optional<LogId> find_link(const SalvagedRun& run, const Log& log, Index commit) {
+  ensure(!run.entries.empty() && run.entries.back().index > commit, "a run has something to add");
+  const Entry& first = run.entries.front();
+  // By the log matching property, one entry in common makes all earlier ones equal.
+  for (Index index = std::min(log.last().index, run.entries.back().index); index >= std::max(first.index, commit);
+       index = previous(index)) {
+    const LogId id{.term = run.entries[raw(index) - raw(first.index)].term, .index = index};
+    if (log.holds(id)) {
+      return id;
+    }
+  }
+  const Index before = previous(first.index);
+  const std::optional<Term> term = before < commit ? std::nullopt : log.term_at(before);
+  // A leader's entries follow each other, and so do committed ones.
+  const bool is_link =
+      term && (term == run.previous_term || term == first.term || (before == commit && run.commit >= first.index));
+  return is_link ? std::optional(LogId{.term = *term, .index = before}) : std::nullopt;
+}
+
+bool is_other_voter(const Configuration& configuration, const Member& member, NodeId self) {
+  ensure(find_member(configuration, member.id) != nullptr, "the member is one of this configuration");
+  return member.id != self && is_voter(configuration, member.id) && !is_awaited(member);
+}
+
+}  // namespace
+
+void LogRepair::begin(Loss loss, std::uint64_t attempt) {
+  ensure(!is_active(), "a start finds one loss at most");
+  ensure(peers_.empty() && !fetch_, "a repair begins with nothing known of the others");
+  loss_ = std::move(loss);
+  attempt_ = attempt;
+  patience_us_ = timing_.election_us;
+}
+
+void LogRepair::end() {
+  loss_.reset();
+  peers_.clear();
+  fetch_.reset();
+}
+
+std::optional<RepairEntries> LogRepair::take_salvage(const Log& log, Index commit) {
+  ensure(commit <= log.last().index, "what is committed is in the log");
+  std::vector<SalvagedRun>& runs = loss_->salvage;
+  std::erase_if(runs,
+                [commit](const SalvagedRun& run) { return run.entries.empty() || run.entries.back().index <= commit; });
+  for (auto run = runs.begin(); run != runs.end(); ++run) {
+    if (const std::optional<LogId> link = find_link(*run, log, commit)) {
+      const Entry& last = run->entries.back();
+      RepairEntries found{.part = {.term = last.term,
+                                   .previous = *link,
+                                   .commit = run->commit,
+                                   .entries = run->entries.from(raw(link->index) + 1 - raw(run->entries[0].index))},
+                          .last = {.term = last.term, .index = last.index}};
+      ensure(log.holds(*link), "a run continues the log");
+      runs.erase(run);
+      return found;
+    }
+  }
+  return std::nullopt;
+}
+
+void LogRepair::next_attempt() {
+  ensure(is_active(), "only a server that has lost entries asks");
+  ++attempt_;
+  for (auto& [id, peer] : peers_) {
+    peer.has_answered = false;
+  }
+}
+
+std::vector<NodeId> LogRepair::take_due(const StoredConfiguration& own, NodeId self, MonoTime now) {
+  ensure(is_active(), "only a server that has lost entries asks");
+  std::vector<NodeId> due;
+  if (now < ask_again_) {
+    return due;
+  }
+  ask_again_ = after_us(now, timing_.heartbeat_us);
+  if (std::exchange(surveyed_, own.id) != own.id) {
+    is_fenced_ = false;
+    next_attempt();
+  }
+  for (const Member& member : own.configuration.members) {
+    if (member.id != self) {
+      peers_.try_emplace(member.id);
+    }
+  }
+  for (const auto& [id, peer] : peers_) {
+    due.push_back(id);
+  }
+  return due;
+}
+
+void LogRepair::meet(NodeId peer) {
+  ensure(peer != NodeId{}, "a peer has an id");
+  if (is_active() && peers_.size() < strangers_max) {
+    peers_.try_emplace(peer);
+  }
+}
+
+void LogRepair::note(NodeId from, const LogReport& report, const StoredConfiguration& own, NodeId self, MonoTime now) {
+  ensure(from != self, "reports come from other servers");
+  meet(from);
+  const auto found = peers_.find(from);
+  if (found == peers_.end()) {
+    return;
+  }
+  Peer& peer = found->second;
+  const bool is_answer = !report.is_inquiry && report.attempt == attempt_;
+  if (is_answer || !peer.has_answered) {
+    peer = Peer{.report = report, .has_answered = is_answer, .heard = now};
+  }
+  if (is_answer && report.accepts_loss) {
+    accept_loss(now);
+  }
+  ensure(!peer.has_answered || peer.report->attempt == attempt_, "only an answer to this attempt counts (R-009)");
+  if (!is_fenced_ && surveyed_ == own.id && have_all_answered(own.configuration, self)) {
+    is_fenced_ = true;
+    next_attempt();
+  }
+}
+
+// Another incarnation has an emptied disk, so its answer proves nothing.
+const LogReport* LogRepair::answer_of(const Member& member) const {
+  ensure(is_active(), "answers are kept as long as the repair");
+  const auto found = peers_.find(member.id);
+  const bool counts = found != peers_.end() && found->second.has_answered &&
+                      found->second.report->incarnation == (member.incarnation_high ^ member.incarnation_low);
+  return counts ? &*found->second.report : nullptr;
+}
+
+bool LogRepair::have_all_answered(const Configuration& own, NodeId self) const {
+  ensure(!peers_.contains(self), "a server does not ask itself");
+  return std::ranges::all_of(own.members, [&](const Member& member) {
+    return !is_other_voter(own, member, self) || answer_of(member) != nullptr;
+  });
+}
+
+// An entry is committed only if a majority holds it. That argument needs the configuration by which the majority was
+// counted, so this log's must be committed, and no voter may have stored a later one.
+bool LogRepair::is_complete(LogId last, Index commit, const StoredConfiguration& own, NodeId self) const {
+  ensure(commit <= last.index, "what is committed is in the log");
+  if (last >= loss_->ceiling) {
+    return true;
+  }
+  const Configuration& configuration = own.configuration;
+  if (!is_fenced_ || surveyed_ != own.id || own.id.index > commit || loss_->configuration > own.id ||
+      !is_voter(configuration, self)) {
+    return false;
+  }
+  ensure(own.id.index <= last.index, "the configuration stands in this log");
+  const auto has_no_more = [&](const Member& member) {
+    const LogReport* const answer = answer_of(member);
+    return !is_other_voter(configuration, member, self) ||
+           (answer != nullptr && answer->last <= last && answer->configuration <= own.id);
+  };
+  const auto may_have_had_more = [&](NodeId voter) {
+    const LogReport* const answer = answer_of(*find_member(configuration, voter));
+    return voter == self || (answer != nullptr && answer->ceiling > last);
+  };
+  return std::ranges::all_of(configuration.members, has_no_more) &&
+         !Electorate(configuration).has_quorum(may_have_had_more);
+}
+
+bool LogRepair::is_recent(const Peer& peer, MonoTime now) const {
+  ensure(peer.report || !peer.has_answered, "an answer is a report");
+  return peer.report && elapsed_us(peer.heard, now) < 2 * timing_.election_us;
+}
+
+LogRepair::Wait LogRepair::wait(const Configuration& own, NodeId self, MonoTime now) const {
+  ensure(is_active() || !fetch_, "a fetch ends with its repair");
+  Wait wait;
+  wait.source = fetch_ ? fetch_->source : NodeId{};
+  for (const Member& member : own.members) {
+    if (!is_other_voter(own, member, self)) {
+      continue;
+    }
+    const auto found = peers_.find(member.id);
+    if (found == peers_.end() || !is_recent(found->second, now)) {
+      wait.absent.push_back(member.id);
+    } else if (found->second.report->ceiling > found->second.report->last) {
+      wait.doubtful.push_back(member.id);
+    }
+  }
+  return wait;
+}
+
+// The peers take turns, so that one which cannot deliver holds up nothing.
+bool LogRepair::begin_fetch(LogId last, Index commit, MonoTime now) {
+  ensure(is_active(), "only a server that has lost entries fetches");
+  if (fetch_ && now < fetch_->deadline) {
+    return false;
+  }
+  if (std::exchange(fetch_, std::nullopt)) {
+    patience_us_ = std::min(2 * patience_us_, fetch_patience_max * timing_.election_us);
+  }
+  const auto has_more = [&](const auto& each) {
+    const Peer& peer = each.second;
+    return is_recent(peer, now) && (peer.report->last > last || peer.report->commit > commit);
+  };
+  auto source = std::find_if(peers_.upper_bound(last_source_), peers_.end(), has_more);
+  source = source != peers_.end() ? source : std::ranges::find_if(peers_, has_more);
+  if (source == peers_.end()) {
+    return false;
+  }
+  ensure(patience_us_ >= timing_.election_us, "a source gets at least an election timeout");
+  last_source_ = source->first;
+  fetch_ = Fetch{.source = last_source_, .reached = commit, .deadline = after_us(now, patience_us_)};
+  return true;
+}
+
+void LogRepair::note_progress(Index reached, MonoTime now) {
+  ensure(fetch_.has_value(), "progress is that of a fetch");
+  fetch_->reached = std::max(fetch_->reached, reached);
+  fetch_->deadline = after_us(now, patience_us_);
+  progressed_ = now;
+}
+
+void LogRepair::accept_loss(MonoTime now) {
+  if (is_active() && !std::exchange(accepts_loss_, true)) {
+    progressed_ = now;
+  }
+}
+
+bool LogRepair::has_given_up(MonoTime now) const {
+  ensure(is_active(), "only a repair can be given up");
+  return accepts_loss_ && elapsed_us(progressed_, now) >= give_up_timeouts * timing_.election_us;
+}
+
+void LogRepair::on_leader() {
+  accepts_loss_ = false;
+  fetch_.reset();
+}
+
+void LogRepair::begin_read(NodeId peer) {
+  ensure(!is_reading_for(peer), "one read at a time is under way for a peer");
+  reading_for_.push_back(peer);
+}
+
+bool LogRepair::end_read(NodeId peer) {
+  const std::size_t ended = std::erase(reading_for_, peer);
+  ensure(ended <= 1, "one read at a time is under way for a peer");
+  return ended > 0;
+}
+
+bool LogRepair::is_reading_for(NodeId peer) const {
+  return std::ranges::find(reading_for_, peer) != reading_for_.end();
+}
+
+}  // namespace quorate::raft

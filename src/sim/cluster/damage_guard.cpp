@@ -1,0 +1,218 @@
+#include "sim/cluster/damage_guard.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <functional>
+#include <utility>
+#include <variant>
+
+#include "host/startup/log_opening.hpp"
+#include "sim/checkers/majority.hpp"
+#include "sim/cluster/machine_start.hpp"
+#include "sim/damage/copies.hpp"
+#include "storage/founding_file.hpp"
+
+namespace quorate::sim {
+
+DamageGuard::Forecast DamageGuard::forecast(const Server& server, Disk& disk) {
+  auto peeked = storage::DataDirectory::peek(server.format(), disk, machine_paths, NodeId{});
+  if (!peeked || !*peeked) {
+    return {.keeps_identity = false};
+  }
+  const auto founding = storage::read_founding(**peeked);
+  const Result<storage::Recovery> recovery = storage::recover(**peeked, {}, {});
+  if (!recovery || !founding || (!*founding && server.wear().faults.has_damaged_identity)) {
+    return {.keeps_identity = false};
+  }
+  const std::optional<storage::LogCut> cut = host::plan_repair(**peeked, *recovery, true);
+  const raft::LogId reach =
+      cut ? cut->loss.ceiling
+          : std::max(raft::LogId{recovery->log.position.last_term, recovery->log.position.last_index},
+                     (*peeked)->loss().value_or(storage::StoredLoss{}).ceiling);
+  return {.keeps_identity = cut || recovery->may_start(),
+          .has_loss = cut || recovery->is_incomplete,
+          .has_lost_slot = (*peeked)->has_lost_slot(),
+          .has_salvage = recovery->is_incomplete,
+          .knows_end = !cut || recovery->is_incomplete || cut->loss.ceiling.index != raft::unknown_index,
+          .hard_state = cut ? cut->hard_state : recovery->log.recovered.hard_state,
+          .reach = reach};
+}
+
+// Outside the window a start must notice what is missing, which the judges check when it comes.
+bool DamageGuard::is_in_window(const Server& server, const Forecast& start) const {
+  const Wear& wear = server.wear();
+  const LogModel& promised = around_.judges.durable_log(server.id());
+  const bool lacks_entries = start.reach < raft::LogId{.term = promised.back().term, .index = promised.last()} &&
+                             start.reach.index >= wear.marked.front();
+  // The older slot is as old as the mark before.
+  const raft::HardState said = around_.judges.durable_hard_state(server.id());
+  const bool lacks_vote = (start.has_lost_slot || wear.faults.has_damaged_identity) &&
+                          storage::later_of(start.hard_state, said) != start.hard_state;
+  return wear.faults.has_blank && !wear.was_stopped_cleanly && start.keeps_identity && (lacks_entries || lacks_vote);
+}
+
+// The forecast is the server's own code, so it is checked before anything is excused by it.
+void DamageGuard::judge_forecast(const Server& server, const Forecast& start) const {
+  const Wear& wear = server.wear();
+  if (wear.faults.has_damaged_identity || wear.is_lost || start.has_lost_slot) {
+    return;
+  }
+  if (!start.keeps_identity) {
+    around_.judges.violate("R-125", fmt::format("server {} would give up an intact identity", raw(server.id())));
+  } else if (wear.was_stopped_cleanly && !start.knows_end) {
+    around_.judges.violate("R-124", fmt::format("server {} does not know where it stopped", raw(server.id())));
+  }
+}
+
+bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prng) {
+  const bool has_forgetful = std::ranges::any_of(servers_, [](const auto& each) { return each->wear().is_copy; });
+  if (!server.has_joined() || has_forgetful || around_.judges.expects_loss()) {
+    return false;
+  }
+  // The files of a running process have to stay the same objects, so the damage is tried on a copy.
+  Wear& wear = server.wear();
+  const Disk* const earlier = wear.earlier ? &*wear.earlier : nullptr;
+  Disk trial = server.disk();
+  Prng same = prng;
+  const DamageDone done = damage_file(trial, earlier, how, prng);
+  if (done.words.empty()) {
+    return false;
+  }
+  const Wear::Faults before = wear.faults;
+  wear.faults.is_damaged = true;
+  wear.faults.has_blank = before.has_blank || done.leaves_blank;
+  wear.faults.has_damaged_identity =
+      before.has_damaged_identity || !(done.path.ends_with(".log") || done.path.ends_with(".snapshot"));
+  std::swap(server.disk(), trial);
+  Disk durable = server.disk().durable_copy();
+  const Forecast start = forecast(server, durable);
+  judge_forecast(server, start);
+  const bool is_borne = start.keeps_identity && servers_.size() > 1 ? has_copies() && has_sure_majority(nullptr)
+                                                                    : !start.has_loss && start.keeps_identity;
+  const bool is_allowed =
+      !is_in_window(server, start) && (is_ruthless || is_borne || (!start.keeps_identity && may_lose(server)));
+  std::swap(server.disk(), trial);
+  if (!is_allowed) {
+    wear.faults = before;
+    return false;
+  }
+  (void)damage_file(server.disk(), earlier, how, same);
+  wear.was_damaged = wear.is_in_doubt = wear.is_fresh = true;
+  wear.is_lost = wear.is_lost || !start.keeps_identity;
+  around_.trace.event(server.id(), "rot", fmt::format("{}: {}", done.path, done.words));
+  return true;
+}
+
+std::vector<const raft::Configuration*> DamageGuard::configurations() const {
+  return around_.judges.open_configurations(servers_.front()->founding());
+}
+
+bool DamageGuard::is_lost(const raft::Member& member) const {
+  const Server& server = *servers_[raw(member.id) - 1];
+  return server.incarnation() != member.incarnation_high || server.wear().is_lost || server.wear().is_copy ||
+         server.is_out() || (around_.knobs.scenario == Scenario::files && !supervisor_.is_listed(member.id));
+}
+
+bool DamageGuard::has_majority() const {
+  return std::ranges::all_of(configurations(), [this](const raft::Configuration* configuration) {
+    return holds_for_quorum(*configuration,
+                            [&](NodeId id) { return !is_lost(*raft::find_member(*configuration, id)); });
+  });
+}
+
+// A change of the members could make any loss a majority's, so none may be under way.
+bool DamageGuard::may_lose(const Server& server) const {
+  const std::vector<const raft::Configuration*> open = configurations();
+  const bool is_changing = std::ranges::any_of(servers_, [](const auto& each) {
+    const auto* leader = each->is_serving() ? std::get_if<raft::Leader>(&each->core().role_state()) : nullptr;
+    return leader != nullptr && leader->change;
+  });
+  if (open.size() > 1 || raft::is_joint(*open.front()) || is_changing || workload_.changes_members()) {
+    return false;
+  }
+  std::size_t voters = 0;
+  std::size_t lost = 0;
+  for (const raft::Member& member : open.front()->members) {
+    if (member.role == raft::MemberRole::learner && around_.knobs.spares == 0 &&
+        raw(member.id) > around_.knobs.servers) {
+      continue;  // What it promised counts for nobody, and it will never vote.
+    }
+    if (member.role != raft::MemberRole::voter) {
+      return false;
+    }
+    ++voters;
+    lost += member.id == server.id() || is_lost(member) || !servers_[raw(member.id) - 1]->has_joined() ? 1U : 0U;
+  }
+  return raw(around_.judges.committed()) > 0 && lost <= (voters - 1) / 2 && has_copies(&server) &&
+         has_sure_majority(&server);
+}
+
+// Otherwise the cluster may have to wait for the operator, which would take up the rest of most runs.
+bool DamageGuard::has_sure_majority(const Server* without) const {
+  const auto is_sure = [&](const raft::Member& member) {
+    const Server& server = *servers_[raw(member.id) - 1];
+    if (&server == without || is_lost(member) || !server.wear().faults.is_damaged) {
+      return &server != without && !is_lost(member);
+    }
+    Disk disk = server.disk().durable_copy();
+    return forecast(server, disk).reach.index != raft::unknown_index;
+  };
+  return allows_waits_ || std::ranges::all_of(configurations(), [&](const raft::Configuration* configuration) {
+           return holds_for_quorum(*configuration,
+                                   [&](NodeId id) { return is_sure(*raft::find_member(*configuration, id)); });
+         });
+}
+
+// Only a voter's copy counts, because a server with a shortened log may not know any other member.
+bool DamageGuard::has_copies(const Server* without) const {
+  Copies copies;
+  for (const raft::Member& member : configurations().front()->members) {
+    const Server& server = *servers_[raw(member.id) - 1];
+    if (&server == without || member.role != raft::MemberRole::voter || is_lost(member)) {
+      continue;
+    }
+    if (server.wear().is_in_doubt || server.wear().faults.is_damaged) {
+      Disk disk = server.disk().durable_copy();
+      add_copies(server.format(), disk, machine_paths, forecast(server, disk).has_salvage, copies);
+      continue;
+    }
+    const LogModel& log = around_.judges.durable_log(server.id());
+    Index index = log.last();
+    for (; raw(index) > 0 && log.at(previous(index)); index = previous(index)) {
+      copies.entries.insert({.term = log.at(index)->term, .index = index});
+    }
+    copies.snapshot = std::max(copies.snapshot, index);
+  }
+  return std::ranges::all_of(around_.judges.entries_that_count(copies.snapshot),
+                             [&copies](raft::LogId id) { return copies.entries.contains(id); });
+}
+
+bool DamageGuard::needs_operator() const {
+  raft::LogId longest;
+  for (const auto& server : servers_) {
+    longest = server->is_serving() ? std::max(longest, server->core().log().last()) : longest;
+  }
+  const std::vector<const raft::Configuration*> open = configurations();
+  const bool is_settled =
+      open.size() == 1 && std::ranges::none_of(servers_, [](const auto& server) {
+        const raft::Core* const core = server->is_serving() ? &server->core() : nullptr;
+        return core != nullptr &&
+               (core->configuration_id().index > core->commit_index() ||
+                (core->repair().is_active() && core->repair().configuration() > core->configuration_id()));
+      });
+  return std::ranges::any_of(open, [&](const raft::Configuration* configuration) {
+    const auto is_gone = [&](NodeId id) {
+      return is_lost(*raft::find_member(*configuration, id)) || !servers_[raw(id) - 1]->is_serving();
+    };
+    const auto is_unsure = [&](NodeId id) {
+      const Server& server = *servers_[raw(id) - 1];
+      return is_gone(id) || (server.core().repair().is_active() && server.core().repair().ceiling() > longest);
+    };
+    // The survey needs the answers of all voters, and a configuration that is known to be the last one.
+    const bool can_survey = is_settled && std::ranges::none_of(configuration->members, is_gone, &raft::Member::id);
+    return !holds_for_quorum(*configuration, std::not_fn(is_unsure)) &&
+           (!can_survey || holds_for_quorum(*configuration, is_unsure));
+  });
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,18 @@
+#pragma once
+
+// Turns what a machine has counted into the named goals that a campaign must reach (I-505).
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "sim/cluster/surroundings.hpp"
+#include "sim/kernel/disk.hpp"
+#include "sim/plan/faults.hpp"
+
+namespace quorate::sim {
+
+void count_goals(const Counters& counters, ProgramKind program, std::map<std::string, std::uint64_t>& goals);
+void count_strikes(const Disk& disk, std::map<std::string, std::uint64_t>& goals);
+
+}  // namespace quorate::sim

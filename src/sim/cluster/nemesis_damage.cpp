@@ -1,0 +1,149 @@
+// Disks that lose what they held: by damage, or because a majority of them is put back to an earlier time (F-706).
+
+#include <algorithm>
+
+#include "sim/cluster/nemesis.hpp"
+
+namespace quorate::sim {
+namespace {
+
+constexpr std::int64_t look_us = 20'000;
+constexpr std::int64_t remembered_us_max = 2'500'000;  // No image is older.
+constexpr std::int64_t patience_us = 10'000'000;
+constexpr std::uint64_t spread = 40;  // Entries.
+
+}  // namespace
+
+// The leader is the real one: a majority that is up agrees on it.
+bool Nemesis::is_followed(const Server& leading) const {
+  const raft::Configuration& configuration = leading.core().configuration();
+  const auto is_voter = [&configuration](const auto& server) { return raft::is_voter(configuration, server->id()); };
+  const auto follows = [&](const auto& server) {
+    return is_voter(server) && server->is_serving() && server->core().leader() == leading.id() &&
+           server->core().term() == leading.core().term();
+  };
+  return std::ranges::count_if(servers_, follows) > std::ranges::count_if(servers_, is_voter) / 2;
+}
+
+// By an operator's stop, a kill or a loss of power.
+void Nemesis::halt(Server& server, std::int64_t for_us) {
+  const std::uint64_t how = prng_.below(3);
+  down(server, how == 0, for_us, how == 1);
+}
+
+// Without a damage: all of the disk.
+bool Nemesis::lose_some(const Fault& fault, Server& server, std::optional<Damage> damage) {
+  if (!damage && !guard_.may_lose(server)) {
+    return false;
+  }
+  disk_lost_ = around_.scheduler.now();
+  // The others cannot know of damage under a running process, and might make that server their only voter.
+  const bool may_run_on =
+      damage && may_strike_open_file(*damage) && (around_.knobs.spares == 0 || guard_.may_lose(server));
+  if (!may_run_on || prng_.chance(1, 2)) {
+    halt(server, fault.for_us);
+  }
+  if (damage) {
+    return guard_.damage(server, *damage, false, prng_);
+  }
+  server.wipe();
+  if (prng_.chance(1, 3)) {
+    server.restore_backup();
+  }
+  return true;
+}
+
+// The servers come back at different times, so that the first ones have to wait for the one that has the rest.
+bool Nemesis::scatter(const Fault& fault) {
+  disk_lost_ = around_.scheduler.now();
+  for (const auto& server : servers_) {
+    halt(*server, prng_.chance(1, 2) ? fault.for_us : start_us);
+  }
+  bool has_struck = false;
+  for (std::size_t left = 2 * servers_.size(); left > 0; --left) {
+    Server& server = *servers_[prng_.below(servers_.size())];
+    has_struck = guard_.damage(server, static_cast<Damage>(prng_.below(damage_kinds)), false, prng_) || has_struck;
+  }
+  return has_struck;
+}
+
+// The others may be able to mend it, or not: then the cluster has to stop, and nobody may answer for what is missing.
+void Nemesis::ruin(std::uint64_t of) {
+  for (const auto& server : servers_) {
+    halt(*server, start_us);
+  }
+  for (const auto& server : servers_) {
+    const bool is_hit = ((of >> (raw(server->id()) - 1)) & 1U) != 0;
+    for (std::int64_t times = is_hit ? prng_.between(1, 16) : 0; times > 0; --times) {
+      (void)guard_.damage(*server, static_cast<Damage>(prng_.below(damage_kinds)), true, prng_);
+    }
+  }
+  ruin_ = !guard_.has_majority() ? Ruin::majority_lost : guard_.has_copies() ? Ruin::borne : Ruin::entry_lost;
+}
+
+bool Nemesis::accept_loss() {
+  const auto waiting = std::ranges::find_if(
+      servers_, [](const auto& server) { return server->is_serving() && server->core().repair().is_active(); });
+  if (waiting == servers_.end() || ruin_ == Ruin::majority_lost || servers_.size() == 1) {
+    return false;
+  }
+  (*waiting)->accept_loss();
+  return true;
+}
+
+// Once everything runs again, an operator ends a wait that no server can end. A good copy of everything is left, so the
+// judges stay as strict as they are.
+void Nemesis::watch_repairs() {
+  constexpr std::int64_t patience_timeouts = 15;
+  const MonoTime now = around_.scheduler.now();
+  const bool is_paused = std::ranges::any_of(servers_, [](const auto& server) { return server->is_paused(); });
+  if (!is_healed_ || is_paused || leader() != nullptr || ruin_ > Ruin::borne) {
+    led_ = now;
+  } else if (elapsed_us(led_, now) > patience_timeouts * around_.knobs.timing.election_us && guard_.needs_operator()) {
+    acceptances_ += accept_loss() ? 1U : 0U;
+    led_ = now;
+  }
+}
+
+// The last witness is cut off until the others have written nearly as much as they lost, or somewhat more: so their
+// leader finds its log shorter than that one's, or longer, or has only a snapshot of that time.
+bool Nemesis::relapse(Server& witness) {
+  // Terms that are counted once more, with other entries, are for the digests of the whole replica to tell.
+  const MonoTime since = around_.judges.reign(around_.judges.newest_reign()).since;
+  const bool may_count_terms_twice = elapsed_us(since, around_.scheduler.now()) < remembered_us_max;
+  if (!witness.is_serving() || around_.knobs.servers < 3 || may_count_terms_twice) {
+    return false;
+  }
+  const std::uint64_t lost = raw(witness.core().commit_index()) + prng_.below(spread);
+  around_.judges.expect_loss();
+  has_relapsed_ = true;
+  for (const auto& server : servers_) {
+    if (server.get() != &witness) {
+      down(*server, true, start_us);
+      (void)server->goes_back();
+      around_.network.cut(server->id(), witness.id());
+      around_.network.cut(witness.id(), server->id());
+    }
+  }
+  meet_again(witness, Index{lost - std::min(lost, spread / 2)}, after_us(around_.scheduler.now(), patience_us));
+  return true;
+}
+
+void Nemesis::meet_again(Server& witness, Index until, MonoTime deadline) {
+  const bool is_due = std::ranges::any_of(servers_, [&](const auto& server) {
+    return server.get() != &witness && server->is_serving() && server->core().role() == raft::Role::leader &&
+           server->core().log().last().index >= until;
+  });
+  if (!is_due && around_.scheduler.now() < deadline) {
+    around_.scheduler.after(look_us, [this, &witness, until, deadline] { meet_again(witness, until, deadline); });
+    return;
+  }
+  for (const auto& server : servers_) {
+    if (server.get() != &witness) {
+      around_.network.mend(server->id(), witness.id());
+      around_.network.mend(witness.id(), server->id());
+    }
+  }
+}
+
+}  // namespace quorate::sim
