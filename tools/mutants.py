@@ -56,6 +56,8 @@ PROGRAMS = [
     (re.compile(r"src/client/"), ["--program", "recipes"]),
     (re.compile(r""), ["--program", "replica", "--seconds", "20"]),
 ]
+# Mutants of these rules show only when stored data is damaged, which few runs of the default profile do.
+DAMAGE_RULES = re.compile(r"R-12[4-7]")
 # A mutant whose tests take so many times the processor time that they take without it, and so many seconds at least, does
 # not end. Processor time: a machine that is busy with something else kills nobody.
 TIMES_SOUND = 20
@@ -83,7 +85,8 @@ class Mutant:
         return re.findall(r"^\+\+\+ b/(\S+)$", self.diff, flags=re.M)
 
     def sim_options(self):
-        return next(options for room, options in PROGRAMS if all(room.match(file) for file in self.files()))
+        program = next(options for room, options in PROGRAMS if all(room.match(file) for file in self.files()))
+        return [*program, "--profile", "rot"] if DAMAGE_RULES.search(self.rule) else program
 
     def simulator(self):
         """Versions differ only where a binary knows more than the first feature level."""

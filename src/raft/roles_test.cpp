@@ -431,7 +431,7 @@ TEST(Votes, are_given_to_the_longest_log_when_nobody_leads_without_them) {  // R
   solo.wait_for_timeout();
   solo.wait_for_timeout();
   EXPECT_EQ(solo.core().role(), Role::follower);
-  EXPECT_EQ(solo.hear(3, "vote? t6 last 5.3"), "") << "it may have voted in that term";
+  EXPECT_EQ(solo.hear(3, "vote? t6 last 5.3"), "vote t1006 refused") << "it may have voted in that term";
   EXPECT_EQ(solo.hear(3, "vote? t2000 last 5.2"), "vote t2000 refused");
   EXPECT_EQ(solo.hear(2, "vote? t2000 last 5.3"), "vote t2000 granted");
   for (int step = 0; step < 3; ++step) {

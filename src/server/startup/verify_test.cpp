@@ -20,7 +20,9 @@ namespace {
 // All of its checksums are right. `is_wrong`: a znode has changed behind the digest's back.
 std::string write_empty_tree(storage::DataDirectory& directory, Index index, bool is_wrong) {
   tree::Tree tree(1);
-  storage::SnapshotWriter writer(directory, {.point = {.term = Term{1}, .index = index}, .feature_level = 1});
+  formats::SnapshotHeader header{.point = {.term = Term{1}, .index = index}, .feature_level = 1};
+  header.configuration.members = {{.id = NodeId{1}}};
+  storage::SnapshotWriter writer(directory, header);
   const auto encode = wire::encoding_to([&writer](ByteView item) { writer.add(item); });
   tree.begin_snapshot([&](tree::SnapshotItem item) {
     if (auto* const znode = std::get_if<tree::ZnodeImage>(&item); znode != nullptr && is_wrong) {
