@@ -222,7 +222,10 @@ def make(options, name, stack):
     for member in members:
         member.kill()
     if options.damaged:
-        segments.flip_a_bit(segments.newest_segment(server), segments.records(segments.newest_segment(server))[-3] + 8)
+        segment = segments.newest_segment(server)
+        content = segment.read_bytes()
+        with_entries = [at for at in segments.records(segment)[:-2] if any(content[at + 12 : at + 16])]
+        segments.flip_a_bit(segment, with_entries[-1] + 8)
         server.launch()
         waiting.until(lambda: b"Incomplete log" in server.four_letter_word("srvr", quiet=True), 20, "it waits for a repair")
         server.kill()
