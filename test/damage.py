@@ -142,7 +142,11 @@ def serves_nobody(group, seconds):
 
 
 def accept_loss(options, server):
-    check("--yes" in run(options, "repair", server.data, "--accept-loss").stdout, "the plan is shown first")
+    plan = run(options, "repair", server.data, "--accept-loss").stdout
+    check("--yes" in plan and re.search(r"kept: (NOTHING|everything up to entry \d+)", plan), f"the plan names what is kept: {plan}")
+    check(re.search(r"lost: (entries \d+ to \d+|any acknowledged write after entry \d+)", plan), f"the plan names what is lost: {plan}")
+    elsewhere = run(options, "repair", server.data, "--accept-loss", "--yes", "--log-dir", server.data / "salvage")
+    same(elsewhere.returncode, 1, "accepting a loss in a directory without the log")
     same(run(options, "repair", server.data, "--accept-loss", "--yes").returncode, 0, "repair --accept-loss")
 
 

@@ -56,8 +56,8 @@ PROGRAMS = [
     (re.compile(r"src/client/"), ["--program", "recipes"]),
     (re.compile(r""), ["--program", "replica", "--seconds", "20"]),
 ]
-# Mutants of these rules show only when stored data is damaged, which few runs of the default profile do.
-DAMAGE_RULES = re.compile(r"R-12[4-7]")
+# Mutants of repair show only when stored data is damaged, which few runs of the default profile do.
+DAMAGE_OPTIONS = ["--profile", "rot"]
 # A mutant whose tests take so many times the processor time that they take without it, and so many seconds at least, does
 # not end. Processor time: a machine that is busy with something else kills nobody.
 TIMES_SOUND = 20
@@ -86,7 +86,9 @@ class Mutant:
 
     def sim_options(self):
         program = next(options for room, options in PROGRAMS if all(room.match(file) for file in self.files()))
-        return [*program, "--profile", "rot"] if DAMAGE_RULES.search(self.rule) else program
+        if re.search(r"R-12[4-6]", self.rule):  # The registers have the same disks, and longer logs between snapshots.
+            return DAMAGE_OPTIONS
+        return [*program, *DAMAGE_OPTIONS] if "R-127" in self.rule else program
 
     def simulator(self):
         """Versions differ only where a binary knows more than the first feature level."""

@@ -35,8 +35,8 @@ struct SegmentFile {
 }
 
 inline constexpr std::string_view log_advice =
-    "do not edit or delete files. Run `quorate verify` on the directory for a full report; then restore a backup, let "
-    "the server resync from the leader or, if it is standalone, truncate the log with `quorate repair`";
+    "do not edit or delete files. A member of a cluster is repaired by the others. For a standalone server, run "
+    "`quorate verify` for a full report; then restore a backup, or truncate the log with `quorate repair`";
 
 class LogReader {
  public:

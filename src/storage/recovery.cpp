@@ -148,15 +148,15 @@ Result<void> load_newest(DataDirectory& directory, const std::vector<SnapshotFil
     }
     if (!header) {
       delivered = delivered || !recovery.snapshot;
-      recovery.damage.push_back(Damage{
-          .kind = Damage::Kind::bad_snapshot,
-          .stops_start = false,
-          .file = file.path,
-          .offset = 0,
-          .index = file.index,
-          .explanation = fmt::format("the snapshot {} ({}); an older one and the log after it are used in its place",
-                                     header.error().code == ErrorCode::io ? "cannot be read" : "is corrupt",
-                                     header.error().message)});
+      recovery.damage.push_back(
+          Damage{.kind = Damage::Kind::bad_snapshot,
+                 .stops_start = false,
+                 .file = file.path,
+                 .offset = 0,
+                 .index = file.index,
+                 .explanation = fmt::format(
+                     "the snapshot {} ({}); an older one and the log after it are used in its place, if there is one",
+                     header.error().code == ErrorCode::io ? "cannot be read" : "is corrupt", header.error().message)});
       continue;
     }
     if (auto own = refuse_foreign(directory, file, *header); !own) {

@@ -214,13 +214,12 @@ void check_tree_limit(NodeId server, const Checkup& checkup, Diagnoses& findings
 
 void check_damage(NodeId server, const DamageReport& damage, Diagnoses& findings) {
   if (!damage.wait.empty()) {
-    findings.push_back(
-        {critical,
-         "incomplete_log",
-         {server},
-         fmt::format("Server {} has a damaged log, and is {}.", raw(server), damage.wait),
-         "Start all members, which repair each other. If the missing writes are gone for good, run quorate "
-         "repair DIR --accept-loss on that server."});
+    findings.push_back({critical,
+                        "incomplete_log",
+                        {server},
+                        fmt::format("Server {} has a damaged log, and is {}.", raw(server), damage.wait),
+                        "Start all members, which repair each other. If no other server will come, run quorate "
+                        "repair DIR --accept-loss on that server."});
   } else if (damage.found > 0) {
     const bool is_repaired = damage.repaired >= damage.found;
     findings.push_back(

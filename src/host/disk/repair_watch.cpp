@@ -47,7 +47,9 @@ void RepairWatch::tick(MonoTime now) {
     const bool is_stuck = core_.leader() == NodeId{} && !core_.repair().fetch() && !core_.repair().accepts_loss();
     options_.logger.warning(fmt::format(
         "this server's log is incomplete after damage: {}{}", stats_.wait,
-        is_stuck ? fmt::format(". If the missing writes are gone for good, run: {}", options_.accept_command) : ""));
+        is_stuck
+            ? fmt::format(". If no other server will come, see what going on would lose: {}", options_.accept_command)
+            : ""));
   }
   look_for_acceptance();
 }

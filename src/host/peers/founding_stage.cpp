@@ -72,7 +72,7 @@ Started<paxos::Cluster> find_cluster(const PeerOptions& options, storage::DataDi
                                      const WaitHooks& hooks) {
   if (storage::has_set_aside(directory)) {
     options.logger.warning(
-        fmt::format("{} holds data from this server's previous cluster, so it skips bootstrap and waits to join; to "
+        fmt::format("{} holds data that this server has set aside, so it skips bootstrap and waits to join; to "
                     "bootstrap a new cluster, move that directory away",
                     storage::set_aside_paths(directory.paths()).data));
   }

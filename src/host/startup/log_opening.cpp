@@ -85,6 +85,10 @@ StartFindings find_at_start(storage::DataDirectory& directory, const storage::Re
     const auto cause = std::ranges::find_if(recovery.damage, &storage::Damage::stops_start);
     findings.repairs.note_found(cause != recovery.damage.end() ? storage::describe(*cause)
                                                                : "an earlier start found the log damaged");
+  } else if (const auto skipped =
+                 std::ranges::find(recovery.damage, storage::Damage::Kind::bad_snapshot, &storage::Damage::kind);
+             skipped != recovery.damage.end()) {
+    findings.repairs.note_repaired(storage::describe(*skipped));
   }
   return findings;
 }

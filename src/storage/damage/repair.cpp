@@ -55,6 +55,24 @@ Result<bool> votes_with_others(const DataDirectory& directory, const Recovery& r
                              [self](const paxos::Founder& founder) { return founder.seat.id != self; });
 }
 
+// A waiting server has already fetched what the running ones have, so its log ends where the cluster's will.
+std::string describe_acceptance(NodeId self, Index kept, Index ceiling) {
+  std::string text = fmt::format("server {} waits, because damage may have cost it acknowledged entries\n", raw(self));
+  text +=
+      raw(kept) == 0
+          ? "kept: NOTHING. Unless a running server has the data, the cluster starts empty: restore a backup instead\n"
+          : fmt::format("kept: everything up to entry {}, and whatever a running server can still add\n", raw(kept));
+  if (ceiling != raft::unknown_index && ceiling > kept) {
+    text += fmt::format("lost: entries {} to {}, including acknowledged writes; compare with your newest backup\n",
+                        raw(kept) + 1, raw(ceiling));
+  } else {
+    text += fmt::format("lost: any acknowledged write after entry {}; there may be none\n", raw(kept));
+  }
+  return text +
+         "other members that wait follow this decision. An absent server that has a lost write stops with exit code 25 "
+         "when it returns, and has to start empty\n";
+}
+
 class Repair {
  public:
   Repair(DataDirectory& directory, const Recovery& recovery) : directory_(directory), recovery_(recovery) {}
@@ -272,28 +290,21 @@ Result<RepairReport> accept_loss(const formats::ContentFormat& format, Disk& dis
   const std::optional<StoredLoss> loss = (*directory)->loss();
   if (!loss) {
     return failure(ErrorCode::refused,
-                   "there is no loss to accept: this server is not waiting for missing entries. A damaged member finds "
-                   "that out when it starts. For a standalone server, run this command without --accept-loss");
+                   "this server is not waiting for missing entries. Start a damaged member first, so that it finds out "
+                   "what it has lost. For a standalone server, run this command without --accept-loss");
   }
-  if (!disk.exists((*directory)->salvage_directory()).value_or(false)) {
+  const Result<Recovery> recovery = recover(**directory, {}, {});
+  if (!recovery) {
+    return std::unexpected(recovery.error());
+  }
+  if (lacks_whole_log(**directory, *recovery)) {
     return failure(ErrorCode::refused,
-                   fmt::format("{} does not exist: pass the log's directory (dataLogDir) with --log-dir",
-                               (*directory)->salvage_directory()));
+                   fmt::format("{} holds no log: pass its directory (dataLogDir) with --log-dir", paths.log));
   }
-  const std::string extent = loss->ceiling.index == raft::unknown_index
-                                 ? "an unknown number of entries"
-                                 : fmt::format("entries up to {}", raw(loss->ceiling.index));
-  RepairReport report{
-      .done = act,
-      .quarantine = (*directory)->salvage_directory(),
-      .text = fmt::format(
-          "server {} may have acknowledged {}, and has lost some of them\n"
-          "accepting that lets it vote again, with what the running servers can still give it; other members that wait "
-          "follow this decision\n"
-          "lost: every acknowledged write that only absent servers have. If one of those returns, it stops with exit "
-          "code "
-          "25, and has to start empty\n",
-          raw((*directory)->identity().node), extent)};
+  RepairReport report{.done = act,
+                      .quarantine = (*directory)->salvage_directory(),
+                      .text = describe_acceptance((*directory)->identity().node, recovery->log.position.last_index,
+                                                  loss->ceiling.index)};
   if (const Result<void> written = act ? write_acceptance(**directory, *loss) : Result<void>{}; !written) {
     return std::unexpected(written.error());
   }
