@@ -280,7 +280,7 @@ Result<RepairReport> repair(const formats::ContentFormat& format, Disk& disk, co
 }
 
 Result<RepairReport> accept_loss(const formats::ContentFormat& format, Disk& disk, const Paths& paths, bool act) {
-  const auto directory = DataDirectory::peek(format, disk, paths, NodeId{});
+  auto directory = DataDirectory::peek(format, disk, paths, NodeId{});
   if (!directory) {
     return std::unexpected(directory.error());
   }
