@@ -20,7 +20,6 @@ from harness.segments import RECORD_HEADER, flip_a_bit, newest_segment, overwrit
 
 BEFORE, AFTER = 400, 400  # Answers that each writer gets before and after the fault.
 SESSION_TIMEOUT = 4000
-DAMAGED_DATA = 21  # docs/exit-codes.md
 
 
 class Faults:
@@ -210,7 +209,7 @@ class Faults:
         load.end()
         follower.wait_until_serving(90)
         check(segment.name in follower.log_tail(99), f"it does not name {segment.name}:\n{follower.log_tail(9)}")
-        check((follower.data / "damaged/log" / segment.name).exists(), "the damaged log is not kept")
+        check((follower.data / "salvage" / segment.name).exists(), "the damaged log is not kept")
         said = load.judge(self.options.quorate)
         self.needs_vote_of(follower)
         return said
@@ -246,29 +245,18 @@ class Faults:
         return load.judge(self.options.quorate)
 
     def damaged_majority(self):
-        """F-304: nobody can fill them again, so they stop, say so, and change nothing."""
+        """R-126: they get what they have lost from the one good copy, and `repair` does not cut a member's log."""
         leader = self.cluster.leader()
         struck = self.cluster.followers(leader)
         load = self.load()
         wait_for_records(*struck)
         load.end()
         said = load.judge(self.options.quorate)
-        originals = {}
         for member in struck:
             member.kill()
-            segment = newest_segment(member)
-            originals[segment] = segment.read_bytes()
-            flip_in_the_middle(segment)
-        for member in struck:
-            member.launch()
-        for member in struck:
-            cases.same(member.process.wait(60), DAMAGED_DATA, f"exit code of server {member.number}")
-            check("no listed server reports a leader" in member.log_tail(5), f"it does not say why:\n{member.log_tail(5)}")
+            flip_in_the_middle(newest_segment(member))
             repair = subprocess.run([self.options.quorate, "repair", member.data, "--yes"], capture_output=True, text=True, timeout=60)
             check(repair.returncode != 0 and "cannot repair a cluster member" in repair.stderr, f"repair of a member: {repair}")
-        for segment, content in originals.items():
-            check(sum(a != b for a, b in zip(segment.read_bytes(), content)) == 1, "the damaged log was changed")
-            segment.write_bytes(content)
         for member in struck:
             member.launch()
         for member in struck:

@@ -258,7 +258,7 @@ def scrubbing(options, file, how):
         counts = figures(server)
         check(all(int(counts[f"scrub_{name}"]) > 0 for name in ("passes", "bytes", "tree_checks")), "the scrubbing is not counted")
         check("scrubbing found a damaged file" in server.log_tail(), "the log does not say so")
-        check("damage" in doctor(options, server), "the doctor does not say so")
+        check("damaged_data" in doctor(options, server), "the doctor does not say so")
         server.kill()
         server.start()
         has_all(server, ["first", "older", "newest", "latest"])

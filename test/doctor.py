@@ -20,6 +20,7 @@ from harness.cases import check, same
 from harness.cluster import Cluster, running
 from harness.full_disk import FullDisk, may_mount
 from harness.machine import SYNC_HANGS, SYNC_WORKS, Machine
+from harness.segments import flip_a_bit, newest_segment
 
 WARNING, CRITICAL = 26, 27  # docs/exit-codes.md
 RAISE_COUNTER = 7002
@@ -334,6 +335,23 @@ def an_older_member(options):
         check(done.returncode == 1 and re.search("older release|refused", done.stderr), done)
 
 
+def a_damaged_member(options):
+    with running(trio(options)) as cluster:
+        damaged = cluster.leader()
+        client = protocol.opened(damaged.port)
+        for name in ("/damaged-here", "/later"):
+            same(client.create(name).error, 0, "a create")
+        for member in cluster:
+            member.stop()
+        segment = newest_segment(damaged)
+        flip_a_bit(segment, segment.read_bytes().index(b"/damaged-here"))
+        damaged.launch()
+        finds(options, damaged, "incomplete_log", "critical", "waiting for servers", on=[damaged.number])
+        for member in cluster.followers(damaged):
+            member.launch()
+        finds(options, damaged, "damaged_data", "warning", "has repaired it", on=[damaged.number])
+
+
 def every_finding_is_provoked():
     page = (servers.ROOT / "docs/doctor.md").read_text()
     sources = "".join(path.read_text() for path in (servers.ROOT / "src/admin/doctor").glob("*.cpp"))
@@ -350,7 +368,7 @@ def main():
     for case, can_run in ((a_healthy_cluster, True), (members_that_differ_and_fail, True),
                           (large_znodes_and_little_memory, True), (sessions_that_keep_expiring, True),
                           (a_history_that_was_off, True), (sequence_counters_near_their_limit, True),
-                          (a_cap_that_is_reached, True),
+                          (a_cap_that_is_reached, True), (a_damaged_member, True),
                           (certificates_near_expiry, True), (little_disk_and_memory, has_mounts),
                           (three_hosts_and_one_file_server, has_mounts), (unprotected_ports, has_network)):
         name = case.__name__.replace("_", " ")

@@ -224,7 +224,7 @@ void check_damage(NodeId server, const DamageReport& damage, Diagnoses& findings
     const bool is_repaired = damage.repaired >= damage.found;
     findings.push_back(
         {is_repaired ? warning : critical,
-         "damage",
+         "damaged_data",
          {server},
          fmt::format("Server {} has found {} in its files or its memory, and has repaired {}. The latest: {}.",
                      raw(server), damage.found == 1 ? "a fault" : fmt::format("{} faults", damage.found),

@@ -21,7 +21,7 @@ DamageGuard::Forecast DamageGuard::forecast(const Server& server, Disk& disk) {
   }
   const auto founding = storage::read_founding(**peeked);
   const Result<storage::Recovery> recovery = storage::recover(**peeked, {}, {});
-  if (!recovery || !founding || (!*founding && server.wear().faults.has_damaged_identity)) {
+  if (!recovery) {
     return {.keeps_identity = false};
   }
   const std::optional<storage::LogCut> cut = host::plan_repair(**peeked, *recovery, true);
@@ -29,12 +29,19 @@ DamageGuard::Forecast DamageGuard::forecast(const Server& server, Disk& disk) {
       cut ? cut->loss.ceiling
           : std::max(raft::LogId{recovery->log.position.last_term, recovery->log.position.last_index},
                      (*peeked)->loss().value_or(storage::StoredLoss{}).ceiling);
-  return {.keeps_identity = cut || recovery->may_start(),
+  const raft::HardState hard_state = cut ? cut->hard_state : recovery->log.recovered.hard_state;
+  const bool may_use_log = cut || recovery->may_start();
+  if (!founding || (!*founding && server.wear().faults.has_damaged_identity)) {
+    // It keeps its identity only if the others can tell it the cluster again.
+    return {.keeps_identity = false, .may_use_log = may_use_log, .hard_state = hard_state, .reach = reach};
+  }
+  return {.keeps_identity = may_use_log,
+          .may_use_log = may_use_log,
           .has_loss = cut || recovery->is_incomplete,
           .has_lost_slot = (*peeked)->has_lost_slot(),
           .has_salvage = recovery->is_incomplete,
           .knows_end = !cut || recovery->is_incomplete || cut->loss.ceiling.index != raft::unknown_index,
-          .hard_state = cut ? cut->hard_state : recovery->log.recovered.hard_state,
+          .hard_state = hard_state,
           .reach = reach};
 }
 
@@ -48,7 +55,7 @@ bool DamageGuard::is_in_window(const Server& server, const Forecast& start) cons
   const raft::HardState said = around_.judges.durable_hard_state(server.id());
   const bool lacks_vote = (start.has_lost_slot || wear.faults.has_damaged_identity) &&
                           storage::later_of(start.hard_state, said) != start.hard_state;
-  return wear.faults.has_blank && !wear.was_stopped_cleanly && start.keeps_identity && (lacks_entries || lacks_vote);
+  return wear.faults.has_blank && !wear.was_stopped_cleanly && start.may_use_log && (lacks_entries || lacks_vote);
 }
 
 // The forecast is the server's own code, so it is checked before anything is excused by it.

@@ -36,6 +36,7 @@ class DamageGuard {
   // What a start would make of a disk.
   struct Forecast {
     bool keeps_identity = true;
+    bool may_use_log = false;
     bool has_loss = false;
     bool has_lost_slot = false;  // A loss of power may tear one.
     bool has_salvage = false;    // Of an earlier start, whose repair is not over.
