@@ -1,11 +1,12 @@
 #include "server/process/audit_log.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <climits>
 #include <condition_variable>
 #include <cstdint>
-#include <ctime>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <mutex>
@@ -20,10 +21,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/text.hpp"
 #include "host/common/line_limit.hpp"
 #include "net/clock.hpp"
 #include "net/descriptor.hpp"
+#include "server/process/audit_formatter.hpp"
 
 namespace quorate::server {
 
@@ -33,47 +34,6 @@ struct TimedAuditEvent {
 };
 
 namespace {
-
-std::string audit_time(WallTime time, LogFormat format) {
-  const std::time_t seconds = raw(time) / 1000;
-  std::tm local{};
-  ::localtime_r(&seconds, &local);
-  const auto printed = [&local](const char* pattern) {
-    std::array<char, 40> text{};
-    return std::string(text.data(), std::strftime(text.data(), text.size(), pattern, &local));
-  };
-  const std::int64_t ms = raw(time) % 1000;
-  return format == LogFormat::json ? fmt::format("{}.{:03}{}", printed("%FT%T"), ms, printed("%z"))
-                                   : fmt::format("{},{:03}", printed("%F %T"), ms);
-}
-
-// As text it is ZooKeeper's line, so that the parsers that people have keep working.
-std::string audit_line(const TimedAuditEvent& timed, LogFormat format) {
-  const replica::AuditEvent& event = timed.event;
-  const bool is_json = format == LogFormat::json;
-  const bool has_failed = event.result == "failure";
-  const std::string session = event.session == SessionId{} ? "" : hex_id(raw(event.session));
-  const std::array<std::pair<std::string_view, std::string_view>, 8> fields = {{{"session", session},
-                                                                                {"user", event.user},
-                                                                                {"ip", event.ip},
-                                                                                {"operation", event.operation},
-                                                                                {"znode", event.znode},
-                                                                                {"znode_type", event.znode_type},
-                                                                                {"acl", event.acl},
-                                                                                {"result", event.result}}};
-  const std::string time = audit_time(timed.time, format);
-  std::string line =
-      is_json ? fmt::format(R"({{"time":"{}","level":"{}","message":"audit",)", time, has_failed ? "error" : "info")
-              : fmt::format("{} {} audit.Slf4jAuditLogger: ", time, has_failed ? "ERROR" : "INFO");
-  for (const auto& [name, value] : fields) {
-    if (!value.empty()) {
-      const std::string escaped = escape_line(value, format);
-      line += is_json ? fmt::format(R"("{}":"{}",)", name, escaped) : fmt::format("{}={}\t", name, escaped);
-    }
-  }
-  line.pop_back();
-  return line.append(is_json ? "}\n" : "\n");
-}
 
 std::string process_user() {
   passwd entry{};
@@ -110,14 +70,19 @@ class AuditOutput {
     return {};
   }
 
-  Result<void> write(std::string_view line) {
+  // Standard error is shared with the server's log, and a pipe keeps only short writes in one piece.
+  [[nodiscard]] std::size_t bytes_a_write() const { return path_.empty() ? PIPE_BUF : std::size_t{256} << 10U; }
+
+  // Takes what it writes off `lines`.
+  Result<void> write(std::string_view& lines) {
     const int number = path_.empty() ? STDERR_FILENO : file_.number();
-    const std::string whole = is_torn_ ? "\n" + std::string(line) : std::string();
-    for (std::string_view rest = is_torn_ ? whole : line; !rest.empty();) {
+    std::string_view line_end = is_torn_ ? "\n" : "";
+    while (!lines.empty()) {
+      std::string_view& rest = line_end.empty() ? lines : line_end;
       const ssize_t written = ::write(number, rest.data(), rest.size());
       if (written > 0) {
+        is_torn_ = rest[static_cast<std::size_t>(written) - 1] != '\n';
         rest.remove_prefix(static_cast<std::size_t>(written));
-        is_torn_ = !rest.empty();
       } else if (errno == EAGAIN) {
         pollfd wanted{.fd = number, .events = POLLOUT, .revents = 0};
         ::poll(&wanted, 1, -1);
@@ -135,7 +100,7 @@ class AuditOutput {
 };
 
 struct AuditLog::Queue {
-  Queue(const std::string& path, LogFormat the_format) : output(path), format(the_format) {}
+  Queue(const std::string& path, LogFormat the_format) : output(path), formatter(the_format) {}
 
   void run() {
     std::unique_lock lock(mutex);
@@ -158,16 +123,33 @@ struct AuditLog::Queue {
   void write(const std::vector<TimedAuditEvent>& batch, std::uint64_t overflow) {
     complain(output.follow_rotation());  // If it fails, the former file is better than none.
     for (const TimedAuditEvent& event : batch) {
-      lost += complain(output.write(audit_line(event, format))) ? 1U : 0U;
+      const std::size_t before = text.size();
+      formatter.append(text, event.time, event.event);
+      if (text.size() > output.bytes_a_write()) {
+        write_text(before);
+      }
     }
+    write_text(text.size());
     lost += overflow;
     if (overflow > 0) {
       complain(failure(ErrorCode::io, "audit events were dropped because the audit log is written too slowly"));
     }
     if (lost > 0) {
       const replica::AuditEvent gap{.operation = fmt::format("eventsLost:{}", lost), .result = "failure"};
-      lost = output.write(audit_line({.time = net::wall_now(), .event = gap}, format)) ? 0 : lost;
+      std::string line;
+      formatter.append(line, net::wall_now(), gap);
+      std::string_view rest = line;
+      lost = output.write(rest) ? 0 : lost;
     }
+  }
+
+  // Writes the first `count` bytes of the text, which are whole lines.
+  void write_text(std::size_t count) {
+    std::string_view rest = std::string_view(text).substr(0, count);
+    if (complain(output.write(rest))) {
+      lost += static_cast<std::uint64_t>(std::ranges::count(rest, '\n'));
+    }
+    text.erase(0, count);
   }
 
   // True if it is an error.
@@ -183,7 +165,8 @@ struct AuditLog::Queue {
 
   // Of the thread alone.
   AuditOutput output;
-  LogFormat format;
+  AuditFormatter formatter;
+  std::string text;  // Lines that are not written yet.
   host::LineLimit complaints;
   std::uint64_t lost = 0;
 
