@@ -42,11 +42,12 @@ ClientLimitsConfig client_limits(const Config& config, std::size_t descriptors_m
   // The admin server needs its connections, two listeners and their reserves for each port, a poller and a waker.
   const std::size_t for_http =
       config.admin.ports.empty() ? 0 : net::http::Limits{}.connections_max + 4 * config.admin.ports.size() + 2;
+  const std::size_t threads = client_loops(config) + (config.client_tls ? handshake_threads(config) : 0);
   return {.per_address_max = config.connections_per_address_max,
           .total_max = config.connections_max,
           .descriptors_max = descriptors_max,
-          .descriptors_for_others = host::peer_descriptors(config.cluster.servers.size()) +
-                                    descriptors_a_loop * client_loops(config) + for_http};
+          .descriptors_for_others =
+              host::peer_descriptors(config.cluster.servers.size()) + descriptors_a_loop * threads + for_http};
 }
 
 }  // namespace

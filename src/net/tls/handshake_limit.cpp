@@ -21,6 +21,7 @@ Result<bool> HandshakeLimit::run(const std::string& host, MonoTime now, Ticket& 
 }
 
 void HandshakeLimit::refund(const std::string& host, const Ticket& ticket) {
+  const std::lock_guard lock(mutex_);
   const auto found = sources_.find(host);
   if (found == sources_.end() || ticket.spent_us == 0) {
     return;
@@ -35,6 +36,7 @@ void HandshakeLimit::refund(const std::string& host, const Ticket& ticket) {
 
 // The horizon moves only from turn to turn, so a new connection cannot take what a waiting one is due.
 bool HandshakeLimit::admits(const std::string& host, MonoTime now) const {
+  const std::lock_guard lock(mutex_);
   const MonoTime horizon = after_ms(next_turn(now), burst_ms - turn_ms);
   const auto found = sources_.find(host);
   const Source source = found == sources_.end() ? Source{} : found->second;
@@ -42,6 +44,7 @@ bool HandshakeLimit::admits(const std::string& host, MonoTime now) const {
 }
 
 void HandshakeLimit::charge(const std::string& host, MonoTime now, std::int64_t spent_us) {
+  const std::lock_guard lock(mutex_);
   if (sources_.size() >= addresses_max && !sources_.contains(host)) {
     // Strangers stay limited by their shared budget.
     if (std::erase_if(sources_, [](const auto& each) { return !each.second.is_proven; }) == 0) {

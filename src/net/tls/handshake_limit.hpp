@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <mutex>
 #include <string>
 
 #include "base/ids.hpp"
@@ -16,7 +17,7 @@ namespace quorate::net::tls {
 // strangers together cannot delay a known address. Completed handshakes are free.
 //
 // A handshake beyond the budget waits and is never refused, because nothing tells a good client from a bad one behind
-// the same address until it has shown its certificate.
+// the same address until it has shown its certificate. Several threads may share one limit.
 class HandshakeLimit {
  public:
   static constexpr std::int64_t burst_ms = 4000;  // The budget of this long may be spent at once.
@@ -51,6 +52,7 @@ class HandshakeLimit {
   [[nodiscard]] std::int64_t price_us(std::int64_t spent_us) const { return spent_us * 100 / percent_of_address_; }
 
   std::int64_t percent_of_address_;
+  mutable std::mutex mutex_;  // Of the following two. It is not held during a step.
   std::map<std::string, Source> sources_;
   MonoTime strangers_paid_until_{};
 };

@@ -1,62 +1,64 @@
 #include "server/clients/tls_acceptor.hpp"
 
 #include <algorithm>
-#include <fmt/format.h>
 #include <optional>
 #include <pthread.h>
 #include <utility>
 
 #include "base/ensure.hpp"
 #include "net/clock.hpp"
-#include "net/tls/session.hpp"
-#include "server/config/client_tls_config.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
+#include "server/process/process_facts.hpp"
 
 namespace quorate::server {
 
 namespace {
 
 constexpr std::int64_t acceptor_tick_ms = 250;
-// A pending connection's tag is this with its serial number in the low bits.
-constexpr std::uint64_t pending_tag_base = std::to_underlying(make_tag(TagKind::connection));
 
 }  // namespace
 
+// An operator who sets clientLoops has at least two more cores than loops in mind.
+std::size_t handshake_threads(const Config& config) {
+  constexpr std::size_t threads_max = 16;
+  const std::size_t cores = std::max<std::size_t>(usable_processors(), config.client_loops.value_or(0) + 2);
+  return std::min(cores / 2, threads_max);
+}
+
 TlsAcceptor::TlsAcceptor(const Config& config, SecurePort port, ClientLimits& limits,
                          std::function<void(NewClient&&)> let_in)
-    : config_(config.client_tls),
-      timeout_ms_(config.handshake_timeout_ms),
-      context_(std::move(port.context)),
-      limits_(limits),
-      let_in_(std::move(let_in)),
+    : shared_{.config = config.client_tls,
+              .timeout_ms = config.handshake_timeout_ms,
+              .context = std::move(port.context),
+              .limits = limits,
+              .let_in = std::move(let_in)},
       door_(poller_, limits, std::move(port.listeners), config.keep_alive,
-            [this](NewClient&& client) { add(std::move(client), false); }) {
-  ensure(poller_.add(undecided_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
+            [this](NewClient&& client) { next_worker().take(std::move(client), false); }) {
+  ensure(poller_.add(new_listeners_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
          "the inbox is watched before anything else");
+  for (std::size_t left = handshake_threads(config); left > 0; --left) {
+    workers_.push_back(std::make_unique<HandshakeWorker>(shared_));
+  }
 }
 
 TlsAcceptor::~TlsAcceptor() {
   if (thread_.joinable()) {
     is_stopping_ = true;
-    undecided_.waker().wake();
+    new_listeners_.waker().wake();
     thread_.join();
   }
 }
 
 void TlsAcceptor::start() {
+  std::ranges::for_each(workers_, &HandshakeWorker::start);
   door_.open();
   thread_ = std::thread([this] { run(); });
 }
 
 void TlsAcceptor::note_plaintext(const NewClient& client) {
   const std::optional<net::Address> address = net::parse_address(client.host, 0);
-  ++(address && address->is_loopback() ? figures_.plaintext_local : figures_.plaintext_remote);
-}
-
-void TlsAcceptor::replace_listeners(std::vector<net::Listener> listeners) {
-  new_listeners_.post(std::move(listeners));
-  undecided_.waker().wake();  // The only waker that the thread watches.
+  ++(address && address->is_loopback() ? shared_.figures.plaintext_local : shared_.figures.plaintext_remote);
 }
 
 void TlsAcceptor::take_new_listeners() {
@@ -72,163 +74,23 @@ void TlsAcceptor::take_new_listeners() {
 void TlsAcceptor::run() {
   (void)::pthread_setname_np(::pthread_self(), "tls-accept");
   std::vector<net::Ready> reports;
-  std::vector<NewClient> arrived;
   for (MonoTime next_tick{}; !is_stopping_;) {
-    poller_.wait(net::monotonic_now(), waiting_.empty() ? next_tick : std::min(next_tick, next_turn_), reports);
-    now_ = net::monotonic_now();
-    resume_waiting_ones();
+    poller_.wait(net::monotonic_now(), next_tick, reports);
+    const MonoTime now = net::monotonic_now();
     for (const net::Ready& ready : reports) {
       if (kind_of(ready.tag) == TagKind::inbox) {
-        undecided_.waker().drain();
+        new_listeners_.waker().drain();
         take_new_listeners();
-        undecided_.take_all(arrived);
-        for (NewClient& client : arrived) {
-          add(std::move(client), true);
-        }
-      } else if (kind_of(ready.tag) == TagKind::listener) {
-        door_.on_ready(ready, now_);
-        figures_.refused = door_.refused();
-      } else if (const auto found = pending_.find(std::to_underlying(ready.tag) - pending_tag_base);
-                 found != pending_.end()) {
-        proceed(found);
+      } else {
+        door_.on_ready(ready, now);
+        shared_.figures.refused = door_.refused();
       }
     }
-    if (now_ >= next_tick) {
-      next_tick = after_ms(now_, acceptor_tick_ms);
+    if (now >= next_tick) {
+      next_tick = after_ms(now, acceptor_tick_ms);
       door_.tick();
-      end_late_ones();
     }
   }
-}
-
-// The poller reports a new socket at once, because it has room for output.
-void TlsAcceptor::add(NewClient&& client, bool may_be_plaintext) {
-  ++serial_;
-  if (!poller_.add(client.stream.number(), net::Interest::input_or_output, net::Tag{pending_tag_base + serial_})) {
-    limits_.left(client.host);
-    client.stream.abort();
-    return;
-  }
-  pending_.emplace(serial_, Pending{.client = std::move(client), .may_be_plaintext = may_be_plaintext, .began = now_});
-}
-
-void TlsAcceptor::proceed(Position position) {
-  net::Stream& stream = position->second.client.stream;
-  if (!stream.is_encrypted() && !begin_handshake(position)) {
-    return;
-  }
-  Pending& pending = position->second;
-  const Result<bool> done =
-      limit_.run(pending.client.host, now_, pending.ticket, [&stream] { return net::tls::handshake(stream); });
-  if (!done) {
-    fail(position, done.error().message);
-  } else if (*done) {
-    finish_handshake(position);
-  } else if (pending.ticket.is_waiting) {
-    put_off(position);
-  }
-}
-
-void TlsAcceptor::put_off(Position position) {
-  waiting_.insert(position->first);
-  if (delay_lines_.admit(now_)) {
-    log_warning(fmt::format("TLS handshakes from {} are delayed, because too many handshakes have failed",
-                            position->second.client.host));
-  }
-}
-
-void TlsAcceptor::resume_waiting_ones() {
-  if (now_ < next_turn_) {
-    return;
-  }
-  next_turn_ = net::tls::HandshakeLimit::next_turn(now_);
-  for (const std::uint64_t serial : std::exchange(waiting_, {})) {
-    if (const auto found = pending_.find(serial); found != pending_.end()) {
-      proceed(found);
-    }
-  }
-}
-
-// False: there is no handshake yet, or the connection has gone. No TLS state exists before the first byte.
-bool TlsAcceptor::begin_handshake(Position position) {
-  NewClient& client = position->second.client;
-  const net::tls::Opening opening = net::tls::detect(client.stream);
-  if (opening == net::tls::Opening::nothing_yet) {
-    return false;
-  }
-  if (opening == net::tls::Opening::ended) {
-    limits_.left(remove(position).host);  // A TCP health check is no failure.
-  } else if (opening == net::tls::Opening::plaintext && position->second.may_be_plaintext) {
-    hand_over(position);
-  } else if (opening == net::tls::Opening::plaintext) {
-    ++figures_.failed;
-    close(position, "it sent plaintext to secureClientPort");
-  } else if (figures_.outstanding >= config_->handshakes_max) {
-    ++figures_.over_limit;
-    close(position, fmt::format("{} handshakes are under way (outstandingHandshake.limit)", config_->handshakes_max));
-  } else {
-    net::tls::accept(client.stream, context_->current());
-    ++figures_.outstanding;
-    return true;
-  }
-  return false;
-}
-
-void TlsAcceptor::finish_handshake(Position position) {
-  NewClient& client = position->second.client;
-  const net::tls::Established facts = net::tls::established(client.stream);
-  if (facts.subject && config_->tls.verifies_client_host && !net::tls::peer_matches_host(client.stream, client.host)) {
-    fail(position, "its certificate is not valid for its address (ssl.clientHostnameVerification)");
-    return;
-  }
-  limit_.refund(client.host, position->second.ticket);
-  // A certificate may have alternative names only. An empty identity would be shared by all such clients.
-  if (facts.subject && !facts.subject->empty()) {
-    client.identity = {.scheme = "x509", .id = *facts.subject, .is_super = *facts.subject == config_->super_user};
-  }
-  log_debug(fmt::format("TLS with {}:{}: {}, {}, {}", client.host, client.port, facts.protocol, facts.cipher_suite,
-                        facts.subject.value_or("no certificate")));
-  hand_over(position);
-}
-
-void TlsAcceptor::end_late_ones() {
-  for (auto next = pending_.begin(); next != pending_.end();) {
-    const auto position = next++;
-    const Pending& pending = position->second;
-    if (pending.may_be_plaintext && !pending.client.stream.is_encrypted()) {
-      if (after_ms(pending.began, config_->tls.detection_timeout_ms) <= now_) {
-        hand_over(position);  // As plaintext, and the front's own time limit begins.
-      }
-    } else if (after_ms(pending.began, timeout_ms_) <= now_) {
-      fail(position, fmt::format("the handshake took more than {} ms", timeout_ms_));
-    }
-  }
-}
-
-void TlsAcceptor::hand_over(Position position) {
-  let_in_(remove(position));
-}
-
-void TlsAcceptor::fail(Position position, const std::string& reason) {
-  ++figures_.failed;
-  close(position, reason);
-}
-
-void TlsAcceptor::close(Position position, const std::string& reason) {
-  const NewClient client = remove(position);
-  limits_.left(client.host);
-  if (const std::optional<std::uint64_t> unsaid = lines_.admit(now_)) {
-    log_warning(fmt::format("refused the TLS client {}:{}: {}{}", client.host, client.port, reason,
-                            *unsaid > 0 ? fmt::format(" ({} similar messages suppressed)", *unsaid) : ""));
-  }
-}
-
-NewClient TlsAcceptor::remove(Position position) {
-  NewClient client = std::move(position->second.client);
-  pending_.erase(position);
-  poller_.remove(client.stream.number());
-  figures_.outstanding -= client.stream.is_encrypted() ? 1U : 0U;
-  return client;
 }
 
 }  // namespace quorate::server

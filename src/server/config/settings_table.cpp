@@ -252,7 +252,7 @@ constexpr std::array table = std::to_array<Setting>({
     {"outstandingHandshake.limit", "netty.server.outstandingHandshake.limit", Kind::integer, "-1", -1, int_max, "", Effect::active,
      "Maximum concurrent TLS handshakes of clients. -1 and 0 mean 4096."},
     {"netty.server.earlyDropSecureConnectionHandshakes", "", Kind::lenient, "false", 0, 0, "", Effect::ignored,
-     "TLS handshakes have a thread of their own."},
+     "TLS handshakes have threads of their own."},
     {"request_throttler.shutdownTimeout", "", Kind::integer, "10000", 0, int_max, "ms", Effect::ignored,
      "Shutdown always waits for the current flush to finish."},
     {"clientLoops", "", Kind::integer, "-1", -1, 64, "", Effect::active,

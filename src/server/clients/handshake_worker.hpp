@@ -1,0 +1,92 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <thread>
+
+#include "net/mailbox.hpp"
+#include "net/poller.hpp"
+#include "net/tls/handshake_limit.hpp"
+#include "server/clients/client_door.hpp"
+#include "server/config/config.hpp"
+#include "server/tls/reloading_context.hpp"
+
+namespace quorate::server {
+
+// Any thread may read these.
+struct HandshakeFigures {
+  std::atomic<std::uint64_t> outstanding{0};
+  std::atomic<std::uint64_t> failed{0};
+  std::atomic<std::uint64_t> over_limit{0};  // Closed for the number of handshakes.
+  std::atomic<std::uint64_t> refused{0};     // Closed for the number of connections.
+  std::atomic<std::uint64_t> plaintext_remote{0};
+  std::atomic<std::uint64_t> plaintext_local{0};
+};
+
+// Carries out the TLS handshakes of the clients that it is given, on a thread of its own.
+class HandshakeWorker {
+ public:
+  // What all workers of a server have in common.
+  struct Shared {
+    std::shared_ptr<const ClientTlsConfig> config;
+    std::int32_t timeout_ms = 0;
+    std::unique_ptr<ReloadingContext> context;
+    ClientLimits& limits;
+    std::function<void(NewClient&&)> let_in;  // It is called on a worker's thread.
+    net::tls::HandshakeLimit limit{25};
+    HandshakeFigures figures{};
+  };
+
+  explicit HandshakeWorker(Shared& shared);
+  HandshakeWorker(const HandshakeWorker&) = delete;
+  HandshakeWorker& operator=(const HandshakeWorker&) = delete;
+  ~HandshakeWorker();
+
+  void start();
+  // `may_be_plaintext`: the client is of the unified port, and its first byte decides. Any thread.
+  void take(NewClient&& client, bool may_be_plaintext) {
+    arrivals_.post(Pending{.client = std::move(client), .may_be_plaintext = may_be_plaintext});
+  }
+
+ private:
+  struct Pending {
+    NewClient client;
+    bool may_be_plaintext = false;
+    MonoTime began{};
+    net::tls::HandshakeLimit::Ticket ticket{};
+  };
+  using Position = std::map<std::uint64_t, Pending>::iterator;
+
+  void run();
+  void add(NewClient&& client, bool may_be_plaintext);
+  void proceed(Position position);
+  [[nodiscard]] bool begin_handshake(Position position);
+  void finish_handshake(Position position);
+  void put_off(Position position);
+  void resume_waiting_ones();
+  void end_late_ones();
+  void hand_over(Position position);
+  void fail(Position position, const std::string& reason);
+  void close(Position position, const std::string& reason);
+  NewClient remove(Position position);
+
+  Shared& shared_;
+  net::Poller poller_;
+  net::Mailbox<Pending> arrivals_;
+  std::map<std::uint64_t, Pending> pending_;  // By a serial number, and so the oldest first.
+  std::uint64_t serial_ = 0;
+  std::set<std::uint64_t> waiting_;  // Those of pending_ that the limit has put off until next_turn_.
+  MonoTime next_turn_{};
+  host::LineLimit lines_;
+  host::LineLimit delay_lines_;
+  MonoTime now_{};
+  std::atomic<bool> is_stopping_{false};
+  std::thread thread_;
+};
+
+}  // namespace quorate::server
