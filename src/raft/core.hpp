@@ -222,8 +222,8 @@ class Core {
     SnapshotId id;
     std::uint64_t total = 0;
     std::uint64_t stored = 0;
-    MonoTime heard{};           // The newest part of it.
-    std::uint64_t writing = 0;  // Up to where a part is on its way to the disk; 0: none is.
+    MonoTime heard{};                         // The newest part of it.
+    std::vector<std::uint64_t> writing = {};  // Where each part ends that is on its way to the disk.
     bool is_installing = false;
   };
 

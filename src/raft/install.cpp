@@ -74,6 +74,7 @@ void Core::tick_snapshots(Leader& leader) {
       const bool may_be_slow = transfer.silent_rounds > 0 && answers(peer);
       transfer.patience_us = patience_for_parts(may_be_slow ? transfer.patience_us : 0);
       transfer.deadline = after_us(now_, transfer.patience_us);
+      transfer.rewind();
       read_snapshot(peer);
     }
   }
@@ -84,13 +85,14 @@ std::int64_t Core::patience_for_parts(std::int64_t one_took_us) const {
   return std::clamp(2 * one_took_us, election, patience_max * election);
 }
 
-// One part at a time: the answer sends it, and the follower's answer asks for the next.
+// One read at a time: its answer sends the part, and asks for the next while the window has room.
 void Core::read_snapshot(Progress& peer) {
   SnapshotTransfer& transfer = *peer.snapshot;
-  ensure(transfer.has_begun && !(transfer.total > 0 && transfer.offset == transfer.total), "a part is missing (R-605)");
-  if (!transfer.reading) {
-    transfer.reading = transfer.offset;
-    snapshot_reads_.push_back(SnapshotRead{.peer = peer.id(), .id = transfer.id, .offset = transfer.offset});
+  ensure(transfer.has_begun && transfer.next_offset() <= transfer.total, "parts lie inside the whole (R-605)");
+  const bool is_sent = transfer.total > 0 && transfer.next_offset() == transfer.total;
+  if (!transfer.reading && !is_sent && transfer.in_flight.size() < transfer.window) {
+    transfer.reading = transfer.next_offset();
+    snapshot_reads_.push_back(SnapshotRead{.peer = peer.id(), .id = transfer.id, .offset = *transfer.reading});
   }
 }
 
@@ -122,16 +124,17 @@ void Core::snapshot_chunk(NodeId id, SnapshotChunk chunk) {
     transfer.id = chunk.id;
     transfer.total = chunk.total;
     transfer.offset = 0;
+    transfer.in_flight.clear();
   }
-  if (chunk.offset != transfer.offset) {
-    if (transfer.offset < transfer.total) {
-      read_snapshot(*peer);  // The follower has said meanwhile what it wants.
+  if (chunk.offset == transfer.next_offset()) {  // Otherwise the follower has said meanwhile what it wants.
+    if (transfer.in_flight.empty()) {
+      transfer.sent = transfer.silent_rounds == 0 ? now_ : transfer.sent;
+      transfer.deadline = after_us(now_, transfer.patience_us);
     }
-    return;
+    transfer.in_flight.push_back(chunk.offset + chunk.bytes.size());
+    send(id, std::move(chunk));
   }
-  transfer.sent = transfer.silent_rounds == 0 ? now_ : transfer.sent;
-  transfer.deadline = after_us(now_, transfer.patience_us);
-  send(id, std::move(chunk));
+  read_snapshot(*peer);
 }
 
 void Core::snapshot_unavailable(NodeId id) {
@@ -168,11 +171,16 @@ Result<void> Core::on(NodeId from, const SnapshotReply& reply) {
   transfer.silent_rounds = 0;
   transfer.patience_us = patience_for_parts(elapsed_us(transfer.sent, now_));
   // the receiver's offset rules; it may have lost what it had.
-  transfer.offset = reply.offset;
-  transfer.deadline = after_us(now_, transfer.patience_us);
-  if (transfer.offset < transfer.total) {
-    read_snapshot(*peer);
+  if (reply.offset < transfer.offset) {
+    transfer.rewind();
+  } else if (!transfer.has_lost) {
+    transfer.window = std::min(transfer.window + 1, config_.limits.snapshot_parts_max);
   }
+  transfer.offset = reply.offset;
+  std::erase_if(transfer.in_flight, [&reply](std::uint64_t end) { return end <= reply.offset; });
+  transfer.sent = transfer.in_flight.empty() ? transfer.sent : now_;
+  transfer.deadline = after_us(now_, transfer.patience_us);
+  read_snapshot(*peer);
   return {};
 }
 
@@ -251,15 +259,17 @@ Result<void> Core::take_chunk(SnapshotChunk& chunk) {
     incoming_ = Incoming{.id = chunk.id, .total = chunk.total};
   }
   incoming_->heard = now_;
-  if (incoming_->writing > 0) {
+  std::vector<std::uint64_t>& writing = incoming_->writing;
+  const bool is_next = chunk.offset == (writing.empty() ? incoming_->stored : writing.back());
+  if (!is_next || chunk.total != incoming_->total || chunk.bytes.size() == 0 ||
+      writing.size() >= config_.limits.snapshot_parts_max) {
+    if (writing.empty()) {
+      reply_snapshot(false);  // Otherwise the end of the write does.
+    }
     return {};
   }
-  if (chunk.offset != incoming_->stored || chunk.total != incoming_->total) {
-    reply_snapshot(false);
-    return {};
-  }
-  ensure(chunk.bytes.size() > 0 && !incoming_->is_installing, "a part brings something (R-605)");
-  incoming_->writing = chunk.offset + chunk.bytes.size();
+  ensure(!incoming_->is_installing, "nothing is added to what is being installed (R-605)");
+  writing.push_back(chunk.offset + chunk.bytes.size());
   snapshot_writes_.push_back(
       SnapshotWrite{.id = chunk.id, .offset = chunk.offset, .total = chunk.total, .bytes = std::move(chunk.bytes)});
   return {};
@@ -288,12 +298,12 @@ void Core::reply_snapshot(bool is_refused) {
 }
 
 void Core::snapshot_stored(const SnapshotId& id, std::uint64_t offset) {
-  if (!incoming_ || incoming_->id != id || incoming_->writing != offset) {
+  if (!incoming_ || incoming_->id != id || incoming_->writing.empty() || incoming_->writing.front() != offset) {
     return;  // Of a transfer before this one: the disk is slow, and may have to write the same parts again.
   }
   ensure(offset > incoming_->stored && offset <= incoming_->total, "a part was added");
   incoming_->stored = offset;
-  incoming_->writing = 0;
+  incoming_->writing.erase(incoming_->writing.begin());
   reply_snapshot(false);
   if (repair_.fetch()) {
     repair_.note_progress(commit_, now_);

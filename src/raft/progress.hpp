@@ -23,10 +23,21 @@ struct SnapshotTransfer {
   std::uint64_t total = 0;
   bool has_begun = false;
   std::optional<std::uint64_t> reading;  // The host is asked for the part at this offset.
-  MonoTime sent{};                       // When the part at `offset` went first.
-  std::int64_t patience_us = 0;          // For an answer to a part, by how long the last ones took.
+  std::vector<std::uint64_t> in_flight;  // Where each part ends that was sent and is not acknowledged.
+  std::size_t window = 1;                // So many parts may be in flight. It grows with each acknowledgement.
+  bool has_lost = false;         // From then on it stays 1: an earlier release drops a part while it writes another.
+  MonoTime sent{};               // Since when the answer to the part at `offset` is awaited.
+  std::int64_t patience_us = 0;  // For an answer to a part, by how long the last ones took.
   MonoTime deadline{};
   unsigned silent_rounds = 0;  // Deadlines passed without a word about it.
+
+  [[nodiscard]] std::uint64_t next_offset() const { return in_flight.empty() ? offset : in_flight.back(); }
+  // Whatever is in flight has to be sent again.
+  void rewind() {
+    has_lost = has_lost || in_flight.size() > 1;
+    window = 1;
+    in_flight.clear();
+  }
 };
 
 class Progress {

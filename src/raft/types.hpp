@@ -122,10 +122,11 @@ struct Limits {
   std::size_t backlog_bytes_max = 128U << 20;  // Of the log in memory, while there are entries to apply.
   std::size_t message_bytes_max = 1U << 20;    // of entries in one append; one entry always fits.
   std::size_t message_entries_max = 16384;
-  std::size_t inflight_messages_max = 64;      // R-307, for each follower.
+  std::size_t inflight_messages_max = 512;     // R-307, for each follower.
   std::size_t inflight_bytes_max = 16U << 20;  //
   std::size_t waiting_reads_max = 65536;
-  std::size_t snapshot_sends_max = 2;  // at a time.
+  std::size_t snapshot_sends_max = 2;   // at a time.
+  std::size_t snapshot_parts_max = 16;  // in flight, for each of them.
 };
 
 // All in microseconds of the core's own monotonic time.

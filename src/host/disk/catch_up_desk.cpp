@@ -119,6 +119,9 @@ void CatchUpDesk::read_snapshot(const raft::SnapshotRead& wanted) {
 }
 
 void CatchUpDesk::write_snapshot(raft::SnapshotWrite&& part) {
+  if (refusal_ && refusal_->id == part.id && part.offset > 0) {
+    return;  // It was in flight behind the part that failed.
+  }
   refusal_.reset();  // The core has begun anew.
   is_receiving_ = true;
   environment_.run_on(DiskThread::catch_up, [this, part = std::move(part)] {
@@ -131,7 +134,9 @@ void CatchUpDesk::wrote(const raft::SnapshotId& id, const Result<std::uint64_t>&
   if (stored) {
     tools_.node.core().snapshot_stored(id, *stored);
   } else if (stored.error().code == ErrorCode::invalid || stored.error().code == ErrorCode::no_space) {
-    put_off(id, stored.error(), false);
+    if (!refusal_ || refusal_->id != id) {  // The parts that were queued behind a failed one fail too.
+      put_off(id, stored.error(), false);
+    }
   } else {
     failed_ = stored.error();
   }

@@ -93,6 +93,7 @@ class Player {
                                                         {"tail", &config.limits.tail_entries_max},
                                                         {"uncommitted", &config.limits.uncommitted_entries_max},
                                                         {"snapshots", &config.limits.snapshot_sends_max},
+                                                        {"parts", &config.limits.snapshot_parts_max},
                                                         {"message_bytes", &config.limits.message_bytes_max}};
     if (name == "single_entries") {
       config.limits.message_entries_max = value == "on" ? 1 : Limits{}.message_entries_max;

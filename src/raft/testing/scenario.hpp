@@ -53,7 +53,8 @@
 //
 // The options: pre_vote, check_quorum, stickiness, leases (on, off); priority; single_entries (an append carries
 // one at most); window (appends under way), tail (applied entries in memory), uncommitted (entries), snapshots (at a
-// time), message_bytes (of entries in an append), stall (how long a leader waits for its disk).
+// time), parts (of a snapshot under way), message_bytes (of entries in an append), stall (how long a leader waits for
+// its disk).
 
 #include <string>
 #include <vector>

@@ -132,7 +132,9 @@ bool LeaderConduct::note_snapshot(NodeId from, const raft::SnapshotReply& reply)
 
 void LeaderConduct::obeys(const raft::Core& core, const node::Output& output) {
   for (const raft::SnapshotRead& read : output.snapshot_reads) {
-    if (peers_[read.peer].repeats_itself) {
+    Peer& peer = peers_[read.peer];
+    const bool is_onward = read.offset > std::exchange(peer.part_read, read.offset);
+    if (peer.repeats_itself && !is_onward) {
       violate(core, "R-608", fmt::format("reads a part once more for each answer of server {}", raw(read.peer)));
     }
   }

@@ -46,6 +46,7 @@ class LeaderConduct {
     bool has_refused = false;               // A snapshot, and has said nothing since.
     bool has_told = false;                  // Something new, in this turn;
     bool repeats_itself = false;            // it has answered, and that was all old.
+    std::uint64_t part_read = 0;            // The offset of the last part of a snapshot that was read for it.
   };
   // What a lease may rest on: by the configuration of now.
   struct Promise {
