@@ -100,7 +100,11 @@ bool Replica::submit(std::uint32_t front, const Submission& submission) {
   Origin origin{.front = front,
                 .connection = submission.connection,
                 .with_read_only_flag = submission.with_read_only_flag,
-                .reads = std::string(submission.reads)};
+                .read_dialect = submission.read_dialect,
+                .earlier_bytes = static_cast<std::uint32_t>(submission.earlier_reads.size())};
+  if (submission.reads_before + submission.reads_behind > 0) {
+    origin.reads.append(submission.earlier_reads).append(submission.reads);
+  }
   if (!admission_->admit(submission, service().takes_writes(), origin.growth)) {
     node_.disk().transfer_if_full(node_.clock().now());
     return false;
@@ -123,6 +127,7 @@ bool Replica::submit(std::uint32_t front, const Submission& submission) {
     reconfig_->submit(command, std::move(origin));
   } else {
     queue_->enqueue(command, std::move(origin));
+    router_->window().on_queued(command.number, node_.clock().now());
   }
   return true;
 }
@@ -192,7 +197,8 @@ bool Replica::apply(std::size_t entries) {
   machine_->reclaim();
   removal_work_ = 0;
   const bool has_more = node_.apply(entries);
-  router_->publish_demand(node_.clock().now());  // Mailboxes change only under the lock.
+  router_->publish_demand(node_.writes().first_unapplied(),
+                          node_.clock().now());  // Mailboxes change only under the lock.
   return has_more || (tree().has_leftovers() && !node_.has_diverged());
 }
 
@@ -203,10 +209,13 @@ bool Replica::can_apply() {
 // ---- The node's calls.
 
 bool Replica::execute(const node::Committed& committed) {
+  const bool is_own = committed.is_own;
+  Origin origin = is_own ? queue_->resolve(committed.command.number) : Origin{};
+  if (origin.earlier_bytes > 0) {
+    router_->answer_reads_before(committed, origin);
+  }
   const Outcome& outcome = machine_->apply(committed);
   const wire::Command& command = outcome.command;
-  const bool is_own = committed.is_own;
-  Origin origin = is_own ? queue_->resolve(command.number) : Origin{};
   router_->route(outcome, origin);
   if (outcome.kind == Outcome::Kind::write) {
     if (!is_own && outcome.status == tree::Status::ok) {

@@ -3,6 +3,7 @@
 // What the replica tells a front: replies, events and fates of sessions, in order. A front drains its mailbox before it
 // answers reads (design chapter 4). Plain data, so that it can be handed to another loop by a swap.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -51,7 +52,20 @@ struct Mailbox {
   std::uint32_t feature_level = 0;  // In force as of the applied entry. clear() keeps it.
   bool serves_reads_only = false;   // Likewise. See ServiceState::owns_tree().
   bool has_light_writer = false;    // See WriterCensus. clear() keeps it too.
+  // See WindowBudget. Both are multiples of the write window's floor, and clear() keeps them.
+  double window_share = 1;  // What the front may have in flight.
+  double window_load = 0;   // What it has; the front sets this one.
+  // For each slot, the last life whose watches the front has dropped, or has begun to. clear() keeps it too.
+  std::vector<std::uint32_t> gone;
 
+  void note_gone(ConnectionRef connection) {
+    gone.resize(std::max<std::size_t>(gone.size(), connection.slot + std::size_t{1}));
+    gone[connection.slot] = connection.life;
+  }
+  // A watch that is set for such a connection would go to the next one in its slot.
+  [[nodiscard]] bool is_gone(ConnectionRef connection) const {
+    return connection.slot < gone.size() && connection.life <= gone[connection.slot];
+  }
   void clear() {
     clear_scratch(items);
     clear_scratch(watchers);

@@ -29,6 +29,13 @@ enum class Refusal : std::uint8_t {
   return refusal == Refusal::busy ? tree::Status::operation_timeout : tree::Status::system_error;
 }
 
+// How the reads that go with a write are decoded and answered (KE-402).
+enum class ReadDialect : std::uint8_t {
+  zookeeper,
+  keeper_server,  // The server has Keeper's extensions, and the client has not shown that it knows them.
+  keeper_client,
+};
+
 // A write on its way to the replica; or, of the kind abandoned, the news that nobody waits for those of this connection
 // any more. Front::take_output() says how long its views are valid.
 struct Submission {
@@ -41,8 +48,12 @@ struct Submission {
   std::int32_t xid = 0;
   wire::Opcode opcode{};
   ByteView request;
-  std::size_t reads_behind = 0;  // So many go with it, each a frame in `reads` (replica/common/read_answers.hpp).
+  // The frames of the reads that go with it (CarriedReads): those before it, and those behind it.
+  ByteView earlier_reads = {};
   ByteView reads = {};
+  std::uint32_t reads_before = 0;
+  std::uint32_t reads_behind = 0;
+  ReadDialect read_dialect = ReadDialect::zookeeper;
   bool with_read_only_flag = false;  // create_session, resume_session: the reply's form.
   std::uint64_t ordinal = 0;         // How many writes of the connection came before it; for refused().
   bool raises_counter = false;       // See wire::raises_counter().

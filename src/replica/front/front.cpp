@@ -53,7 +53,7 @@ Front::Front(FrontConfig config, tree::Tree& tree, Prng prng)
       handshake_(std::make_unique<SessionHandshake>(*config_, *stats_, *clock_, tree, *table_, *closer_, *replies_,
                                                     *barriers_, *authenticator_, *submissions_, prng)),
       delivery_(std::make_unique<ReplyDelivery>(*config_, tree, *table_, *flow_, *closer_, *replies_, *barriers_,
-                                                *handshake_)),
+                                                *handshake_, reads_->watches())),
       history_(std::make_unique<HistoryReads>(*config_, *table_)),
       caps_(std::make_unique<CapEnforcer>(*config_, *stats_, *clock_, tree, *table_, *closer_, *replies_, *reader_)),
       dispatcher_(std::make_unique<RequestDispatcher>(
@@ -68,7 +68,7 @@ bool Front::serve(Mailbox& mail, MonoTime now) {
   clock_->begin_turn(now);
   free_taken_writes();
   closer_->submit_farewells();
-  table_->drop_dead_watches(reads_->watches(), std::min(watches_dropped_a_call, config_->mail_a_call));
+  table_->drop_dead_watches(reads_->watches(), mail, std::min(watches_dropped_a_call, config_->mail_a_call));
   reads_->view().set_feature_level(mail.feature_level);
   barriers_->force_read_only(mail.serves_reads_only);
   // The mailbox comes first, so that an event is sent before any read can show the change that it announces.
@@ -77,12 +77,13 @@ bool Front::serve(Mailbox& mail, MonoTime now) {
     return true;
   }
   flow_->resume_waiting();
-  window_->begin_round(tree_->sessions().size(), mail.has_light_writer);
+  window_->begin_round(tree_->sessions().size(), mail);
   table_->recycle_slots();
   barriers_->close_cut_off();
   authenticator_->finish_due_logins();
   caps_->begin_round();
   serve_ready();
+  mail.window_load = window_->load();
   handshake_->tick();
   return has_ready() || table_->has_dead_watches();
 }
@@ -232,7 +233,8 @@ void Front::free_taken_writes() {
 
 void Front::take_news(FrontNews& news) {
   for (FrontNews::RefusedWrite& each : news.refused) {
-    each.write.reads = each.reads;
+    each.write.earlier_reads = ByteView(each.reads).substr(0, each.write.earlier_reads.size());
+    each.write.reads = ByteView(each.reads).substr(each.write.earlier_reads.size());
     refused(each.write, each.refusal);
   }
   for (const FrontNews::EndedBarrier& barrier : news.barriers) {

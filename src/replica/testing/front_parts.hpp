@@ -57,7 +57,7 @@ struct FrontParts {
   Authenticator authenticator{config, stats, clock, znodes, reads.watches(), table, closer, replies};
   SessionHandshake handshake{config,  stats,    clock,         znodes,      table, closer,
                              replies, barriers, authenticator, submissions, prng};
-  ReplyDelivery delivery{config, znodes, table, flow, closer, replies, barriers, handshake};
+  ReplyDelivery delivery{config, znodes, table, flow, closer, replies, barriers, handshake, reads.watches()};
 };
 
 }  // namespace quorate::replica::testing

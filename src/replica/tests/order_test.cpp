@@ -1,7 +1,9 @@
 // The order of replies, events and reads (protocol 2.4, design chapter 4).
 
+#include <array>
 #include <gtest/gtest.h>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "replica/testing/harness.hpp"
@@ -59,6 +61,134 @@ TEST(Order, plain_reads_between_writes_hold_nobody_up) {  // Protocol 2.4 rule 2
     }
   }
   EXPECT_EQ(server.front.stats().outstanding, 0U);
+}
+
+// Sends a set, then `read`, then another set, each in a turn of its own, while the disk is slow.
+void send_between_sets(Server& server, Client& client, const std::string& read) {
+  server.set_disk_slow(true);
+  for (const std::string& frame : {request_frame(101, Opcode::set_data, set_body("/a", "1")), read,
+                                   request_frame(103, Opcode::set_data, set_body("/a", "2"))}) {
+    client.send(frame);
+    server.turn();
+  }
+}
+
+std::vector<Reply> take_after_disk(Server& server, Client& client) {
+  server.set_disk_slow(false);
+  server.finish_disk();
+  server.run();
+  return client.take_all();
+}
+
+TEST(Order, a_read_of_any_kind_goes_with_the_next_write_and_gets_the_fronts_answer) {
+  const std::string multi_read = Body()
+                                     .number(4)
+                                     .flag(false)
+                                     .number(-1)
+                                     .text("/a")
+                                     .flag(false)
+                                     .number(8)
+                                     .flag(false)
+                                     .number(-1)
+                                     .text("/a")
+                                     .flag(false)
+                                     .number(-1)
+                                     .flag(true)
+                                     .number(-1)
+                                     .bytes;
+  const std::vector<std::pair<Opcode, std::string>> reads = {
+      {Opcode::get_children, watch_body("/a", true)},
+      {Opcode::get_children2, watch_body("/")},
+      {Opcode::get_children, watch_body("/missing")},
+      {Opcode::exists, watch_body("/missing", true)},
+      {Opcode::get_data, watch_body("/a/b", true)},
+      {Opcode::multi_read, multi_read},
+      {Opcode::get_acl, Body().text("/a").bytes},
+      {Opcode::get_all_children_number, Body().text("/a").bytes},
+      {Opcode::add_watch, Body().text("/a/b").number(0).bytes},
+      {Opcode::remove_watches, Body().text("/a").number(3).bytes}};
+  for (const auto& [opcode, body] : reads) {
+    SCOPED_TRACE(std::to_underlying(opcode));
+    std::array<Reply, 2> answers;
+    for (const bool is_pipelined : {false, true}) {
+      Server server;
+      Client client = Client::with_session(server);
+      client.create("/a", "0");
+      client.create("/a/b", "b");
+      client.create("/a/c", "c");
+      if (!is_pipelined) {
+        client.call(Opcode::set_data, set_body("/a", "1"));
+        answers[0] = client.call(opcode, body);
+        continue;
+      }
+      send_between_sets(server, client, request_frame(102, opcode, body));
+      EXPECT_EQ(server.front.stats().outstanding, 3U);
+      const std::vector<Reply> replies = take_after_disk(server, client);
+      ASSERT_EQ(replies.size(), 3U);
+      EXPECT_EQ(replies[1].xid, 102);
+      answers[1] = replies[1];
+    }
+    EXPECT_EQ(answers[1].zxid, answers[0].zxid);
+    EXPECT_EQ(answers[1].error, answers[0].error);
+    EXPECT_EQ(answers[1].body.size(), answers[0].body.size());  // The times in a Stat may differ.
+  }
+}
+
+TEST(Order, the_watch_of_a_read_fires_for_the_write_that_carried_it) {
+  Server server;
+  Client client = Client::with_session(server);
+  client.create("/a", "0");
+  send_between_sets(server, client, request_frame(102, Opcode::get_data, watch_body("/a", true)));
+  const std::vector<Reply> replies = take_after_disk(server, client);
+  ASSERT_EQ(replies.size(), 4U);
+  EXPECT_EQ(wire::Reader(replies[1].body).read_buffer(), "1");
+  EXPECT_EQ(replies[2].xid, -1);
+  EXPECT_EQ(replies[3].xid, 103);
+}
+
+TEST(Order, the_watch_of_a_carried_read_does_not_go_to_the_next_connection) {
+  Server server;
+  Client client = Client::with_session(server);
+  client.create("/a", "0");
+  send_between_sets(server, client, request_frame(102, Opcode::exists, watch_body("/missing", true)));
+  client.hang_up();
+  server.run();
+  const Client successor(server);
+  ASSERT_EQ(successor.connection().slot, client.connection().slot);
+  take_after_disk(server, client);
+  EXPECT_EQ(server.front.watches().watch_count(), 0U);
+}
+
+TEST(Order, reads_before_a_refused_write_are_answered_in_their_turn) {
+  Server server;
+  Client client = Client::with_session(server);
+  client.create("/a", "0");
+  server.set_disk_slow(true);
+  client.send(request_frame(101, Opcode::set_data, set_body("/a", "1")));
+  server.turn();
+  server.replica.node().disk().set_disk_space(node::DiskSpace::none);
+  client.send(request_frame(102, Opcode::get_data, watch_body("/a", true)) +
+              request_frame(103, Opcode::set_data, set_body("/a", "2")) +
+              request_frame(104, Opcode::exists, watch_body("/a")));
+  server.turn();
+  EXPECT_EQ(server.front.stats().outstanding, 4U);
+  const std::vector<Reply> replies = take_after_disk(server, client);
+  ASSERT_EQ(replies.size(), 4U);
+  EXPECT_EQ(replies[1].xid, 102);
+  EXPECT_EQ(wire::Reader(replies[1].body).read_buffer(), "1");
+  EXPECT_EQ(replies[2].error, -1);
+  EXPECT_EQ(replies[3].error, 0);
+  EXPECT_EQ(server.front.watches().watch_count(), 1U);
+}
+
+TEST(Order, a_large_reply_waits_for_the_writes_before_it) {  // R-720, S-203
+  Server server;
+  Client client = Client::with_session(server);
+  client.create("/a", "0");
+  client.create("/large", std::string(100'000, 'x'));
+  send_between_sets(server, client, request_frame(102, Opcode::get_data, watch_body("/large")));
+  EXPECT_EQ(server.front.stats().outstanding, 1U);
+  EXPECT_EQ(take_after_disk(server, client).size(), 3U);
 }
 
 // They would go with it where it is small: what waits for others' disks is bounded before its size is known.
@@ -133,7 +263,7 @@ TEST(Order, any_number_of_reads_behind_writes_is_answered) {
   EXPECT_EQ(next, xid);
 }
 
-TEST(Order, a_watch_behind_a_write_waits_and_what_follows_it_too) {  // Protocol 2.4 rule 5
+TEST(Order, a_watch_behind_a_write_fires_for_the_next_one) {  // Protocol 2.4 rule 5
   Server server;
   Client client = Client::with_session(server);
   client.create("/a", "0");
@@ -142,9 +272,7 @@ TEST(Order, a_watch_behind_a_write_waits_and_what_follows_it_too) {  // Protocol
               request_frame(102, Opcode::get_data, watch_body("/a", true)) +
               request_frame(103, Opcode::set_data, set_body("/a", "2")));
   server.turn();
-  EXPECT_EQ(server.output.append.size(), 1U);
-  server.finish_disk();
-  server.run();
+  EXPECT_EQ(server.output.append.size(), 2U);
   server.finish_disk();
   server.run();
   std::vector<std::int32_t> order;

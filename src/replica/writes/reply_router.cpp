@@ -35,6 +35,7 @@ Histogram& watchers_notified(ReplicaStats& stats, tree::EventType type) {
 
 void ReplyRouter::attach(Mailbox& mailbox, tree::WatchTable& watches) {
   fronts_.push_back(Recipient{.mailbox = &mailbox, .watches = &watches});
+  window_.attach(mailbox);
   publish_feature_level();
 }
 
@@ -56,6 +57,13 @@ void ReplyRouter::post(const Origin& origin, MailItem item, Encode encode) {
   mailbox.items.push_back(item);
 }
 
+void ReplyRouter::answer_reads_before(const node::Committed& write, const Origin& origin) {
+  post_events();  // The end of a large session may have fired some since the last entry (S-213).
+  wire::Command command;
+  wire::decode_checked_command(write.command, write.body, identities_, command);
+  post_reads(ByteView(origin.reads).substr(0, origin.earlier_bytes), command.credentials, origin);
+}
+
 void ReplyRouter::route(const Outcome& outcome, const Origin& origin) {
   if (std::ranges::any_of(fronts_, [](const Recipient& front) { return front.watches->has_events(); })) {
     post_events();
@@ -73,7 +81,9 @@ void ReplyRouter::route(const Outcome& outcome, const Origin& origin) {
   switch (outcome.kind) {
     case Outcome::Kind::write:
       post_reply(outcome, origin);
-      post_reads(outcome, origin);
+      if (origin.reads.size() > origin.earlier_bytes) {
+        post_reads(ByteView(origin.reads).substr(origin.earlier_bytes), outcome.command.credentials, origin);
+      }
       break;
     case Outcome::Kind::reconfig_rejected:
       post_reply(outcome, origin);
@@ -146,19 +156,25 @@ void ReplyRouter::post_reply(const Outcome& outcome, const Origin& origin) {
   });
 }
 
-// Answers the reads that were pipelined directly after the write, from the state that it left.
-void ReplyRouter::post_reads(const Outcome& outcome, const Origin& origin) {
-  if (origin.reads.empty()) {
+// Answers reads that went with a write from the present state, and sets their watches in the front's table.
+void ReplyRouter::post_reads(ByteView frames, tree::CredentialsView credentials, const Origin& origin) {
+  const Recipient& front = fronts_[origin.front];
+  if (front.mailbox->is_gone(origin.connection)) {
     return;
   }
   // The znodes were small when the reads arrived, but other writes may have grown them since (S-203). If none has, the
   // replies stay below this bound, because no entry is applied to a full mailbox.
   constexpr std::size_t mail_bytes_max = 2 * Mailbox::bytes_max;
-  prefetch_reads(machine_.tree(), origin.reads);
-  for (ByteView frames = origin.reads; !frames.empty();) {
-    post(origin, {.kind = MailItem::Kind::reply, .zxid = outcome.zxid}, [&](std::string& out) {
-      answer_next(out, machine_.tree(), outcome.command.credentials, outcome.zxid, frames,
-                  out.size() > mail_bytes_max ? status_of(Refusal::busy) : tree::Status::ok);
+  const Zxid zxid = machine_.tree().last_zxid();
+  const ReadingClient client{.out = front.mailbox->bytes,
+                             .credentials = credentials,
+                             .watches = *front.watches,
+                             .watcher = tree::WatcherId{origin.connection.slot}};
+  prefetch_reads(machine_.tree(), frames);
+  while (!frames.empty()) {
+    post(origin, {.kind = MailItem::Kind::reply, .zxid = zxid}, [&](const std::string& out) {
+      const tree::Status refusal = out.size() > mail_bytes_max ? status_of(Refusal::busy) : tree::Status::ok;
+      carried_.answer_next(client, origin.read_dialect, zxid, frames, refusal);
     });
   }
 }
@@ -198,7 +214,8 @@ void ReplyRouter::post_to_all(const MailItem& item) {
   }
 }
 
-void ReplyRouter::publish_demand(MonoTime now) {
+void ReplyRouter::publish_demand(std::uint64_t first_unapplied, MonoTime now) {
+  window_.publish(first_unapplied, now);
   const bool has_light_writer = census_.tick(now);
   for (const Recipient& front : fronts_) {
     front.mailbox->has_light_writer = has_light_writer;

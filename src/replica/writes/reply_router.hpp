@@ -11,7 +11,9 @@
 #include <cstdint>
 #include <vector>
 
+#include "replica/front/requests/carried_reads.hpp"
 #include "replica/state/state_machine.hpp"
+#include "replica/writes/window_budget.hpp"
 #include "replica/writes/write_queue.hpp"
 #include "replica/writes/writer_census.hpp"
 #include "tree/watches/watch_table.hpp"
@@ -20,7 +22,8 @@ namespace quorate::replica {
 
 class ReplyRouter {
  public:
-  ReplyRouter(const StateMachine& machine, ReplicaStats& stats) : machine_(machine), stats_(stats) {}
+  ReplyRouter(const StateMachine& machine, ReplicaStats& stats)
+      : machine_(machine), stats_(stats), carried_(machine.tree()) {}
 
   // Adds the next front. Fronts are numbered from 0.
   void attach(Mailbox& mailbox, tree::WatchTable& watches);
@@ -28,6 +31,8 @@ class ReplyRouter {
   // Back-pressure: applying pauses while any front's mailbox is full.
   [[nodiscard]] bool is_full() const;
 
+  // Answers the reads that stood before a write, from the state that it finds. Call it right before that is applied.
+  void answer_reads_before(const node::Committed& write, const Origin& origin);
   // Call it right after each entry is applied. `origin` names no front unless a client of this server sent the write.
   void route(const Outcome& outcome, const Origin& origin);
   // Answers a reconfig whose change `outcome` has ended. On success the reply is that of getData (protocol 12.2).
@@ -35,8 +40,9 @@ class ReplyRouter {
   // A snapshot has skipped changes, so the fronts must close every client's connection.
   void on_installed();
 
-  // Tells the fronts what a WriterCensus of the routed writes has found.
-  void publish_demand(MonoTime now);
+  // Tells the fronts what a WriterCensus of the routed writes has found, and their shares of the write window.
+  void publish_demand(std::uint64_t first_unapplied, MonoTime now);
+  [[nodiscard]] WindowBudget& window() { return window_; }
 
  private:
   struct Recipient {
@@ -47,7 +53,7 @@ class ReplyRouter {
   void post_events();
   void post_outcome(const Outcome& outcome, const Origin& origin);
   void post_reply(const Outcome& outcome, const Origin& origin);
-  void post_reads(const Outcome& outcome, const Origin& origin);
+  void post_reads(ByteView frames, tree::CredentialsView credentials, const Origin& origin);
   void post_connect_reply(const Outcome& outcome, const Origin& origin);
   void post_to_all(const MailItem& item);
   void publish_feature_level();
@@ -58,7 +64,10 @@ class ReplyRouter {
   ReplicaStats& stats_;
   std::vector<Recipient> fronts_;
   WriterCensus census_;
-  tree::WatchEvents events_;  // Kept to reuse its memory.
+  WindowBudget window_;
+  CarriedReads carried_;
+  tree::WatchEvents events_;  // These two are kept to reuse their memory.
+  std::vector<tree::Identity> identities_;
 };
 
 }  // namespace quorate::replica

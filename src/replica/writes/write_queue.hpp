@@ -10,6 +10,7 @@
 #include "base/ring.hpp"
 #include "node/writes/write_forwarder.hpp"
 #include "replica/common/mailbox.hpp"
+#include "replica/common/submission.hpp"
 #include "wire/entry/command.hpp"
 
 namespace quorate::replica {
@@ -21,8 +22,10 @@ struct Origin {
   std::uint32_t front = nobody;
   ConnectionRef connection;
   bool with_read_only_flag = false;
-  std::size_t growth = 0;  // Of the tree, at most, where there is a budget.
-  std::string reads = {};  // That go with it (replica/common/read_answers.hpp).
+  ReadDialect read_dialect = ReadDialect::zookeeper;
+  std::uint32_t earlier_bytes = 0;  // So much of `reads` stood before the write.
+  std::size_t growth = 0;           // Of the tree, at most, where there is a budget.
+  std::string reads = {};           // The frames that go with it (CarriedReads).
 };
 
 class WriteQueue {

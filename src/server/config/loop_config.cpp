@@ -27,9 +27,8 @@ raft::Timing timing_of(const ClusterConfig& cluster) {
 
 // What limits all clients together.
 void share_out(replica::FrontConfig& config, std::size_t fronts) {
-  for (std::size_t* limit :
-       {&config.outstanding_max, &config.outstanding_bytes_max, &config.queued_bytes_max, &config.watches.all_bytes_max,
-        &config.shared_window_bytes, &config.shared_window_requests}) {
+  for (std::size_t* limit : {&config.outstanding_max, &config.outstanding_bytes_max, &config.queued_bytes_max,
+                             &config.watches.all_bytes_max}) {
     *limit = std::max<std::size_t>(*limit / fronts, 1);
   }
   // What went through alone still does.

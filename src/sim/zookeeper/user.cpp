@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "sim/zookeeper/pipeline.hpp"
 #include "wire/zookeeper/jute.hpp"
 #include "wire/zookeeper/replies.hpp"
 
@@ -392,13 +393,8 @@ void User::read_register(std::size_t key) {
 
 void User::use_tree() {
   const std::string path = "/t/" + std::to_string(prng_.below(tree_paths));
-  if (prng_.chance(1, 2)) {
-    ask(Opcode::create2, "", create_body(path, text_of(++last_value_), CreateMode::persistent));
-  } else {
-    ask(Opcode::remove, "", delete_body(path, -1));
-  }
-  if (prng_.chance(1, 2)) {
-    ask(Opcode::get_data, path, read_body(path, false));
+  for (const PipelineStep& step : draw_pipeline(prng_, path, text_of(++last_value_))) {
+    ask(step.opcode, step.path, step.body).watches = step.watches;
   }
 }
 

@@ -151,9 +151,12 @@ void Witness::reply(const Call& call, const UserReply& reply) {
     judge_lasting_watches(reply.zxid);
   }
   seen_ = std::max(seen_, reply.zxid);
+  if (reply.is_refusal()) {
+    return;
+  }
   if (call.watches) {
     add_watch(call, reply);
-  } else if (!call.keeper_reads.empty() && !reply.is_refusal()) {
+  } else if (!call.keeper_reads.empty()) {
     add_keeper_watches(call, reply);
   } else if (call.opcode == Opcode::add_watch) {
     put_watch({.path = call.path,
@@ -170,6 +173,12 @@ void Witness::judge_time(const Call& call, const UserReply& reply) {
     violate("I-201", fmt::format("{} is answered at zxid {} after {}; committed is {}", name_of(call.opcode),
                                  raw(reply.zxid), raw(seen_), raw(chronicle_.last())));
   }
+  // A read sees no later write of its session.
+  if (is_write(call.opcode) && !reply.is_refusal() && reply.zxid == read_at_) {
+    violate("I-202", fmt::format("{} is executed at zxid {}, which an earlier read has seen", name_of(call.opcode),
+                                 raw(reply.zxid)));
+  }
+  read_at_ = info_of(call.opcode).op_class == wire::OpClass::read && !reply.is_refusal() ? reply.zxid : read_at_;
   const bool is_late = is_write(call.opcode) ? reply.zxid <= call.floor : reply.zxid < call.floor;
   if (call.is_linearizable && is_late && !reply.is_refusal()) {
     violate("I-203", fmt::format("{} {} is answered at zxid {}, and {} was known before it was called",

@@ -117,7 +117,8 @@ class Witness {
   std::string name_;
   SessionId session_{};
   Zxid seen_{};
-  std::vector<Watch> watches_;  // Each path and kind once.
+  std::optional<Zxid> read_at_;  // The state that its last read has seen.
+  std::vector<Watch> watches_;   // Each path and kind once.
   // Of the watches that last: what was told since the newest answer, and the state up to which it was judged.
   std::vector<std::pair<Zxid, ZnodeChange>> heard_;
   Zxid judged_{};

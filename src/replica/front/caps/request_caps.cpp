@@ -5,6 +5,7 @@
 
 #include "replica/common/read_answers.hpp"
 #include "replica/front/connections/frames.hpp"
+#include "replica/front/requests/carried_reads.hpp"
 
 namespace quorate::replica {
 namespace {
@@ -43,6 +44,10 @@ bool RequestCaps::admit(Connection& connection, ByteView frame, CapBudgets& budg
   Client& client = client_of(connection);
   charge_reply(connection, client);
   const wire::OpcodeInfo* info = request_in(frame, config_);
+  if (info != nullptr && info->op_class != wire::OpClass::write && !connection.writes.unanswered.empty()) {
+    // It may go with the next write, and then neither that nor the reads around it come here.
+    connection.writes.attaches_reads = client.own_caps.empty() && !has_capped_requests(connection.input.view(), 1);
+  }
   if (info == nullptr || is_never_capped(*info) || !connection.auth.is_authenticated) {
     return true;
   }
@@ -64,7 +69,7 @@ bool RequestCaps::admit(Connection& connection, ByteView frame, CapBudgets& budg
   if (info->op_class == wire::OpClass::write) {
     // Reads that go with a write never come here.
     connection.writes.attaches_reads =
-        client.own_caps.empty() && !has_capped_reads(connection.input.view().substr(length_bytes + frame.size()));
+        client.own_caps.empty() && !has_capped_requests(connection.input.view().substr(length_bytes + frame.size()), 0);
   } else {
     client.output_before = connection.output.size();
   }
@@ -126,13 +131,18 @@ bool RequestCaps::is_exempt(const Connection& connection, std::span<const Reques
          caps_.is_administrator(connection.credentials());
 }
 
-bool RequestCaps::has_capped_reads(ByteView following) {
+// Looks at as many requests as may be submitted together, up to the write that follows the first `writes`.
+bool RequestCaps::has_capped_requests(ByteView following, std::size_t writes) {
   charged_.clear();
-  for (std::size_t count = 0; caps_.has_subtrees() && charged_.empty() && count < reads_behind_max; ++count) {
+  const std::size_t count_max = (writes * (CarriedReads::before_max + 1)) + CarriedReads::behind_max;
+  for (std::size_t count = 0; caps_.has_subtrees() && charged_.empty() && count < count_max; ++count) {
     const std::optional<ByteView> frame = next_frame(following, config_);
     const wire::OpcodeInfo* info = frame ? request_in(*frame, config_) : nullptr;
-    if (info == nullptr || (info->opcode != wire::Opcode::get_data && info->opcode != wire::Opcode::exists)) {
+    if (info == nullptr || (info->op_class == wire::OpClass::write && writes-- == 0)) {
       break;
+    }
+    if (is_never_capped(*info)) {
+      continue;
     }
     for (const RequestPaths::Named& named : paths_.of(*info, *frame)) {
       caps_.add_of_path(named.path, named.is_recursive, charged_);

@@ -55,7 +55,7 @@ class RequestCaps {
   bool pay(Connection& connection, Client& client, const wire::OpcodeInfo& info, ByteView frame, CapBudgets& budgets);
   [[nodiscard]] bool is_ping_overdue(const Connection& connection) const;
   [[nodiscard]] bool is_exempt(const Connection& connection, std::span<const RequestPaths::Named> paths) const;
-  [[nodiscard]] bool has_capped_reads(ByteView following);
+  [[nodiscard]] bool has_capped_requests(ByteView following, std::size_t writes);
   void note_held(const Connection& connection, Client& client, CapBudgets& budgets) const;
   static void charge_reply(const Connection& connection, Client& client);
   void set_timer(std::uint32_t slot, std::optional<MonoTime> time);

@@ -40,7 +40,7 @@ struct FrontConfig {
   std::size_t outstanding_bytes_max = 48U << 20;
   // While the cluster has several sessions, the writes in flight have at most so many bytes. While one of them writes
   // far less than the others, they have half as many, their number is limited too, and those of at least
-  // bulk_write_bytes are spaced out (S-210).
+  // bulk_write_bytes are spaced out (S-210). These are the floor of one window for all fronts (WindowBudget).
   std::size_t shared_window_bytes = 2U << 20;
   std::size_t shared_window_requests = 192;
   std::size_t bulk_write_bytes = 64U << 10;

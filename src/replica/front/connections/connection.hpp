@@ -14,6 +14,7 @@
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "replica/common/mailbox.hpp"
+#include "replica/common/read_answers.hpp"
 #include "replica/common/submission.hpp"
 #include "replica/front/common/close_reason.hpp"
 #include "replica/front/common/front_stats.hpp"
@@ -110,7 +111,7 @@ struct Unanswered {
   std::uint32_t large_bytes = 0;       // Counted against largeRequestMaxBytes (protocol 14.4); 0 unless it is large.
   std::uint32_t multi_operations = 0;  // 0 unless it is a multi.
   std::uint32_t ephemeral_bytes = 0;   // Of the paths of the ephemerals that it creates.
-  bool is_refused = false;
+  bool is_refused = false;             // Of a read: it is the first of those before a refused write.
   Refusal refusal = Refusal::busy;
   bool is_reconfig = false;
   bool is_read = false;
@@ -220,7 +221,7 @@ struct Connection {
     Ring<Unanswered> unanswered;
     std::uint64_t first_ordinal = 0;         // Of unanswered[0].
     std::size_t ephemeral_bytes = 0;         // The sum over `unanswered`.
-    std::size_t reads_attached = 0;          // Frames behind the current write that were submitted with it.
+    std::size_t reads_attached = 0;          // Frames behind the first that were submitted with it.
     bool attaches_reads = true;              // False while those frames may be capped (RequestCaps).
     std::uint64_t large_writes_end = 0;      // The ordinal after the newest large write.
     std::vector<std::string> refused_reads;  // The frames that were attached to refused writes, in order.
@@ -261,8 +262,15 @@ struct Connection {
   [[nodiscard]] bool is_client() const { return phase == Phase::serving || phase == Phase::connecting; }
   // Whether the client has shown that it speaks ClickHouse Keeper's dialect (KE-402).
   [[nodiscard]] bool is_keeper_client() const { return reads.has_discovered_keeper || wide_xids != nullptr; }
+  [[nodiscard]] ReadDialect read_dialect(bool has_keeper_extensions) const {
+    const ReadDialect of_keeper = is_keeper_client() ? ReadDialect::keeper_client : ReadDialect::keeper_server;
+    return has_keeper_extensions ? of_keeper : ReadDialect::zookeeper;
+  }
   [[nodiscard]] tree::WatcherId watcher() const { return tree::WatcherId{self.slot}; }
   [[nodiscard]] tree::CredentialsView credentials() const { return auth.credentials.view(); }
+  [[nodiscard]] ReadingClient reader(tree::WatchTable& watches) {
+    return {.out = output.bytes(), .credentials = credentials(), .watches = watches, .watcher = watcher()};
+  }
 
   ConnectionRef self;
   Phase phase = Phase::free;

@@ -27,8 +27,9 @@ void ConnectionTable::retire(Connection& connection) {
   dead_.push_back(connection.self.slot);
 }
 
-void ConnectionTable::drop_dead_watches(tree::WatchTable& watches, std::size_t budget) {
+void ConnectionTable::drop_dead_watches(tree::WatchTable& watches, Mailbox& mail, std::size_t budget) {
   while (!dead_.empty() && budget > 0) {
+    mail.note_gone(slots_[dead_.back()]->self);
     const tree::WatcherId watcher{dead_.back()};
     const std::size_t watching = watches.watch_count(watcher);
     if (!watches.drop(watcher, budget)) {

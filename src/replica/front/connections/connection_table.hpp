@@ -27,7 +27,7 @@ class ConnectionTable {
   // Marks a connection as dead, because its socket is gone.
   void retire(Connection& connection);
   // Drops at most `budget` watches of dead connections.
-  void drop_dead_watches(tree::WatchTable& watches, std::size_t budget);
+  void drop_dead_watches(tree::WatchTable& watches, Mailbox& mail, std::size_t budget);
   // Frees the slots whose watches are dropped. The mailbox must have been drained since drop_dead_watches().
   void recycle_slots();
   [[nodiscard]] bool has_dead_watches() const { return !dead_.empty(); }

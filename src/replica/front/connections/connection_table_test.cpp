@@ -15,11 +15,12 @@ TEST(ConnectionTableTest, reuses_a_slot_only_after_its_watches_are_dropped) {
   ASSERT_TRUE(watches.add(first.watcher(), "/a", tree::WatchKind::data));
   ASSERT_TRUE(watches.add(first.watcher(), "/b", tree::WatchKind::data));
   parts.table.retire(first);
-  parts.table.drop_dead_watches(watches, 1);
+  Mailbox mail;
+  parts.table.drop_dead_watches(watches, mail, 1);
   parts.table.recycle_slots();
   EXPECT_NE(parts.table.open().self.slot, old.slot);
 
-  parts.table.drop_dead_watches(watches, 10);
+  parts.table.drop_dead_watches(watches, mail, 10);
   parts.table.recycle_slots();
   const Connection& successor = parts.table.open();
   EXPECT_EQ(successor.self.slot, old.slot);

@@ -27,11 +27,24 @@ WriteWindow::WriteWindow(const FrontConfig& config, const FrontClock& clock, con
       virtual_time_(savings_bytes),
       pacer_(bulk_writes_a_burst * config.bulk_write_bytes) {}
 
-void WriteWindow::begin_round(std::size_t sessions, bool has_light_writer) {
-  is_shortened_ = sessions > 1 && has_light_writer;
-  bytes_max_ = sessions > 1 ? config_.shared_window_bytes / (has_light_writer ? 2 : 1) : SIZE_MAX;
-  requests_max_ = is_shortened_ ? config_.shared_window_requests : SIZE_MAX;
+void WriteWindow::begin_round(std::size_t sessions, const Mailbox& mail) {
+  share_ = mail.window_share;
+  const auto share_of = [this](std::size_t floor) {
+    constexpr std::size_t unlimited = std::size_t{1} << 48U;
+    const double share = static_cast<double>(std::min(floor, unlimited)) * share_;
+    return std::max<std::size_t>(static_cast<std::size_t>(share), 1);
+  };
+  is_shortened_ = sessions > 1 && mail.has_light_writer;
+  bytes_max_ = sessions > 1 ? share_of(config_.shared_window_bytes / (is_shortened_ ? 2 : 1)) : SIZE_MAX;
+  requests_max_ = is_shortened_ ? share_of(config_.shared_window_requests) : SIZE_MAX;
   pace();
+}
+
+double WriteWindow::load() const {
+  const auto part = [](std::size_t used, std::size_t limit) {
+    return limit == SIZE_MAX ? 0 : static_cast<double>(used) / static_cast<double>(limit);
+  };
+  return share_ * std::max(part(flow_.requests_in_flight(), requests_max_), part(flow_.bytes_in_flight(), bytes_max_));
 }
 
 void WriteWindow::pace() {

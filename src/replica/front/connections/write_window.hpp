@@ -21,8 +21,10 @@ class WriteWindow {
  public:
   WriteWindow(const FrontConfig& config, const FrontClock& clock, const FlowControl& flow, ConnectionTable& table);
 
-  // `sessions` counts those of the cluster; a lone one has no limit here. `has_light_writer` is WriterCensus's finding.
-  void begin_round(std::size_t sessions, bool has_light_writer);
+  // `sessions` counts those of the cluster; a lone one has no limit here.
+  void begin_round(std::size_t sessions, const Mailbox& mail);
+  // What is in flight, as a multiple of the window's floor. It is 0 while the window has no limit.
+  [[nodiscard]] double load() const;
   // Whether a write of `bytes` may be submitted now. If so, it is charged. If not, next_turn() will name the
   // connection.
   [[nodiscard]] bool admit(Connection& connection, std::size_t bytes);
@@ -61,6 +63,7 @@ class WriteWindow {
   ConnectionTable& table_;
   std::size_t bytes_max_ = SIZE_MAX;
   std::size_t requests_max_ = SIZE_MAX;
+  double share_ = 1;            // The limits are this multiple of the floor.
   bool is_shortened_ = false;   // For a light writer.
   std::uint64_t virtual_time_;  // The tag of a connection that has used exactly its share.
   std::uint64_t arrivals_ = 0;

@@ -1,12 +1,12 @@
 #include "replica/front/keeper/keeper_requests.hpp"
 
 #include <algorithm>
-#include <string>
 #include <type_traits>
 #include <variant>
 #include <vector>
 
 #include "replica/common/read_answers.hpp"
+#include "replica/front/keeper/read_batch.hpp"
 #include "replica/front/keeper/read_cost.hpp"
 
 namespace quorate::replica {
@@ -45,12 +45,6 @@ std::size_t find_reserved_path(const KeeperTree& view, const wire::MultiRequest&
   return static_cast<std::size_t>(found - multi.operations.begin());
 }
 
-// No ZooKeeper client sends such an element, so its sender expects Keeper's form (KE-402).
-bool is_keeper_element(const wire::ReadOperation& operation) {
-  return operation.watch ||
-         (operation.opcode != wire::Opcode::get_data && operation.opcode != wire::Opcode::get_children);
-}
-
 }  // namespace
 
 bool is_admissible(const KeeperTree& view, wire::Opcode opcode, const wire::Request& request) {
@@ -76,8 +70,7 @@ bool KeeperRequest::answer(wire::Opcode opcode, const wire::Request& request) {
   if (const auto* operation = std::get_if<wire::ReadOperation>(&request)) {
     answer_reads({operation, 1}, ReplyForm::single);
   } else if (const auto* multi = std::get_if<wire::MultiReadRequest>(&request)) {
-    const bool is_keeper = connection_.is_keeper_client() || std::ranges::any_of(multi->operations, is_keeper_element);
-    answer_reads(multi->operations, is_keeper ? ReplyForm::keeper_multi : ReplyForm::zookeeper_multi);
+    answer_reads(multi->operations, ReadBatch::form_of(multi->operations, connection_.is_keeper_client()));
   } else if (const auto* check = std::get_if<tree::Check>(&request)) {
     answer_status(view_.is_reserved(check->path) ? tree::Status::bad_arguments
                                                  : view_.stored().check(connection_.credentials(), *check));
@@ -108,8 +101,9 @@ bool KeeperRequest::answer_path_request(wire::Opcode opcode, std::string_view pa
     return false;
   }
   const auto znode = view_.find(path);
-  if (!znode || !may_read(*znode)) {
-    answer_status(znode ? tree::Status::no_auth : tree::Status::no_node);
+  if (const tree::Status status = read_access(view_.stored(), connection_.credentials(), znode);
+      status != tree::Status::ok) {
+    answer_status(status);
   } else if (counts) {
     const auto count = static_cast<std::int32_t>(view_.count_descendants(named(path)));
     wire::encode_int_reply(connection_.output.bytes(), header_, count);
@@ -156,120 +150,14 @@ std::size_t KeeperRequest::limit_of(std::span<const wire::ReadOperation> operati
 void KeeperRequest::answer_reads(std::span<const wire::ReadOperation> operations, ReplyForm form) {
   const std::size_t limit = limit_of(operations, form);
   cost_ = cost_of_reads(view_, connection_.credentials(), operations, limit);
-  if (cost_ > limit) {
-    is_batch_too_large_ = form == ReplyForm::zookeeper_multi && operations.size() > 1;
-    if (!is_batch_too_large_) {
-      answer_status(tree::Status::marshalling_error);
-    }
+  if (cost_ <= limit) {
+    ReadBatch(view_, connection_.reader(watches_)).answer(header_, operations, form, cost_);
     return;
   }
-  std::string& out = connection_.output.bytes();
-  out.reserve(out.size() + cost_);
-  wire::KeeperReadReply reply(out, header_, form);
-  for (wire::ReadOperation operation : operations) {
-    operation.path = named(operation.path);
-    reply.begin_result(operation.opcode);
-    if (const tree::Status status = read(reply, operation); status != tree::Status::ok) {
-      reply.fail_result(status);
-    }
+  is_batch_too_large_ = form == ReplyForm::zookeeper_multi && operations.size() > 1;
+  if (!is_batch_too_large_) {
+    answer_status(tree::Status::marshalling_error);
   }
-  reply.finish();
-  // Filtered and denied lists leave reserved memory unused, and back-pressure counts only the bytes to be sent.
-  constexpr std::size_t unused_bytes_max = 1U << 20;
-  if (out.capacity() - out.size() > std::max(out.size(), unused_bytes_max)) {
-    out.shrink_to_fit();
-  }
-}
-
-bool KeeperRequest::may_read(const tree::ZnodeView& znode) const {
-  return view_.stored().allows(znode.acl, tree::permission::read, connection_.credentials());
-}
-
-tree::Status KeeperRequest::watch(const wire::ReadOperation& operation, tree::WatchKind kind) {
-  const bool fits = !operation.watch || watches_.add(connection_.watcher(), operation.path, kind);
-  return fits ? tree::Status::ok : status_of(Refusal::lasting);
-}
-
-tree::Status KeeperRequest::read(wire::KeeperReadReply& reply, const wire::ReadOperation& operation) {
-  const bool is_exists = operation.opcode == wire::Opcode::exists;
-  if (is_exists && operation.path.contains('\0')) {
-    return tree::Status::bad_arguments;
-  }
-  const auto znode = view_.find(operation.path);
-  if (!znode) {  // Only the watch of an exists waits for the znode.
-    const tree::Status status = is_exists ? watch(operation, tree::WatchKind::data) : tree::Status::ok;
-    return status == tree::Status::ok ? tree::Status::no_node : status;
-  }
-  if (!may_read(*znode)) {
-    return tree::Status::no_auth;
-  }
-  if (operation.opcode == wire::Opcode::list_recursive) {
-    list_recursively(reply, operation);
-    return tree::Status::ok;
-  }
-  if (!is_exists && operation.opcode != wire::Opcode::get_data) {
-    const tree::Status status = list(reply, operation, znode->stat);
-    return status == tree::Status::ok ? watch(operation, tree::WatchKind::child) : status;
-  }
-  if (!is_exists) {
-    reply.body().write_buffer(znode->data);
-  }
-  wire::write_stat(reply.body(), znode->stat);
-  return watch(operation, tree::WatchKind::data);
-}
-
-// KE-301, KE-307.
-tree::Status KeeperRequest::list(wire::KeeperReadReply& reply, const wire::ReadOperation& operation,
-                                 const tree::Stat& stat) const {
-  wire::Writer& body = reply.body();
-  const bool needs_read = reveals_children(operation);
-  bool is_denied = false;
-  // Writes one vector in a pass of its own over the children, so that no part of the reply is held twice.
-  const auto write_vector = [&](bool is_wanted, const auto& write_element) {
-    const std::size_t count_at = body.size();
-    body.write_int(0);
-    if (!is_wanted || is_denied) {
-      return;
-    }
-    std::int32_t count = 0;
-    view_.visit_children(operation.path, [&](std::string_view name, const tree::ZnodeView& child) {
-      is_denied = needs_read && !may_read(child);
-      if (!is_denied && passes_filter(operation.filter, child.stat)) {
-        ++count;
-        write_element(name, child);
-      }
-      return !is_denied;
-    });
-    body.patch_int(count_at, count);
-  };
-  write_vector(true, [&body](std::string_view name, const tree::ZnodeView&) { body.write_string(name); });
-  if (operation.opcode != wire::Opcode::get_children) {
-    wire::write_stat(body, stat);
-  }
-  if (operation.opcode == wire::Opcode::list_with_data) {
-    write_vector(operation.with_stats,
-                 [&body](std::string_view, const tree::ZnodeView& child) { wire::write_stat(body, child.stat); });
-    write_vector(operation.with_data,
-                 [&body](std::string_view, const tree::ZnodeView& child) { body.write_buffer(child.data); });
-  }
-  return is_denied ? tree::Status::no_auth : tree::Status::ok;
-}
-
-// KE-308.
-void KeeperRequest::list_recursively(wire::KeeperReadReply& reply, const wire::ReadOperation& operation) const {
-  wire::Writer& body = reply.body();
-  const std::size_t count_at = body.size();
-  body.write_int(0);
-  std::int32_t count = 0;
-  std::string path;
-  visit_descendants(view_, connection_.credentials(), operation, [&](const Descendant& found) {
-    if (found.is_readable) {
-      ++count;
-      body.write_string(path.assign(found.parent).append("/").append(found.name));
-    }
-    return true;
-  });
-  body.patch_int(count_at, count);
 }
 
 }  // namespace quorate::replica

@@ -41,15 +41,6 @@ class KeeperRequest {
                                      wire::KeeperReadReply::Form form) const;
   void answer_reads(std::span<const wire::ReadOperation> operations, wire::KeeperReadReply::Form form);
 
-  // These write the body of one result. After an error, the caller discards what they wrote.
-  tree::Status read(wire::KeeperReadReply& reply, const wire::ReadOperation& operation);
-  tree::Status list(wire::KeeperReadReply& reply, const wire::ReadOperation& operation, const tree::Stat& stat) const;
-  void list_recursively(wire::KeeperReadReply& reply, const wire::ReadOperation& operation) const;
-
-  [[nodiscard]] bool may_read(const tree::ZnodeView& znode) const;
-  // Sets the watch if the operation asks for one. An error if the limit on watches is reached.
-  tree::Status watch(const wire::ReadOperation& operation, tree::WatchKind kind);
-
   const KeeperTree& view_;
   tree::WatchTable& watches_;
   Connection& connection_;

@@ -7,7 +7,6 @@
 #include <variant>
 #include <vector>
 
-#include "base/ensure.hpp"
 #include "base/utf8.hpp"
 #include "replica/common/read_answers.hpp"
 #include "replica/front/keeper/keeper_requests.hpp"
@@ -111,41 +110,19 @@ tree::Status ReadExecutor::answer(Connection& connection, const wire::ReplyHeade
   }
   std::string& out = connection.output.bytes();
   switch (opcode) {
-    case wire::Opcode::get_data:
-      return get_data(connection, header);
-    case wire::Opcode::exists:
-      return exists(connection, header);
     case wire::Opcode::get_children:
     case wire::Opcode::get_children2:
       return get_children(connection, header, opcode == wire::Opcode::get_children2);
-    case wire::Opcode::get_acl:
-      return get_acl(connection, header);
     case wire::Opcode::get_znode:
       return get_znode(connection, header);
     case wire::Opcode::multi:
       return tree::Status::unimplemented;  // It has a checkStat that the feature level does not allow yet (U-203).
-    case wire::Opcode::get_all_children_number:
-      return count_descendants(connection, header);
     case wire::Opcode::get_ephemerals:
       return get_ephemerals(connection, header);
     case wire::Opcode::multi_read:
       return multi_read(connection, header);
-    case wire::Opcode::check_watches:
-    case wire::Opcode::remove_watches:
-      return check_watches(connection, header, opcode == wire::Opcode::remove_watches);
-    case wire::Opcode::add_watch: {
-      const auto& wanted = std::get<wire::AddWatchRequest>(request);
-      if (!watches_.add(connection.watcher(), wanted.path, wanted.kind)) {
-        return watch_limit_error;
-      }
-      wire::encode_int_reply(out, header, 0);
-      break;
-    }
     case wire::Opcode::who_am_i:
       wire::encode_who_am_i_reply(out, header, without_permits(connection.credentials()));
-      break;
-    case wire::Opcode::ping:
-      wire::encode_header_only(out, {.xid = wire::ping_xid, .zxid = header.zxid});
       break;
     case wire::Opcode::sync: {
       // Its barrier has passed, so everything that was committed when the client asked is applied here.
@@ -153,45 +130,14 @@ tree::Status ReadExecutor::answer(Connection& connection, const wire::ReplyHeade
       wire::encode_string_reply(out, header, as_utf8(std::get<wire::PathRequest>(request).path, storage), true);
       break;
     }
-    default:
-      ensure(false, "the table of operations names every read");
+    default: {
+      const std::size_t before = out.size();
+      const tree::Status status = answer_simple_read(connection.reader(watches_), tree_, header, opcode, request);
+      cost_ += out.size() - before > small_reply_bytes ? out.size() - before : 0;
+      return status;
+    }
   }
   return tree::Status::ok;
-}
-
-tree::Status ReadExecutor::get_data(Connection& connection, const wire::ReplyHeader& header) {
-  const auto& wanted = std::get<wire::PathWatchRequest>(decoder_.request());
-  const std::string_view path = named(wanted.path);
-  if (wanted.watch && access_to(tree_, connection.credentials(), path) == Access::granted &&
-      !watches_.add(connection.watcher(), path, tree::WatchKind::data)) {
-    return watch_limit_error;
-  }
-  std::string& out = connection.output.bytes();
-  const std::size_t before = out.size();
-  answer_data(out, tree_, connection.credentials(), header, path);
-  cost_ += out.size() - before > small_reply_bytes ? out.size() - before : 0;
-  return tree::Status::ok;
-}
-
-tree::Status ReadExecutor::exists(Connection& connection, const wire::ReplyHeader& header) {
-  const auto& wanted = std::get<wire::PathWatchRequest>(decoder_.request());
-  const std::string_view path = named(wanted.path);
-  // Unlike getData, it also leaves a watch on a missing znode (gotcha 9).
-  if (wanted.watch && !path.contains('\0') && access_to(tree_, connection.credentials(), path) != Access::denied &&
-      !watches_.add(connection.watcher(), path, tree::WatchKind::data)) {
-    return watch_limit_error;
-  }
-  answer_exists(connection.output.bytes(), tree_, connection.credentials(), header, path);
-  return tree::Status::ok;
-}
-
-tree::Status ReadExecutor::read_access(const Connection& connection,
-                                       const std::optional<tree::ZnodeView>& znode) const {
-  if (!znode) {
-    return tree::Status::no_node;
-  }
-  const bool may_read = tree_.allows(znode->acl, tree::permission::read, connection.credentials());
-  return may_read ? tree::Status::ok : tree::Status::no_auth;
 }
 
 tree::Status ReadExecutor::get_children(Connection& connection, const wire::ReplyHeader& header, bool with_stat) {
@@ -201,7 +147,7 @@ tree::Status ReadExecutor::get_children(Connection& connection, const wire::Repl
   if (!znode && !with_stat && path == wire::extensions_path) {
     return list_extensions(connection, header);
   }
-  if (const tree::Status status = read_access(connection, znode); status != tree::Status::ok) {
+  if (const tree::Status status = read_access(tree_, connection.credentials(), znode); status != tree::Status::ok) {
     return status;
   }
   const auto children = static_cast<std::size_t>(znode->stat.num_children);
@@ -259,7 +205,7 @@ bool ReadExecutor::advance_listing(Connection& connection, std::string_view path
     return tree::Status::bad_arguments;
   }
   const auto znode = view_.find(wanted->path);
-  if (const tree::Status status = read_access(connection, znode); status != tree::Status::ok) {
+  if (const tree::Status status = read_access(tree_, connection.credentials(), znode); status != tree::Status::ok) {
     return status;
   }
   if (wanted->watch && !watches_.add(connection.watcher(), wanted->path, tree::WatchKind::child)) {
@@ -274,20 +220,10 @@ bool ReadExecutor::advance_listing(Connection& connection, std::string_view path
   return tree::Status::ok;
 }
 
-tree::Status ReadExecutor::get_acl(Connection& connection, const wire::ReplyHeader& header) {
-  const auto znode = tree_.find(named(std::get<wire::PathRequest>(decoder_.request()).path));
-  const bool is_admin = znode && tree_.allows(znode->acl, tree::permission::admin, connection.credentials());
-  const tree::Status status = is_admin ? tree::Status::ok : read_access(connection, znode);
-  if (status == tree::Status::ok) {
-    wire::encode_acl_reply(connection.output.bytes(), header, tree_.acls().entries(znode->acl), znode->stat, !is_admin);
-  }
-  return status;
-}
-
 tree::Status ReadExecutor::get_znode(Connection& connection, const wire::ReplyHeader& header) {
   const std::string_view path = named(std::get<wire::PathRequest>(decoder_.request()).path);
   const auto znode = view_.find(path);
-  const tree::Status status = read_access(connection, znode);
+  const tree::Status status = read_access(tree_, connection.credentials(), znode);
   if (status == tree::Status::ok) {
     const tree::Expiry expiry = tree_.expiry_of(path);
     std::string& out = connection.output.bytes();
@@ -316,16 +252,6 @@ tree::Status ReadExecutor::list_extensions(Connection& connection, const wire::R
   names.add(std::string(wire::request_bytes_fact) + std::to_string(config_.frame_bytes_max));
   names.finish();
   return tree::Status::ok;
-}
-
-tree::Status ReadExecutor::count_descendants(Connection& connection, const wire::ReplyHeader& header) {
-  const std::string_view path = std::get<wire::PathRequest>(decoder_.request()).path;
-  const tree::Status status = read_access(connection, tree_.find(path));
-  if (status == tree::Status::ok) {
-    const auto count = static_cast<std::int32_t>(tree_.count_descendants(path).value_or(0));
-    wire::encode_int_reply(connection.output.bytes(), header, count);
-  }
-  return status;
 }
 
 // The prefix is compared as a string, not by path components. A blank one matches all (protocol 3.18, gotcha 45).
@@ -362,7 +288,7 @@ tree::Status ReadExecutor::multi_read(Connection& connection, const wire::ReplyH
   for (const wire::ReadOperation& operation : operations) {
     const std::string_view path = named(operation.path);
     const auto znode = tree_.find(path);
-    if (const tree::Status status = read_access(connection, znode); status != tree::Status::ok) {
+    if (const tree::Status status = read_access(tree_, connection.credentials(), znode); status != tree::Status::ok) {
       reply.add_error(status);
     } else if (operation.opcode == wire::Opcode::get_data) {
       reply.add_data(znode->data, znode->stat);
@@ -372,16 +298,6 @@ tree::Status ReadExecutor::multi_read(Connection& connection, const wire::ReplyH
     }
   }
   reply.finish();
-  return tree::Status::ok;
-}
-
-tree::Status ReadExecutor::check_watches(Connection& connection, const wire::ReplyHeader& header, bool removes) {
-  const auto& wanted = std::get<wire::WatcherRequest>(decoder_.request());
-  if (removes ? !watches_.remove(connection.watcher(), wanted.path, wanted.type)
-              : !watches_.has(connection.watcher(), wanted.path, wanted.type)) {
-    return tree::Status::no_watcher;
-  }
-  wire::encode_header_only(connection.output.bytes(), header);
   return tree::Status::ok;
 }
 

@@ -17,7 +17,7 @@ namespace quorate::replica {
 // barrier has passed, and writes that were refused before the log. It owns the front's watch table.
 //
 // A read registers its watch and appends its reply in one call under the tree's lock, so no change can fall between
-// the two (protocol 2.4 rule 5). A read whose watch exceeds the limits fails, and returns no data (S-202).
+// the two (protocol 2.4 rule 5).
 class ReadExecutor {
  public:
   // `hash_secret` keys the watch table's hash.
@@ -38,22 +38,15 @@ class ReadExecutor {
   // These append the reply to the decoded request and return ok, or append nothing and return the error. A listing
   // that needs more slices also returns ok, and stays in the connection.
   tree::Status answer(Connection& connection, const wire::ReplyHeader& header, wire::Opcode opcode);
-  tree::Status get_data(Connection& connection, const wire::ReplyHeader& header);
-  tree::Status exists(Connection& connection, const wire::ReplyHeader& header);
   tree::Status get_children(Connection& connection, const wire::ReplyHeader& header, bool with_stat);
   tree::Status get_children_page(Connection& connection, const wire::ReplyHeader& header, ByteView body);
-  tree::Status get_acl(Connection& connection, const wire::ReplyHeader& header);
   tree::Status get_znode(Connection& connection, const wire::ReplyHeader& header);
   tree::Status list_extensions(Connection& connection, const wire::ReplyHeader& header);
-  tree::Status count_descendants(Connection& connection, const wire::ReplyHeader& header);
   tree::Status get_ephemerals(Connection& connection, const wire::ReplyHeader& header);
   tree::Status multi_read(Connection& connection, const wire::ReplyHeader& header);
-  tree::Status check_watches(Connection& connection, const wire::ReplyHeader& header, bool removes);
 
   // Fails a multi or multiRead that exceeds a limit of the decoder's. False: an error in the header will do.
   bool fail_batch(Connection& connection, const wire::ReplyHeader& header, wire::Opcode opcode);
-  [[nodiscard]] tree::Status read_access(const Connection& connection,
-                                         const std::optional<tree::ZnodeView>& znode) const;
   // Returns false while slices of a large listing remain.
   bool advance_listing(Connection& connection, std::string_view path, const tree::ZnodeView& directory);
   bool set_watches(Connection& connection, wire::ReplyHeader header, wire::Opcode opcode, ByteView body);

@@ -126,7 +126,14 @@ void ReplyDelivery::deliver_reply(Connection& connection, const MailItem& item, 
 }
 
 void ReplyDelivery::refuse(Connection& connection, const Submission& write, Refusal refusal) {
-  Unanswered& request = connection.writes.unanswered[write.ordinal - connection.writes.first_ordinal];
+  const std::size_t position = write.ordinal - connection.writes.first_ordinal;
+  if (write.reads_before > 0) {
+    Unanswered& first = connection.writes.unanswered[position - write.reads_before];
+    first.is_refused = true;
+    first.refusal = refusal;
+    connection.writes.refused_reads.emplace_back(write.earlier_reads);
+  }
+  Unanswered& request = connection.writes.unanswered[position];
   request.is_refused = true;
   request.refusal = refusal;
   request.has_reads = write.reads_behind > 0;
@@ -148,6 +155,10 @@ void ReplyDelivery::refuse(Connection& connection, const Submission& write, Refu
 // The error repeats the connection's last zxid, because later replies in the mailbox may be older than the tree.
 void ReplyDelivery::answer_refused_writes(Connection& connection) {
   while (has_refused_write(connection)) {
+    if (const Unanswered& first = connection.writes.unanswered[0]; first.is_read) {
+      answer_refused_reads(connection, status_of(first.refusal));
+      continue;
+    }
     const Unanswered write = flow_.pop_unanswered(connection);
     const wire::ReplyHeader header{.xid = write.xid, .zxid = connection.last_zxid, .status = status_of(write.refusal)};
     // ClickHouse ends its session if an error has a body (KE-501).
@@ -179,7 +190,10 @@ void ReplyDelivery::answer_refused_reads(Connection& connection, tree::Status re
     replies_.record_latency(connection, flow_.pop_unanswered(connection).received, false);
     connection.last_zxid = is_tree_ahead ? connection.last_zxid : tree_.last_zxid();
     replies_.send_encoded(connection, [&](std::string& out) {
-      answer_next(out, tree_, connection.credentials(), connection.last_zxid, rest, status);
+      const ReadingClient client{
+          .out = out, .credentials = connection.credentials(), .watches = watches_, .watcher = connection.watcher()};
+      carried_.answer_next(client, connection.read_dialect(config_.keeper_extensions), connection.last_zxid, rest,
+                           status);
     });
     connection.output.end_reply();
   }

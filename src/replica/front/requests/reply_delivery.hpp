@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "replica/front/requests/carried_reads.hpp"
 #include "replica/front/requests/session_handshake.hpp"
 
 namespace quorate::replica {
@@ -15,7 +16,8 @@ namespace quorate::replica {
 class ReplyDelivery {
  public:
   ReplyDelivery(const FrontConfig& config, const tree::Tree& tree, ConnectionTable& table, FlowControl& flow,
-                ConnectionCloser& closer, ReplyWriter& replies, ReadBarriers& barriers, SessionHandshake& handshake)
+                ConnectionCloser& closer, ReplyWriter& replies, ReadBarriers& barriers, SessionHandshake& handshake,
+                tree::WatchTable& watches)
       : config_(config),
         tree_(tree),
         table_(table),
@@ -23,7 +25,9 @@ class ReplyDelivery {
         closer_(closer),
         replies_(replies),
         barriers_(barriers),
-        handshake_(handshake) {}
+        handshake_(handshake),
+        watches_(watches),
+        carried_(tree) {}
 
   // Delivers at most mail_a_call replies and events. If that was all, it clears the mailbox and returns true.
   [[nodiscard]] bool drain(Mailbox& mail);
@@ -48,6 +52,8 @@ class ReplyDelivery {
   ReplyWriter& replies_;
   ReadBarriers& barriers_;
   SessionHandshake& handshake_;
+  tree::WatchTable& watches_;
+  CarriedReads carried_;
   Zxid delivered_up_to_{};
   std::size_t next_item_ = 0;                     // An index into Mailbox::items.
   std::size_t next_watcher_ = 0;                  // An index into Mailbox::watchers.

@@ -2,6 +2,7 @@
 
 #include "base/ensure.hpp"
 #include "replica/front/connections/frames.hpp"
+#include "wire/zookeeper/jute.hpp"
 
 namespace quorate::replica {
 
@@ -98,7 +99,21 @@ bool RequestDispatcher::handle_request(Connection& connection, std::int32_t xid,
   if (ReadBarriers::is_needed(connection, info) && !parts_.barriers.pass_or_wait(connection)) {
     return false;
   }
-  return is_in_turn && handle_locally(connection, xid, info, frame);
+  return is_in_turn ? handle_locally(connection, xid, info, frame) : submit_with_next_write(connection);
+}
+
+bool RequestDispatcher::submit_with_next_write(Connection& connection) {
+  if (degradation_ >= Degradation::read_only || connection.share.awaits_window || connection.flow.is_paused) {
+    return false;
+  }
+  const std::optional<WriteSubmitter::Carrier> write = parts_.writes.find_carrier(connection);
+  if (!write) {
+    return false;
+  }
+  const std::size_t bytes = write->frame.size() + connection.auth.credentials_bytes;
+  return parts_.flow.admit_write(connection, bytes + write->reads.bytes) && parts_.window.admit(connection, bytes) &&
+         parts_.writes.submit(connection, wire::Reader(write->frame).read_int(), *write->info, write->frame,
+                              write->reads);
 }
 
 // Everything that is answered without the log.

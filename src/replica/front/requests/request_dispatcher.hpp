@@ -15,7 +15,7 @@
 namespace quorate::replica {
 
 // Decides whether a connection's first request may run now, and which part runs it: a write goes to the log, a read may
-// wait for a barrier, and everything that is answered here waits for the writes before it.
+// wait for a barrier, and a read behind unanswered writes goes with the next write or waits for them.
 class RequestDispatcher {
  public:
   struct Parts {
@@ -45,6 +45,7 @@ class RequestDispatcher {
 
  private:
   bool handle_request(Connection& connection, std::int32_t xid, const wire::OpcodeInfo* info, ByteView frame);
+  bool submit_with_next_write(Connection& connection);
   bool handle_locally(Connection& connection, std::int32_t xid, const wire::OpcodeInfo* info, ByteView frame);
   [[nodiscard]] bool is_throttled(Connection& connection, ByteView frame) const;
   void answer_status(Connection& connection, std::int32_t xid, tree::Status status);

@@ -6,13 +6,38 @@
 
 #include "replica/common/read_answers.hpp"
 #include "replica/front/common/amplification.hpp"
+#include "replica/front/connections/frames.hpp"
 #include "replica/front/keeper/keeper_requests.hpp"
 #include "wire/zookeeper/jute.hpp"
 #include "wire/zookeeper/readable.hpp"
 
 namespace quorate::replica {
 
-bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire::OpcodeInfo& info, ByteView frame) {
+std::optional<WriteSubmitter::Carrier> WriteSubmitter::find_carrier(const Connection& connection) {
+  if (connection.receiving.pings_answered > connection.receiving.consumed) {
+    return std::nullopt;  // A ping ahead has had its reply.
+  }
+  const ByteView input = connection.input.view();
+  ByteView rest = input;
+  for (std::size_t count = 0; count <= CarriedReads::before_max; ++count) {
+    const ByteView reads = input.substr(0, input.size() - rest.size());
+    const std::optional<ByteView> frame = next_frame(rest, config_);
+    const wire::OpcodeInfo* info = frame ? request_in(*frame, config_) : nullptr;
+    if (info == nullptr || !info->from_client) {
+      break;
+    }
+    if (info->op_class == wire::OpClass::write) {
+      const auto run = count > 0 && may_attach_reads(connection, info->opcode)
+                           ? carried_.before(reads, config_, connection.credentials())
+                           : std::nullopt;
+      return run ? std::optional(Carrier{.reads = *run, .info = info, .frame = *frame}) : std::nullopt;
+    }
+  }
+  return std::nullopt;
+}
+
+bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire::OpcodeInfo& info, ByteView frame,
+                            const CarriedReads::Run& before) {
   constexpr std::size_t small_write_bytes = 8192;
   const ByteView received = frame.substr(wire::request_header_bytes);
   const wire::Request& request = decoder_.request();
@@ -24,6 +49,9 @@ bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire
   }
   const auto* multi = info.opcode == wire::Opcode::multi ? std::get_if<wire::MultiRequest>(&request) : nullptr;
   const ByteView body = with_valid_utf8(received);
+  if (before.count > 0) {
+    push_reads(connection, before.frames);
+  }
   const std::uint64_t ordinal = connection.writes.first_ordinal + connection.writes.unanswered.size();
   submissions_.push_back({.kind = wire::CommandKind::client_request,
                           .connection = connection.self,
@@ -34,15 +62,19 @@ bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire
                           .xid = xid,
                           .opcode = info.opcode,
                           .request = body,
+                          .earlier_reads = before.frames,
+                          .reads_before = static_cast<std::uint32_t>(before.count),
+                          .read_dialect = connection.read_dialect(config_.keeper_extensions),
                           .ordinal = ordinal,
                           .raises_counter = wire::raises_counter(request)});
-  const Unanswered write{.received = connection.receiving.received,
-                         .xid = xid,
-                         .bytes = static_cast<std::uint32_t>(body.size() + connection.auth.credentials_bytes),
-                         .large_bytes = static_cast<std::uint32_t>(flow_.is_large(frame.size()) ? frame.size() : 0),
-                         .multi_operations = static_cast<std::uint32_t>(multi ? multi->operations.size() : 0),
-                         .ephemeral_bytes = static_cast<std::uint32_t>(ephemeral_bytes_of(request)),
-                         .is_reconfig = info.opcode == wire::Opcode::reconfig};
+  const Unanswered write{
+      .received = connection.receiving.received,
+      .xid = xid,
+      .bytes = static_cast<std::uint32_t>(body.size() + connection.auth.credentials_bytes + before.bytes),
+      .large_bytes = static_cast<std::uint32_t>(flow_.is_large(frame.size()) ? frame.size() : 0),
+      .multi_operations = static_cast<std::uint32_t>(multi ? multi->operations.size() : 0),
+      .ephemeral_bytes = static_cast<std::uint32_t>(ephemeral_bytes_of(request)),
+      .is_reconfig = info.opcode == wire::Opcode::reconfig};
   flow_.push_unanswered(connection, write);
   connection.stats.last_operation = info.short_name;
   connection.stats.last_xid = xid;
@@ -50,7 +82,8 @@ bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire
   if (frame.size() > small_write_bytes) {
     connection.writes.large_writes_end = ordinal + 1;
   } else if (may_attach_reads(connection, info.opcode)) {
-    attach_reads(connection, submissions_.back(), connection.input.view().substr(length_bytes + frame.size()));
+    attach_reads(connection, submissions_.back(),
+                 connection.input.view().substr(before.frames.size() + length_bytes + frame.size()));
   }
   return true;
 }
@@ -78,20 +111,22 @@ bool WriteSubmitter::may_attach_reads(const Connection& connection, wire::Opcode
 
 void WriteSubmitter::attach_reads(Connection& connection, Submission& write, ByteView following) {
   const std::string_view written = write.opcode == wire::Opcode::multi ? "" : wire::Reader(write.request).read_string();
-  const ReadsBehind reads =
-      reads_behind(following, view_.stored(), written, config_.keeper_extensions ? keeper_path : std::string_view());
+  const CarriedReads::Run reads = carried_.behind(following, config_, written);
   if (reads.count == 0 || !flow_.try_grow_write(connection, reads.bytes)) {
     return;
   }
-  write.reads_behind = reads.count;
+  write.reads_behind = static_cast<std::uint32_t>(reads.count);
   write.reads = reads.frames;
-  connection.writes.reads_attached = reads.count;
-  for (ByteView rest = reads.frames; !rest.empty();) {
+  push_reads(connection, reads.frames);
+}
+
+void WriteSubmitter::push_reads(Connection& connection, ByteView frames) {
+  for (ByteView rest = frames; !rest.empty(); ++connection.writes.reads_attached) {
     wire::Reader reader(rest);
     const std::int32_t length = reader.read_int();
     const std::int32_t xid = reader.read_int();
     connection.stats.last_xid = xid;
-    connection.stats.last_operation = wire::find_opcode(reader.read_int())->short_name;
+    connection.stats.last_operation = wire::find_opcode(reader.read_int(), dialect_of(config_))->short_name;
     flow_.push_unanswered(connection, {.received = connection.receiving.received, .xid = xid, .is_read = true});
     rest.remove_prefix(length_bytes + static_cast<std::size_t>(length));
   }

@@ -8,23 +8,39 @@
 
 #include "replica/front/connections/flow_control.hpp"
 #include "replica/front/keeper/keeper_tree.hpp"
+#include "replica/front/requests/carried_reads.hpp"
 #include "replica/front/requests/request_decoder.hpp"
 
 namespace quorate::replica {
 
-// Turns a client's write into a submission, and decides which of the reads behind it go along. The replica answers
-// those right after it applies the write, so they do not hold up the writes that follow them.
+// Turns a client's write into a submission, and decides which of the reads around it go along.
 //
 // Each submitted write and attached read has one element in the connection's unanswered queue, in request order.
 class WriteSubmitter {
  public:
   WriteSubmitter(const FrontConfig& config, const FrontClock& clock, const KeeperTree& view, FlowControl& flow,
                  RequestDecoder& decoder, std::vector<Submission>& submissions)
-      : config_(config), clock_(clock), view_(view), flow_(flow), decoder_(decoder), submissions_(submissions) {}
+      : config_(config),
+        clock_(clock),
+        view_(view),
+        flow_(flow),
+        decoder_(decoder),
+        submissions_(submissions),
+        carried_(view.stored()) {}
 
-  // Submits `frame`, the first in the connection's input, and sets `reads_attached` to the number of further frames
-  // that went with it. Returns false, and changes nothing, if the write has to be answered with an error instead.
-  [[nodiscard]] bool submit(Connection& connection, std::int32_t xid, const wire::OpcodeInfo& info, ByteView frame);
+  // A write in a connection's input, and the reads that stand before it there.
+  struct Carrier {
+    CarriedReads::Run reads;
+    const wire::OpcodeInfo* info = nullptr;
+    ByteView frame;
+  };
+  // The next write of a connection whose first request is a read, if it has arrived and can take those reads along.
+  [[nodiscard]] std::optional<Carrier> find_carrier(const Connection& connection);
+  // Submits `frame`, which follows `before` in the connection's input, and sets `reads_attached` to the number of
+  // frames that were submitted besides the input's first. Returns false, and changes nothing, if the write has to be
+  // answered with an error instead.
+  [[nodiscard]] bool submit(Connection& connection, std::int32_t xid, const wire::OpcodeInfo& info, ByteView frame,
+                            const CarriedReads::Run& before = {});
   // The replica has refused a write. No reads are attached for a second, so that they are not refused with the next.
   void on_refused() { last_refusal_ = clock_.now(); }
   // Frees what the submissions pointed to.
@@ -34,6 +50,7 @@ class WriteSubmitter {
   [[nodiscard]] ByteView with_valid_utf8(ByteView body);
   [[nodiscard]] bool may_attach_reads(const Connection& connection, wire::Opcode opcode) const;
   void attach_reads(Connection& connection, Submission& write, ByteView following);
+  void push_reads(Connection& connection, ByteView frames);
 
   const FrontConfig& config_;
   const FrontClock& clock_;
@@ -41,6 +58,7 @@ class WriteSubmitter {
   FlowControl& flow_;
   RequestDecoder& decoder_;
   std::vector<Submission>& submissions_;
+  CarriedReads carried_;
   std::deque<std::string> rewritten_bodies_;
   std::optional<MonoTime> last_refusal_;
 };

@@ -1,0 +1,184 @@
+#include "replica/front/requests/carried_reads.hpp"
+
+#include <algorithm>
+#include <variant>
+
+#include "base/ensure.hpp"
+#include "replica/common/prefetch.hpp"
+#include "replica/front/connections/frames.hpp"
+#include "replica/front/keeper/read_batch.hpp"
+#include "replica/front/keeper/read_cost.hpp"
+#include "wire/zookeeper/jute.hpp"
+
+namespace quorate::replica {
+namespace {
+
+constexpr std::size_t behind_frame_bytes_max = 1024;
+constexpr std::size_t behind_data_bytes_max = 4096;
+constexpr std::size_t before_reply_bytes_max = 64U << 10;
+constexpr std::size_t before_bytes_max = 512U << 10;
+constexpr std::size_t stat_reply_bytes = 100;
+// Other writes may grow a directory after its list was measured. Beyond this size the client has to ask again.
+constexpr std::size_t grown_reply_bytes_max = 8U << 20;
+
+bool is_ever_carried(wire::Opcode opcode, bool has_keeper_extensions) {
+  switch (opcode) {
+    case wire::Opcode::get_data:
+    case wire::Opcode::exists:
+    case wire::Opcode::get_children:
+    case wire::Opcode::get_children2:
+    case wire::Opcode::multi_read:
+    case wire::Opcode::get_acl:
+    case wire::Opcode::get_all_children_number:
+    case wire::Opcode::add_watch:
+    case wire::Opcode::check_watches:
+    case wire::Opcode::remove_watches:
+    case wire::Opcode::ping:
+      return true;
+    case wire::Opcode::filtered_list:
+    case wire::Opcode::list_with_data:
+    case wire::Opcode::list_recursive:
+    case wire::Opcode::check:
+    case wire::Opcode::check_not_exists:
+    case wire::Opcode::check_stat:
+      return has_keeper_extensions;
+    default:
+      return false;
+  }
+}
+
+// Whether the answer for `path` may include znodes that a server computes for itself (KE-201, U-201).
+bool depends_on_server(std::string_view path, const FrontConfig& config) {
+  return path == wire::extensions_path ||
+         (config.keeper_extensions && (path.starts_with(keeper_path) || named(path) == "/"));
+}
+
+}  // namespace
+
+std::optional<wire::RequestHeader> CarriedReads::decode(ByteView frame, bool has_keeper_extensions) {
+  const auto header = wire::decode_header(frame);
+  const wire::Dialect dialect = has_keeper_extensions ? wire::Dialect::keeper : wire::Dialect::zookeeper;
+  const bool is_decoded = header && is_ever_carried(wire::Opcode{header->type}, has_keeper_extensions) &&
+                          wire::decode_request(wire::Opcode{header->type}, frame.substr(wire::request_header_bytes),
+                                               scratch_, request_, dialect) == tree::Status::ok;
+  return is_decoded ? header : std::nullopt;
+}
+
+CarriedReads::Run CarriedReads::behind(ByteView input, const FrontConfig& config, std::string_view written) {
+  Run run{.frames = input.substr(0, 0)};
+  for (ByteView rest = input; run.count < behind_max; ++run.count) {
+    const std::optional<ByteView> frame = next_frame(rest, config);
+    const auto header = frame && frame->size() <= behind_frame_bytes_max ? wire::decode_header(*frame) : std::nullopt;
+    const wire::Opcode opcode = header ? wire::Opcode{header->type} : wire::Opcode::error;
+    const bool is_exists = opcode == wire::Opcode::exists;
+    if ((!is_exists && opcode != wire::Opcode::get_data) || !decode(*frame, false)) {
+      break;
+    }
+    if (run.count == 0) {
+      prefetch_reads(view_.stored(), input);
+    }
+    const auto& wanted = std::get<wire::PathWatchRequest>(request_);
+    const auto znode = is_exists ? std::nullopt : view_.stored().find(named(wanted.path));
+    const std::size_t data_bytes = znode ? znode->data.size() : 0;
+    const bool is_small = is_exists || (znode ? data_bytes <= behind_data_bytes_max : wanted.path == written);
+    if (!is_small || depends_on_server(wanted.path, config)) {
+      break;
+    }
+    run.frames = input.substr(0, input.size() - rest.size());
+    run.bytes += length_bytes + frame->size() + stat_reply_bytes + data_bytes;
+  }
+  return run;
+}
+
+std::optional<CarriedReads::Run> CarriedReads::before(ByteView frames, const FrontConfig& config,
+                                                      tree::CredentialsView credentials) {
+  Run run{.frames = frames, .bytes = frames.size()};
+  for (ByteView rest = frames; !rest.empty(); ++run.count) {
+    const std::optional<ByteView> frame = run.bytes <= before_bytes_max ? next_frame(rest, config) : std::nullopt;
+    const auto header = frame ? decode(*frame, config.keeper_extensions) : std::nullopt;
+    const auto reply = header ? reply_bytes(wire::Opcode{header->type}, config, credentials) : std::nullopt;
+    if (!reply) {
+      return std::nullopt;
+    }
+    run.bytes += *reply;
+  }
+  return run;
+}
+
+std::span<const wire::ReadOperation> CarriedReads::batch(wire::Opcode opcode) {
+  if (const auto* multi = std::get_if<wire::MultiReadRequest>(&request_)) {
+    return multi->operations;
+  }
+  if (opcode == wire::Opcode::get_children || opcode == wire::Opcode::get_children2) {
+    const auto& wanted = std::get<wire::PathWatchRequest>(request_);
+    list_ = {.opcode = opcode, .path = wanted.path, .watch = wanted.watch};
+    return {&list_, 1};
+  }
+  const auto* operation = std::get_if<wire::ReadOperation>(&request_);
+  return {operation, operation == nullptr ? 0U : 1U};
+}
+
+std::optional<std::size_t> CarriedReads::reply_bytes(wire::Opcode opcode, const FrontConfig& config,
+                                                     tree::CredentialsView credentials) {
+  const auto is_local = [&config](const auto& request) {
+    if constexpr (requires { request.path; }) {
+      return depends_on_server(request.path, config);
+    } else {
+      return false;
+    }
+  };
+  const std::span<const wire::ReadOperation> operations = batch(opcode);
+  if (std::visit(is_local, request_) || std::ranges::any_of(operations, is_local)) {
+    return std::nullopt;
+  }
+  const SizeLimits& sizes = config.sizes;
+  const std::size_t limit = std::min(
+      {before_reply_bytes_max, sizes.list_bytes_max, sizes.multi_read_bytes_max, sizes.keeper_reply_bytes_max});
+  std::size_t bytes = operations.empty() ? stat_reply_bytes : cost_of_reads(view_, credentials, operations, limit);
+  if (opcode == wire::Opcode::get_data) {
+    const auto znode = view_.stored().find(named(std::get<wire::PathWatchRequest>(request_).path));
+    bytes += znode ? znode->data.size() : 0;
+  }
+  return bytes <= limit ? std::optional(bytes) : std::nullopt;
+}
+
+void CarriedReads::answer_next(const ReadingClient& client, ReadDialect dialect, Zxid zxid, ByteView& frames,
+                               tree::Status refusal) {
+  const auto length = static_cast<std::size_t>(wire::Reader(frames).read_int());
+  const auto request = decode(frames.substr(length_bytes, length), dialect != ReadDialect::zookeeper);
+  ensure(request.has_value(), "a read was decoded before it went with a write");
+  frames.remove_prefix(length_bytes + length);
+  const wire::Opcode opcode{request->type};
+  wire::ReplyHeader header{.xid = request->xid, .zxid = zxid};
+  const bool is_refused = refusal != tree::Status::ok && opcode != wire::Opcode::ping;
+  header.status = is_refused ? refusal : answer(client, header, opcode, dialect);
+  if (header.status != tree::Status::ok) {
+    wire::encode_header_only(client.out, header);
+  }
+}
+
+tree::Status CarriedReads::answer(const ReadingClient& client, const wire::ReplyHeader& header, wire::Opcode opcode,
+                                  ReadDialect dialect) {
+  if (const auto* check = std::get_if<tree::Check>(&request_)) {
+    const tree::Status status = view_.stored().check(client.credentials, *check);
+    if (status == tree::Status::ok) {
+      wire::encode_header_only(client.out, header);
+    }
+    return status;
+  }
+  const std::span<const wire::ReadOperation> operations = batch(opcode);
+  const bool is_multi = opcode == wire::Opcode::multi_read;
+  if (operations.empty() && !is_multi) {
+    return answer_simple_read(client, view_.stored(), header, opcode, request_);
+  }
+  const std::size_t cost = cost_of_reads(view_, client.credentials, operations, grown_reply_bytes_max);
+  if (cost > grown_reply_bytes_max) {
+    return status_of(Refusal::busy);
+  }
+  const ReadBatch::Form form =
+      is_multi ? ReadBatch::form_of(operations, dialect == ReadDialect::keeper_client) : ReadBatch::Form::single;
+  ReadBatch(view_, client).answer(header, operations, form, cost);
+  return tree::Status::ok;
+}
+
+}  // namespace quorate::replica
