@@ -17,7 +17,8 @@ from harness.segments import BLOCK, flip_a_bit, newest_segment, overwrite
 DAMAGED, DIVERGED = 21, 25
 WRITES = 6  # In each of three stages: in the snapshots, in an older segment, and in the newest one.
 QUICK = {"electionTimeout": "300", "heartbeatInterval": "30", "preAllocSize": "256", "history.enabled": "false"}
-FILES = ("older segment", "newest segment", "end of the log", "newest snapshot", "all snapshots", "identity", "founding")
+FILES = ("older segment", "newest segment", "end of the log", "newest snapshot", "all snapshots", "identity",
+         "founding")
 DAMAGES = ("bit", "zeros", "cut", "gone")
 
 
@@ -31,7 +32,8 @@ def write(group, stage):
     for number in range(WRITES):
         same(clients[0].create(f"/{stage}{number}", value(stage, number)).error, 0, "a create")
         for client in clients:
-            waiting.until(lambda client=client, number=number: client.get(f"/{stage}{number}").error == 0, 10, "a write arrives")
+            waiting.until(lambda client=client, number=number: client.get(f"/{stage}{number}").error == 0, 10,
+                          "a write arrives")
     for client in clients:
         client.close()
 
@@ -64,7 +66,7 @@ def snapshots(server):
 
 
 def fill(group):
-    """Leaves the servers stopped, with two snapshots that their logs cannot do without, and with two segments after those."""
+    """Leaves the servers stopped, with two snapshots that their logs need, and two segments after those."""
     for server in group:
         server.settings["snapCount"] = "10"
     start(group)
@@ -73,7 +75,8 @@ def fill(group):
 
     def is_compacted():
         client.set("/first0", value("first", 0))
-        return all(len(snapshots(server)) >= 2 and not (server.data / "log" / f"{1:020}.log").exists() for server in group)
+        return all(len(snapshots(server)) >= 2 and not (server.data / "log" / f"{1:020}.log").exists()
+                   for server in group)
 
     waiting.until(is_compacted, 30, "the first segment is released")
     client.close()
@@ -93,7 +96,7 @@ def find(server, needle):
 
 
 def targets(server, file, place):
-    """The paths to damage, each with an offset and the number of bytes that zeros take. `place` differs between members."""
+    """The paths to damage, each with an offset and a length for zeros. `place` differs between members."""
     if file in ("older segment", "newest segment"):
         segment, at = find(server, value(file.split()[0], 1 + place))
         return [(segment, at, BLOCK)]
@@ -101,7 +104,8 @@ def targets(server, file, place):
         segment, at = find(server, value("newest", WRITES - 1))
         return [(segment, at, segment.stat().st_size)]
     if file in ("newest snapshot", "all snapshots"):
-        return [(path, path.stat().st_size // 2, BLOCK) for path in snapshots(server)[-1 if file == "newest snapshot" else 0 :]]
+        return [(path, path.stat().st_size // 2, BLOCK)
+                for path in snapshots(server)[-1 if file == "newest snapshot" else 0 :]]
     return [(server.data / file, 24, 2 * BLOCK)]
 
 
@@ -129,7 +133,8 @@ def expected(file, how, count):
 
 
 def run(options, *arguments):
-    return subprocess.run([options.quorate, *map(str, arguments)], capture_output=True, text=True, timeout=60, check=False)
+    return subprocess.run([options.quorate, *map(str, arguments)], capture_output=True, text=True, timeout=60,
+                          check=False)
 
 
 def incomplete(server):
@@ -144,8 +149,10 @@ def serves_nobody(group, seconds):
 
 def accept_loss(options, server):
     plan = run(options, "repair", server.data, "--accept-loss").stdout
-    check("--yes" in plan and re.search(r"kept: (NOTHING|everything up to entry \d+)", plan), f"the plan names what is kept: {plan}")
-    check(re.search(r"lost: (entries \d+ to \d+|any acknowledged write after entry \d+)", plan), f"the plan names what is lost: {plan}")
+    check("--yes" in plan and re.search(r"kept: (NOTHING|everything up to entry \d+)", plan),
+          f"the plan names what is kept: {plan}")
+    check(re.search(r"lost: (entries \d+ to \d+|any acknowledged write after entry \d+)", plan),
+          f"the plan names what is lost: {plan}")
     elsewhere = run(options, "repair", server.data, "--accept-loss", "--yes", "--log-dir", server.data / "salvage")
     same(elsewhere.returncode, 1, "accepting a loss in a directory without the log")
     same(run(options, "repair", server.data, "--accept-loss", "--yes").returncode, 0, "repair --accept-loss")
@@ -181,7 +188,8 @@ def crossing(options, file, how, count):
             same(group[0].process.wait(30), DAMAGED, "the exit code of a start")
             return outcome
         if outcome == "waits":
-            waiting.until(lambda: all("operator" in incomplete(server) for server in group), 20, "all wait for the operator")
+            waiting.until(lambda: all("operator" in incomplete(server) for server in group), 20,
+                          "all wait for the operator")
         serves_nobody(group, 1.5)
         if outcome == "waits":
             accept_loss(options, group[1])
@@ -209,7 +217,8 @@ def waits_for_the_one_that_has_it(options, stops_cleanly):
         serves_nobody([damaged, behind], 4)
         check(words in damaged.log_tail(), "the log names it")
         check(words in run(options, "status", "--server", cluster.hosts(damaged)).stdout, "status names it")
-        same(run(options, "repair", behind.data, "--accept-loss", "--yes").returncode, 1, "accepting where nothing is lost")
+        same(run(options, "repair", behind.data, "--accept-loss", "--yes").returncode, 1,
+             "accepting where nothing is lost")
         whole.launch()
         for server in cluster:
             server.wait_until_serving(20)
@@ -254,9 +263,11 @@ def scrubbing(options, file, how):
         else:
             damage(server, file, how)
         waiting.until(lambda: int(figures(server)["damage_repaired"]) > 0, 30, "the damage is found and repaired")
-        waiting.until(lambda: figures(server)["damage_repaired"] == figures(server)["damage_found"], 30, "all of it is repaired")
+        waiting.until(lambda: figures(server)["damage_repaired"] == figures(server)["damage_found"], 30,
+                      "all of it is repaired")
         counts = figures(server)
-        check(all(int(counts[f"scrub_{name}"]) > 0 for name in ("passes", "bytes", "tree_checks")), "the scrubbing is not counted")
+        check(all(int(counts[f"scrub_{name}"]) > 0 for name in ("passes", "bytes", "tree_checks")),
+              "the scrubbing is not counted")
         check("scrubbing found a damaged file" in server.log_tail(), "the log does not say so")
         check("damaged_data" in doctor(options, server), "the doctor does not say so")
         server.kill()
@@ -323,18 +334,23 @@ def main():
         for how in DAMAGES
         for count in range(file == "founding", 4)
     ]
-    todo += [(f"waits after {'a stop' if clean else 'a crash'}", waits_for_the_one_that_has_it, clean) for clean in (True, False)]
+    todo += [(f"waits after {'a stop' if clean else 'a crash'}", waits_for_the_one_that_has_it, clean)
+             for clean in (True, False)]
     todo += [("a power failure needs no operator", power_failure_needs_no_operator)]
-    scrubbed = [("open segment", "bit"), ("older segment", "zeros"), ("older segment", "gone"), ("all snapshots", "bit")]
+    scrubbed = [("open segment", "bit"), ("older segment", "zeros"), ("older segment", "gone"),
+                ("all snapshots", "bit")]
     scrubbed += [("newest snapshot", "gone"), ("identity", "bit"), ("identity", "gone")]
     todo += [(f"scrubbing: {file}, {how}", scrubbing, file, how) for file, how in scrubbed]
-    todo += [(f"flipped memory {'of a leader' if many else 'of a standalone server'}", flipped_memory, many) for many in (True, False)]
+    todo += [(f"flipped memory {'of a leader' if many else 'of a standalone server'}", flipped_memory, many)
+             for many in (True, False)]
     if options.older:
         todo = [("beside older members", beside_older_members)]
     report = cases.Report(options.only)
-    servers.tested(options).destroy()  # The harness installs its signal handler on the first thread that makes a server.
+    # The harness installs its signal handler on the first thread that makes a server.
+    servers.tested(options).destroy()
     with concurrent.futures.ThreadPoolExecutor(6) as pool:
-        begun = [(name, pool.submit(case, options, *rest)) for name, case, *rest in todo if (options.only or "") in name]
+        begun = [(name, pool.submit(case, options, *rest)) for name, case,
+                 *rest in todo if (options.only or "") in name]
         for name, future in begun:
             report.run(name, future.result)
     report.finish()

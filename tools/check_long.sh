@@ -82,7 +82,7 @@ long_explore() {
   [ -n "$scopes" ] || return 1
   for scope in $scopes; do
     wanted=0
-    [ "$scope" != lying-disk ] || wanted=1
+    case $scope in lying-disk | doubt-timeout) wanted=1 ;; esac
     build/release/explore "$scope" 12000000
     [ $? -eq $wanted ] || { echo "explore $scope: not as it has to end"; status=1; }
   done
