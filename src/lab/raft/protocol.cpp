@@ -53,6 +53,7 @@ class RaftCluster final : public Cluster {
     // With larger messages an old entry rarely travels without the new leader's no-op, which hides that mistake.
     config_.limits.message_entries_max =
         options_.variant == Variant::commit_old_terms ? 1 : static_cast<std::size_t>(setup.number("batch"));
+    config_.limits.snapshot_parts_max = 1;  // A viewer follows one part and its answer at a time.
     config_.limits.tail_entries_max = SIZE_MAX;
     config_.limits.tail_bytes_max = SIZE_MAX;
     config_.codec = raft::testing::test_codec();
