@@ -31,7 +31,7 @@ TEST(WindowSizerTest, does_not_take_its_own_queue_for_the_minimum) {  // S-210
 
 TEST(WindowSizerTest, shrinks_when_the_load_ends) {  // S-210
   WindowSizer sizer;
-  for (int commit = 0; commit < 60; ++commit) {
+  for (std::int64_t commit = 0; commit < 60; ++commit) {
     sizer.on_commit(40'000, commit < 10 ? sizer.scale() : 0.01, after_ms(MonoTime{}, commit * 40));
     EXPECT_TRUE(commit != 9 || sizer.scale() > 16);
   }

@@ -1,6 +1,7 @@
 #include "sim/damage/copies.hpp"
 
 #include <algorithm>
+#include <fmt/format.h>
 #include <span>
 #include <string>
 #include <vector>
@@ -62,7 +63,7 @@ void add_copies(const formats::ContentFormat& format, Disk& disk, const storage:
   for (const std::string& folder : {directory.log_directory(), with_salvage ? directory.salvage_directory() : "none"}) {
     for (const std::string& name : disk.list(folder).value_or(std::vector<std::string>{})) {
       if (const std::optional<std::uint64_t> sequence = storage::parse_segment_name(name)) {
-        add_records(read_around_bad_sectors(disk, folder + "/" + name), *sequence, copies);
+        add_records(read_around_bad_sectors(disk, fmt::format("{}/{}", folder, name)), *sequence, copies);
       }
     }
   }
