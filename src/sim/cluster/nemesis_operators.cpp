@@ -266,7 +266,7 @@ void Nemesis::replace_lost() {
   if (is_at_rest_ || around_.knobs.scenario == Scenario::files || from == nullptr || !is_settled(from->core())) {
     return;
   }
-  const raft::Configuration& now = from->core().configuration();
+  const raft::Configuration now = from->core().configuration();  // A copy: any turn of the leader may end its process.
   for (const auto& server : servers_) {
     const raft::Member* member = raft::find_member(now, server->id());
     const bool is_gone = was_removed(now, *server);
@@ -296,7 +296,7 @@ void Nemesis::replace_lost() {
       continue;
     }
     // Refused, for who may not come back (there are enough voters, say): the next one may be the one who has to go.
-    if (from->change_members(std::move(target))) {
+    if (from->change_members(std::move(target)) || !from->is_serving()) {
       return;
     }
   }
