@@ -321,7 +321,7 @@ void Server::begin_process(host::OpenedData data) {
   wear_.was_stopped_cleanly = wear_.has_wrong_digest = wear_.is_lost = false;
   wear_.marked.fill(Index{raw(log.snapshot.index) + log.entries.size()});
   const bool may_lack_last = log.may_lack_last;
-  process_->repair.was_in_doubt = may_lack_last || log.loss;
+  process_->repair.was_in_doubt = may_lack_last || log.loss || data.directory->is_in_doubt();
   tell("start", fmt::format("life {} at {} with {} entries", lives_, raft::describe(log.snapshot), log.entries.size()));
   process_->node = &begin(std::move(restart), founding_, counters_);
   // Until the faults end, some followers lose the entries that they need, as they do at a server that would have to
