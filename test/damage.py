@@ -258,6 +258,14 @@ def scrubbing(options, file, how):
         fill(group)
         start(group)
         write(group, "latest")
+        if file == "identity":
+            # The mark follows a write into both halves, which would overwrite the damage before it is found.
+            def is_marked():
+                before = (server.data / file).read_bytes()
+                waiting.let_pass(2.5)
+                return (server.data / file).read_bytes() == before
+
+            waiting.until(is_marked, 30, "the mark has settled")
         if file == "open segment":
             flip_a_bit(*find(server, value("latest", 2)))
         else:
