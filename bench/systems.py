@@ -44,6 +44,16 @@ def install_zookeeper():
     )
 
 
+def make_key_store(folder: pathlib.Path) -> tuple[pathlib.Path, pathlib.Path]:
+    """Returns a key store and its self-signed certificate, both as PEM."""
+    store, certificate = folder / "store.pem", folder / "certificate.pem"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-subj", "/CN=localhost", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", str(store),
+                    "-out", str(certificate)], check=True, capture_output=True)
+    store.write_text(store.read_text() + certificate.read_text())
+    return store, certificate
+
+
 def tied(command):
     """The command, as a process that ends with this one, however that ends."""
     return ["setpriv", "--pdeathsig", "KILL", *command]
@@ -57,13 +67,14 @@ class Server:
         self.number = number
         self.is_observer = is_observer
         self.port, self.peer_port, self.election_port = free_port(), free_port(), free_port()
+        self.secure_port = None  # If it has one, the load goes there.
         self.process = None
         (folder / "data").mkdir(parents=True)
         (folder / "data" / "myid").write_text(f"{number}\n")
 
     @property
     def address(self):
-        return f"127.0.0.1:{self.port}"
+        return f"127.0.0.1:{self.secure_port or self.port}"
 
     @property
     def line(self):
@@ -80,6 +91,7 @@ class Server:
             "maxClientCnxns": 0,
             "admin.enableServer": "false",
             **({"snapCount": snap_count} if snap_count else {}),
+            **({"secureClientPort": self.secure_port} if self.secure_port else {}),
             **settings,
         }
         if len(peers) > 1:
@@ -90,9 +102,10 @@ class Server:
         config.write_text("".join(f"{key}={value}\n" for key, value in lines.items()))
         return config
 
-    def launch(self, command):
+    def launch(self, command, environment=None):
         with open(self.folder / "server.log", "ab") as log:
-            self.process = subprocess.Popen(tied(command), stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.folder)
+            self.process = subprocess.Popen(tied(command), stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.folder,
+                                            env=os.environ | (environment or {}))
 
     def is_leader(self):
         return probe.mode(self.port) == "leader"
@@ -126,6 +139,7 @@ class System:
         self.folder = pathlib.Path(folder) / self.name
         shutil.rmtree(self.folder, ignore_errors=True)
         self.settings = {}  # Further lines of the configuration.
+        self.environment = {}  # Further variables of the servers.
         self.listed = [Server(self.folder / str(number), number, number > count) for number in range(1, count + observers + 1)]
         self.servers = self.listed[:count]  # Observers join one by one.
 
@@ -142,7 +156,7 @@ class System:
         return [server.process.pid for server in self.servers]
 
     def launch(self, server, snap_count=None):
-        server.launch(self.command(server.write_config(snap_count, self.listed, self.settings)))
+        server.launch(self.command(server.write_config(snap_count, self.listed, self.settings)), self.environment)
 
     def start(self, snap_count=None, wait=True):
         for server in self.servers:
@@ -236,7 +250,8 @@ class Quorate(System):
 class Tool:
     """`quorate bench` against one system, its JSON as a dictionary."""
 
-    def __init__(self, binary, folder):
+    def __init__(self, binary, folder, connection=()):
+        self.connection = connection  # Arguments of every run, such as credentials.
         self.binary = binary
         self.file = pathlib.Path(folder) / "bench.json"
 
@@ -254,7 +269,7 @@ class Tool:
         command = [str(self.binary), "bench", "--servers", ",".join(server.address for server in servers)]
         for server in watched or servers:
             command += ["--server-pid", str(server.process.pid)]
-        command += [str(argument) for argument in arguments] + ["--json", str(self.file)]
+        command += [str(argument) for argument in (*self.connection, *arguments)] + ["--json", str(self.file)]
         return subprocess.Popen(tied(command), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
     def finish(self, load):

@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 from harness import cases, protocol, servers
 from harness.cases import check, same
 
-KINDS = {"create", "set", "get", "exists", "children", "multi", "lock"}
+KINDS = {"create", "set", "get", "exists", "children", "multi", "lock", "watch", "churn"}
 
 
 class Generator:
@@ -48,7 +48,7 @@ def judge_load(load, kinds, operations_min):
 def every_kind(generator):
     load = generator.run(
         *("--connections", 8, "--depth", 4, "--seconds", 1, "--warmup", 0.2, "--keys", 500),
-        *("--mix", "create=1,set=3,get=3,exists=1,children=1,multi=1,lock=1"),
+        *("--mix", "create=1,set=3,get=3,exists=1,children=1,multi=1,lock=1,watch=1,churn=1"),
     )[0]["load"]
     judge_load(load, KINDS, 100)
     return f"{load['operations_per_second']:.0f} operations a second"
@@ -124,7 +124,7 @@ def bad_arguments(generator):
 
 def comparison(generator):
     """The parts in which servers join, leave and are asked one by one, as short as they go: each figure is one."""
-    parts = {"reads": 13, "spread": 4, "observers": 12, "catch-up": 3}
+    parts = {"reads": 13, "spread": 4, "observers": 12, "catch-up": 3, "sites": 5, "secured": 3}
     with tempfile.TemporaryDirectory(dir=servers.ROOT / "build") as folder:
         file = os.path.join(folder, "figures.json")
         command = [servers.ROOT / "bench/compare", "--only", "Quorate", "--quorate", generator.binary, "--servers", "3", "--rounds", "1"]

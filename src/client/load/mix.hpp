@@ -21,8 +21,10 @@ enum class Kind : std::uint8_t {
   children,  // getChildren of a directory of keys.
   multi,     // check and setData of a key, setData of its neighbour, in one transaction.
   lock,      // Ephemeral lock cycle: create ephemeral sequential, getChildren, delete; counted once.
+  watch,     // getData of a key, with a watch.
+  churn,     // A create and, without waiting for its reply, the delete of that znode; counted once.
 };
-inline constexpr std::size_t kind_count = 7;
+inline constexpr std::size_t kind_count = 9;
 
 [[nodiscard]] std::string_view kind_name(Kind kind);
 

@@ -86,7 +86,7 @@ MixLoad::MixLoad(Fleet& fleet, Workload& workload, const LoadOptions& options)
 }
 
 Result<void> MixLoad::make_places(MonoTime deadline) {
-  if (options_.mix.weight(Kind::create) + options_.mix.weight(Kind::lock) == 0) {
+  if (options_.mix.weight(Kind::create) + options_.mix.weight(Kind::lock) + options_.mix.weight(Kind::churn) == 0) {
     return {};
   }
   std::vector<std::string> paths = {workload_.layout().root + "/places"};
@@ -161,6 +161,9 @@ void MixLoad::start_operation(std::size_t position, MonoTime now) {
     case Kind::lock:
       submit_lock_step(position, number);
       return;
+    case Kind::churn:
+      submit_churn(position, number);
+      return;
     default:
       slot.key = prng_.below(workload_.layout().keys);
       submit_key_operation(position, number);
@@ -177,6 +180,9 @@ void MixLoad::submit_key_operation(std::size_t position, std::uint32_t slot) {
     case Kind::get:
       connection.submit_frame(workload_.get_frame(operation.key), slot);
       return;
+    case Kind::watch:
+      connection.submit_frame(workload_.watch_frame(operation.key), slot);
+      return;
     case Kind::exists:
       connection.submit_frame(workload_.exists_frame(operation.key), slot);
       return;
@@ -188,6 +194,7 @@ void MixLoad::submit_key_operation(std::size_t position, std::uint32_t slot) {
       return;
     case Kind::create:
     case Kind::lock:
+    case Kind::churn:
       break;
   }
   fail("creates and locks have paths of their own");
@@ -208,6 +215,14 @@ void MixLoad::submit_create(std::size_t position, std::uint32_t slot) {
   }
   const std::string data(workload_.layout().value_bytes, 'x');
   connection.submit(wire::Opcode::create, create_body(created_path(worker, number), data, flags_persistent), slot);
+}
+
+void MixLoad::submit_churn(std::size_t position, std::uint32_t slot) {
+  Connection& connection = fleet_.connection(position);
+  const std::string path = numbered(workers_[position].place + "/c", workers_[position].started, 10);
+  const std::string data(workload_.layout().value_bytes, 'x');
+  connection.submit(wire::Opcode::create, create_body(path, data, flags_persistent), housekeeping_tag);
+  connection.submit(wire::Opcode::remove, wire::encode_delete(path, -1), slot);
 }
 
 void MixLoad::submit_lock_step(std::size_t position, std::uint32_t slot) {

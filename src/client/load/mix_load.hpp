@@ -97,6 +97,7 @@ class MixLoad {
   void start_operation(std::size_t position, MonoTime now);
   void submit_key_operation(std::size_t position, std::uint32_t slot);
   void submit_create(std::size_t position, std::uint32_t slot);
+  void submit_churn(std::size_t position, std::uint32_t slot);
   void submit_lock_step(std::size_t position, std::uint32_t slot);
   void serve(std::size_t position);
   void take_reply(std::size_t position, const Reply& reply, MonoTime now);

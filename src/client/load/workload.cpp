@@ -52,6 +52,7 @@ Workload::Workload(const Layout& layout)
       expected_value_(layout.value_bytes, '\0'),
       set_(plan_set()),
       get_(plan_path_request(wire::Opcode::get_data)),
+      watch_(plan_path_request(wire::Opcode::get_data, true)),
       exists_(plan_path_request(wire::Opcode::exists)),
       multi_(plan_multi()),
       create_(plan_create()) {
@@ -61,8 +62,8 @@ Workload::Workload(const Layout& layout)
   children_frame_ = make_frame(wire::Opcode::get_children, wire::encode_read(directory, false));
 }
 
-Workload::Template Workload::plan_path_request(wire::Opcode opcode) const {
-  const std::string body = wire::encode_read(path_, false);
+Workload::Template Workload::plan_path_request(wire::Opcode opcode, bool watches) const {
+  const std::string body = wire::encode_read(path_, watches);
   return Template{.frame = make_frame(opcode, body), .path = frame_prefix_bytes + length_bytes};
 }
 
@@ -134,6 +135,9 @@ ByteView Workload::set_frame(std::uint64_t key) {
 ByteView Workload::get_frame(std::uint64_t key) {
   return filled(get_, key);
 }
+ByteView Workload::watch_frame(std::uint64_t key) {
+  return filled(watch_, key);
+}
 ByteView Workload::exists_frame(std::uint64_t key) {
   return filled(exists_, key);
 }
@@ -169,6 +173,7 @@ std::string_view Workload::judge(Kind kind, std::uint64_t key, ByteView body) {
     case Kind::exists:
       return judge_stat(body);
     case Kind::get:
+    case Kind::watch:
       return judge_data(key, body);
     case Kind::children:
       return judge_children(key, body);
@@ -178,6 +183,8 @@ std::string_view Workload::judge(Kind kind, std::uint64_t key, ByteView body) {
       wire::Reader reader(body);
       return reader.read_string() == key_path(key) ? std::string_view{} : "create returned an unexpected path";
     }
+    case Kind::churn:
+      return body.empty() ? std::string_view{} : "the reply to a delete is not empty";
     case Kind::lock:
       break;
   }

@@ -34,6 +34,7 @@ class Workload {
   // Frames, valid until the next call for the same kind; submit_frame() copies them.
   ByteView set_frame(std::uint64_t key);
   ByteView get_frame(std::uint64_t key);
+  ByteView watch_frame(std::uint64_t key);
   ByteView exists_frame(std::uint64_t key);
   ByteView children_frame(std::uint64_t key);  // Of the key's directory.
   ByteView multi_frame(std::uint64_t key);
@@ -63,7 +64,7 @@ class Workload {
   void place_path(std::string& bytes, std::size_t at, std::uint64_t key) const;
   void place_value(std::string& bytes, std::size_t at, std::uint64_t key) const;
   ByteView filled(Template& plan, std::uint64_t key) const;
-  Template plan_path_request(wire::Opcode opcode) const;
+  Template plan_path_request(wire::Opcode opcode, bool watches = false) const;
   Template plan_set() const;
   Template plan_create() const;
   Template plan_multi() const;
@@ -77,6 +78,7 @@ class Workload {
   std::string expected_value_;
   Template set_;
   Template get_;
+  Template watch_;
   Template exists_;
   Template multi_;
   Template create_;
