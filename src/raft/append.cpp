@@ -92,6 +92,7 @@ Result<void> Core::take_entries(const AppendRequest& request) {
   ensure(verified <= log_.last().index, "what a message verifies is in the log by now (R-105)");
   advance_commit_to(std::min(request.commit, verified));  // not "my last entry".
   end_doubt(follower);
+  commit_early(follower);
   if (follower.verified <= log_.durable()) {
     answer(follower, is_asked);
   }
@@ -256,6 +257,28 @@ Result<void> Core::on(NodeId from, const Heartbeat& heartbeat) {
   }
   send(from, HeartbeatReply{.term = hard_state_.term, .round = heartbeat.round});
   return {};
+}
+
+// It may overtake the entries that it names, because it travels on another lane.
+Result<void> Core::on(NodeId from, const LeaderFlushed& flushed) {
+  ensure(flushed.term <= hard_state_.term, "admit() has adopted the term");
+  auto* follower = std::get_if<Follower>(&role_);
+  if (follower != nullptr && flushed.term == hard_state_.term && follower->leader == from) {
+    follower->leader_flushed = std::max(follower->leader_flushed, flushed.index);
+    commit_early(*follower);
+  }
+  return {};
+}
+
+// the leader and this voter are two of three. A server in doubt does not count itself, and one that installs a
+// snapshot is about to replace its log.
+void Core::commit_early(const Follower& follower) {
+  const Index held = std::min({follower.leader_flushed, follower.verified, log_.durable()});
+  ensure(held <= log_.last().index, "only what is here is verified (R-105)");
+  const bool is_installing = incoming_ && incoming_->is_installing;
+  if (held > commit_ && !doubt_ && !is_installing && counts_on_me(configurations_.at(held).configuration)) {
+    advance_commit_to(held);
+  }
 }
 
 // ---- Repair without a leader: the damaged server.

@@ -38,6 +38,11 @@ Core::Core(Config config, Recovered recovered, Blob noop_payload, Prng prng)
     splice_salvage();
     review_repair();
   }
+  // if it led this term, a follower could still commit by its announcement of entries that it has lost. Whoever
+  // answers its survey must have left the term for good.
+  if (repair_.is_active() && hard_state_.vote == config_.self && !electorate_.is_alone(config_.self)) {
+    become_follower(next(hard_state_.term), NodeId{});
+  }
   if (electorate_.is_alone(config_.self) && may_campaign()) {
     campaign(false, false);  // nobody else could lead, so there is nothing to wait for.
   }
@@ -205,6 +210,13 @@ Result<Index> Core::propose(std::span<const Blob> commands, WallTime time) {
   return first;
 }
 
+void Core::await_commit(NodeId peer) {
+  ensure(peer != config_.self, "a leader learns of its own commits first");
+  if (Progress* progress = find_peer(peer)) {
+    progress->awaited = log_.last().index;
+  }
+}
+
 ProposalRoom Core::room() const {
   const auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr || leader->transfer || has_backlog()) {
@@ -262,6 +274,7 @@ void Core::persisted(PersistToken token) {
   if (auto* follower = std::get_if<Follower>(&role_)) {
     end_doubt(*follower);
     review_repair();
+    commit_early(*follower);
     if (follower->unanswered_round && durable_term_ == hard_state_.term) {
       send(follower->leader, HeartbeatReply{.term = hard_state_.term, .round = *follower->unanswered_round});
       follower->unanswered_round.reset();
@@ -273,6 +286,9 @@ void Core::persisted(PersistToken token) {
     count_own_vote();
   } else {
     advance_commit();
+  }
+  if (auto* leader = std::get_if<Leader>(&role_)) {
+    announce_flush(*leader);
   }
 }
 

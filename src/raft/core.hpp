@@ -56,6 +56,10 @@ class Core {
   // here, are the host's (R-308; node/writes/own_stream.hpp).
   [[nodiscard]] Result<Index> propose(std::span<const Blob> commands, WallTime time);
 
+  // Clients of `peer` wait for what has been proposed so far. Where that is safe, this leader tells it when those
+  // entries are on its own disk, so that the peer can commit them a round trip sooner.
+  void await_commit(NodeId peer);
+
   // What propose() would take now.
   [[nodiscard]] ProposalRoom room() const;
 
@@ -181,6 +185,9 @@ class Core {
   [[nodiscard]] NodeId successor(std::span<const NodeId> besides) const;
   // Where the log on disk has to begin for the followers that are alive; `otherwise` at the latest.
   [[nodiscard]] Index first_needed(Index otherwise) const;
+  // The index of a read that reaches this leader now: no server has committed more in its term. None:
+  // this server does not lead, or has not committed an entry of its term yet.
+  [[nodiscard]] std::optional<Index> read_point() const;
   // Whether reads may be answered from the state of commit_index() without a round, at `now`.
   [[nodiscard]] bool holds_lease(MonoTime now) const;
   [[nodiscard]] std::uint64_t reads_by_lease() const { return reads_by_lease_; }
@@ -259,6 +266,7 @@ class Core {
   void become_leader();
   void end_haste(const Leader& leader);
   Result<void> follow(NodeId leader, Term term);
+  [[nodiscard]] bool counts_on_me(const Configuration& configuration) const;
   [[nodiscard]] bool may_campaign() const;
   [[nodiscard]] bool may_vote_for(LogId last) const;
   void leave_forgotten_terms(Term asked);
@@ -278,6 +286,8 @@ class Core {
   // append.cpp
   Result<void> on(NodeId from, const AppendRequest& request);
   Result<void> on(NodeId from, const Heartbeat& heartbeat);
+  Result<void> on(NodeId from, const LeaderFlushed& flushed);
+  void commit_early(const Follower& follower);
   Result<void> take_entries(const AppendRequest& request);
   [[nodiscard]] bool goes_back_in_time(const Entry& entry) const;
   [[nodiscard]] std::optional<Index> lost_commitment(const AppendRequest& request) const;
@@ -315,6 +325,8 @@ class Core {
   void align_peers(Leader& leader);
   void advance_commit();
   void settle_commit(Leader& leader);
+  [[nodiscard]] bool may_announce_flush(const Leader& leader) const;
+  void announce_flush(Leader& leader);
   [[nodiscard]] Progress* find_peer(NodeId id);
   Result<void> on(NodeId from, const AppendReply& reply);
   Result<void> on(NodeId from, const HeartbeatReply& reply);

@@ -95,6 +95,9 @@ std::string body(const RepairEntries& m) {
 std::string body(const RepairChunk& m) {
   return "repair by " + body(m.part);
 }
+std::string body(const LeaderFlushed& m) {
+  return "flushed " + text(m.term) + " through " + text(m.index);
+}
 
 }  // namespace
 

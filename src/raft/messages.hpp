@@ -162,11 +162,19 @@ struct RepairChunk {
   friend bool operator==(const RepairChunk&, const RepairChunk&) = default;
 };
 
+// The leader's log is on its disk up to `index`. A voter that holds those entries durably may commit them.
+struct LeaderFlushed {
+  Term term{};
+  Index index{};
+
+  friend bool operator==(const LeaderFlushed&, const LeaderFlushed&) = default;
+};
+
 using Message = std::variant<VoteRequest, VoteReply, AppendRequest, AppendReply, Heartbeat, HeartbeatReply,
                              SnapshotChunk, SnapshotReply, TimeoutNow, ReadRequest, ReadReply, LogReport, RepairRequest,
-                             RepairEntries, RepairChunk>;
+                             RepairEntries, RepairChunk, LeaderFlushed>;
 
-// Whether it is one of the four above, which peers of older releases do not know.
+// Whether it is one of the four messages of a repair.
 [[nodiscard]] bool is_for_repair(const Message& message);
 
 [[nodiscard]] Term term_of(const Message& message);

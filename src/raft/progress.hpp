@@ -77,6 +77,7 @@ class Progress {
   MonoTime nudged{};                   // When a heartbeat's answer last moved something.
   std::uint64_t confirmed_round = 0;   // The newest heartbeat round that it answered.
   Index told_commit{};                 // The newest commit index that it was told.
+  Index awaited{};                     // Its clients wait for the entries up to here.
   MonoTime undelivered{};              // When it was known last that what was sent does not arrive (F-108).
   bool is_reading_log = false;         // Entries for it are on their way from the disk.
   std::optional<MonoTime> confronted;  // It has more committed than this log, and was shown the log's end then.

@@ -24,9 +24,7 @@ void Core::read_index(std::uint64_t id, MonoTime now, bool by_lease) {
       refused_reads_.push_back(id);
       return;
     }
-    const bool is_settled = commit_ >= leader->term_start;
-    leader->rounds.add(ReadWaiter{.from = NodeId{}, .id = id},
-                       is_settled ? std::optional<Index>(commit_) : std::nullopt);
+    leader->rounds.add(ReadWaiter{.from = NodeId{}, .id = id}, read_point());
     must_replicate_ = true;
     return;
   }
@@ -43,7 +41,17 @@ void Core::read_index(std::uint64_t id, MonoTime now, bool by_lease) {
   send(follower->leader, ReadRequest{.term = hard_state_.term, .attempt = attempt});
 }
 
-// an answer to a round confirms every read that waited when the round began, and no later one.
+std::optional<Index> Core::read_point() const {
+  const auto* leader = std::get_if<Leader>(&role_);
+  if (leader == nullptr || commit_ < leader->term_start) {
+    return std::nullopt;
+  }
+  ensure(leader->announced <= log_.last().index, "a leader never cuts its own log (I-103)");
+  return std::max(commit_, leader->announced);
+}
+
+// an answer to a round confirms every read that waited when the round began, and no later one. An index that
+// was only announced is not handed out before it is committed, because a later leader's log may never reach it.
 void Core::confirm_rounds(Leader& leader) {
   const auto answered = [this, &leader](Index known) {
     return electorate_.quorum_value<std::uint64_t>([this, &leader, known](NodeId voter) {
@@ -59,7 +67,7 @@ void Core::confirm_rounds(Leader& leader) {
   const std::uint64_t leased = config_.has_leases ? answered(leader.term_start) : 0;
   ensure(round <= leader.rounds.newest(), "nobody answers a round that was never sent (R-703)");
   leader.confirmed.clear();
-  leader.rounds.confirm(round, leader.confirmed, leased);
+  leader.rounds.confirm(round, leader.confirmed, leased, commit_);
   ensure(leader.confirmed.empty() || commit_ >= leader.term_start, "no index before a commit in the own term (R-702)");
   for (const ConfirmedRead& read : leader.confirmed) {
     ensure(read.index <= commit_, "a read's index is committed (R-702)");
@@ -130,8 +138,7 @@ Result<void> Core::on(NodeId from, const ReadRequest& request) {
     answer_read(waiter, std::nullopt);
     return {};
   }
-  const bool is_settled = commit_ >= leader->term_start;
-  leader->rounds.add(waiter, is_settled ? std::optional<Index>(commit_) : std::nullopt);
+  leader->rounds.add(waiter, read_point());
   must_replicate_ = true;
   return {};
 }

@@ -41,7 +41,7 @@ std::uint64_t ReadRounds::begin(MonoTime now) {
   return newest_;
 }
 
-void ReadRounds::confirm(std::uint64_t round, std::vector<ConfirmedRead>& into, std::uint64_t leased) {
+void ReadRounds::confirm(std::uint64_t round, std::vector<ConfirmedRead>& into, std::uint64_t leased, Index commit) {
   ensure(round <= newest_, "nobody answers a round that was never sent");
   auto sent = sent_.begin();
   for (; sent != sent_.end() && sent->round <= round; ++sent) {
@@ -53,6 +53,9 @@ void ReadRounds::confirm(std::uint64_t round, std::vector<ConfirmedRead>& into, 
   auto waiting = waiting_.begin();
   for (; waiting != waiting_.end() && waiting->round != 0 && waiting->round <= round; ++waiting) {
     ensure(waiting->index.has_value(), "what a round covers has an index (R-702)");
+    if (*waiting->index > commit) {
+      break;
+    }
     into.push_back(ConfirmedRead{.waiter = waiting->waiter, .index = *waiting->index});
   }
   waiting_.erase(waiting_.begin(), waiting);

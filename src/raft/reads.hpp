@@ -44,8 +44,10 @@ class ReadRounds {
   std::uint64_t begin(MonoTime now);
   [[nodiscard]] std::uint64_t newest() const { return newest_; }
   // A quorum has answered `round`: appends to `into` what that confirms. Up to `leased` those who answered
-  // know of this term's leases, and have promised their patience with that.
-  void confirm(std::uint64_t round, std::vector<ConfirmedRead>& into, std::uint64_t leased = UINT64_MAX);
+  // know of this term's leases, and have promised their patience with that. Reads with an index above `commit`
+  // go on waiting.
+  void confirm(std::uint64_t round, std::vector<ConfirmedRead>& into, std::uint64_t leased = UINT64_MAX,
+               Index commit = Index{UINT64_MAX});
   // When the newest round that such a quorum answered was sent.
   [[nodiscard]] std::optional<MonoTime> confirmed_at() const { return confirmed_at_; }
   // Only rounds that begin from now on count for a lease (R-707: after every change of configuration).

@@ -384,8 +384,34 @@ void Core::advance_commit() {
   must_replicate_ = true;
   if (is_first) {
     leader.rounds.fix(commit_);  // R-702 step 2, now that step 1 holds.
+  } else if (leader.rounds.size() > 0) {
+    confirm_rounds(leader);  // A read may have waited for what was announced.
   }
   settle_commit(leader);
+}
+
+// whether this leader and any one voter are a quorum for every entry that is not committed yet.
+bool Core::may_announce_flush(const Leader& leader) const {
+  ensure(leader.term_start <= log_.last().index, "a leader's no-op stays in its log (I-103)");
+  const bool is_own_term = commit_ >= leader.term_start;  // All later entries are of this term.
+  const bool is_settled = configurations_.effective_id().index <= commit_ && !is_joint(configurations_.effective());
+  const bool is_one_of_three = electorate_.incoming().size() == 3 && electorate_.contains(config_.self);
+  return is_own_term && is_settled && is_one_of_three && !config_.has_leases;  // A lease reads at the commit index.
+}
+
+void Core::announce_flush(Leader& leader) {
+  const Index flushed = log_.durable();
+  const Index known = std::max(commit_, leader.announced);
+  ensure(known <= log_.last().index, "a leader never cuts its own log (I-103)");
+  if (flushed <= known) {
+    return;
+  }
+  for (const Progress& peer : leader.peers) {
+    if (peer.awaited > known && electorate_.contains(peer.id()) && may_announce_flush(leader)) {
+      leader.announced = flushed;
+      send(peer.id(), LeaderFlushed{.term = hard_state_.term, .index = flushed});
+    }
+  }
 }
 
 // What a newly committed configuration asks of its leader.

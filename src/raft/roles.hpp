@@ -21,6 +21,7 @@ struct Follower {
   MonoTime deadline{};  // When this server campaigns.
   Index verified{};     // The log equals the leader's up to here.
   Index acknowledged{};
+  Index leader_flushed{};            // As the leader has announced.
   std::vector<ForwardedRead> reads;  // Waiting for the leader's answer.
   // Of the leader's newest heartbeat that waits for the term to be on disk.
   std::optional<std::uint64_t> unanswered_round = {};
@@ -69,6 +70,7 @@ struct MemberChange {
 struct Leader {
   MonoTime since{};             // When it was elected.
   Index term_start{};           // The no-op.
+  Index announced{};            // A follower may have committed up to here before this leader does.
   std::vector<Progress> peers;  // Every other member, and who was removed lately; by id.
   MonoTime next_heartbeat{};
   ReadRounds rounds;

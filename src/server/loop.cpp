@@ -222,6 +222,9 @@ void Loop::turn() {
   if (local != nullptr) {
     local->end_turn();
   }
+  if (peers_) {
+    peers_->flush();
+  }
   end_turn();
 }
 

@@ -10,15 +10,10 @@
 #include <utility>
 
 #include "raft/describe.hpp"
-#include "sim/bootstrap/founding_program.hpp"
 #include "sim/checkers/majority.hpp"
 #include "sim/cluster/goals.hpp"
 #include "sim/cluster/nemesis.hpp"
 #include "sim/cluster/place.hpp"
-#include "sim/journal/history_workload.hpp"
-#include "sim/recipes/recipe_workload.hpp"
-#include "sim/registers/register_workload.hpp"
-#include "sim/zookeeper/replica_workload.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -55,22 +50,9 @@ void judge_loss(const Server* leading, const std::vector<std::unique_ptr<Server>
   }
 }
 
-std::unique_ptr<Workload> make_workload(const Plan& plan, const Surroundings& around) {
-  if (plan.program == ProgramKind::replica) {
-    return std::make_unique<ReplicaWorkload>(around, plan.seed);
-  }
-  if (plan.program == ProgramKind::recipes) {
-    return std::make_unique<RecipeWorkload>(around, plan.seed);
-  }
-  if (plan.program == ProgramKind::history) {
-    return std::make_unique<HistoryWorkload>(around, plan.seed);
-  }
-  return std::make_unique<RegisterWorkload>(around, plan.seed);
-}
-
 }  // namespace
 
-World::World(const Plan& plan, Trace::Sink sink)
+World::World(const Plan& plan, const MakeWorkload& make_workload, Trace::Sink sink)
     : plan_(plan),
       trace_(scheduler_, std::move(sink)),
       network_(
@@ -86,7 +68,7 @@ World::World(const Plan& plan, Trace::Sink sink)
                             },
                         .changed = [this](NodeId from, NodeId to, bool is_cut) { trace_.link(from, to, is_cut); }}),
       around_{.scheduler = scheduler_, .network = network_, .judges = judges_, .trace = trace_, .knobs = plan_.knobs},
-      workload_(make_workload(plan_, around_)) {
+      workload_(make_workload(around_)) {
   founding_.members = founders(plan_.knobs);
   Prng seeds = fork(plan.seed, 2);
   for (unsigned id = 1; id <= plan_.knobs.servers + plan_.knobs.learners + plan_.knobs.spares; ++id) {
@@ -536,14 +518,6 @@ void World::count_faults(Report& report) const {
     }
     report.goals["fault " + std::string(name_of(fault))] += nemesis_->counts()[kind];
   }
-}
-
-Report run(const Plan& plan, Trace::Sink sink) {
-  if (plan.program == ProgramKind::founding) {
-    return run_founding(plan, sink);
-  }
-  World world(plan, std::move(sink));
-  return world.run();
 }
 
 }  // namespace quorate::sim

@@ -4,6 +4,7 @@
 // nothing bad may happen, then one without, in which something good must (F-003, RAFT-39).
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -25,7 +26,9 @@ class Nemesis;
 
 class World {
  public:
-  explicit World(const Plan& plan, Trace::Sink sink = nullptr);
+  using MakeWorkload = std::function<std::unique_ptr<Workload>(const Surroundings& around)>;
+
+  World(const Plan& plan, const MakeWorkload& make_workload, Trace::Sink sink = nullptr);
   ~World();
   World(const World&) = delete;
   World& operator=(const World&) = delete;

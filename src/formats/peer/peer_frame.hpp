@@ -39,6 +39,7 @@ enum class FrameType : std::uint8_t {
   repair_request = 28,
   repair_entries = 29,
   repair_chunk = 30,
+  leader_flushed = 31,
   stream_writes = 32,
   stream_expected = 33,
   application = 34,
@@ -67,6 +68,8 @@ inline constexpr std::size_t status_bytes_max = 256U << 10;
 inline constexpr std::uint16_t clock_reading_version = 4;
 // The first version in which servers repair each other's logs.
 inline constexpr std::uint16_t repair_version = 5;
+// The first version in which a leader announces its flushes.
+inline constexpr std::uint16_t early_commit_version = 5;
 
 // One direction of one connection.
 struct FrameCounter {

@@ -124,6 +124,11 @@ void pass_fields(auto& io, Is<raft::RepairChunk> auto& message) {
   pass_fields(io, message.part);
 }
 
+void pass_fields(auto& io, Is<raft::LeaderFlushed> auto& message) {
+  io.positive(message.term);
+  io.positive(message.index);
+}
+
 void pass_fields(auto& io, Is<StreamId> auto& stream) {
   io.server(stream.server);
   io.fixed(stream.incarnation);
@@ -177,7 +182,7 @@ constexpr std::array raft_types = {
     FrameType::vote_request,   FrameType::vote_reply,      FrameType::append_request, FrameType::append_reply,
     FrameType::heartbeat,      FrameType::heartbeat_reply, FrameType::snapshot_chunk, FrameType::snapshot_reply,
     FrameType::timeout_now,    FrameType::read_request,    FrameType::read_reply,     FrameType::log_report,
-    FrameType::repair_request, FrameType::repair_entries,  FrameType::repair_chunk,
+    FrameType::repair_request, FrameType::repair_entries,  FrameType::repair_chunk,   FrameType::leader_flushed,
 };
 static_assert(raft_types.size() == std::variant_size_v<raft::Message>);
 constexpr std::array own_types = {FrameType::stream_writes, FrameType::stream_expected, FrameType::application,

@@ -52,6 +52,7 @@ class MessageMaker {
         raft::Message(raft::RepairEntries{.part = append(), .last = position()}),
         raft::Message(
             raft::RepairChunk{{.term = term(), .id = snapshot(), .offset = any(), .total = any(), .bytes = blob(300)}}),
+        raft::Message(raft::LeaderFlushed{.term = term(), .index = Index{positive()}}),
         StreamWrites{.term = term(), .stream = stream(), .first = positive(), .commands = {blob(9), blob(200)}},
         StreamExpected{.term = term(), .stream = stream(), .number = positive()},
         ApplicationMessage{.term = term(), .bytes = Blob::copy("touches")},

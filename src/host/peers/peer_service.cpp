@@ -20,6 +20,15 @@ constexpr std::int64_t difference_patience_ms = 30'000;
 // while it still serves.
 constexpr std::int64_t unready_before_leaving_ms = 10'000;
 
+// Applying more would delay the followers' clients by more than this server's own clients gain.
+constexpr std::uint64_t replies_first_entries_max = 64;
+
+bool is_commit_notice(const formats::PeerEnvelope& envelope) {
+  const auto* message = std::get_if<raft::Message>(&envelope.message);
+  const auto* append = message != nullptr ? std::get_if<raft::AppendRequest>(message) : nullptr;
+  return append != nullptr && append->sequence == 0;
+}
+
 paxos::FoundingState member_of(const paxos::Cluster& cluster) {
   paxos::FoundingState state;
   state.cluster = cluster;
@@ -125,7 +134,12 @@ void PeerService::send(const std::vector<formats::PeerEnvelope>& messages) {
     port_.send(envelope.to, envelope.message);
     pace_.sent(envelope.message, turn_);
   }
-  port_.flush();
+  const raft::Core& core = node_.core();
+  const std::uint64_t to_apply = raw(core.commit_index()) - raw(core.applied_index());
+  if (to_apply == 0 || to_apply > replies_first_entries_max || node_.writes().unapplied() == 0 ||
+      !std::ranges::all_of(messages, is_commit_notice)) {
+    port_.flush();
+  }
 }
 
 bool PeerService::send_status(NodeId to, ByteView payload) {

@@ -37,8 +37,11 @@ class PeerService {
   void on_ready(const net::Ready& ready, MonoTime now) { port_.on_ready(ready, now); }
   // Reads the links and hands the node what came.
   void receive(MonoTime now);
-  // At once, with one system call a link.
+  // At once, with one system call a link. If they are only commit notices, and a few entries are about to be applied
+  // whose replies this server's own clients wait for, they stay queued until flush().
   void send(const std::vector<formats::PeerEnvelope>& messages);
+  // After the replies of the turn have left.
+  void flush() { port_.flush(); }
 
   // See PeerPort. It is sent at once.
   bool send_status(NodeId to, ByteView payload);

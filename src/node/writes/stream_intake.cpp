@@ -70,6 +70,7 @@ bool StreamIntake::has_waiting() const {
 }
 
 void StreamIntake::gather(OwnStream& own, raft::ProposalRoom room, std::vector<Blob>& into) {
+  gathered_from_.clear();
   const auto waiting =
       static_cast<std::size_t>(std::ranges::count_if(queues_, [](const Queue& queue) { return queue.bytes > 0; })) +
       (own.waiting() > 0 ? 1 : 0);
@@ -88,6 +89,9 @@ void StreamIntake::gather(OwnStream& own, raft::ProposalRoom room, std::vector<B
       while (!queue.commands.empty() && share(queue.commands.front().size())) {
         queue.bytes -= queue.commands.front().size();
         into.push_back(queue.commands.pop_front());
+      }
+      if (share.taken > 0) {
+        gathered_from_.push_back(queue.server);
       }
     }
     if (!share.has_room) {

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "base/bytes.hpp"
@@ -33,6 +34,9 @@ class StreamIntake {
   // for. When that is scarce each server gets its share, and nobody overtakes a write that waits for more.
   void gather(OwnStream& own, raft::ProposalRoom room, std::vector<Blob>& into);
 
+  // The other servers whose writes the last gather() took.
+  [[nodiscard]] std::span<const NodeId> gathered_from() const { return gathered_from_; }
+
   [[nodiscard]] bool has_waiting() const;
 
  private:
@@ -48,6 +52,7 @@ class StreamIntake {
 
   std::optional<StreamTable> in_log_;  // What waits here included.
   std::vector<Queue> queues_;
+  std::vector<NodeId> gathered_from_;
   std::size_t turn_ = 0;  // Who comes first: 0 is this server, then the queues.
 };
 

@@ -115,6 +115,9 @@ void WriteForwarder::propose(bool must_wait) {
   if (!proposal_.empty()) {
     ensure(core_.propose(proposal_, clock_.log_time()).has_value(),
            "a leader's log takes what it has room for (R-317)");
+    for (const NodeId server : intake_.gathered_from()) {
+      core_.await_commit(server);
+    }
     stats_.proposals += proposal_.size();
     for (const Blob& command : proposal_) {
       const auto bytes = static_cast<std::int64_t>(command.view().size());

@@ -229,6 +229,9 @@ void Judges::sent(NodeId id, NodeId to, const raft::Message& message) {
   if (std::holds_alternative<raft::TimeoutNow>(message)) {
     judge_transfer(id, to, raft::term_of(message));
   }
+  if (const auto* flushed = std::get_if<raft::LeaderFlushed>(&message)) {
+    judge_announcement(id, *flushed);
+  }
   const auto* reply = std::get_if<raft::AppendReply>(&message);
   if (reply != nullptr) {
     judge_search(id, to, *reply);
@@ -260,6 +263,15 @@ void Judges::sent(NodeId id, NodeId to, const raft::Message& message) {
       violate("I-106", name(id) + " asks for votes with what it may lose");
     }
   }
+}
+
+void Judges::judge_announcement(NodeId id, const raft::LeaderFlushed& flushed) {
+  const auto reign = leaders_.find(flushed.term);
+  if (reign == leaders_.end() || reign->second.leader != id || flushed.index > server_of(id).durable.last()) {
+    violate("I-106", name(id) + " announces what it has not flushed as the leader: " + raft::describe(flushed));
+    return;
+  }
+  reign->second.announced = std::max(reign->second.announced, flushed.index);
 }
 
 Term Judges::durable_term(NodeId id) const {
@@ -376,7 +388,7 @@ void Judges::judge_commit(const raft::Core& core, Server& server) {
   }
   if (is_news) {
     judge_quorum(core, server, commit);
-    committed_in_[server.led] = commit;
+    committed_in_[canon_.back().term] = commit;
   }
 }
 
@@ -391,8 +403,16 @@ bool Judges::is_held(const raft::Configuration& configuration, Index index) cons
 }
 
 // The first to commit is a leader, by counting, and it counts for an entry of its own term; then a quorum holds
-// that on disk. A configuration that it appended in the same turn counts at once.
+// that on disk. A configuration that it appended in the same turn counts at once. A follower may be the
+// first only with an entry that the leader of its term has announced.
 void Judges::judge_quorum(const raft::Core& core, const Server& server, Index index) {
+  if (canon_.back().term != server.led && index <= reign(canon_.back().term).announced) {
+    if (!is_held(core.configuration_at(index).configuration, index)) {
+      violate("I-105",
+              fmt::format("{} commits {} early, and no quorum holds it on disk", name(core.self()), raw(index)));
+    }
+    return;
+  }
   if (canon_.back().term != server.led || server.led == Term{}) {
     violate("I-104", fmt::format("{} is the first to commit {}.{}, and the newest term that it led is {}",
                                  name(core.self()), raw(canon_.back().term), raw(index), raw(server.led)));

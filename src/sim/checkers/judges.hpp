@@ -106,6 +106,7 @@ class Judges {
     NodeId leader{};
     MonoTime since{};
     std::optional<std::uint64_t> incarnation = {};  // If its disk is not the first one.
+    Index announced{};                              // It has told a follower that its log is durable up to here.
   };
   [[nodiscard]] Reign reign(Term term) const;
   // The newest term that anybody has led; 0: none.
@@ -176,6 +177,7 @@ class Judges {
   void judge_repair(NodeId id, Server& server);
   [[nodiscard]] std::string name(NodeId id) const;
   [[nodiscard]] bool is_committed(const LogModel& log, Index index) const;
+  void judge_announcement(NodeId id, const raft::LeaderFlushed& flushed);
   void judge_match(NodeId id, Index index, const Position& position);
   void judge_commit(const raft::Core& core, Server& server);
   void forget_votes(NodeId id, Term from);

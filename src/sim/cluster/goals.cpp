@@ -25,7 +25,8 @@ void count_messages(const Counters& counters, std::map<std::string, std::uint64_
                              "a log's report",
                              "a request for a repair",
                              "entries for a repair",
-                             "a snapshot for a repair"};
+                             "a snapshot for a repair",
+                             "the announcement of a leader's flush"};
   static_assert(kinds.size() == std::variant_size_v<raft::Message>);
   constexpr std::size_t part = 6;
   constexpr std::size_t parts_answer = 7;

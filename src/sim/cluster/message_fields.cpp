@@ -9,9 +9,9 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::array<std::string_view, std::variant_size_v<raft::Message>> plain_raft_types = {
-    "vote",           "vote-reply",     "append",         "append-reply", "heartbeat",        "heartbeat-reply",
-    "snapshot",       "snapshot-reply", "timeout-now",    "read-index",   "read-index-reply", "log-report",
-    "repair-request", "repair-entries", "repair-snapshot"};
+    "vote",           "vote-reply",     "append",          "append-reply", "heartbeat",        "heartbeat-reply",
+    "snapshot",       "snapshot-reply", "timeout-now",     "read-index",   "read-index-reply", "log-report",
+    "repair-request", "repair-entries", "repair-snapshot", "flushed"};
 
 // All but the term.
 std::string raft_message_fields(const raft::Message& message) {
@@ -55,6 +55,9 @@ std::string raft_message_fields(const raft::Message& message) {
   }
   if (const auto* entries = std::get_if<raft::RepairEntries>(&message)) {
     return raft_message_fields(entries->part);
+  }
+  if (const auto* flushed = std::get_if<raft::LeaderFlushed>(&message)) {
+    return fmt::format(R"(,"index":{})", raw(flushed->index));
   }
   const auto* chunk = std::get_if<raft::RepairChunk>(&message);
   return chunk != nullptr ? raft_message_fields(chunk->part) : "";

@@ -14,6 +14,7 @@ struct BodyWriter {
   void operator()(const raft::AppendReply& m) const { code.put(m.is_accepted, m.match, m.sequence, m.hint); }
   void operator()(const raft::Heartbeat& m) const { code.put(m.commit, m.round); }
   void operator()(const raft::HeartbeatReply& m) const { code.put(m.round); }
+  void operator()(const raft::LeaderFlushed& m) const { code.put(m.index); }
   void operator()(const raft::TimeoutNow& /*m*/) const {}
   void operator()(const raft::LogReport& m) const {
     code.put(m.attempt, m.last, m.commit, m.ceiling, m.configuration, m.is_inquiry);

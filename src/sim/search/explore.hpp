@@ -23,7 +23,8 @@ namespace quorate::sim {
 struct Scope {
   std::string_view name;
   std::string_view words;
-  std::vector<NodeId> founders = {NodeId{1}, NodeId{2}, NodeId{3}};  // Of the servers 1, 2 and 3.
+  std::vector<NodeId> founders = {NodeId{1}, NodeId{2}, NodeId{3}};  // Those above 3 never run.
+  std::vector<NodeId> observers = {};
   bool has_leader = false;  // Server 1 leads in term 1 and its no-op is committed everywhere; nothing is under way.
   Term term_max{1};         // No server campaigns from here on.
   std::uint32_t time_outs = 0;
@@ -35,12 +36,14 @@ struct Scope {
   std::uint32_t refusals = 255;
   std::vector<std::vector<NodeId>> targets = {};  // Voters after a change: one of these.
   bool has_pre_vote = true;
-  bool has_step_down = true;     // A leader may lose its quorum.
-  bool has_heartbeats = true;    // Otherwise what is lost is not sent again.
-  bool disk_is_instant = false;  // Otherwise every write is a step of its own.
-  bool disk_lies = false;        // A crash loses term and vote, durable or not: breaks the rules, so it must be found.
-  bool trusts_timeout = false;   // Damage is taken for a torn write: loses a write, so it must be found.
-  bool is_symmetric = false;     // The servers are interchangeable: the first time-out is server 1's.
+  bool has_step_down = true;      // A leader may lose its quorum.
+  bool has_heartbeats = true;     // Otherwise what is lost is not sent again.
+  bool disk_is_instant = false;   // Otherwise every write is a step of its own.
+  bool disk_lies = false;         // A crash loses term and vote, durable or not: breaks the rules, so it must be found.
+  bool trusts_timeout = false;    // Damage is taken for a torn write: loses a write, so it must be found.
+  bool has_early_commit = false;  // Every follower's clients wait for every entry.
+  bool has_leases = false;        // A leader may read at its commit index.
+  bool is_symmetric = false;      // The servers are interchangeable: the first time-out is server 1's.
 };
 
 [[nodiscard]] std::span<const Scope> scopes();

@@ -99,6 +99,16 @@ TEST(explore, a_timeout_that_ends_the_doubt_loses_a_write) {  // R-125
   EXPECT_EQ(report.broken->invariant, "I-104: a leader lacks what was committed in an earlier term");
 }
 
+// R-321; I-104, I-105. The larger scopes have crashes and elections.
+TEST(explore, early_commits_keep_every_invariant_in_every_state) {
+  for (const std::string_view name : {"early-five", "early-observer", "early-leases"}) {
+    const SearchReport report = search(scope_named(name));
+    EXPECT_TRUE(report.is_exhausted) << name;
+    EXPECT_EQ(report.committed, 2U) << name;
+  }
+  EXPECT_EQ(search(scope_named("early-doubt"), 50'000).committed, 2U);
+}
+
 TEST(explore, a_run_is_the_same_each_time) {
   const SearchReport first = search(scope_named("pre-votes"), 5000);
   const SearchReport second = search(scope_named("pre-votes"), 5000);

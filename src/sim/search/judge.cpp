@@ -26,6 +26,25 @@ std::uint32_t disks_with(std::span<const View* const> views, std::size_t place, 
   return servers;
 }
 
+// The servers that neither hold the entry nor know that they may have lost it.
+std::uint32_t forgetful(std::span<const View* const> views, std::size_t place, std::uint64_t chain) {
+  std::uint32_t servers = 0;
+  for (const View* view : views) {
+    const bool holds = place < view->disk.size() && view->disk[place].chain == chain;
+    servers |= holds || view->is_in_doubt ? 0U : bit_of(view->id);
+  }
+  return servers;
+}
+
+// Who decides about the entry at `index` of this log, which is not committed yet.
+const Voters& voters_at(const Memory& memory, const View& view, Index index) {
+  const Voters* voters = &memory.configuration;
+  for (const auto& [from, configuration] : view.configurations) {
+    voters = raw(from) > memory.committed.size() && from <= index ? &configuration : voters;
+  }
+  return *voters;
+}
+
 // By brute force: whether a quorum of the one can decide behind the back of a quorum of the other (I-108).
 bool quorums_meet(const Voters& a, const Voters& b) {
   constexpr std::uint32_t all = (std::uint32_t{1} << (servers_max + 1)) - 1;
@@ -64,17 +83,23 @@ std::optional<std::string> judge_commit(Memory& memory, const View& before, cons
   while (memory.committed.size() < raw(after.commit)) {
     const std::size_t place = memory.committed.size();
     const Mark& mark = after.log[place];
-    if (before.role != raft::Role::leader) {
-      return "I-105: a server that does not lead commits what no leader has committed";
+    const bool is_early = before.role != raft::Role::leader;
+    if (is_early && after.commit > after.leader_flushed) {
+      return "I-105: a server that does not lead commits what no leader has committed or announced";
     }
     if (after.log[raw(after.commit) - 1].term != before.term) {
       return "I-104: an entry of an older term is committed by counting (R-310)";
     }
     // A turn that appends a configuration may count by it at once.
     const std::uint32_t holders = disks_with(views, place, mark.chain);
-    const Voters& voters = before.voters.has_quorum(holders) ? before.voters : after.voters;
+    const Voters& voters = is_early                            ? voters_at(memory, after, after.commit)
+                           : before.voters.has_quorum(holders) ? before.voters
+                                                               : after.voters;
     if (!voters.has_quorum(holders)) {
       return "I-105: an entry is committed that no quorum has on disk";
+    }
+    if (!voters.has_quorum(holders & ~forgetful(views, place, mark.chain))) {
+      return "I-105: an entry is committed with the help of a server that has lost it and is no longer in doubt";
     }
     memory.committed.push_back(Committed{.mark = mark, .in = before.term, .voters = voters});
     for (const auto& [index, configuration] : after.configurations) {
@@ -131,6 +156,11 @@ const char* judge_logs(const Memory& memory, const View& view, std::span<const V
     const auto earlier = static_cast<std::uint64_t>(newer - memory.committed.begin());
     if (!has_prefix(memory, view.log, Index{earlier})) {
       return "I-104: a leader lacks what was committed in an earlier term";
+    }
+    const auto later =
+        std::ranges::find_if(memory.committed, [&view](const Committed& entry) { return entry.in > view.term; });
+    if (view.read_point && raw(*view.read_point) < static_cast<std::uint64_t>(later - memory.committed.begin())) {
+      return "R-702: a leader would read below an entry that was committed in its term";
     }
   }
   std::size_t uncommitted = 0;

@@ -104,7 +104,7 @@ std::vector<Scope> damage() {
   const Scope lost_end = {.name = "lost-end",
                           .words = "one leader, one proposal, one log loses its end, one time-out",
                           .has_leader = true,
-                          .term_max = Term{2},
+                          .term_max = Term{3},
                           .time_outs = 1,
                           .proposals = 1,
                           .damages = 1,
@@ -121,13 +121,65 @@ std::vector<Scope> damage() {
   Scope elections = lost_end;
   elections.name = "lost-end-elections";
   elections.words = "lost-end, with two more elections";
-  elections.term_max = Term{3};
+  elections.term_max = Term{4};
   elections.time_outs = 2;
   Scope two = lost_end;
   two.name = "two-lost-ends";
   two.words = "lost-end, with damage twice, to one log or two";
+  two.term_max = Term{4};
   two.damages = 2;
   return {lost_end, timeout, elections, two};
+}
+
+// Each of these is the smallest scope in which one condition of R-321 matters.
+std::vector<Scope> early_commits() {
+  const Scope early = {.name = "early-commit",
+                       .words = "followers commit early; one leader, two proposals, one crash",
+                       .has_leader = true,
+                       .proposals = 2,
+                       .crashes = 1,
+                       .has_pre_vote = false,
+                       .has_step_down = false,
+                       .has_heartbeats = false,
+                       .has_early_commit = true};
+  const auto variant = [&early](std::string_view name, std::string_view words) {
+    Scope scope = early;
+    scope.name = name;
+    scope.words = words;
+    scope.proposals = 1;
+    scope.crashes = 0;
+    return scope;
+  };
+  Scope elections = variant("early-elections", "early commits; one proposal, one more election");
+  elections.term_max = Term{2};
+  elections.time_outs = 1;
+  Scope five = variant("early-five", "no early commits among five voters");
+  five.founders = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}, NodeId{5}};
+  Scope observer = variant("early-observer", "early commits; server 3 is an observer");
+  observer.founders = {NodeId{1}, NodeId{2}, NodeId{4}};
+  observer.observers = {NodeId{3}};
+  Scope change = observer;
+  change.name = "early-change";
+  change.words = "early commits while voters 1 2 4 become 1 2 3, and one more election";
+  change.changes = 1;
+  change.targets = {{NodeId{1}, NodeId{2}, NodeId{3}}};
+  change.term_max = Term{2};
+  change.time_outs = 1;
+  change.refusals = 1;
+  change.disk_is_instant = true;
+  Scope leases = variant("early-leases", "no early commits while leases are on");
+  leases.has_leases = true;
+  Scope doubt = variant("early-doubt", "early commits; one proposal, one log loses its end");
+  doubt.term_max = Term{2};
+  doubt.damages = 1;
+  doubt.refusals = 2;
+  doubt.disk_is_instant = true;
+  Scope doubt_election = doubt;
+  doubt_election.name = "early-doubt-election";
+  doubt_election.words = "early-doubt, with an election";
+  doubt_election.term_max = Term{3};
+  doubt_election.time_outs = 1;
+  return {early, elections, five, observer, change, leases, doubt, doubt_election};
 }
 
 std::vector<Scope> all() {
@@ -135,6 +187,7 @@ std::vector<Scope> all() {
   std::ranges::move(replication(), std::back_inserter(known));
   std::ranges::move(changes(), std::back_inserter(known));
   std::ranges::move(damage(), std::back_inserter(known));
+  std::ranges::move(early_commits(), std::back_inserter(known));
   return known;
 }
 

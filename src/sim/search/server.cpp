@@ -33,11 +33,15 @@ raft::Config config_of(NodeId self, const ServerSettings& settings) {
   return config;
 }
 
-std::vector<raft::Member> members_of(const std::vector<NodeId>& voters) {
+std::vector<raft::Member> members_of(const std::vector<NodeId>& voters, const std::vector<NodeId>& observers = {}) {
   std::vector<raft::Member> members;
   members.reserve(voters.size());
   for (const NodeId id : voters) {
     members.push_back(raft::Member{.id = id, .incarnation_low = 1});
+  }
+  for (const NodeId id : observers) {
+    const auto place = std::ranges::lower_bound(members, id, {}, &raft::Member::id);
+    members.insert(place, raft::Member{.id = id, .incarnation_low = 1})->role = raft::MemberRole::learner;
   }
   return members;
 }
@@ -101,8 +105,9 @@ raft::Core Server::start() {
   recovered.entries = disk_.entries;
   recovered.loss = disk_.loss;
   recovered.may_lack_last = disk_.may_lack_last;
-  if (std::ranges::find(settings_.founders, self_) != settings_.founders.end()) {
-    recovered.configuration.members = members_of(settings_.founders);
+  if (raft::Configuration first{.members = members_of(settings_.founders, settings_.observers)};
+      raft::find_member(first, self_) != nullptr) {
+    recovered.configuration = std::move(first);
   }
   return raft::Core(config_of(self_, settings_), std::move(recovered), Blob(),
                     Prng((std::uint64_t{raw(self_)} << 32U) + lives_));
@@ -221,6 +226,10 @@ raft::Message Server::concrete(const Packet& packet) const {
 // ---- Output.
 
 void Server::collect() {
+  core_.set_leases(settings_.has_leases && core_.role() == raft::Role::leader);  // Nobody is patient here.
+  for (const raft::Progress& peer : settings_.has_early_commit ? core_.peers() : std::span<const raft::Progress>()) {
+    core_.await_commit(peer.id());
+  }
   raft::Output output;
   while (core_.has_output()) {
     core_.take_output(output);
@@ -342,7 +351,7 @@ const Server::Course* Server::find_course(NodeId peer) const {
 
 // Into canonical form.
 void Server::depart(raft::Envelope&& envelope, std::vector<Packet>& into) {
-  if (std::holds_alternative<raft::ReadRequest>(envelope.message)) {
+  if (std::holds_alternative<raft::ReadRequest>(envelope.message) || raw(envelope.to) > servers_count) {
     return;
   }
   Packet packet{.from = self_, .to = envelope.to, .message = std::move(envelope.message)};
@@ -440,6 +449,8 @@ View Server::view() const {
             .applied = core_.applied_index(),
             .durable = core_.durable_index(),
             .term_start = {},
+            .read_point = core_.config().has_leases && core_.read_point() ? core_.commit_index() : core_.read_point(),
+            .is_in_doubt = core_.is_in_doubt(),
             .log = marks(),
             .disk = marks_of(disk_.entries),
             .former = {},
@@ -466,6 +477,9 @@ View Server::view() const {
   }
   if (const auto* leader = std::get_if<raft::Leader>(&core_.role_state())) {
     view.term_start = leader->term_start;
+  }
+  if (const auto* follower = std::get_if<raft::Follower>(&core_.role_state())) {
+    view.leader_flushed = follower->leader_flushed;
   }
   return view;
 }

@@ -26,12 +26,17 @@
 
 namespace quorate::sim::search {
 
+inline constexpr std::size_t servers_count = 3;
+
 struct ServerSettings {
   std::vector<NodeId> founders;
+  std::vector<NodeId> observers = {};
   bool has_pre_vote = true;
   bool disk_is_instant = false;  // Every write is durable before anything else happens.
   bool disk_lies = false;        // A crash loses term and vote, durable or not.
   bool trusts_timeout = false;   // Damage is taken for a torn write.
+  bool has_early_commit = false;
+  bool has_leases = false;
 };
 
 // Position by position: the term, and a hash over everything up to there.
@@ -64,7 +69,10 @@ struct View {
   Index commit{};
   Index applied{};
   Index durable{};
-  Index term_start{};                                         // Of a leader.
+  Index term_start{};                    // Of a leader.
+  std::optional<Index> read_point = {};  // Of a leader: the lowest index that a read would get now.
+  Index leader_flushed{};                // Of a follower.
+  bool is_in_doubt = false;
   std::vector<Mark> log = {};                                 // As the core has it.
   std::vector<Mark> disk = {};                                // What survives.
   std::vector<std::vector<Mark>> former = {};                 // What the disk held before each damage.

@@ -13,7 +13,7 @@ namespace quorate::sim::search {
 namespace {
 
 void put_role(Code& code, const raft::Follower& follower) {
-  code.put(follower.leader, follower.verified, follower.acknowledged);
+  code.put(follower.leader, follower.verified, follower.acknowledged, follower.leader_flushed);
   ensure(follower.reads.empty(), "no scope of the search reads");
 }
 
@@ -26,7 +26,7 @@ void put_role(Code& code, const raft::Candidate& candidate) {
 
 void put_role(Code& code, const raft::Leader& leader) {
   ensure(!leader.transfer, "no scope of the search transfers leadership");
-  code.put(leader.term_start, leader.change.has_value());
+  code.put(leader.term_start, leader.announced, leader.change.has_value());
   if (!leader.change) {
     return;
   }
@@ -40,11 +40,19 @@ bool is_quiet(raft::Progress peer) {
   return peer.state() == raft::ProgressState::replicate && peer.nudge(Index{~std::uint64_t{0}});
 }
 
+// After a change of course, only one append is in flight until the peer acknowledges something new.
+bool takes_pipeline(raft::Progress peer, const raft::Limits& limits) {
+  peer.accepted(Index{});
+  peer.sent(peer.next_index(), 1);
+  return peer.is_open(limits);
+}
+
 void put_peer(Code& code, const raft::Progress& peer, const raft::Limits& limits) {
   ensure(peer.state() != raft::ProgressState::snapshot && !peer.is_reading_log,
          "no scope of the search compacts a log");
   code.put(peer.id(), peer.state(), peer.match(), peer.next_index());
-  code.put(peer.is_open(limits), is_quiet(peer), peer.told_commit, peer.departs.has_value());
+  code.put(peer.is_open(limits), is_quiet(peer), takes_pipeline(peer, limits), peer.told_commit, peer.awaited,
+           peer.departs.has_value());
 }
 
 void put_repair(Code& code, const raft::Core& core) {

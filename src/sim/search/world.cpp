@@ -33,10 +33,13 @@ Action Action::unpacked(std::uint32_t word) {
 World::World(const Scope& scope)
     : scope_(scope),
       settings_{.founders = scope.founders,
+                .observers = scope.observers,
                 .has_pre_vote = scope.has_pre_vote,
                 .disk_is_instant = scope.disk_is_instant,
                 .disk_lies = scope.disk_lies,
-                .trusts_timeout = scope.trusts_timeout} {
+                .trusts_timeout = scope.trusts_timeout,
+                .has_early_commit = scope.has_early_commit,
+                .has_leases = scope.has_leases} {
   for (std::uint32_t i = 0; i < servers_count; ++i) {
     start_.servers[i] = number_server(Server(NodeId{i + 1}, settings_));
   }
@@ -233,8 +236,9 @@ bool World::is_dead(const Facts& message, const State& state) const {
       const bool is_awaited = to.role == raft::Role::candidate && to.campaign == message.campaign;
       return !is_awaited && (message.term <= to.disk_term || (message.is_pre && message.is_granted));
     }
-    case 2:  // AppendRequest
-    case 4:  // Heartbeat
+    case 2:   // AppendRequest
+    case 4:   // Heartbeat
+    case 15:  // LeaderFlushed
       return message.term < to.disk_term && !sender_learns;
     case 3:  // AppendReply
     case 5:  // HeartbeatReply

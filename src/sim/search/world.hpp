@@ -19,8 +19,6 @@
 
 namespace quorate::sim::search {
 
-inline constexpr std::size_t servers_count = 3;
-
 enum class Act : std::uint8_t { time_out, lose_quorum, beat, propose, change, finish_write, crash, deliver, damage };
 
 struct Action {

@@ -1,0 +1,39 @@
+// The programs that `quorate sim` runs in a World. They are apart from it, so that quorate::rsm links none of them.
+
+#include <memory>
+#include <utility>
+
+#include "sim/bootstrap/founding_program.hpp"
+#include "sim/journal/history_workload.hpp"
+#include "sim/recipes/recipe_workload.hpp"
+#include "sim/registers/register_workload.hpp"
+#include "sim/world.hpp"
+#include "sim/zookeeper/replica_workload.hpp"
+
+namespace quorate::sim {
+namespace {
+
+std::unique_ptr<Workload> make_workload(const Plan& plan, const Surroundings& around) {
+  if (plan.program == ProgramKind::replica) {
+    return std::make_unique<ReplicaWorkload>(around, plan.seed);
+  }
+  if (plan.program == ProgramKind::recipes) {
+    return std::make_unique<RecipeWorkload>(around, plan.seed);
+  }
+  if (plan.program == ProgramKind::history) {
+    return std::make_unique<HistoryWorkload>(around, plan.seed);
+  }
+  return std::make_unique<RegisterWorkload>(around, plan.seed);
+}
+
+}  // namespace
+
+Report run(const Plan& plan, Trace::Sink sink) {
+  if (plan.program == ProgramKind::founding) {
+    return run_founding(plan, sink);
+  }
+  World world(plan, [&plan](const Surroundings& around) { return make_workload(plan, around); }, std::move(sink));
+  return world.run();
+}
+
+}  // namespace quorate::sim
