@@ -119,6 +119,7 @@ bool Core::counts_on_me(const Configuration& configuration) const {
   const Member* own = find_member(configuration, config_.self);
   const bool is_me = own != nullptr && (!config_.incarnation || (own->incarnation_high == config_.incarnation->high &&
                                                                  own->incarnation_low == config_.incarnation->low));
+  ensure(own != nullptr || !is_voter(configuration, config_.self), "every voter is a member");
   return is_me && is_voter(configuration, config_.self);
 }
 

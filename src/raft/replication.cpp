@@ -408,6 +408,7 @@ void Core::announce_flush(Leader& leader) {
   }
   for (const Progress& peer : leader.peers) {
     if (peer.awaited > known && electorate_.contains(peer.id()) && may_announce_flush(leader)) {
+      ensure(log_.term_at(flushed) == hard_state_.term, "only an entry of the own term is announced (R-310)");
       leader.announced = flushed;
       send(peer.id(), LeaderFlushed{.term = hard_state_.term, .index = flushed});
     }

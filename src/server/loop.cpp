@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "host/threads/true_random.hpp"
 #include "net/clock.hpp"
 #include "net/http/limits.hpp"
 #include "replica/sessions/session_expirer.hpp"
@@ -16,7 +17,6 @@
 #include "server/peers/peer_options.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
-#include "server/process/true_random.hpp"
 #include "server/startup/import.hpp"
 
 namespace quorate::server {
@@ -56,7 +56,8 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
            std::vector<net::Listener> peers, Signals* signals, std::size_t descriptors_max)
     : config_(for_this_machine(config)),
       signals_(signals),
-      replica_(replica_config(config_, data.directory->identity()), std::move(data.restored), Prng(true_random())),
+      replica_(replica_config(config_, data.directory->identity()), std::move(data.restored),
+               Prng(host::true_random())),
       clients_(config_, {std::move(clients), std::move(secure)}, client_limits(config_, descriptors_max), replica_,
                poller_, inbox_, now_,
                [this](std::uint32_t front, replica::FrontOutput& output) { take_front_output(front, output); }),

@@ -56,6 +56,12 @@ Result<std::unique_ptr<File>> write_whole_file(Disk& disk, const std::string& di
   return file;
 }
 
+bool holds_text(Disk& disk, const std::string& path, const std::string& text) {
+  const auto file = disk.open(path, Disk::Open::existing);
+  std::string bytes(text.size() + 1, '\0');
+  return file && bytes.substr(0, (*file)->read(0, bytes).value_or(0)) == text;
+}
+
 Result<void> copy_file(Disk& disk, const std::string& from, const std::string& to) {
   auto source = disk.open(from, Disk::Open::existing);
   if (!source) {

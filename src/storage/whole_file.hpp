@@ -15,6 +15,9 @@ namespace quorate::storage {
 Result<std::unique_ptr<File>> write_whole_file(Disk& disk, const std::string& directory, const std::string& name,
                                                ByteView bytes);
 
+// Whether the file can be read, and holds exactly this text.
+[[nodiscard]] bool holds_text(Disk& disk, const std::string& path, const std::string& text);
+
 // To a new file, whose name is not durable yet. An error leaves none behind.
 Result<void> copy_file(Disk& disk, const std::string& from, const std::string& to);
 

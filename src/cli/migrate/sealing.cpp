@@ -17,12 +17,12 @@
 #include "cli/migrate/cluster_admin.hpp"
 #include "cli/migrate/commands.hpp"
 #include "cli/migrate/forwarder.hpp"
+#include "host/threads/true_random.hpp"
 #include "migrate/io/zookeeper_host.hpp"
 #include "net/clock.hpp"
 #include "server/config/config.hpp"
 #include "server/config/migration_config.hpp"
 #include "server/config/properties.hpp"
-#include "server/process/true_random.hpp"
 
 namespace quorate::cli::migration {
 namespace {
@@ -193,7 +193,7 @@ int forward_until_stopped(ClusterAdmin& admin, const std::vector<ForwardedPort>&
 int serve_as_sealer(ClusterAdmin& admin, migrate::ZooKeeperHost& host, std::uint64_t server,
                     const std::vector<ForwardedPort>& forwarded) {
   using Next = migrate::Sealer::Next;
-  migrate::Sealer sealer(host, server, server::true_random());
+  migrate::Sealer sealer(host, server, host::true_random());
   std::string said;
   MonoTime next_complaint{};
   for (bool has_order = false;;) {

@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "cli/input/input_file.hpp"
+#include "host/threads/true_random.hpp"
 #include "net/descriptor.hpp"
-#include "server/process/true_random.hpp"
 
 namespace quorate::cli::up {
 
@@ -27,7 +27,7 @@ std::string path_in(const std::string& directory) {
 }  // namespace
 
 std::string new_auth() {
-  return fmt::format("super:{:016x}{:016x}", server::true_random(), server::true_random());
+  return fmt::format("super:{:016x}{:016x}", host::true_random(), host::true_random());
 }
 
 bool has_access(const std::string& directory) {

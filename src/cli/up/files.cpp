@@ -7,7 +7,7 @@
 #include <iterator>
 
 #include "cli/input/input_file.hpp"
-#include "server/process/true_random.hpp"
+#include "host/threads/true_random.hpp"
 #include "storage/posix_disk.hpp"
 #include "storage/whole_file.hpp"
 
@@ -121,8 +121,8 @@ Result<void> provide_secret(Layout& layout, const std::string& base) {
     if (count_servers(base) > 1 && !had_one) {
       return {};
     }
-    const std::string secret = fmt::format("{:016x}{:016x}{:016x}{:016x}\n", server::true_random(),
-                                           server::true_random(), server::true_random(), server::true_random());
+    const std::string secret = fmt::format("{:016x}{:016x}{:016x}{:016x}\n", host::true_random(), host::true_random(),
+                                           host::true_random(), host::true_random());
     if (Result<void> written = write(base, "cluster-secret", secret); !written) {
       return written;
     }

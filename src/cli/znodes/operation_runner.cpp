@@ -9,8 +9,8 @@
 
 #include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
+#include "host/threads/true_random.hpp"
 #include "replica/front/auth/digest.hpp"
-#include "server/process/true_random.hpp"
 
 namespace quorate::cli::znodes {
 namespace {
@@ -100,7 +100,7 @@ void OperationRunner::before_grants(bool may_log_in, zk::Callback<zk::Acl> done)
 
 // The login dies with this process, so its entry grants nothing even if it is left behind.
 zk::Result<zk::Acl> OperationRunner::add_random_login() {
-  const std::string secret = fmt::format("quorate-load:{:016x}{:016x}", server::true_random(), server::true_random());
+  const std::string secret = fmt::format("quorate-load:{:016x}{:016x}", host::true_random(), host::true_random());
   zk::Options options = runtime_->options();
   options.credentials.push_back({.scheme = "digest", .secret = secret});
   // A server without the digest scheme ends the session that tries it, so another session goes first.

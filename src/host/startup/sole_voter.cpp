@@ -15,12 +15,6 @@ namespace {
 // It holds the ids of the voters that --found did not wait for.
 constexpr const char* found_without_name = "found-without";
 
-bool holds_text(storage::Disk& disk, const std::string& path, const std::string& text) {
-  const auto file = disk.open(path, storage::Disk::Open::existing);
-  std::string bytes(text.size() + 1, '\0');
-  return file && bytes.substr(0, (*file)->read(0, bytes).value_or(0)) == text;
-}
-
 }  // namespace
 
 Result<bool> must_await_voters(const StartOptions& options, const storage::DataDirectory& directory,
@@ -34,7 +28,8 @@ Result<bool> must_await_voters(const StartOptions& options, const storage::DataD
   const std::string& data = directory.paths().data;
   const std::string path = data + "/" + found_without_name;
   const bool is_marked = disk.exists(path).value_or(false);
-  const bool is_remembered = is_marked && !awaited.empty() && !directory.is_copy() && holds_text(disk, path, awaited);
+  const bool is_remembered =
+      is_marked && !awaited.empty() && !directory.is_copy() && storage::holds_text(disk, path, awaited);
   if (is_remembered || (!awaited.empty() && options.cluster.is_told_to_found)) {
     options.logger.warning(
         fmt::format("because of --found, this server serves without waiting for server {}. Start those with empty data "

@@ -8,6 +8,7 @@
 
 #include "base/ensure.hpp"
 #include "formats/entry/configuration.hpp"
+#include "node/members/pending_change.hpp"
 #include "raft/membership.hpp"
 #include "tree/acl/scheme_ids.hpp"
 #include "tree/mirror.hpp"
@@ -24,21 +25,6 @@ std::int64_t removal_work_of(const tree::Tree& tree, const tree::Delete& operati
   return operation.mode == tree::DeleteMode::recursive
              ? std::min<std::int64_t>(tree.count_descendants(operation.path).value_or(0), operation.limit)
              : 0;
-}
-
-// The servers that clients will see once joint consensus, if any, has ended.
-node::ServerList final_servers(const raft::Configuration& configuration) {
-  return node::servers_of(raft::is_joint(configuration) ? raft::after_joint(configuration) : configuration);
-}
-
-// Whether `current` adds a server that the pending change does not list. Carrying the change out would remove that
-// server for good. /zookeeper/config cannot replace `former`: a superuser may overwrite it (protocol 5.2).
-bool adds_unlisted_server(const raft::Configuration& former, const raft::Configuration& current, ByteView pending) {
-  const node::ServerList known = final_servers(former);
-  const node::ServerList wanted = node::parse_servers(pending);
-  return std::ranges::any_of(final_servers(current), [&](const formats::ServerLine& line) {
-    return !node::has_line(known, line.id) && !node::has_line(wanted, line.id);
-  });
 }
 
 // A member of an earlier release ignores this permit, so it counts on no replica until the level rules such members
@@ -209,7 +195,7 @@ void StateMachine::end_mirroring(Zxid zxid) {
   context_.zxid = zxid;
   tree_.advance(zxid, context_.time);
   const std::string servers =
-      raw(state_.configuration_entry().index) == 0 ? "" : node::describe(final_servers(state_.configuration()));
+      raw(state_.configuration_entry().index) == 0 ? "" : node::describe(node::final_servers(state_.configuration()));
   tree_.publish_members(context_, servers.empty() ? std::string() : with_version(servers, zxid));
 }
 
@@ -239,7 +225,7 @@ void StateMachine::end_mirroring(Zxid zxid) {
       end_change(tree::Status::ok);
     }
   }
-  if (pending && adds_unlisted_server(state_.former_configuration(), configuration, pending->servers)) {
+  if (pending && node::adds_unlisted_server(state_.former_configuration(), configuration, pending->servers)) {
     end_change(tree::Status::new_config_no_quorum);
   }
 }
@@ -484,8 +470,7 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
 [[gnu::noinline]] Outcome::Kind StateMachine::refuse_change(const wire::Command& command) {
   const Result<formats::ChangeRefusal> refusal = formats::decode_change_refusal(command.request);
   ensure(refusal.has_value(), "a refusal in the log is of this program's making");
-  if (refusal->decided != state_.applied_term() || !state_.pending_change() ||
-      state_.pending_change()->asked != refusal->asked) {
+  if (!node::ends_pending_change(*refusal, state_)) {
     return skip();
   }
   end_change(tree::Status::new_config_no_quorum);

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "host/threads/true_random.hpp"
 #include "net/clock.hpp"
 #include "server/process/loop_tags.hpp"
-#include "server/process/true_random.hpp"
 
 namespace quorate::server {
 
@@ -24,7 +24,7 @@ ClientLoop::ClientLoop(const replica::FrontConfig& config, const Surroundings& a
     : around_(around),
       own_(around.replica_poller == nullptr ? std::make_unique<Own>() : nullptr),
       inbox_(own_ ? own_->inbox : around.replica_inbox),
-      front_(config, around.tree, Prng(true_random())),
+      front_(config, around.tree, Prng(host::true_random())),
       port_(around.limits, own_ ? own_->poller : *around.replica_poller, front_),
       sasl_(around.sasl, around.limits, front_, [this](Task task) {
         inbox_.post([this, task = std::move(task)]() mutable {

@@ -4,11 +4,11 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "host/threads/true_random.hpp"
 #include "server/config/client_tls_config.hpp"
 #include "server/config/loop_config.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/loop_tags.hpp"
-#include "server/process/true_random.hpp"
 
 namespace quorate::server {
 

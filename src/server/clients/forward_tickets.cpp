@@ -4,7 +4,7 @@
 #include <string_view>
 #include <sys/socket.h>
 
-#include "server/process/true_random.hpp"
+#include "host/threads/true_random.hpp"
 
 namespace quorate::server {
 namespace {
@@ -21,7 +21,7 @@ std::optional<std::string> ForwardTickets::issue(const net::Address& client, Mon
   if (issued_.size() >= tickets_max) {
     return std::nullopt;
   }
-  std::string ticket = fmt::format("{}{:016x}{:016x}", ticket_opening, true_random(), true_random());
+  std::string ticket = fmt::format("{}{:016x}{:016x}", ticket_opening, host::true_random(), host::true_random());
   issued_[ticket] = {.client = client, .expiry = after_ms(now, valid_ms)};
   return ticket;
 }

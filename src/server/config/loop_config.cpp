@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 
 #include "admin/four_letter_words.hpp"
+#include "host/threads/true_random.hpp"
 #include "server/config/auth_config.hpp"
 #include "server/process/audit_log.hpp"
 #include "server/process/process_facts.hpp"
-#include "server/process/true_random.hpp"
 #include "storage/posix_disk.hpp"
 
 namespace quorate::server {
@@ -46,7 +46,7 @@ void share_out(replica::FrontConfig& config, std::size_t fronts) {
 std::string draw_secret() {
   std::string secret;
   for (int word = 0; word < 4; ++word) {
-    const std::uint64_t drawn = true_random();
+    const std::uint64_t drawn = host::true_random();
     secret.append(reinterpret_cast<const char*>(&drawn), sizeof(drawn));
   }
   return secret;
@@ -80,7 +80,7 @@ replica::ReplicaConfig replica_config(const Config& config, const storage::Ident
                                             .extended_types = config.extended_types,
                                             .reconfig_enabled = config.reconfig_enabled,
                                             .leases = config.has_leases};
-  made.term_start.hash_secret = true_random();
+  made.term_start.hash_secret = host::true_random();
   made.acl_schemes = acl_schemes(config);
   if (config.audit) {
     made.audit = [log = config.audit](const replica::AuditEvent& event) { log->write(event); };

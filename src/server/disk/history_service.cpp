@@ -6,12 +6,12 @@
 #include "base/text.hpp"
 #include "history/disclosure.hpp"
 #include "history/times.hpp"
+#include "host/threads/true_random.hpp"
 #include "journal/replay_file.hpp"
 #include "net/clock.hpp"
 #include "node/state/clock_keeper.hpp"
 #include "paxos/cluster.hpp"
 #include "server/process/logging.hpp"
-#include "server/process/true_random.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::server {
@@ -45,7 +45,7 @@ history::RecorderConfig recorder_config_of(const Config& config) {
   made.unwritten_bytes_max = std::max(made.unwritten_bytes_max, 4 * config.frame_bytes_max);
   const std::uint64_t affordable = config.memory_bytes > 0 ? config.memory_bytes / 8 : UINT64_MAX;
   made.final_acls = {.bytes_max = std::max<std::size_t>(32U << 20, std::min(config.history.bytes_max / 2, affordable)),
-                     .hash_secret = true_random()};
+                     .hash_secret = host::true_random()};
   return made;
 }
 

@@ -1,12 +1,11 @@
 #pragma once
 
-// ServerStorage is the host's StorageService on real threads and clocks, with what only ZooKeeper has on disk: the
-// history, and the snapshots that an operator orders. Only the main loop may call this class.
+// ServerStorage is the host's ThreadedStorage, with what only ZooKeeper has on disk: the history, and the snapshots
+// that an operator orders. Only the main loop may call this class.
 
 #include <memory>
-#include <optional>
 
-#include "host/disk/storage_service.hpp"
+#include "host/threads/threaded_storage.hpp"
 #include "replica/replica.hpp"
 #include "server/clients/client_loops.hpp"
 #include "server/config/config.hpp"
@@ -16,7 +15,7 @@
 
 namespace quorate::server {
 
-class ServerStorage final : private host::DiskEnvironment, public host::StorageService {
+class ServerStorage final : public host::ThreadedStorage {
  public:
   // The threads report to `inbox`. `readers` are the loops that have to wait while a snapshot changes the tree.
   ServerStorage(const Config& config, std::unique_ptr<storage::DataDirectory> directory,
@@ -26,34 +25,17 @@ class ServerStorage final : private host::DiskEnvironment, public host::StorageS
   // Waits for the threads to end, and drops all tasks in the inbox. Nothing else may be called afterwards.
   void stop();
 
-  // Returns when all that is staged is durable, or cannot be made so. It runs the inbox's tasks meanwhile.
-  void flush_all();
   // Runs `task` on a background thread, which may wait for the disk.
   void post(Task task) { run_on(host::DiskThread::segments, std::move(task)); }
   [[nodiscard]] SnapshotOrder& snapshot_order() { return snapshot_order_; }
   [[nodiscard]] HistoryService& history() { return history_; }
 
  private:
-  struct Threads {
-    Worker flusher{"flush", Worker::Priority::normal};
-    Worker housekeeper{"segments", Worker::Priority::background};
-    Worker snapshots{"snapshot", Worker::Priority::background};
-    Worker marker{"mark", Worker::Priority::normal};
-    Worker scrubber{"scrub", Worker::Priority::background};
-    std::optional<Worker> catch_up;
-  };
-
-  [[nodiscard]] MonoTime now() const override;
-  [[nodiscard]] WallTime wall_time() const override;
-  void run_on(host::DiskThread thread, Task task) override;
-  void run_on_loop(Task task) override { inbox_.post(std::move(task)); }
   void exclusively(const std::function<void()>& change) override;
   void on_snapshot_begun(raft::LogId point) override;
   void on_snapshot_installed(raft::LogId point) override;
 
   ClientLoops& readers_;
-  Inbox& inbox_;
-  std::unique_ptr<Threads> threads_ = std::make_unique<Threads>();
   SnapshotOrder snapshot_order_;
   HistoryService history_;
 };

@@ -9,9 +9,9 @@
 #include <thread>
 #include <utility>
 
+#include "host/threads/true_random.hpp"
 #include "migrate/io/link_connection.hpp"
 #include "migrate/live/source_copy.hpp"
-#include "server/process/true_random.hpp"
 
 namespace quorate::server {
 namespace {
@@ -98,7 +98,7 @@ class LinkExchange : public std::enable_shared_from_this<LinkExchange> {
   }
 
   void build(migrate::SourceCopy& copy) {
-    if (Result<void> built = copy.build({.secret = true_random(), .has_353_ttls = has_353_ttls_}); !built) {
+    if (Result<void> built = copy.build({.secret = host::true_random(), .has_353_ttls = has_353_ttls_}); !built) {
       fail(std::move(built.error()));
       return;
     }

@@ -7,10 +7,10 @@
 
 #include "base/limits.hpp"
 #include "base/text.hpp"
+#include "host/threads/true_random.hpp"
 #include "net/clock.hpp"
 #include "server/migration/link_thread.hpp"
 #include "server/process/logging.hpp"
-#include "server/process/true_random.hpp"
 
 namespace quorate::server {
 
@@ -44,7 +44,7 @@ bool MigrationService::turn(MonoTime now) {
                                                                        .sync_limit_ms = source.sync_limit_ms,
                                                                        .tree_bytes_max = tree_bytes_max,
                                                                        .cluster_id = cluster_id_,
-                                                                       .hash_secret = true_random()},
+                                                                       .hash_secret = host::true_random()},
                                                replica_, link_opener(config_.migration, limits, inbox_), now);
   }
   const bool has_work = coordinator_ && coordinator_->turn(now);

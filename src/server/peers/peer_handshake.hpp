@@ -4,15 +4,11 @@
 // (docs/internals/formats/peer.md).
 
 #include <cstddef>
-#include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 
-#include "base/ids.hpp"
 #include "base/result.hpp"
-#include "host/peers/link_security.hpp"
-#include "host/peers/peer_link.hpp"
+#include "host/peers/tls_handshake.hpp"
 #include "net/address.hpp"
 #include "net/tls/handshake_limit.hpp"
 
@@ -21,7 +17,7 @@ namespace quorate::server {
 class PeerSasl;
 class PeerSecurity;
 
-class PeerHandshake final : public host::Handshake {
+class PeerHandshake final : public host::TlsHandshake {
  public:
   // For a connection that arrived from `source`. `security` and `limit` outlive the handshake.
   PeerHandshake(const PeerSecurity& security, net::tls::HandshakeLimit& limit, const net::Address& source);
@@ -31,28 +27,13 @@ class PeerHandshake final : public host::Handshake {
   PeerHandshake(const PeerHandshake&) = delete;
   PeerHandshake& operator=(const PeerHandshake&) = delete;
 
-  Result<bool> advance(host::PeerLink& link, MonoTime now) override;
-  [[nodiscard]] bool is_waiting() const override { return ticket_.is_waiting; }
-
  private:
-  enum class Step : std::uint8_t { opening, tls, sasl, done };
-
-  [[nodiscard]] bool is_inbound() const { return limit_ != nullptr; }
-  // Each step returns true when it is complete.
-  Result<bool> open_inbound(net::Stream& stream);
-  Result<bool> open_outbound(net::Stream& stream);
-  Result<bool> advance_tls(net::Stream& stream);
-  Result<bool> advance_sasl(host::PeerLink& link);
+  [[nodiscard]] bool has_login() const override;
+  [[nodiscard]] bool is_logging_in() const override { return sasl_ != nullptr; }
+  Result<bool> advance_login(host::PeerLink& link) override;
   Result<bool> take_sasl(host::PeerLink& link);
-  Result<bool> within_limit(MonoTime now, const std::function<Result<bool>()>& step);
 
   const PeerSecurity& security_;
-  net::tls::HandshakeLimit* limit_ = nullptr;
-  std::size_t way_ = 0;
-  std::string host_;
-  std::string address_;
-  Step step_ = Step::opening;
-  net::tls::HandshakeLimit::Ticket ticket_;
   std::unique_ptr<PeerSasl> sasl_;
 };
 

@@ -1,9 +1,9 @@
 #include "server/peers/peer_options.hpp"
 
+#include "host/threads/true_random.hpp"
 #include "migrate/record.hpp"
 #include "server/peers/peer_security.hpp"
 #include "server/process/logging.hpp"
-#include "server/process/true_random.hpp"
 
 namespace quorate::server {
 
@@ -40,7 +40,7 @@ host::PeerOptions peer_options(const Config& config) {
           .reconfig_enabled = config.reconfig_enabled,
           .has_acl_schemes = config.sasl_scheme || config.x509_scheme,
           .has_keeper_extensions = config.keeper_extensions,
-          .random = true_random,
+          .random = host::true_random,
           .read_import = read_import_decision,
           .logger = {log_at}};
 }

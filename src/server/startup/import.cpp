@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "host/startup/open_data.hpp"
+#include "host/threads/true_random.hpp"
 #include "migrate/conversion.hpp"
 #include "migrate/source.hpp"
 #include "net/clock.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/process_facts.hpp"
-#include "server/process/true_random.hpp"
 #include "server/startup/import_report.hpp"
 #include "server/startup/stored_state.hpp"
 #include "storage/posix_disk.hpp"
@@ -169,8 +169,10 @@ Result<void> write_staged_snapshot(const Config& config, storage::Disk& disk, co
                                           .role = raft::MemberRole::voter});
   storage::SnapshotWriter writer(*staging, header);
   Result<bool> more = true;
-  const migrate::Conversion conversion{
-      .zxid = Zxid{raw(zxid_base) + 1}, .time = net::wall_now(), .hash_secret = true_random(), .server = identity.node};
+  const migrate::Conversion conversion{.zxid = Zxid{raw(zxid_base) + 1},
+                                       .time = net::wall_now(),
+                                       .hash_secret = host::true_random(),
+                                       .server = identity.node};
   migrate::convert(*loaded.tree, conversion, [&](const tree::SnapshotItem& item) {
     writer.add(wire::encode_item(item));
     more = writer.has_work() ? writer.work() : more;
@@ -248,7 +250,7 @@ class Importer {
   Result<void> load() {
     const bool has_other_voters =
         std::ranges::any_of(voter_ids(config_), [this](NodeId id) { return id != config_.node; });
-    Result<migrate::Loaded> loaded = migrate::load(source_.files, {.secret = true_random(),
+    Result<migrate::Loaded> loaded = migrate::load(source_.files, {.secret = host::true_random(),
                                                                    .bytes_max = usable_memory(),
                                                                    .accepts_loss = options_.accepts_loss,
                                                                    .ignores_digest = options_.ignores_digest,
@@ -263,7 +265,7 @@ class Importer {
     }
     loaded_ = std::move(*loaded);
     record_.copy = {.server = config_.node,
-                    .cluster = {.high = true_random(), .low = true_random()},
+                    .cluster = {.high = host::true_random(), .low = host::true_random()},
                     .current_epoch = std::max(source_.current_epoch.value_or(0), migrate::epoch_of(loaded_.last_zxid)),
                     .last_zxid = loaded_.last_zxid,
                     .voters = voter_ids(config_),
@@ -277,7 +279,7 @@ class Importer {
     if (!options_.trusts_server_lines) {
       record_.copy.recorded_voters = migrate::recorded_voters(*loaded_.tree);
     }
-    record_.incarnation = {.high = true_random(), .low = true_random()};
+    record_.incarnation = {.high = host::true_random(), .low = host::true_random()};
     record_.source = source_.fingerprint;
     if (config_.cluster.is_alone()) {
       record_.decree.chosen = migrate::encode_copy(record_.copy);

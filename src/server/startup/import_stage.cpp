@@ -6,11 +6,11 @@
 
 #include "base/text.hpp"
 #include "host/peers/founding_lane.hpp"
+#include "host/threads/true_random.hpp"
 #include "migrate/agreement.hpp"
 #include "net/clock.hpp"
 #include "server/peers/peer_options.hpp"
 #include "server/process/logging.hpp"
-#include "server/process/true_random.hpp"
 #include "server/startup/import.hpp"
 
 namespace quorate::server {
@@ -67,7 +67,7 @@ Started<void> agree_on_origin(const Config& config, storage::DataDirectory& dire
       peers.push_back(node_id(line.id));
     }
   }
-  migrate::Agreement agreement(record, std::move(peers), Prng(true_random()));
+  migrate::Agreement agreement(record, std::move(peers), Prng(host::true_random()));
   VerdictLines lines;
   std::vector<host::PeerPort::FoundingReceived> received;
   while (!record.decree.chosen) {

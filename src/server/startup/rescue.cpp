@@ -9,8 +9,8 @@
 
 #include "base/checksum.hpp"
 #include "host/startup/open_data.hpp"
+#include "host/threads/true_random.hpp"
 #include "paxos/restore.hpp"
-#include "server/process/true_random.hpp"
 #include "server/process/worker.hpp"
 #include "server/startup/stored_state.hpp"
 #include "server/startup/survivor.hpp"
@@ -98,12 +98,12 @@ struct Origin {
 
 Result<void> write_state(storage::Disk& disk, const std::string& path, const Origin& origin) {
   const NodeId node = origin.node;
-  const paxos::ClusterId cluster = paxos::restored_cluster_id(origin.backup, true_random());
+  const paxos::ClusterId cluster = paxos::restored_cluster_id(origin.backup, host::true_random());
   const storage::Identity identity{.cluster_high = cluster.high,
                                    .cluster_low = cluster.low,
                                    .node = node,
-                                   .incarnation_high = true_random(),
-                                   .incarnation_low = true_random()};
+                                   .incarnation_high = host::true_random(),
+                                   .incarnation_low = host::true_random()};
   auto directory =
       storage::DataDirectory::open(wire::content_format, disk, storage::Paths{.data = path, .log = {}}, identity);
   if (!directory) {

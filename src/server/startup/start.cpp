@@ -16,11 +16,11 @@
 #include "host/peers/rejoin_stage.hpp"
 #include "host/startup/divergence_mark.hpp"
 #include "host/startup/open_data.hpp"
+#include "host/threads/true_random.hpp"
 #include "net/clock.hpp"
 #include "server/config/loop_config.hpp"
 #include "server/peers/peer_options.hpp"
 #include "server/process/logging.hpp"
-#include "server/process/true_random.hpp"
 #include "server/process/worker.hpp"
 #include "server/startup/import.hpp"
 #include "server/startup/import_stage.hpp"
@@ -142,11 +142,11 @@ class ServerStart final : public host::StartEnvironment {
   [[nodiscard]] WallTime wall_time() const override { return net::wall_now(); }
   [[nodiscard]] storage::Identity fresh_identity() override {
     const bool is_alone = options_.cluster.is_alone();
-    return {.cluster_high = is_alone ? true_random() : 0,
-            .cluster_low = is_alone ? true_random() : 0,
+    return {.cluster_high = is_alone ? host::true_random() : 0,
+            .cluster_low = is_alone ? host::true_random() : 0,
             .node = options_.node,
-            .incarnation_high = true_random(),
-            .incarnation_low = true_random()};
+            .incarnation_high = host::true_random(),
+            .incarnation_low = host::true_random()};
   }
   std::optional<Result<storage::Recovery>> recover(storage::DataDirectory& directory) override {
     began_ = snapshot_read_ = net::monotonic_now();

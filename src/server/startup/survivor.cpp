@@ -7,11 +7,11 @@
 #include "base/ensure.hpp"
 #include "base/limits.hpp"
 #include "formats/entry/configuration.hpp"
+#include "host/threads/true_random.hpp"
 #include "net/clock.hpp"
 #include "replica/writes/migration_proposer.hpp"
 #include "server/config/config.hpp"
 #include "server/config/loop_config.hpp"
-#include "server/process/true_random.hpp"
 #include "storage/snapshots.hpp"
 #include "wire/disk/snapshot_items.hpp"
 #include "wire/migration/step.hpp"
@@ -64,7 +64,7 @@ replica::Restored led_by_executor(replica::Restored restored) {
 }  // namespace
 
 Survivor::Survivor(replica::Restored restored)
-    : replica_(replica_config(Config{}, executor), led_by_executor(std::move(restored)), Prng(true_random())) {
+    : replica_(replica_config(Config{}, executor), led_by_executor(std::move(restored)), Prng(host::true_random())) {
   replica_.attach(0, mail_, watches_);
   // Once only: a leader that has time on its hands would go on with changes of members that others asked for. The log's
   // own time holds, not this machine's.

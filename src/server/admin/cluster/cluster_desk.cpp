@@ -9,10 +9,10 @@
 #include "base/text.hpp"
 #include "formats/peer/peer_frame.hpp"
 #include "formats/server_line.hpp"
+#include "host/threads/true_random.hpp"
 #include "net/clock.hpp"
 #include "node/state/clock_keeper.hpp"
 #include "server/process/logging.hpp"
-#include "server/process/true_random.hpp"
 
 namespace quorate::server {
 
@@ -43,7 +43,7 @@ ClusterDesk::ClusterDesk(const Config& config, const MemberReporter::Sources& so
       leaders_(config.node, config.cluster.election_ms),
       outages_(config, sources.replica, sources.log, sources.degradation),
       reporter_(config, sources, leaders_, outages_.history()),
-      last_number_(true_random() >> 32U) {}
+      last_number_(host::true_random() >> 32U) {}
 
 // This server is listed even if it is no member yet, or any more.
 std::vector<admin::MemberAnswer> ClusterDesk::members() const {

@@ -8,8 +8,8 @@
 #include <span>
 #include <sys/socket.h>
 
+#include "host/threads/true_random.hpp"
 #include "net/clock.hpp"
-#include "server/process/true_random.hpp"
 
 namespace quorate::server {
 namespace {
@@ -39,7 +39,7 @@ zk::Options local_options(std::size_t request_bytes_max) {
 LocalSession::LocalSession(LoopLink& loop, Caller caller, std::size_t request_bytes_max)
     : loop_(loop),
       caller_(std::move(caller)),
-      session_(local_options(request_bytes_max), Prng(true_random()), net::monotonic_now()) {}
+      session_(local_options(request_bytes_max), Prng(host::true_random()), net::monotonic_now()) {}
 
 // If the close fails, the session expires.
 LocalSession::~LocalSession() {

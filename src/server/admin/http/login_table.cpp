@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "host/threads/true_random.hpp"
 #include "replica/front/auth/digest.hpp"
-#include "server/process/true_random.hpp"
 
 namespace quorate::server {
 namespace {
@@ -22,7 +22,8 @@ std::string LoginTable::add(const replica::VerifiedIdentity& identity, MonoTime 
   if (logins_.size() >= logins_max) {
     make_room();
   }
-  std::string token = fmt::format("{:016x}{:016x}{:016x}", true_random(), true_random(), true_random());
+  std::string token =
+      fmt::format("{:016x}{:016x}{:016x}", host::true_random(), host::true_random(), host::true_random());
   logins_[token_hash(token)] = {.identity = identity, .ends = after_ms(now, lifetime_ms)};
   return token;
 }

@@ -13,11 +13,11 @@
 
 #include "auth/sasl.hpp"
 #include "host/common/line_limit.hpp"
+#include "host/threads/true_random.hpp"
 #include "net/clock.hpp"
 #include "server/admin/http/admin_router.hpp"
 #include "server/config/auth_config.hpp"
 #include "server/process/logging.hpp"
-#include "server/process/true_random.hpp"
 #include "server/process/worker.hpp"
 
 namespace quorate::server {
@@ -33,7 +33,7 @@ class HandleTable {
     while (!entries_.empty() && (entries_.size() >= entries_max || entries_.front().ends <= now)) {
       entries_.pop_front();
     }
-    entries_.push_back({.handle = fmt::format("{:016x}{:016x}", true_random(), true_random()),
+    entries_.push_back({.handle = fmt::format("{:016x}{:016x}", host::true_random(), host::true_random()),
                         .ends = after_ms(now, lifetime_ms),
                         .value = std::move(value)});
     return entries_.back().handle;

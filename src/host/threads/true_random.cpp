@@ -1,10 +1,10 @@
-#include "server/process/true_random.hpp"
+#include "host/threads/true_random.hpp"
 
 #include <sys/random.h>
 
 #include "base/ensure.hpp"
 
-namespace quorate::server {
+namespace quorate::host {
 
 std::uint64_t true_random() {
   std::uint64_t value = 0;
@@ -13,4 +13,4 @@ std::uint64_t true_random() {
   return value;
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::host

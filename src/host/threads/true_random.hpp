@@ -2,9 +2,9 @@
 
 #include <cstdint>
 
-namespace quorate::server {
+namespace quorate::host {
 
 // 64 bits from the operating system's source.
 std::uint64_t true_random();
 
-}  // namespace quorate::server
+}  // namespace quorate::host

@@ -1,0 +1,59 @@
+#pragma once
+
+// TlsHandshake protects a peer connection with TLS before its greeting (docs/internals/formats/peer.md). A subclass may
+// authenticate the other side further.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "host/peers/link_security.hpp"
+#include "net/tls/context.hpp"
+
+namespace quorate::host {
+
+struct TlsRules {
+  net::tls::ContextPtr context;   // Null: this side connects in plaintext, or accepts nothing else.
+  bool allows_plaintext = false;  // Of a connection that arrives.
+  bool has_certificates = false;  // Otherwise the other side must have the pre-shared key.
+  bool verifies_host = false;     // Of the certificate of the server that this one connects to.
+  std::string_view required_by;   // This and the next are static texts for the errors.
+  std::string_view secret_advice;
+};
+
+class TlsHandshake : public Handshake {
+ public:
+  // For a connection that arrived from `source`. `limit` outlives the handshake.
+  TlsHandshake(TlsRules rules, net::tls::HandshakeLimit& limit, const net::Address& source);
+  // For a connection to `host`, which was found at `address`.
+  TlsHandshake(TlsRules rules, std::string host, const net::Address& address);
+
+  Result<bool> advance(PeerLink& link, MonoTime now) final;
+  [[nodiscard]] bool is_waiting() const final { return ticket_.is_waiting; }
+
+ protected:
+  [[nodiscard]] bool is_inbound() const { return limit_ != nullptr; }
+
+ private:
+  enum class Step : std::uint8_t { opening, tls, login, done };
+
+  // Whether a login may follow TLS, and whether one has begun.
+  [[nodiscard]] virtual bool has_login() const { return false; }
+  [[nodiscard]] virtual bool is_logging_in() const { return false; }
+  // Each step returns true when it is complete.
+  virtual Result<bool> advance_login(PeerLink& /*link*/) { return true; }
+  Result<bool> open_inbound(net::Stream& stream);
+  Result<bool> open_outbound(net::Stream& stream);
+  Result<bool> advance_tls(net::Stream& stream);
+  Result<bool> within_limit(MonoTime now, const std::function<Result<bool>()>& step);
+
+  TlsRules rules_;
+  net::tls::HandshakeLimit* limit_ = nullptr;
+  std::string host_;
+  std::string address_;
+  Step step_ = Step::opening;
+  net::tls::HandshakeLimit::Ticket ticket_;
+};
+
+}  // namespace quorate::host

@@ -1,0 +1,64 @@
+#include "host/threads/threaded_storage.hpp"
+
+#include <utility>
+#include <vector>
+
+#include "net/clock.hpp"
+
+namespace quorate::host {
+
+ThreadedStorage::ThreadedStorage(StorageOptions options, std::unique_ptr<storage::DataDirectory> directory,
+                                 std::unique_ptr<storage::Wal> wal, const StartFindings& findings, node::Node& node,
+                                 Inbox& inbox)
+    : StorageService(std::move(options), std::move(directory), std::move(wal), findings, node, *this), inbox_(inbox) {
+  if (catch_up() != nullptr) {
+    threads_->catch_up.emplace("catch-up", Worker::Priority::normal);
+  }
+}
+
+void ThreadedStorage::stop_threads() {
+  if (catch_up() != nullptr) {
+    catch_up()->stop();
+  }
+  threads_.reset();
+  std::vector<Task> dropped;  // They may hold parts of the log, and so must not outlive it.
+  inbox_.take_all(dropped);
+}
+
+void ThreadedStorage::flush_all() {
+  std::vector<Task> tasks;
+  log().flush_all([&] {
+    inbox_.waker().wait();
+    inbox_.take_all(tasks);
+    for (Task& task : tasks) {
+      task();
+    }
+  });
+}
+
+MonoTime ThreadedStorage::now() const {
+  return net::monotonic_now();
+}
+
+WallTime ThreadedStorage::wall_time() const {
+  return net::wall_now();
+}
+
+void ThreadedStorage::run_on(DiskThread thread, Task task) {
+  switch (thread) {
+    case DiskThread::flush:
+      return threads_->flusher.post(std::move(task));
+    case DiskThread::segments:
+      return threads_->housekeeper.post(std::move(task));
+    case DiskThread::snapshots:
+      return threads_->snapshots.post(std::move(task));
+    case DiskThread::catch_up:
+      return threads_->catch_up->post(std::move(task));
+    case DiskThread::mark:
+      return threads_->marker.post(std::move(task));
+    case DiskThread::scrub:
+      return threads_->scrubber.post(std::move(task));
+  }
+}
+
+}  // namespace quorate::host

@@ -1,0 +1,46 @@
+#pragma once
+
+// ThreadedStorage is the StorageService on real threads and clocks. Only the loop that reads its inbox may call it.
+
+#include <memory>
+#include <optional>
+
+#include "host/disk/storage_service.hpp"
+#include "host/threads/worker.hpp"
+
+namespace quorate::host {
+
+class ThreadedStorage : protected DiskEnvironment, public StorageService {
+ public:
+  // The threads report to `inbox`. A subclass calls stop_threads() in its own destructor.
+  ThreadedStorage(StorageOptions options, std::unique_ptr<storage::DataDirectory> directory,
+                  std::unique_ptr<storage::Wal> wal, const StartFindings& findings, node::Node& node, Inbox& inbox);
+  ~ThreadedStorage() override { stop_threads(); }
+
+  // Returns when all that is staged is durable, or cannot be made so. It runs the inbox's tasks meanwhile.
+  void flush_all();
+
+ protected:
+  // Waits for the threads to end, and drops all tasks in the inbox. Nothing else may be called afterwards.
+  void stop_threads();
+  void run_on(DiskThread thread, Task task) final;
+
+ private:
+  struct Threads {
+    Worker flusher{"flush", Worker::Priority::normal};
+    Worker housekeeper{"segments", Worker::Priority::background};
+    Worker snapshots{"snapshot", Worker::Priority::background};
+    Worker marker{"mark", Worker::Priority::normal};
+    Worker scrubber{"scrub", Worker::Priority::background};
+    std::optional<Worker> catch_up;
+  };
+
+  [[nodiscard]] MonoTime now() const final;
+  [[nodiscard]] WallTime wall_time() const final;
+  void run_on_loop(Task task) final { inbox_.post(std::move(task)); }
+
+  Inbox& inbox_;
+  std::unique_ptr<Threads> threads_ = std::make_unique<Threads>();
+};
+
+}  // namespace quorate::host

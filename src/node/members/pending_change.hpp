@@ -1,0 +1,23 @@
+#pragma once
+
+// When a pending change of members ends without being carried out. Every application that offers such changes follows
+// these rules while it executes an entry.
+
+#include "base/bytes.hpp"
+#include "node/common/server_list.hpp"
+#include "node/state/applied_state.hpp"
+
+namespace quorate::node {
+
+// The servers that clients will see once joint consensus, if any, has ended.
+[[nodiscard]] ServerList final_servers(const raft::Configuration& configuration);
+
+// Whether `current` adds a server that the pending change does not list. Carrying the change out would remove that
+// server for good.
+[[nodiscard]] bool adds_unlisted_server(const raft::Configuration& former, const raft::Configuration& current,
+                                        ByteView pending);
+
+// Whether a leader's refusal, which is the entry being applied, counts.
+[[nodiscard]] bool ends_pending_change(const formats::ChangeRefusal& refusal, const AppliedState& state);
+
+}  // namespace quorate::node
