@@ -62,6 +62,8 @@ endif()
 # The exhaustive search of the Raft core, scope by scope (docs/internals/raft.md).
 add_executable(explore EXCLUDE_FROM_ALL src/sim/search/main.cpp)
 target_link_libraries(explore PRIVATE quorate_sim)
+quorate_room(rsm DEPENDS base node storage net host sim LINK fmt threads)
+target_include_directories(quorate_rsm PUBLIC ${CMAKE_SOURCE_DIR}/include)
 quorate_room(lab DEPENDS base raft paxos sim migrate LINK fmt)
 include(cmake/lab.cmake)
 quorate_room(server TEST_PARTS 4 DEPENDS base wire dump replica storage host journal migrate net web auth subtree admin LINK spdlog json boost threads)
@@ -70,6 +72,7 @@ quorate_room(cli DEPENDS base wire storage net web client subtree admin sim lab 
 target_link_libraries(quorate_cli PRIVATE PkgConfig::LIBEDIT OpenSSL::Crypto)
 if(NOT QUORATE_SANITIZE)
   include(cmake/client_package.cmake)
+  include(cmake/rsm_package.cmake)
 endif()
 
 # The client library as it is installed, for test/client.py. The sanitizer trees have no package, and link the module instead.

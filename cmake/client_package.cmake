@@ -27,7 +27,7 @@ set(package_folder ${CMAKE_INSTALL_LIBDIR}/cmake/Quorate)
 # The interface only grows, so a program that asks for an earlier version, such as 0.1, accepts this one.
 write_basic_package_version_file(QuorateConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(TARGETS quorate_client_package EXPORT QuorateTargets ARCHIVE COMPONENT client)
-install(DIRECTORY include/quorate TYPE INCLUDE COMPONENT client)
+install(DIRECTORY include/quorate TYPE INCLUDE COMPONENT client PATTERN rsm EXCLUDE)
 install(EXPORT QuorateTargets NAMESPACE Quorate:: DESTINATION ${package_folder} COMPONENT client)
 install(FILES cmake/QuorateConfig.cmake ${CMAKE_BINARY_DIR}/QuorateConfigVersion.cmake
   DESTINATION ${package_folder} COMPONENT client)

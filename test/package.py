@@ -120,14 +120,24 @@ def build_package(binary, home):
     return package.name
 
 
-def package_in(home):
-    packages = list(home.glob("packages/*.deb"))
+def development_package(home):
+    """The counter builds against the unpacked package alone."""
+    root = home / "development"
+    run("dpkg-deb", "--extract", package_in(home, "libquorate-rsm-dev"), root)
+    files = [path.relative_to(root) for path in root.rglob("*") if path.is_file()]
+    same([path for path in files if (home / "unpacked" / path).exists()], [], "files in both packages")
+    run("cmake", "-S", TOP / "examples/rsm", "-B", root / "build", f"-DCMAKE_PREFIX_PATH={root / 'usr'}")
+    run("cmake", "--build", root / "build", "--target", "counter")
+
+
+def package_in(home, name="quorate"):
+    packages = list(home.glob(f"packages/{name}_*.deb"))
     same(len(packages), 1, "packages built")
     return packages[0]
 
 
 def lintian(home):
-    run("lintian", "--fail-on", "error", package_in(home))
+    run("lintian", "--fail-on", "error", package_in(home), package_in(home, "libquorate-rsm-dev"))
 
 
 def overlay_system(home):
@@ -257,6 +267,7 @@ def main():
         report.run("notify: a cluster member is ready without a quorum", member_notifies_without_quorum, binary, home)
         report.run("install: an edited zoo.cfg is kept", reinstall_keeps_configuration, binary, home)
         if report.run("deb: contents and dependencies", build_package, binary, home):
+            report.run("deb: the development package builds the counter", development_package, home)
             report.run("deb: lintian reports no error", lintian, home)
             case = "deb: installs, serves kazoo, and a purge keeps the data"
             if can_overlay(home):

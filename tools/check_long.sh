@@ -48,7 +48,7 @@ prepare() {  # part
     kubernetes | threads | analyze) ;;
     explore) tools/build.sh release explore ;;
     crash) tools/build.sh release sim_test ;;
-    sim) tools/build.sh release quorate quorate_canary ;;
+    sim) tools/build.sh release quorate quorate_canary rsm ;;
     fuzz | sanitize) tools/build.sh asan-ubsan all ;;
     headers) tools/build.sh debug quorate ;;
     mutants) tools/configure.sh release ;;
@@ -66,6 +66,7 @@ long_sim() {
   done
   # I-403: a million ticks without a fault, and without another leader.
   "$quorate" sim --profile calm --seeds "$first..$((first + 3))" --seconds 10000 --jobs "$(nproc)" || status=1
+  /usr/bin/python3 test/library.py --quorate "$quorate" --only simulator --seeds 2000 || status=1
   while [ "$SECONDS" -lt "$end" ]; do
     for program in registers "replica --seconds 20" founding recipes "history --seconds 20" "migration --seconds 10"; do
       # shellcheck disable=SC2086  # An option of its own may follow the name.

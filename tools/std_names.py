@@ -15,16 +15,16 @@ NAMES = {
     "charconv": "from_chars to_chars errc",
     "chrono": "chrono",
     "compare": "strong_ordering weak_ordering",
-    "concepts": "convertible_to integral signed_integral unsigned_integral same_as invocable",
+    "concepts": "convertible_to integral signed_integral unsigned_integral same_as invocable derived_from",
     "condition_variable": "condition_variable",
     "cstdint": "int8_t int16_t int32_t int64_t uint8_t uint16_t uint32_t uint64_t",
     "cstdio": "snprintf FILE",
     "cstring": "memcpy memcmp",
     "deque": "deque",
     "forward_list": "forward_list",
-    "expected": "expected unexpected",
+    "expected": "expected unexpected unexpect",
     "filesystem": "filesystem::directory_iterator filesystem::path filesystem::remove_all",
-    "functional": "function move_only_function less greater hash",
+    "functional": "function move_only_function less greater hash invoke",
     "queue": "priority_queue",
     "future": "future promise",
     "initializer_list": "initializer_list",
@@ -37,6 +37,7 @@ NAMES = {
     "new": "launder",
     "numeric": "accumulate",
     "optional": "optional nullopt",
+    "random": "mt19937_64",
     "ranges": "views::reverse",
     "set": "set",
     "shared_mutex": "shared_mutex",
@@ -46,7 +47,8 @@ NAMES = {
     "string_view": "string_view",
     "thread": "thread jthread this_thread",
     "tuple": "tuple ignore get",
-    "type_traits": "make_unsigned_t remove_cvref_t remove_const_t is_trivially_copyable_v is_enum_v is_convertible_v is_invocable_v",
+    "type_traits": "make_unsigned_t remove_cvref_t remove_const_t is_trivially_copyable_v is_enum_v is_convertible_v is_invocable_v "
+                   "is_void_v invoke_result_t",
     "unordered_map": "unordered_map",
     "unordered_set": "unordered_set",
     "variant": "variant variant_size_v visit get_if holds_alternative monostate",
@@ -54,7 +56,7 @@ NAMES = {
 }
 HEADER_OF = {name: header for header, names in NAMES.items() for name in names.split()}
 # What every standard header brings.
-ANYWHERE = set("size_t nullptr_t ptrdiff_t max_align_t byte move forward swap exchange pair to_underlying".split())
+ANYWHERE = set("size_t nullptr_t ptrdiff_t max_align_t byte move forward swap exchange pair to_underlying in_place".split())
 # What a header is sure to bring with it.
 BRINGS = {"string": {"string_view"}, "algorithm": {"iterator"}, "map": {"tuple"}, "deque": {"initializer_list"}, "vector": {"initializer_list"}}
 USED = re.compile(r"\bstd::((?:ranges|views|filesystem)::\w+|\w+)")

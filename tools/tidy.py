@@ -43,12 +43,12 @@ SERVER_ID_MISUSE = re.compile(
 ASSERTION = re.compile(r"\b(?:ensure|fail)\(")
 ASSERTING = {"raft"}  # Rooms with at least one assertion a function on average, in their .cpp files (R-007).
 THREADS = re.compile(r"\bstd::j?thread\b")
-THREAD_HOMES = ("src/server/", "src/cli/", "src/client/io/", "src/client/api/", "src/net/name_lookup.cpp")
+THREAD_HOMES = ("src/server/", "src/cli/", "src/client/io/", "src/client/api/", "src/net/name_lookup.cpp", "src/host/threads", "src/rsm/member")
 # What would bring the client's threads and sockets into its pure folders, and the files there that are shells.
 IMPURE_OF_CLIENT = re.compile(r'#include (<quorate/client\.hpp>|"client/runtime\.hpp"|"net/(?!address)\w+\.hpp"|<unordered_)')
 SHELLS = ("src/client/runtime.hpp",)
 INCLUDE = re.compile(r'^#include "([^"]+)"')
-PUBLIC_INCLUDE = re.compile(r"#include <([a-z_]+|quorate/\w+\.hpp)>")
+PUBLIC_INCLUDE = re.compile(r"#include <([a-z_]+|quorate/[\w/]+\.hpp)>")
 MACRO = re.compile(r"^\s*#define\s+(\w+)")
 MACROS_ALLOWED = {"XXH_INLINE_ALL"}
 DRAW = re.compile(r"[\w\])]\s*(?:\.|->)\s*(?:below|between|chance|next_u64)\s*\(|\bdraw(?:_\w+)?\s*\(")
@@ -245,7 +245,7 @@ def check_source(path, relative, outline, allowed, pure, report):
         if room == "sim" and IMPURE.search(line if line.startswith("#") else code) and "chrono" not in line:
             report(relative, number, "the simulator runs in its own world: no clock, thread, file or socket")
         if room and not str(relative).startswith(THREAD_HOMES) and not test and THREADS.search(code):
-            report(relative, number, "threads start in server, cli and the client's driver only")
+            report(relative, number, "threads start only in " + ", ".join(THREAD_HOMES))
         if room and room != "sim" and not test and SERVER_ID_MISUSE.search(code):
             report(relative, number, "server ids have 64 bits and may be 0: use node_id(n), and compare with NodeId{}")
         if "hardware_concurrency" in code:

@@ -70,7 +70,7 @@ CASES = [
     ("src/lab/planted.cpp", "#include <boost/container/small_vector.hpp>\n", "the static playground cannot include <boost/"),
     ("src/lab/planted.cpp", '#include "sim/uses_boost.hpp"\n', "as src/sim/uses_boost.hpp does"),
     ("docs/internals/spec/raft-and-faults.md", "The table has moved.\n", "the table of known bugs is missing"),
-    ("src/net/planted.cpp", "std::thread t;\n", "threads start in server, cli"),
+    ("src/net/planted.cpp", "std::thread t;\n", "threads start only in"),
     ("src/base/planted.cpp", "#define LOUD 1\n", "a macro of our own"),
     ("src/sim/planted.cpp", "int f(Prng& prng) { return g(prng.below(6), prng.chance(1, 2)); }\n", "two draws of a Prng"),
     ("src/sim/planted.cpp", "void f(Scene& s) { s.add(s.draw(1, 30), s.draw_server()); }\n", "two draws of a Prng"),

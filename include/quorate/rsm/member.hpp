@@ -1,0 +1,160 @@
+#pragma once
+
+// One member of a group that replicates a StateMachine with Raft. Link with Quorate::rsm.
+//
+// A member has threads of its own, and any thread may call it. apply(), save(), reads and callbacks run on the member's
+// main thread, one at a time. They must be short, and a call that waits fails there with Code::invalid. The library
+// installs no signal handler, prints nothing, and ends the process only if one of its own assertions fails.
+
+#include <chrono>
+#include <concepts>
+#include <cstdint>
+#include <expected>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <quorate/rsm/error.hpp>
+#include <quorate/rsm/state_machine.hpp>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+namespace quorate::rsm {
+
+// By id, from 1 to 254: the "host:port" at which the others reach that member. There are one to seven, and all vote.
+using Members = std::map<std::uint32_t, std::string>;
+
+enum class Level : std::uint8_t { debug, info, warning, error };
+
+using Timeout = std::chrono::milliseconds;
+inline constexpr Timeout default_timeout = std::chrono::seconds(10);
+
+struct Options {
+  // A name of 1 to 255 bytes. Directories and peers of another application are refused.
+  std::string application{};
+  // This member's key in `members`.
+  std::uint32_t id = 0;
+  // It is created if it is missing, and must otherwise be empty or this member's own.
+  std::filesystem::path directory{};
+  // The first start needs all of them, each with the same list. Later the list only says where they are, and
+  // set_members() decides who belongs to the group.
+  Members members{};
+  // Links between members always use TLS 1.3, with a key that is derived from `application` and this secret. Without a
+  // secret, anybody who reaches the port and knows the application's name can pose as a member.
+  std::string secret{};
+  // A silent leader is replaced after one to two such timeouts, and one whose process has ended much sooner. It must be
+  // between 50 ms and 10 minutes.
+  std::chrono::milliseconds election_timeout = std::chrono::seconds(1);
+  // A snapshot is saved after a half to all of so many commands, or after 256 MiB of them. 0 chooses 100,000, or more
+  // for a large state.
+  std::uint64_t snapshot_commands = 0;
+  // Receives the member's log, a line at a time and from any of its threads. It must not throw or call the member.
+  std::function<void(Level level, std::string_view line)> log{};
+};
+
+struct Status {
+  bool is_serving = false;         // It has caught up since its start, is a member, and knows a leader.
+  std::uint32_t leader = 0;        // 0: none is known.
+  std::uint64_t term = 0;          // It rises with every election.
+  std::uint64_t applied = 0;       // The index of the last entry that this member has applied.
+  Members members{};               // The voters as of that entry. It is empty until the member has found its group.
+  bool is_repairing = false;       // Damage has cost it entries, which it is fetching from the others.
+  std::optional<Error> failure{};  // Why it has stopped. Destroy it, remove the cause, and open it again.
+};
+
+class Runner;
+
+// The calls of a Member that do not depend on the type of its state machine.
+//
+// Each call that waits has a form with a callback. If that form returns an error, the callback is not called. Otherwise
+// it is called exactly once, and must not throw. At most 65,536 calls with 256 MiB wait to be sent, and more are
+// refused. A member that has stopped refuses every call.
+class MemberBase {
+ public:
+  MemberBase(MemberBase&& other) noexcept;
+  MemberBase& operator=(MemberBase&& other) noexcept;
+  // Stops the member and waits for its threads. Calls under way end as `refused` or `unknown`. From a callback it does
+  // not wait. A member that was moved from may only be destroyed or assigned to.
+  ~MemberBase();
+
+  // Has every member apply `command`, and returns the reply of this member's apply(). By then the command is on the
+  // disks of a majority. Any member takes it, and it is applied at most once, also when the leader changes. Writes of
+  // one member are applied in the order of the calls.
+  // Errors: `refused` if there was no leader until the timeout, or the disk is full; `unknown` if the timeout passed,
+  // the member stopped, or it skipped the command with a snapshot; `invalid` above bytes_max.
+  Result<std::string> write(std::string_view command, Timeout timeout = default_timeout);
+  [[nodiscard]] Result<void> write_async(std::string_view command, Callback<std::string> done,
+                                         Timeout timeout = default_timeout);
+
+  // Makes these the members, and returns when the change is committed. Open a new member first, with an empty directory
+  // and the new list. It gets its vote once it has caught up. A removed member refuses all calls.
+  // Errors: `refused` if another change is under way, a new member is absent for 30 s, or the new members would have no
+  // working majority; `unknown` as for a write; `invalid` for a malformed list.
+  Result<void> set_members(const Members& members, Timeout timeout = std::chrono::minutes(1));
+  [[nodiscard]] Result<void> set_members_async(const Members& members, Callback<void> done,
+                                               Timeout timeout = std::chrono::minutes(1));
+
+  // Gives up the entries that a repair waits for. Call it only if a majority is damaged and the log says that no member
+  // has them, because acknowledged writes may be lost. Errors: `refused` unless Status::is_repairing.
+  Result<void> accept_loss();
+
+  // Does not wait for the member's thread.
+  [[nodiscard]] Status status() const;
+
+ protected:
+  explicit MemberBase(std::shared_ptr<Runner> runner);
+  static Result<std::shared_ptr<Runner>> start(Options options, Factory make);
+  Result<void> read_state(const std::function<void(const StateMachine&)>& reader, Timeout timeout);
+  Result<void> read_state_async(Callback<const StateMachine*> done, Timeout timeout);
+
+ private:
+  std::shared_ptr<Runner> runner_;
+};
+
+template <std::derived_from<StateMachine> Machine>
+class Member : public MemberBase {
+ public:
+  // Opens the port and the directory, loads the newest snapshot, and starts the member. It does not wait for the other
+  // members, unless only they can replace a damaged directory; then it waits for up to 30 s.
+  // Errors: `invalid`, `unusable` and `damaged`.
+  [[nodiscard]] static Result<Member> open(Options options) {
+    Result<std::shared_ptr<Runner>> runner = start(std::move(options), make_empty<Machine>);
+    if (!runner) {
+      return std::unexpected(std::move(runner.error()));
+    }
+    return Member(std::move(*runner));
+  }
+
+  // Calls reader(const Machine&), and returns a copy of its result. The read is linearizable on any member: it sees
+  // every write that was answered anywhere before this call. An exception of `reader` is thrown again here.
+  // Errors: `refused` if no leader confirmed the read until the timeout.
+  template <std::invocable<const Machine&> Reader>
+  auto read(Reader reader, Timeout timeout = default_timeout) {
+    using Value = std::remove_cvref_t<std::invoke_result_t<Reader&, const Machine&>>;
+    if constexpr (std::is_void_v<Value>) {
+      return read_state([&](const StateMachine& state) { std::invoke(reader, typed(state)); }, timeout);
+    } else {
+      std::optional<Value> value;
+      const Result<void> done =
+          read_state([&](const StateMachine& state) { value.emplace(std::invoke(reader, typed(state))); }, timeout);
+      return value ? Result<Value>(std::in_place, std::move(*value)) : Result<Value>(std::unexpect, done.error());
+    }
+  }
+  // The state is valid only while `done` runs.
+  [[nodiscard]] Result<void> read_async(Callback<const Machine*> done, Timeout timeout = default_timeout) {
+    return read_state_async(
+        [done = std::move(done)](Result<const StateMachine*> state) mutable {
+          done(state ? Result<const Machine*>(&typed(**state)) : std::unexpected(std::move(state.error())));
+        },
+        timeout);
+  }
+
+ private:
+  explicit Member(std::shared_ptr<Runner> runner) : MemberBase(std::move(runner)) {}
+  static const Machine& typed(const StateMachine& state) { return static_cast<const Machine&>(state); }
+};
+
+}  // namespace quorate::rsm

@@ -1,0 +1,71 @@
+#pragma once
+
+// Tests a StateMachine in a simulated cluster, through crashes, partitions, disk faults and changes of members. The
+// cluster runs the same log, storage and repair code as a Member, on the calling thread, without sockets or files.
+// Link with Quorate::rsm_simulate.
+
+#include <concepts>
+#include <cstdint>
+#include <functional>
+#include <quorate/rsm/state_machine.hpp>
+#include <random>
+#include <string>
+#include <utility>
+
+namespace quorate::rsm {
+
+// Draw everything from it, so that a seed replays its run.
+using Random = std::mt19937_64;
+
+// One run for each seed from `first` to `last`, both included. A run has ten simulated seconds of faults.
+struct Seeds {
+  std::uint64_t first = 1;
+  std::uint64_t last = 100;
+};
+
+struct Report {
+  bool passed = false;
+  std::uint64_t seed = 0;      // The one that failed, if one did.
+  std::string message{};       // What differed, with the seed and the fewest commands that show it. Empty if it passed.
+  std::uint64_t runs = 0;      // This and the following count what was tried.
+  std::uint64_t commands = 0;  // Committed.
+  std::uint64_t faults = 0;
+  std::uint64_t loads = 0;  // Snapshots that members loaded, at a restart or from the leader.
+
+  explicit operator bool() const { return passed; }
+};
+
+// simulate() without the type of the state machine.
+struct Subject {
+  Factory make = nullptr;
+  std::function<std::string(Random&)> next_command{};
+  std::function<bool(const StateMachine&)> invariant{};
+  std::function<std::string(const StateMachine&)> observe{};
+};
+[[nodiscard]] Report simulate(Seeds seeds, const Subject& subject);
+
+// Simulated clients write the commands that `next_command` makes. After each command, every member's reply, saved
+// records and digest must equal those of an object that has applied the committed log and was never reloaded. So must
+// those of an object that is saved and loaded before each command. Writes must be applied at most once, reads must be
+// linearizable, and the cluster must recover when the faults end.
+//
+// `invariant` must hold for the empty state and after every command. `observe` describes what your reads can see, so
+// that a field which affects no reply is compared too. Both are optional.
+//
+// It stops at the first failure, and prints Report::message to standard error. It takes at least a second, because it
+// applies the first run's log once more to notice a clock that counts seconds. Call it on one thread at a time.
+template <std::derived_from<StateMachine> Machine>
+[[nodiscard]] Report simulate(Seeds seeds, std::function<std::string(Random&)> next_command,
+                              std::function<bool(const Machine&)> invariant = {},
+                              std::function<std::string(const Machine&)> observe = {}) {
+  Subject subject{.make = make_empty<Machine>, .next_command = std::move(next_command)};
+  if (invariant) {
+    subject.invariant = [&](const StateMachine& state) { return invariant(static_cast<const Machine&>(state)); };
+  }
+  if (observe) {
+    subject.observe = [&](const StateMachine& state) { return observe(static_cast<const Machine&>(state)); };
+  }
+  return simulate(seeds, subject);
+}
+
+}  // namespace quorate::rsm

@@ -1,0 +1,153 @@
+#include "rsm/machine/open_calls.hpp"
+
+#include <algorithm>
+
+#include "rsm/machine/stored_form.hpp"
+
+namespace quorate::rsm {
+
+namespace {
+
+constexpr std::int64_t expiry_interval_ms = 10;
+
+node::Caller caller_of(std::uint64_t number) {
+  return {.thread = 0, .connection = number};
+}
+
+}  // namespace
+
+bool OpenCalls::take(Call& call, MonoTime now) {
+  if (call.kind == Call::Kind::read) {
+    if (reads_.size() >= CallQueue::calls_max) {
+      return false;
+    }
+    reads_.push_back({.deadline = call.deadline, .done = std::move(call.on_read)});
+    return true;
+  }
+  if (call.kind == Call::Kind::write && node_.disk().disk_space() != node::DiskSpace::enough) {
+    node_.disk().transfer_if_full(now);
+    ended_writes_.emplace_back(std::move(call.on_reply), error(Code::refused, "this member's disk is full"));
+    return true;
+  }
+  if (!node_.writes().has_room(call.bytes.size())) {
+    return false;
+  }
+  const std::uint64_t number = node_.writes().first_unapplied() + node_.writes().unapplied();
+  const std::uint8_t kind = call.kind == Call::Kind::write ? formats::opaque_kind : set_members_kind;
+  ensure(node_.writes().enqueue(caller_of(number), kind, call.bytes) == number, "a stream has no gaps (R-715)");
+  writes_.push_back({.number = number, .deadline = call.deadline, .done = std::move(call.on_reply)});
+  return true;
+}
+
+void OpenCalls::tick(MonoTime now) {
+  if (now >= next_expiry_) {
+    next_expiry_ = after_ms(now, expiry_interval_ms);
+    expire(now);
+  }
+  if (now >= next_barrier_ && std::ranges::any_of(reads_, [](const Read& read) { return read.barrier == 0; })) {
+    ++last_barrier_;
+    for (Read& read : reads_) {
+      read.barrier = read.barrier == 0 ? last_barrier_ : read.barrier;
+    }
+    node_.read_index(last_barrier_, now);
+  }
+}
+
+void OpenCalls::expire(MonoTime now) {
+  const auto too_late = [] { return error(Code::unknown, "no majority of the members answered until the timeout"); };
+  for (std::size_t position = 0; position < writes_.size(); ++position) {
+    if (Write& write = writes_[position]; write.done && now >= write.deadline) {
+      node_.writes().withdraw(caller_of(write.number));  // The next leader does not get it.
+      end(write, too_late());
+    }
+  }
+  if (change_ && now >= change_->deadline) {
+    end_change(error(Code::unknown, "the change of members had not ended until the timeout"));
+  }
+  if (!reads_.empty()) {
+    end_reads(Error{Code::refused, "no leader confirmed the read until the timeout"},
+              [now](const Read& read) { return now >= read.deadline; });
+  }
+}
+
+template <class Predicate>
+void OpenCalls::end_reads(const std::optional<Error>& why, Predicate has_ended) {
+  for (Read& read : reads_) {
+    if (has_ended(read)) {
+      ended_reads_.emplace_back(std::exchange(read.done, nullptr), why);
+    }
+  }
+  std::erase_if(reads_, [](const Read& read) { return !read.done; });
+}
+
+void OpenCalls::on_output(const node::Output& output, MonoTime now) {
+  for (const std::uint64_t barrier : output.reads) {
+    end_reads(std::nullopt, [barrier](const Read& read) { return read.barrier == barrier; });
+  }
+  for (const std::uint64_t barrier : output.refused_reads) {
+    next_barrier_ = after_ms(now, expiry_interval_ms);
+    for (Read& read : reads_) {
+      read.barrier = read.barrier == barrier ? 0 : read.barrier;
+    }
+  }
+}
+
+// The node's own commands have numbers in the same stream.
+std::optional<OpenCalls::Write> OpenCalls::take_write(std::uint64_t number) {
+  return !writes_.empty() && writes_.front().number == number ? std::optional(writes_.pop_front()) : std::nullopt;
+}
+
+void OpenCalls::end(Write& write, Result<std::string> reply) {
+  if (write.done) {
+    ended_writes_.emplace_back(std::exchange(write.done, nullptr), std::move(reply));
+  }
+}
+
+void OpenCalls::answer(std::uint64_t number, Result<std::string> reply) {
+  if (std::optional<Write> write = take_write(number)) {
+    end(*write, std::move(reply));
+  }
+}
+
+void OpenCalls::begin_change(std::uint64_t number) {
+  ensure(!change_, "one change of members is pending at a time");
+  change_ = take_write(number);
+}
+
+void OpenCalls::end_change(Result<std::string> outcome) {
+  if (std::optional<Write> change = std::exchange(change_, std::nullopt)) {
+    end(*change, std::move(outcome));
+  }
+}
+
+void OpenCalls::on_installed() {
+  const auto skipped = [] { return error(Code::unknown, "this member fell behind, and caught up with a snapshot"); };
+  while (!writes_.empty() && writes_.front().number < node_.writes().first_unapplied()) {
+    answer(writes_.front().number, skipped());
+  }
+  end_change(skipped());
+}
+
+void OpenCalls::abandon(const std::string& reason) {
+  while (!writes_.empty()) {
+    answer(writes_.front().number, error(Code::unknown, reason));
+  }
+  end_change(error(Code::unknown, reason));
+  end_reads(Error{Code::refused, reason}, [](const Read& /*read*/) { return true; });
+  for (auto& [done, why] : ended_reads_) {
+    why = Error{Code::refused, reason};  // The state may be wrong.
+  }
+}
+
+void OpenCalls::deliver(const StateMachine& machine) {
+  for (auto& [done, reply] : ended_writes_) {
+    done(std::move(reply));
+  }
+  ended_writes_.clear();
+  for (auto& [done, why] : ended_reads_) {
+    done(why ? std::unexpected(std::move(*why)) : Result<const StateMachine*>(&machine));
+  }
+  ended_reads_.clear();
+}
+
+}  // namespace quorate::rsm

@@ -1,0 +1,72 @@
+#pragma once
+
+// OpenCalls keeps the calls that a node has taken, until their result is known, and then runs their callbacks. It
+// decides which of them end as refused and which as unknown.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/ring.hpp"
+#include "node/node.hpp"
+#include "rsm/machine/call_queue.hpp"
+
+namespace quorate::rsm {
+
+class OpenCalls {
+ public:
+  explicit OpenCalls(node::Node& node) : node_(node) {}
+
+  // Passes the call to the node, or refuses it. False: it has to wait, and is unchanged.
+  bool take(Call& call, MonoTime now);
+  // Asks for one read barrier for all reads that need one, and ends the calls whose deadline has passed.
+  void tick(MonoTime now);
+  // Takes the read barriers that have passed or failed.
+  void on_output(const node::Output& output, MonoTime now);
+
+  // This member's command with that number has been applied.
+  void answer(std::uint64_t number, Result<std::string> reply);
+  // It has begun a change of members, so its caller waits for end_change().
+  void begin_change(std::uint64_t number);
+  void end_change(Result<std::string> outcome);
+  // A snapshot has replaced the state, and may include commands of this member.
+  void on_installed();
+  // Ends all calls, because the node stops.
+  void abandon(const std::string& reason);
+
+  // Runs the callbacks of the calls that have ended. They may make new calls.
+  void deliver(const StateMachine& machine);
+  [[nodiscard]] bool empty() const { return writes_.empty() && reads_.empty() && !change_; }
+
+ private:
+  struct Write {
+    std::uint64_t number = 0;  // In this member's stream.
+    MonoTime deadline{};
+    Callback<std::string> done;  // Empty once the deadline has passed.
+  };
+  struct Read {
+    std::uint64_t barrier = 0;  // 0: none has been asked for.
+    MonoTime deadline{};
+    Callback<const StateMachine*> done;
+  };
+
+  std::optional<Write> take_write(std::uint64_t number);
+  void end(Write& write, Result<std::string> reply);
+  void expire(MonoTime now);
+  template <class Predicate>
+  void end_reads(const std::optional<Error>& why, Predicate has_ended);
+
+  node::Node& node_;
+  Ring<Write> writes_;           // By number.
+  std::optional<Write> change_;  // The caller of the pending change of members.
+  std::vector<Read> reads_;
+  std::uint64_t last_barrier_ = 0;
+  MonoTime next_barrier_{};  // Not before this, after a refusal.
+  MonoTime next_expiry_{};
+  std::vector<std::pair<Callback<std::string>, Result<std::string>>> ended_writes_;
+  std::vector<std::pair<Callback<const StateMachine*>, std::optional<Error>>> ended_reads_;
+};
+
+}  // namespace quorate::rsm

@@ -1,0 +1,184 @@
+#include "rsm/machine/replicated_machine.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+#include <vector>
+
+#include "node/common/server_list.hpp"
+#include "node/members/pending_change.hpp"
+
+namespace quorate::rsm {
+
+namespace {
+
+constexpr std::int64_t waiting_expiry_ms = 10;
+constexpr std::uint64_t saved_bytes_an_entry = 256;  // Saving so many costs about as much as applying one entry.
+
+}  // namespace
+
+ReplicatedMachine::ReplicatedMachine(Factory make, LoadedState& loaded, const node::NodeConfig& config,
+                                     node::StoredLog stored, Prng prng, Observer observer)
+    : make_(make),
+      state_(make),
+      machine_(&loaded.machine()),
+      observer_(std::move(observer)),
+      node_(*this, content_format, config, std::move(stored), Blob::copy(term_start_payload), prng) {
+  state_.swap(loaded);
+}
+
+bool ReplicatedMachine::is_removed() const {
+  const raft::Config& own = node_.core().config();
+  const raft::Incarnation incarnation = own.incarnation.value_or(raft::Incarnation{});
+  const raft::RemovedMember self{
+      .id = own.self, .incarnation_high = incarnation.high, .incarnation_low = incarnation.low};
+  return std::ranges::count(node_.state().configuration().removed, self) > 0;
+}
+
+bool ReplicatedMachine::is_serving() const {
+  return node_.is_serving() && node_.core().leader() != NodeId{} && !node_.is_halted() && !is_removed();
+}
+
+void ReplicatedMachine::take_calls(CallQueue& waiting, MonoTime now) {
+  if (is_serving()) {
+    waiting.take_while([this, now](Call& call) { return calls_.take(call, now); });
+  } else if (is_removed()) {
+    std::vector<Call> refused;
+    waiting.take_while([&refused](Call& call) {
+      refused.push_back(std::move(call));
+      return true;
+    });
+    for (Call& call : refused) {
+      call.fail({Code::refused, "this member has been removed from the group"});
+    }
+  }
+  if (now >= next_expiry_) {
+    next_expiry_ = after_ms(now, waiting_expiry_ms);
+    waiting.expire(now);
+  }
+  calls_.tick(now);
+}
+
+bool ReplicatedMachine::execute(const node::Committed& committed) {
+  const raft::Entry& entry = *committed.entry;
+  state_.time = std::max(state_.time, entry.time);
+  const bool counts = entry.kind == raft::EntryKind::command && !committed.is_void;
+  if (counts && committed.command.kind == formats::opaque_kind) {
+    apply_command(committed);
+    return !failure_;
+  }
+  if (counts && committed.command.kind == set_members_kind) {
+    request_members(committed);
+  } else if (counts && committed.command.kind == formats::refuse_change_kind) {
+    refuse_members(committed);
+  } else if (entry.kind == raft::EntryKind::configuration) {
+    follow_members();
+  } else if (committed.is_own) {
+    calls_.answer(committed.command.number, error(Code::unknown, "the group no longer takes this member's writes"));
+  }
+  if (observer_) {
+    observer_(entry.index, nullptr, nullptr);
+  }
+  return true;
+}
+
+void ReplicatedMachine::apply_command(const node::Committed& committed) {
+  const Command command{.bytes = committed.body,
+                        .index = raw(committed.entry->index),
+                        .time = decltype(Command::time)(std::chrono::milliseconds(raw(committed.entry->time)))};
+  std::string reply;
+  try {
+    reply = machine_->apply(command);
+  } catch (...) {
+    failure_ = fmt::format("apply() threw at index {}: {}", command.index, describe_exception());
+  }
+  if (observer_) {
+    observer_(committed.entry->index, &command, &reply);
+  }
+  if (committed.is_own && !failure_) {
+    calls_.answer(committed.command.number, std::move(reply));
+  }
+}
+
+// The request leaves a pending change in the replicated state, which each leader tries to carry out (F-502).
+void ReplicatedMachine::request_members(const node::Committed& committed) {
+  node::AppliedState& applied = node_.state();
+  node::ServerList wanted;
+  Result<std::string> outcome;
+  if (!node::read_members(committed.body, wanted) || wanted.empty()) {
+    outcome = error(Code::invalid, "the list of members is malformed");
+  } else if (applied.pending_change()) {
+    outcome = error(Code::refused, "another change of members is under way");
+  } else if (wanted != node::servers_of(applied.configuration()) ||
+             wanted.size() != applied.configuration().members.size()) {
+    std::vector<std::uint64_t> leaving;
+    for (const raft::Member& member : applied.configuration().members) {
+      if (!node::has_line(wanted, raw(member.id))) {
+        leaving.push_back(raw(member.id));
+      }
+    }
+    applied.begin_change(node::describe(wanted));
+    node_.changes().on_requested(wanted, std::move(leaving), /*is_whole=*/true);
+    if (committed.is_own) {
+      calls_.begin_change(committed.command.number);
+    }
+    return;
+  }
+  if (committed.is_own) {
+    calls_.answer(committed.command.number, std::move(outcome));
+  }
+}
+
+void ReplicatedMachine::refuse_members(const node::Committed& committed) {
+  node::AppliedState& applied = node_.state();
+  if (node::ends_pending_change(*formats::decode_change_refusal(committed.body), applied)) {
+    applied.end_change(false);
+    node_.changes().on_refused();
+    calls_.end_change(error(Code::refused,
+                            "the leader has refused the change, and its log says why. New members must be running, and "
+                            "a majority of the new list must be up to date"));
+  }
+}
+
+void ReplicatedMachine::follow_members() {
+  node::AppliedState& applied = node_.state();
+  if (!applied.pending_change()) {
+    return;
+  }
+  const raft::Configuration& now = applied.configuration();
+  const std::string& wanted = applied.pending_change()->servers;
+  if (!raft::is_joint(now) && node::describe(node::servers_of(now)) == wanted) {
+    applied.end_change(true);
+    calls_.end_change(std::string());
+  } else if (node::adds_unlisted_server(applied.former_configuration(), now, wanted)) {
+    applied.end_change(false);
+    calls_.end_change(error(Code::refused, "a member that the list lacks has joined meanwhile"));
+  }
+}
+
+node::StateSize ReplicatedMachine::size() const {
+  return {.bytes = state_.bytes, .entries_worth_snapshot = state_.bytes / saved_bytes_an_entry};
+}
+
+void ReplicatedMachine::begin_snapshot(formats::ItemWriter write) {
+  if (failure_) {
+    return;  // The snapshot is abandoned, because the state is not intact.
+  }
+  if (const quorate::Result<std::uint64_t> saved = save_state(*machine_, state_.time, write)) {
+    state_.bytes = *saved;
+  } else {
+    failure_ = saved.error().message;
+  }
+}
+
+std::unique_ptr<node::DetachedState> ReplicatedMachine::load() const {
+  return std::make_unique<LoadedState>(make_);
+}
+
+void ReplicatedMachine::install(const formats::SnapshotHeader& /*header*/, node::DetachedState& state) {
+  state_.swap(static_cast<LoadedState&>(state));
+  machine_ = &state_.machine();
+  calls_.on_installed();
+}
+
+}  // namespace quorate::rsm

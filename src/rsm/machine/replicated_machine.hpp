@@ -1,0 +1,66 @@
+#pragma once
+
+// ReplicatedMachine runs a user's StateMachine as an application of the replicated log. It has no clock, thread or I/O,
+// so a member and the simulator run the same code. Only one thread may use it.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "node/node.hpp"
+#include "rsm/machine/call_queue.hpp"
+#include "rsm/machine/open_calls.hpp"
+#include "rsm/machine/stored_form.hpp"
+
+namespace quorate::rsm {
+
+class ReplicatedMachine final : private node::Application {
+ public:
+  // For the simulator: called after each entry. `command` and `reply` are null unless the user's machine has run.
+  using Observer = std::function<void(Index index, const Command* command, const std::string* reply)>;
+
+  // Takes the state out of `loaded`.
+  ReplicatedMachine(Factory make, LoadedState& loaded, const node::NodeConfig& config, node::StoredLog stored,
+                    Prng prng, Observer observer = nullptr);
+
+  // Once a turn, before the node's output is taken: takes the calls that can go on, and expires those that are late.
+  void take_calls(CallQueue& waiting, MonoTime now);
+  void deliver() { calls_.deliver(*machine_); }
+
+  [[nodiscard]] node::Node& node() { return node_; }
+  [[nodiscard]] OpenCalls& calls() { return calls_; }
+  [[nodiscard]] const StateMachine& machine() const { return *machine_; }
+  // This member has caught up, and its log says that it has been removed since.
+  [[nodiscard]] bool is_removed() const;
+  [[nodiscard]] bool is_serving() const;
+  // The user's code has failed. Nothing may be applied or read any more.
+  [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
+
+ private:
+  bool execute(const node::Committed& committed) override;
+  void apply_command(const node::Committed& committed);
+  void request_members(const node::Committed& committed);
+  void refuse_members(const node::Committed& committed);
+  void follow_members();
+  [[nodiscard]] std::uint64_t digest() const override { return machine_->digest(); }
+  [[nodiscard]] node::StateSize size() const override;
+  [[nodiscard]] Settings settings() const override { return {.last_time = state_.time, .allows_reconfig = true}; }
+  void complete_header(formats::SnapshotHeader& header) const override { header.extensions = header_extensions; }
+  void begin_snapshot(formats::ItemWriter write) override;
+  [[nodiscard]] bool is_intact() const override { return !failure_; }
+  [[nodiscard]] std::unique_ptr<node::DetachedState> load() const override;
+  void install(const formats::SnapshotHeader& header, node::DetachedState& state) override;
+
+  const Factory make_;
+  LoadedState state_;
+  StateMachine* machine_;  // That of `state_`.
+  Observer observer_;
+  std::optional<std::string> failure_;
+  node::Node node_;
+  OpenCalls calls_{node_};
+  MonoTime next_expiry_{};
+};
+
+}  // namespace quorate::rsm

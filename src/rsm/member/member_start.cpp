@@ -1,0 +1,168 @@
+#include "rsm/member/member_start.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "base/text.hpp"
+#include "host/peers/founding_stage.hpp"
+#include "host/peers/rejoin_stage.hpp"
+#include "host/threads/true_random.hpp"
+#include "net/clock.hpp"
+#include "storage/whole_file.hpp"
+
+namespace quorate::rsm {
+
+namespace {
+
+constexpr int listen_backlog = 128;
+constexpr const char* application_file = "application";
+
+Result<std::vector<net::Listener>> open_port(const Settings& settings) {
+  const formats::ServerAddress& own = settings.start.cluster.find(settings.start.node)->addresses.front();
+  const quorate::Result<std::vector<net::Address>> addresses = net::resolve(own.host, own.quorum_port);
+  std::string trouble = addresses ? "" : addresses.error().message;
+  std::vector<net::Listener> listeners;
+  for (const net::Address& address : addresses.value_or(std::vector<net::Address>())) {
+    quorate::Result<net::Listener> listener = net::Listener::open(address, listen_backlog);
+    if (listener) {
+      listeners.push_back(std::move(*listener));
+    } else if (trouble = listener.error().message; listener.error().code == ErrorCode::busy) {
+      listeners.clear();  // Other errors may only mean that the machine has no IPv6.
+      break;
+    }
+  }
+  if (listeners.empty()) {
+    return error(Code::unusable, "cannot open this member's port: " + trouble);
+  }
+  return listeners;
+}
+
+// The file `application` holds the name. It is written before anything else, so a directory that has other files but
+// not this one was made by another program.
+quorate::Result<void> claim_directory(const Settings& settings, storage::Disk& disk) {
+  const std::string& directory = settings.start.paths.data;
+  const quorate::Result<void> made = disk.make_directory(directory);
+  const quorate::Result<std::vector<std::string>> names = made ? disk.list(directory) : std::unexpected(made.error());
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  const std::string path = directory + "/" + application_file;
+  if (std::ranges::count(*names, application_file) > 0) {
+    if (storage::holds_text(disk, path, settings.application)) {
+      return {};
+    }
+    return failure(ErrorCode::refused, fmt::format("{} does not name the application \"{}\"; choose another directory",
+                                                   path, settings.application));
+  }
+  const auto is_foreign = [](const std::string& name) {
+    return name != "lost+found" && !name.starts_with(std::string(application_file) + ".");
+  };
+  if (const auto found = std::ranges::find_if(*names, is_foreign); found != names->end()) {
+    return failure(
+        ErrorCode::refused,
+        fmt::format("{} holds \"{}\" but no file \"{}\", so it is not a member's directory; choose an empty one",
+                    directory, *found, application_file));
+  }
+  const auto written = storage::write_whole_file(disk, directory, application_file, settings.application);
+  return written ? quorate::Result<void>() : std::unexpected(written.error());
+}
+
+std::unexpected<Error> error_of(host::StartFailure failure) {
+  switch (failure.kind) {
+    case host::StartFailure::Kind::stopped:
+    case host::StartFailure::Kind::new_lines:
+      return error(Code::refused, "the member has been closed");
+    case host::StartFailure::Kind::damaged:
+    case host::StartFailure::Kind::diverged:
+      return error(Code::damaged, std::move(failure.message));
+    case host::StartFailure::Kind::unusable:
+    case host::StartFailure::Kind::newer_format:
+      break;
+  }
+  return error(Code::unusable, std::move(failure.message));
+}
+
+// A member that lists no other one has nobody to repair it, and would wait for ever.
+std::optional<host::StartFailure> find_lone_damage(host::StartOptions options, storage::Disk& disk) {
+  if (options.cluster.servers.size() > 1) {
+    return std::nullopt;
+  }
+  options.cluster.servers.clear();
+  const std::optional<host::StartFailure> refusal = host::predict_refusal(options, disk, /*reads_log=*/true, {});
+  if (!refusal || refusal->kind != host::StartFailure::Kind::damaged) {
+    return std::nullopt;
+  }
+  return host::StartFailure{
+      .kind = refusal->kind,
+      .message =
+          fmt::format("the data in {} is damaged, and no other member is listed that could repair it; put back a "
+                      "copy of the directory",
+                      options.paths.data)};
+}
+
+class MemberStart final : public host::StartEnvironment {
+ public:
+  MemberStart(const host::PeerOptions& options, const host::WaitHooks& hooks, Factory make, OpenedMember& opened)
+      : options_(options), hooks_(hooks), make_(make), opened_(opened) {}
+
+  [[nodiscard]] WallTime wall_time() const override { return net::wall_now(); }
+  [[nodiscard]] storage::Identity fresh_identity() override {
+    return {.node = options_.node, .incarnation_high = host::true_random(), .incarnation_low = host::true_random()};
+  }
+  std::optional<quorate::Result<storage::Recovery>> recover(storage::DataDirectory& directory) override {
+    opened_.state = std::make_unique<LoadedState>(make_);
+    quorate::Result<storage::Recovery> recovery = storage::recover(directory, opened_.state->sink(), {});
+    return opened_.state->refusal() ? std::unexpected(*opened_.state->refusal()) : std::move(recovery);
+  }
+  host::Started<paxos::Cluster> find_cluster(storage::DataDirectory& directory,
+                                             const paxos::FoundingState& state) override {
+    return host::find_cluster(options_, directory, state, opened_.listeners, hooks_);
+  }
+  host::Started<bool> avoid_second_cluster(storage::DataDirectory& directory, const paxos::Cluster& cluster) override {
+    return host::avoid_second_cluster(options_, directory, cluster, opened_.listeners, hooks_);
+  }
+  host::Started<bool> await_leader(const storage::Identity& identity, bool is_endless) override {
+    host::WaitHooks hooks = hooks_;
+    if (!is_endless) {
+      hooks.on_waiting = [] {};
+    }
+    host::Started<bool> is_led = false;
+    do {
+      is_led = host::await_others(options_, identity, opened_.listeners, hooks);
+    } while (is_endless && is_led && !*is_led);
+    return is_led;
+  }
+
+ private:
+  const host::PeerOptions& options_;
+  const host::WaitHooks& hooks_;
+  Factory make_;
+  OpenedMember& opened_;
+};
+
+}  // namespace
+
+Result<OpenedMember> open_member(const Settings& settings, Factory make, storage::Disk& disk,
+                                 const host::WaitHooks& hooks) {
+  Result<std::vector<net::Listener>> listeners = open_port(settings);
+  if (!listeners) {
+    return std::unexpected(std::move(listeners.error()));
+  }
+  if (const quorate::Result<void> claimed = claim_directory(settings, disk); !claimed) {
+    return error(Code::unusable, claimed.error().message);
+  }
+  if (std::optional<host::StartFailure> damage = find_lone_damage(settings.start, disk)) {
+    return error_of(std::move(*damage));
+  }
+  OpenedMember opened{.listeners = std::move(*listeners), .data = {}, .state = {}};
+  MemberStart start(settings.peers, hooks, make, opened);
+  host::Started<host::OpenedData> data = host::open_data(settings.start, disk, start);
+  if (!data) {
+    return error_of(std::move(data.error()));
+  }
+  opened.data = std::move(*data);
+  return opened;
+}
+
+}  // namespace quorate::rsm

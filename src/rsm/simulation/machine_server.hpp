@@ -1,0 +1,51 @@
+#pragma once
+
+// A simulated machine that runs a user's state machine.
+
+#include <memory>
+#include <optional>
+
+#include "rsm/machine/replicated_machine.hpp"
+#include "rsm/simulation/log_checker.hpp"
+#include "sim/cluster/server.hpp"
+
+namespace quorate::rsm {
+
+class MachineServer final : public sim::Server {
+ public:
+  using sim::Server::Server;
+
+  // Before the first start. Both outlive this object.
+  void set_subject(const Subject& subject, LogChecker& checker);
+  [[nodiscard]] bool takes_calls() const { return is_serving() && !is_paused(); }
+  // The call's callback runs unless the process ends first.
+  void submit(Call&& call, std::int64_t timeout_us);
+  // Tells the judges of a failure that the checker has found, which ends the run.
+  void pass_on_failure();
+
+ private:
+  [[nodiscard]] const formats::ContentFormat& format() const override { return content_format; }
+  // Nobody would add the listed voters to a sole one, so it does not wait for them.
+  void boot(host::StartOptions& options, sim::Counters& /*counters*/) override {
+    options.cluster.is_told_to_found = true;
+  }
+  formats::SnapshotSink sink() override;
+  node::Node& begin(sim::Restart restart, const raft::Configuration& initial, sim::Counters& counters) override;
+  void apply() override;
+  void answer_reads(const node::Output& output) override;
+  void after_installation() override;
+  void ended(bool power) override;
+  void poll();
+  void take_calls();
+  void observe(Index index, const Command* command, const std::string* reply);
+  // After the group has lost entries, the log may fork, and nothing can be compared any more.
+  [[nodiscard]] bool is_checked() const { return !around().judges.expects_loss(); }
+
+  const Subject* subject_ = nullptr;
+  LogChecker* checker_ = nullptr;
+  std::unique_ptr<LoadedState> loaded_;  // What the start is loading.
+  std::optional<CallQueue> waiting_;     // This and the next exist while a process runs.
+  std::optional<ReplicatedMachine> machine_;
+};
+
+}  // namespace quorate::rsm

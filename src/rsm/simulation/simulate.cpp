@@ -1,0 +1,85 @@
+#include <chrono>
+#include <cstdio>
+#include <fmt/format.h>
+#include <memory>
+#include <quorate/rsm/simulate.hpp>
+#include <thread>
+
+#include "rsm/simulation/machine_workload.hpp"
+#include "sim/world.hpp"
+
+namespace quorate::rsm {
+namespace {
+
+constexpr std::int64_t fault_seconds = 10;
+constexpr std::chrono::milliseconds coarsest_clock{1050};  // time() counts seconds.
+
+// The faults are those that the simulator's registers meet, except for one that makes a majority forget its data.
+sim::Plan plan_of(std::uint64_t seed) {
+  sim::Plan plan = sim::make_plan(seed, {.profile = "all", .seconds = fault_seconds});
+  plan.knobs.has_leases = false;
+  plan.knobs.snapshot_entries = std::min<std::uint64_t>(plan.knobs.snapshot_entries, 100);
+  std::erase_if(plan.faults, [](const sim::Fault& fault) { return fault.kind == sim::Fault::Kind::relapse; });
+  return plan;
+}
+
+// Returns what went wrong, if anything.
+std::optional<std::string> run_seed(std::uint64_t seed, const Subject& subject, LogChecker& checker, Report& report) {
+  if (checker.failure()) {
+    return checker.failure();
+  }
+  const sim::Plan plan = plan_of(seed);
+  const auto make_workload = [&](const sim::Surroundings& around) {
+    return std::make_unique<MachineWorkload>(around, seed, subject, checker);
+  };
+  const std::optional<sim::Violation> violation = sim::World(plan, make_workload).run().violation;
+  ++report.runs;
+  report.commands += checker.commands();
+  report.loads += checker.loads();
+  report.faults += plan.faults.size();
+  if (checker.failure()) {
+    return checker.explain();
+  }
+  if (!violation || violation->invariant.empty()) {
+    return violation ? std::optional(violation->words) : std::nullopt;
+  }
+  return fmt::format(
+      "the cluster broke Quorate's rule {}: {}. Your state machine passed its checks; please report this",
+      violation->invariant, violation->words);
+}
+
+Report failed(Report report, std::uint64_t seed, const std::string& what) {
+  report.seed = seed;
+  report.message = fmt::format("seed {} failed: {}", seed, what);
+  std::fprintf(stderr, "quorate::rsm::simulate: %s\n", report.message.c_str());
+  return report;
+}
+
+}  // namespace
+
+Report simulate(Seeds seeds, const Subject& subject) {
+  Report report;
+  if (subject.make == nullptr || !subject.next_command || seeds.first > seeds.last) {
+    return failed(report, seeds.first, "simulate() needs next_command, and a first seed that is not above the last");
+  }
+  LogChecker first(subject);
+  if (const std::optional<std::string> wrong = run_seed(seeds.first, subject, first, report)) {
+    return failed(report, seeds.first, *wrong);
+  }
+  const auto first_ended = std::chrono::steady_clock::now();
+  for (std::uint64_t seed = seeds.first; seed < seeds.last;) {
+    LogChecker checker(subject);
+    if (const std::optional<std::string> wrong = run_seed(++seed, subject, checker, report)) {
+      return failed(report, seed, *wrong);
+    }
+  }
+  std::this_thread::sleep_until(first_ended + coarsest_clock);
+  first.repeat();
+  if (first.failure()) {
+    return failed(report, seeds.first, *first.failure());
+  }
+  report.passed = true;
+  return report;
+}
+
+}  // namespace quorate::rsm

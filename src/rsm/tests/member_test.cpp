@@ -1,0 +1,292 @@
+// Members in one process, on loopback addresses of their own and in real directories.
+
+#include <chrono>
+#include <filesystem>
+#include <fmt/format.h>
+#include <fstream>
+#include <future>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <mutex>
+#include <poll.h>
+#include <quorate/rsm/member.hpp>
+#include <stdexcept>
+#include <unistd.h>
+
+namespace quorate::rsm {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::HasSubstr;
+
+// Each command is a line, and its reply is the line's number.
+struct Lines : StateMachine {
+  std::vector<std::string> lines;
+
+  std::string apply(const Command& command) override {
+    if (command.bytes == "throw") {
+      throw std::runtime_error("as ordered");
+    }
+    lines.emplace_back(command.bytes);
+    return std::to_string(lines.size());
+  }
+  void save(RecordWriter& out) const override {
+    for (const std::string& line : lines) {
+      out.write(line);
+    }
+  }
+  Result<void> load(RecordReader& in) override {
+    while (!in.at_end()) {
+      lines.push_back(in.read());
+    }
+    return {};
+  }
+};
+
+struct Unloadable : Lines {
+  Result<void> load(RecordReader& /*in*/) override { return error(Code::invalid, "another format"); }
+};
+
+template <class T>
+std::optional<Code> code_of(const Result<T>& result) {
+  return result ? std::nullopt : std::optional(result.error().code);
+}
+
+template <class T>
+std::string message_of(const Result<T>& result) {
+  return result ? "no error" : result.error().message;
+}
+
+template <class Condition>
+bool becomes_true(Condition condition) {
+  const auto deadline = std::chrono::steady_clock::now() + 60s;
+  while (!condition() && std::chrono::steady_clock::now() < deadline) {
+    ::poll(nullptr, 0, 5);
+  }
+  return condition();
+}
+
+class Group : public ::testing::Test {
+ protected:
+  void SetUp() override { ASSERT_NE(::mkdtemp(folder_.data()), nullptr); }
+  void TearDown() override {
+    members_.clear();
+    std::filesystem::remove_all(folder_);
+    if (HasFailure()) {
+      std::puts(log_.c_str());
+    }
+  }
+
+  static Members list(std::initializer_list<std::uint32_t> ids) {
+    Members members;
+    for (const std::uint32_t id : ids) {
+      members[id] = fmt::format("127.{}.{}.{}:17001", 1 + (::getpid() >> 8) % 250, ::getpid() % 256, id);
+    }
+    return members;
+  }
+  Options options(std::uint32_t id, const Members& members) {
+    return {.application = "lines",
+            .id = id,
+            .directory = std::filesystem::path(folder_) / std::to_string(id),
+            .members = members,
+            .election_timeout = 300ms,
+            .snapshot_commands = 50,
+            .log = [this, id](Level /*level*/, std::string_view line) {
+              const std::scoped_lock lock(mutex_);
+              log_ += fmt::format("{}: {}\n", id, line);
+            }};
+  }
+  Member<Lines>& open(const Options& given) {
+    members_.erase(given.id);
+    Result<Member<Lines>> member = Member<Lines>::open(given);
+    if (!member) {
+      throw std::runtime_error(member.error().message);
+    }
+    return members_.emplace(given.id, std::move(*member)).first->second;
+  }
+  void open_all(const Members& members) {
+    for (const auto& [id, address] : members) {
+      open(options(id, members));
+    }
+  }
+  Member<Lines>& at(std::uint32_t id) { return members_.at(id); }
+  std::vector<std::string> lines_at(std::uint32_t id) { return at(id).read(&Lines::lines, 60s).value(); }
+  void write_many(std::uint32_t id, int count) {
+    for (int each = 0; each < count; ++each) {
+      ASSERT_TRUE(at(id).write("line " + std::to_string(each), 60s));
+    }
+  }
+  bool has_logged(std::string_view text) {
+    return becomes_true([&] {
+      const std::scoped_lock lock(mutex_);
+      return log_.contains(text);
+    });
+  }
+  // Overwrites the beginning of each file in this folder of the member.
+  void damage(std::uint32_t id, const char* folder) {
+    for (const auto& file : std::filesystem::directory_iterator(options(id, {}).directory / folder)) {
+      std::fstream(file.path(), std::ios::in | std::ios::out) << std::string(20000, 'x');
+    }
+  }
+
+  std::string folder_ = (std::filesystem::temp_directory_path() / "quorate-rsm-XXXXXX").string();
+  std::mutex mutex_;
+  std::string log_;
+  std::map<std::uint32_t, Member<Lines>> members_;
+};
+
+TEST_F(Group, any_member_takes_writes_in_order_and_every_member_reads_them_at_once) {
+  open_all(list({1, 2, 3}));
+  for (std::uint32_t count = 1; count <= 9; ++count) {
+    ASSERT_EQ(at(1 + count % 3).write(count == 1 ? "" : "a", 60s).value(), std::to_string(count));
+    ASSERT_EQ(lines_at(1 + (count + 1) % 3).size(), count);
+  }
+  std::vector<std::string> replies;
+  for (int each = 0; each < 200; ++each) {
+    ASSERT_TRUE(
+        at(2).write_async("b", [&replies](Result<std::string> reply) { replies.push_back(reply.value()); }, 60s));
+  }
+  ASSERT_EQ(at(2).write("c", 60s).value(), "210");
+  ASSERT_EQ(replies.size(), 200U);
+  for (std::size_t each = 0; each < replies.size(); ++each) {
+    EXPECT_EQ(replies[each], std::to_string(10 + each));
+  }
+  const std::vector<std::string> before = lines_at(1);
+  members_.clear();
+  open_all(list({1, 2, 3}));
+  EXPECT_EQ(lines_at(3), before) << "snapshots and the log have it all";
+}
+
+TEST_F(Group, a_call_without_a_majority_is_refused_or_unknown) {
+  open(options(1, list({1, 2, 3})));
+  EXPECT_EQ(code_of(at(1).write("never", 50ms)), Code::refused);
+  open_all(list({1, 2, 3}));
+  write_many(1, 1);
+  const std::uint32_t leader = at(1).status().leader;
+  write_many(leader, 1);
+  std::erase_if(members_, [leader](const auto& member) { return member.first != leader; });
+  const Result<std::string> perhaps = at(leader).write("perhaps", 100ms);
+  ASSERT_FALSE(perhaps);
+  EXPECT_EQ(code_of(at(leader).read(&Lines::lines, 100ms)), Code::refused);
+  open_all(list({1, 2, 3}));
+  const std::vector<std::string> lines = lines_at(1);
+  EXPECT_EQ(std::ranges::count(lines, "never"), 0);
+  EXPECT_LE(std::ranges::count(lines, "perhaps"), perhaps.error().code == Code::unknown ? 1 : 0);
+}
+
+TEST_F(Group, members_are_added_and_removed_and_a_removed_one_can_return) {
+  open_all(list({1}));
+  write_many(1, 120);
+  open(options(2, list({1, 2, 3})));
+  open(options(3, list({1, 2, 3})));
+  ASSERT_EQ(code_of(at(1).set_members(list({1, 2, 3}))), std::nullopt);
+  EXPECT_EQ(at(1).status().members, list({1, 2, 3}));
+  EXPECT_EQ(lines_at(3).size(), 120U);
+  EXPECT_TRUE(at(3).set_members(list({1, 2, 3}))) << "nothing changes";
+  ASSERT_EQ(code_of(at(2).set_members(list({1, 2}))), std::nullopt);
+  ASSERT_TRUE(becomes_true([this] { return at(3).status().members.size() == 2; }));
+  EXPECT_THAT(message_of(at(3).write("a")), HasSubstr("removed"));
+  write_many(2, 1);
+  ASSERT_EQ(code_of(at(2).set_members(list({1, 2, 3}))), std::nullopt);
+  EXPECT_EQ(lines_at(3).size(), 121U);
+}
+
+TEST_F(Group, a_member_with_a_damaged_or_lost_disk_gets_everything_back) {
+  open_all(list({1, 2, 3}));
+  write_many(1, 120);
+  ASSERT_EQ(lines_at(3).size(), 120U);
+  members_.erase(3);
+  damage(3, "log");
+  open(options(3, list({1, 2, 3})));
+  EXPECT_EQ(lines_at(3), lines_at(1));
+  members_.erase(2);
+  std::filesystem::remove_all(options(2, {}).directory);
+  open(options(2, list({1, 2, 3})));
+  EXPECT_EQ(lines_at(2), lines_at(1));
+  EXPECT_EQ(code_of(at(2).accept_loss()), Code::refused);
+}
+
+TEST_F(Group, a_foreign_or_damaged_directory_is_an_error_result) {
+  const Options own = options(1, list({1}));
+  open(own);
+  write_many(1, 120);
+  EXPECT_EQ(code_of(Member<Lines>::open(own)), Code::unusable) << "the port is taken";
+  Options other = options(2, list({2}));
+  other.directory = own.directory;
+  EXPECT_EQ(code_of(Member<Lines>::open(other)), Code::unusable) << "the directory is locked";
+  ASSERT_TRUE(has_logged("is on disk"));
+  members_.clear();
+  EXPECT_EQ(code_of(Member<Lines>::open(other)), Code::unusable) << "it is another member's";
+  other = own;
+  other.application = "other";
+  EXPECT_THAT(message_of(Member<Lines>::open(other)), HasSubstr("does not name the application"));
+  other.directory = folder_;
+  EXPECT_THAT(message_of(Member<Lines>::open(other)), HasSubstr("not a member's directory"));
+  EXPECT_THAT(message_of(Member<Unloadable>::open(own)), HasSubstr("load() failed: another format"));
+  open(own);
+  EXPECT_EQ(lines_at(1).size(), 120U) << "no refusal has changed anything";
+  members_.clear();
+  damage(1, "log");
+  EXPECT_EQ(code_of(Member<Lines>::open(own)), Code::damaged);
+}
+
+TEST_F(Group, a_peer_with_another_secret_or_application_is_refused) {
+  for (std::string Options::* const field : {&Options::secret, &Options::application}) {
+    Options other = options(2, list({1, 2}));
+    other.*field = "other";
+    other.directory += other.application;
+    open(options(1, list({1, 2})));
+    open(other);
+    EXPECT_TRUE(has_logged("the same application and secret"));
+    EXPECT_EQ(code_of(at(1).write("a", 100ms)), Code::refused);
+    members_.clear();
+    log_.clear();
+  }
+}
+
+TEST_F(Group, options_that_make_no_sense_are_invalid) {
+  for (const char* address :
+       {"", "host", "host:0", "host:70000", "0.0.0.0:7001", "a:1:2", "a:1;2", "a:1\nserver.9=b:1"}) {
+    EXPECT_EQ(code_of(Member<Lines>::open(options(1, {{1, address}}))), Code::invalid) << address;
+  }
+  for (const Members& members : {Members{}, list({2}), list({0, 1}), list({1, 255}), list({1, 2, 3, 4, 5, 6, 7, 8}),
+                                 Members{{1, "a:7001"}, {2, "a:7001"}}}) {
+    EXPECT_EQ(code_of(Member<Lines>::open(options(1, members))), Code::invalid) << members.size();
+  }
+  EXPECT_FALSE(std::filesystem::exists(options(1, {}).directory));
+}
+
+TEST_F(Group, a_callback_cannot_wait_but_may_close_its_member) {
+  open_all(list({1}));
+  std::promise<std::optional<Code>> inner;
+  const auto wait_inside = [&](const Result<std::string>& /*reply*/) { inner.set_value(code_of(at(1).write("b"))); };
+  ASSERT_TRUE(at(1).write_async("a", wait_inside));
+  EXPECT_EQ(inner.get_future().get(), Code::invalid);
+  EXPECT_THROW((void)at(1).read([](const Lines& state) { return state.lines.at(9); }), std::out_of_range);
+  auto owned = std::make_unique<Member<Lines>>(std::move(at(1)));
+  Member<Lines>& member = *owned;
+  std::promise<void> is_submitted;
+  std::promise<std::size_t> size;
+  ASSERT_TRUE(member.read_async([&](Result<const Lines*> state) {
+    is_submitted.get_future().wait();
+    owned.reset();
+    size.set_value(state.value()->lines.size());
+  }));
+  is_submitted.set_value();
+  EXPECT_EQ(size.get_future().get(), 1U);
+  EXPECT_TRUE(becomes_true([this] { return Member<Lines>::open(options(1, list({1}))).has_value(); }));
+}
+
+TEST_F(Group, an_exception_from_apply_stops_the_member_and_not_the_process) {
+  open_all(list({1}));
+  write_many(1, 1);
+  EXPECT_EQ(code_of(at(1).write("throw")), Code::unknown);
+  const std::optional<Error> failure = at(1).status().failure;
+  ASSERT_TRUE(failure);
+  EXPECT_EQ(failure->code, Code::failed);
+  EXPECT_THAT(failure->message, HasSubstr("as ordered"));
+  EXPECT_EQ(code_of(at(1).write("a")), Code::refused);
+}
+
+}  // namespace
+}  // namespace quorate::rsm

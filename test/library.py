@@ -1,0 +1,184 @@
+#!/usr/bin/python3
+"""Builds the programs of docs/library.md against the installed library, outside the checkout, and runs them."""
+
+import itertools
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tarfile
+import tempfile
+import threading
+
+from harness import cases, servers, waiting
+from harness.cases import check, same
+
+EXAMPLES = servers.ROOT / "examples/rsm"
+MEMBERS = (1, 2, 3)
+
+
+def run(*command):
+    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, check=False)
+    check(done.returncode == 0, f"{command}:\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def build(tree, folder):
+    run("cmake", "--install", tree, "--prefix", folder / "prefix", "--component", "rsm")
+    shutil.copytree(EXAMPLES, folder / "source")
+    run("cmake", "-S", folder / "source", "-B", folder, "-GNinja", "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Werror",
+        f"-DCMAKE_PREFIX_PATH={folder / 'prefix'}")
+    run("cmake", "--build", folder, "--parallel", os.cpu_count())
+
+
+def page_shows_the_examples():
+    sources = [path.read_text() for path in EXAMPLES.iterdir()]
+    blocks = re.findall(r"```(?:cpp|cmake)\n(.*?)```", (servers.ROOT / "docs/library.md").read_text(), re.DOTALL)
+    check(len(blocks) >= 5, f"only {len(blocks)} blocks of code")
+    words = [" ".join(source.split()) for source in sources]
+    for block in blocks:
+        check(any(" ".join(block.split()) in source for source in words), f"no example has:\n{block}")
+    check(len((EXAMPLES / "counter.cpp").read_text().splitlines()) <= 60, "the counter has more than 60 lines")
+
+
+class Counters:
+    """Three processes. Each answers one line at a time."""
+
+    def __init__(self, folder):
+        self.folder = pathlib.Path(tempfile.mkdtemp(dir=folder))
+        self.program = folder / "counter"
+        self.addresses = [f"127.0.0.1:{servers.free_port()}" for _ in MEMBERS]
+        self.locks = {number: threading.Lock() for number in MEMBERS}
+        self.processes = {}
+
+    def __enter__(self):
+        for number in MEMBERS:
+            self.start(number)
+        return self
+
+    def __exit__(self, *_):
+        for number in MEMBERS:
+            self.kill(number)
+
+    def start(self, number):
+        command = [self.program, str(number), self.folder / str(number), *self.addresses]
+        with self.locks[number]:
+            self.processes[number] = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
+
+    def kill(self, number):
+        self.processes[number].kill()
+        self.processes[number].wait()
+
+    def ask(self, number, line):
+        """The answer; "unknown" if the process ended first, and "refused" if it had ended already."""
+        with self.locks[number]:
+            try:
+                self.processes[number].stdin.write(f"{line}\n".encode())
+            except BrokenPipeError:
+                return "refused"
+            if answer := self.processes[number].stdout.readline().decode().strip():
+                return answer
+            self.processes[number].wait()
+            return "unknown"
+
+    def number(self, member, line):
+        return int(waiting.until(lambda: re.fullmatch(r"\d+", self.ask(member, line)), 60, f"{line} is answered")[0])
+
+    def leader(self):
+        def agreed():
+            leaders = {self.ask(number, "status") for number in MEMBERS}
+            return len(leaders) == 1 and int(leaders.pop().split()[1])
+
+        return waiting.until(agreed, 60, "all three know one leader")
+
+
+def survives_leader_kills(folder):
+    replies, stop = [], threading.Event()
+    with Counters(folder) as counters:
+        def add(member):
+            while not stop.is_set():
+                replies.append(counters.ask(member, "add"))
+                if replies[-1] == "refused":
+                    stop.wait(0.01)
+
+        writers = [threading.Thread(target=add, args=(member,)) for member in MEMBERS]
+        for writer in writers:
+            writer.start()
+        try:
+            for _ in range(20):
+                leader = counters.leader()
+                counters.kill(leader)
+                counters.number(leader % 3 + 1, "get")
+                counters.start(leader)
+                counters.number(leader, "get")
+        finally:
+            stop.set()
+            for writer in writers:
+                writer.join()
+        values = [counters.number(member, "get") for member in MEMBERS]
+    acknowledged = [int(reply) for reply in replies if reply.isdigit()]
+    unknown = sum(reply.startswith("unknown") for reply in replies)
+    check(len(acknowledged) > 100, f"only {len(acknowledged)} increments")
+    same(len(set(acknowledged)), len(acknowledged), "different replies")
+    for value in values:
+        check(len(acknowledged) <= value <= len(acknowledged) + unknown,
+              f"the value is {value}, after {len(acknowledged)} acknowledged and {unknown} unknown increments")
+    return f"{values[0]} after {len(acknowledged)} acknowledged and {unknown} unknown increments"
+
+
+def wiped_member_rejoins_and_votes(folder):
+    with Counters(folder) as counters:
+        values = itertools.count(1)
+        for member in MEMBERS:
+            same(counters.number(member, "add"), next(values), "the reply")
+        wiped = counters.leader()
+        counters.kill(wiped)
+        shutil.rmtree(counters.folder / str(wiped))
+        counters.start(wiped)
+        same(counters.number(wiped, "get"), 3, "the value at the wiped member")
+        waiting.until(lambda: counters.ask(wiped, "status").endswith(" of 3"), 60, "it has its vote again")
+        counters.kill(wiped % 3 + 1)
+        same(counters.number(wiped, "add"), next(values), "the reply of the remaining two")
+
+
+def server_refuses_the_directory(folder, quorate):
+    """It must not take the library's entries for damage, which it would repair."""
+    directory, address = folder / "lone", f"127.0.0.1:{servers.free_port()}"
+    counter = [folder / "counter", "1", directory, address]
+    same(subprocess.run(counter, input=b"add\n", capture_output=True, timeout=60, check=True).stdout, b"1\n", "added")
+    serve = [quorate, "serve", "--data-dir", directory, "--client-port", str(servers.free_port()),
+             "--set", "admin.enableServer=false"]
+    same(subprocess.run(serve, capture_output=True, timeout=60, check=False).returncode, 23, "the server's exit code")
+    done = subprocess.run(counter, input=b"add\n", capture_output=True, timeout=60, check=True)
+    same((done.stdout, done.stderr), (b"2\n", b""), "the counter's output afterwards")
+
+
+def sample_opens(folder):
+    """A directory of 0.3.0 with snapshots, and 120 increments."""
+    with tarfile.open(servers.ROOT / "src/rsm/testdata/counter-0.3.0.tar.xz") as sample:
+        sample.extractall(folder / "sample")
+    counter = [folder / "counter", "1", folder / "sample", f"127.0.0.1:{servers.free_port()}"]
+    done = subprocess.run(counter, input=b"add\n", capture_output=True, timeout=60, check=True)
+    same(done.stdout, b"121\n", "the next increment")
+
+
+def main():
+    parser = servers.arguments(__doc__)
+    parser.add_argument("--seeds", type=int, default=20, help="of the store's simulation")
+    options = parser.parse_args()
+    report = cases.Report(options.only)
+    report.run("the page shows the examples", page_shows_the_examples)
+    with tempfile.TemporaryDirectory(prefix="quorate-test-library-") as name:
+        folder = pathlib.Path(name)
+        build(pathlib.Path(options.quorate).resolve().parent, folder)
+        report.run("the counter survives 20 leader kills", survives_leader_kills, folder)
+        report.run("a wiped member rejoins and votes", wiped_member_rejoins_and_votes, folder)
+        report.run("the server refuses the directory", server_refuses_the_directory, folder, options.quorate)
+        report.run("a directory of 0.3.0 opens", sample_opens, folder)
+        report.run("the store holds in the simulator", lambda: run(folder / "store_test", options.seeds).strip())
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()
