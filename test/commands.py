@@ -117,7 +117,7 @@ class Commands:
         return Running([self.binary, *words], self.environment, terminal)
 
     def naming_service(self):
-        """RECIPE-07, with the example of docs/command-line.md."""
+        """RECIPE-07, with the example of docs/znode-commands.md."""
         same(self.run("create", "-p", "/names/db", "db1.example.com:5432"), b"/names/db\n", "create")
         self.run("stat", "/names/db")
         same(self.run("get", "/names/db"), b"db1.example.com:5432", "get")

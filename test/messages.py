@@ -71,9 +71,11 @@ def serve_help(options):
 
 
 def unlisted_flags(options):
-    """Each flag of the settings page is accepted, whether or not the help lists it."""
-    flags = re.findall(r"\| `(--[\w-]+)` \|", run(options, "check-config", "--markdown"))
-    check(len(flags) > 40, f"only {flags}")
+    """Each row of the settings page has a flag, whether or not the help lists it."""
+    groups = run(options, "check-config", "--markdown").partition("## Numbered settings")[0]
+    names = re.findall(r"^\| `([^`]+)`", groups, re.MULTILINE)
+    flags = ["--" + re.sub(r"[._]|(?<=[a-z0-9])(?=[A-Z])", "-", name).lower() for name in names]
+    check(len(flags) > 100, f"only {flags}")
     for flag in flags:
         done = subprocess.run([options.quorate, "serve", flag], capture_output=True, text=True, timeout=100)
         check(done.returncode == 2 and f"{flag}: 1 required" in done.stderr, f"{flag}: {done.stderr}")

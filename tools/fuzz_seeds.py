@@ -246,12 +246,9 @@ def directories():
 
 def configurations():
     """Every setting with its default or a number, alone and all together; servers and families with numbers."""
-    rows = [[cell.strip() for cell in line.split("|")] for line in (ROOT / "docs/settings.md").read_text().splitlines() if line.startswith("| `")]
-    lines = []
-    for _, name, spellings, _, kind, _, standard, *_ in (row for row in rows if len(row) > 7):  # Not the page's other table.
-        value = standard.strip("`") or ("10" if kind == "number" else "true")
-        names = re.findall(r"`([^`]+)`", name + spellings)
-        lines += [f"{each}={value}" for each in names]
+    groups, _, rest = (ROOT / "docs/settings.md").read_text().partition("## Numbered settings")
+    rows = re.findall(r"^\| (`.*?`) \| (\S*)", groups, re.MULTILINE) + [(rest.partition("## Settings without effect")[2], "")]
+    lines = [f"{name}={standard or 10}" for names, standard in rows for name in re.findall(r"`([\w.-]+)`", names)]
     basis = "dataDir=/var/lib/quorate\nclientPort=2181\n"
     yield from (f"{basis}{line}\n".encode() for line in lines)
     yield (basis + "\n".join(lines) + "\n").encode()

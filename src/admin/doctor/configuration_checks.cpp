@@ -52,7 +52,7 @@ void check_ports(const Survey& survey, Diagnoses& findings) {
   };
   constexpr auto risks = std::to_array<PortRisk>(
       {{"peer", critical, "without authentication. Whoever reaches it can act as a member, and read or change all data",
-        "Set clusterSecretFile or sslQuorum on all members; docs/security.md shows how to do that without a stop."},
+        "Set clusterSecretFile or sslQuorum on all members; docs/peer-security.md shows how, without a stop."},
        {"client", warning, "without TLS and without a required login",
         "Use secureClientPort or enforce.auth.enabled, or limit who can reach the port; see docs/security.md."},
        {"admin", warning, "without HTTPS, so passwords and znodes cross the network in clear text",

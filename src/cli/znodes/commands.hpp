@@ -1,6 +1,6 @@
 #pragma once
 
-// The commands that read and write znodes, without their command lines. docs/command-line.md describes their output.
+// The commands that read and write znodes, without their command lines. docs/znode-commands.md describes their output.
 
 #include <cstddef>
 #include <cstdint>

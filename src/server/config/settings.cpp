@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cstdint>
 #include <map>
 #include <vector>
 
@@ -18,17 +19,6 @@ bool any_spelling(const Setting& setting, Visit visit) {
   return visit(setting.name) || std::ranges::any_of(split_nonempty(setting.spellings, ' '), visit);
 }
 
-std::string_view words_for(Effect effect) {
-  constexpr std::array<std::string_view, 4> words = {"yes", "accepted, no effect", "built in", "not supported"};
-  return words[static_cast<std::size_t>(effect)];
-}
-
-std::string_view words_for(Kind kind) {
-  constexpr std::array<std::string_view, 8> words = {"number",  "number",  "fraction", "strict boolean",
-                                                     "boolean", "yes, no", "text",     "secret"};
-  return words[static_cast<std::size_t>(kind)];
-}
-
 // Cells of a Markdown table: a vertical bar or an angle bracket would end or hide something.
 std::string cell(std::string_view text) {
   std::string out;
@@ -41,12 +31,89 @@ std::string cell(std::string_view text) {
   return out;
 }
 
+void list_name(std::string& names, std::string_view name) {
+  names += (names.empty() ? "`" : ", `") + std::string(name) + "`";
+}
+
+void list_spellings(std::string& names, const Setting& setting) {
+  any_spelling(setting, [&](std::string_view spelling) {
+    list_name(names, spelling);
+    return false;
+  });
+}
+
+// Empty where only the integer type or the port numbers bound the value, which a reader expects anyway.
 std::string range_of(const Setting& setting) {
   if (setting.kind != Kind::integer && setting.kind != Kind::size) {
     return {};
   }
-  return std::to_string(setting.minimum) + " to " + std::to_string(setting.maximum) +
-         (setting.takes_nearest ? ", clamped" : "");
+  const std::string end = setting.takes_nearest ? ", clamped)" : ")";
+  if (setting.maximum >= INT32_MAX) {
+    return setting.takes_nearest ? " (" + std::to_string(setting.minimum) + " or more" + end : "";
+  }
+  if (setting.maximum == UINT16_MAX) {
+    return {};
+  }
+  return " (" + std::to_string(setting.minimum) + " to " + std::to_string(setting.maximum) + end;
+}
+
+std::string default_of(const Setting& setting) {
+  constexpr std::array<std::string_view, 5> shown_units = {"ms", "ticks", "bytes", "KiB", "MiB"};
+  const bool shows_unit = std::ranges::count(shown_units, setting.unit) > 0 && setting.standard != "-1";
+  return cell(setting.standard) + (shows_unit ? " " + std::string(setting.unit) : "");
+}
+
+// Settings with the same default and meaning, such as ssl.crl and ssl.quorum.crl, share a row.
+std::string group_as_markdown(const SettingGroup& group) {
+  struct Row {
+    std::string names;
+    std::string rest;
+  };
+  std::vector<Row> rows;
+  for (const Setting& setting : group.settings) {
+    if (setting.effect != Effect::active) {
+      continue;
+    }
+    const std::string rest = default_of(setting) + range_of(setting) + " | " + cell(setting.meaning);
+    const auto row = std::ranges::find(rows, rest, &Row::rest);
+    list_spellings((row == rows.end() ? rows.emplace_back(Row{.names = "", .rest = rest}) : *row).names, setting);
+  }
+  std::string out = "\n## " + std::string(group.title) + "\n\n| Setting | Default (range) | Meaning |\n|---|---|---|\n";
+  for (const Row& row : rows) {
+    out += "| " + row.names + " | " + row.rest + " |\n";
+  }
+  return out;
+}
+
+std::string names_with(Effect effect) {
+  std::string names;
+  for (const Setting& setting : settings()) {
+    if (setting.effect == effect) {
+      list_spellings(names, setting);
+    }
+  }
+  return names;
+}
+
+std::string names_in(std::span<const std::string_view> list) {
+  std::string names;
+  for (const std::string_view name : list) {
+    list_name(names, name);
+  }
+  return names;
+}
+
+std::string inert_settings_as_markdown() {
+  std::string out =
+      "\n## Settings without effect\n\n"
+      "These settings of ZooKeeper are accepted. If one asks for something, the log and `quorate check-config` say why "
+      "it has no effect.\n\n";
+  out += "- **Not supported:** " + names_with(Effect::upcoming) + "\n";
+  out += "- **Always on:** " + names_with(Effect::implied) + "\n";
+  out += "- **Not applicable to Quorate's design:** " + names_with(Effect::ignored) + "\n";
+  out += "- **For ZooKeeper's JVM, threads and libraries:** " + names_in(java_settings()) + "\n";
+  out += "- **For ZooKeeper's Java client:** " + names_in(java_client_settings()) + "\n";
+  return out;
 }
 
 std::string protections_as_markdown() {
@@ -67,7 +134,7 @@ std::string protections_as_markdown() {
     std::string names;
     for (const Setting& setting : settings()) {
       if (static_cast<std::size_t>(setting.protection) == kind) {
-        names += (names.empty() ? "`" : ", `") + std::string(setting.name) + "`";
+        list_name(names, setting.name);
       }
     }
     out += "| " + std::string(values[kind]) + " | " + names + " |\n";
@@ -153,52 +220,32 @@ std::string flag_of(const Setting& setting) {
 std::string settings_as_markdown() {
   std::string out =
       "# Settings\n\n"
-      "A configuration file uses the format of ZooKeeper's `zoo.cfg` (Java properties). On the command line of "
-      "`quorate serve`, `--set NAME=VALUE` sets any setting, and each setting that has an effect also has the flag "
-      "shown below. The prefix `zookeeper.` is accepted on the command line only; in a file, a prefixed name has no "
-      "effect, as in ZooKeeper.\n\n"
-      "Run `quorate check-config FILE` to see the effective values and their sources.\n\n"
+      "A configuration file has the format of ZooKeeper's `zoo.cfg` (Java properties). `quorate check-config FILE` "
+      "shows the effective values and their sources, and with `--markdown` it generates this page.\n\n"
+      "- Each setting in the groups below is also a flag of `quorate serve`: `tickTime` is `--tick-time`, and "
+      "`jute.maxbuffer` is `--jute-maxbuffer`. `--set NAME=VALUE` sets any setting.\n"
+      "- The prefix `zookeeper.` is accepted on the command line only. In a file it has no effect, as in ZooKeeper.\n"
       "- An unknown key causes a warning that suggests a similar name.\n"
-      "- A value out of range prevents startup. If the range is marked \"clamped\", the server logs a warning and uses "
-      "the nearest valid value instead.\n"
-      "- A setting that has no effect or is not supported causes a warning unless it has its default value. A setting "
-      "marked \"built in\" causes only a note, because Quorate always behaves that way.\n"
-      "- A \"boolean\" is read as in ZooKeeper: `true` in any letter case is true, and anything else is false. A "
-      "\"strict boolean\" must be `true` or `false`.\n"
-      "- The rules are stricter for the [settings that protect the server](#settings-that-protect).\n\n"
-      "This page is generated by `quorate check-config --markdown`.\n\n"
-      "## All settings\n\n"
-      "| Setting | Also spelled | Flag | Type | Unit | Default | Range | Effect | Meaning |\n"
-      "|---|---|---|---|---|---|---|---|---|\n";
-  for (const Setting& setting : settings()) {
-    out += "| `" + std::string(setting.name) + "` | " + cell(setting.spellings) + " | ";
-    out += setting.effect == Effect::active ? "`" + flag_of(setting) + "`" : "";
-    out += " | " + std::string(words_for(setting.kind)) + " | " + std::string(setting.unit) + " | ";
-    out += cell(setting.standard) + " | " + range_of(setting) + " | " + std::string(words_for(setting.effect)) + " | ";
-    out += cell(setting.meaning) + " |\n";
+      "- A number out of range prevents startup, and the error names the range. Where it is \"clamped\", the "
+      "server warns and uses the nearest valid value.\n"
+      "- A boolean is `true` or `false`. Any other value prevents startup, or counts as false where ZooKeeper reads it "
+      "that way. The rules are stricter for the [settings that protect](#settings-that-protect).\n"
+      "- Lists are separated by commas. Several names in one row are spellings of one setting, or the same setting for "
+      "different ports or stores.\n";
+  for (const SettingGroup& group : setting_groups()) {
+    out += group_as_markdown(group);
   }
-  out += protections_as_markdown();
   out +=
       "\n## Numbered settings\n\n"
-      "- `server.N=host:port:port[:role][;[host:]port[;[host:]port]]` lists a member of the cluster. The other servers "
-      "connect to "
-      "the first port; the second is accepted but unused. `N` is the id in the file `myid` in that server's `dataDir`. "
-      "The ports after the semicolons stand for that server's `clientPort` and `secureClientPort`. "
-      "With only one such line the server runs standalone, unless `standaloneEnabled=false`.\n"
+      "- `server.N=host:port:port[:role][;[host:]port[;[host:]port]]` lists the member whose `myid` is `N`. The other "
+      "servers connect to the first port, and the second is unused. The ports after the semicolons are its "
+      "`clientPort` and `secureClientPort`. With only one such line the server runs standalone, unless "
+      "`standaloneEnabled=false`.\n"
       "- `group.N` and `weight.N`: every voter has one vote. A weight other than 1, or more than one group, prevents "
       "startup.\n"
-      "- `authProvider.N`: ZooKeeper's own providers are recognised. An unknown provider prevents startup.\n"
-      "- `superUser.N` names a further SASL identity with all rights.\n\n"
-      "## Java settings\n\n"
-      "These settings configure ZooKeeper's JVM, threads and libraries. Quorate ignores them with a warning:\n\n";
-  for (const std::string_view name : java_settings()) {
-    out += "- `" + std::string(name) + "`\n";
-  }
-  out += "\nThe following properties configure ZooKeeper's Java client. They are ignored with a warning too:\n\n";
-  for (const std::string_view name : java_client_settings()) {
-    out += "- `" + std::string(name) + "`\n";
-  }
-  return out;
+      "- `authProvider.N`: ZooKeeper's own providers are recognized. An unknown provider prevents startup.\n"
+      "- `superUser.N` names a further SASL identity with all rights.\n";
+  return out + protections_as_markdown() + inert_settings_as_markdown();
 }
 
 }  // namespace quorate::server

@@ -50,7 +50,7 @@ struct Setting {
   std::int64_t maximum = 0;
   std::string_view unit;
   Effect effect = Effect::active;
-  std::string_view meaning;
+  std::string_view meaning;  // Markdown for the page if the setting is active, and otherwise the reason in a warning.
   // ZooKeeper starts with values beyond the range: the nearest one is taken, with a warning, so that we start too.
   bool takes_nearest = false;
   Protection protection = Protection::none;
@@ -60,8 +60,15 @@ struct Setting {
   }
 };
 
+// The settings of one subject, which docs/settings.md lists under one heading.
+struct SettingGroup {
+  std::string_view title;
+  std::span<const Setting> settings;
+};
+
 // The table, in the order in which people look for things.
 std::span<const Setting> settings();
+std::span<const SettingGroup> setting_groups();
 // Settings of ZooKeeper's internals, by name, and by prefix ("commitProcessor.*") where all of a family are: accepted,
 // without effect, with a warning.
 std::span<const std::string_view> java_settings();
@@ -79,7 +86,7 @@ std::string nearest_setting(std::string_view key);
 // "tickTime" as a flag: "--tick-time".
 std::string flag_of(const Setting& setting);
 
-// docs/settings.md, generated: one table row a setting.
+// docs/settings.md, generated: a table for each group, and then the names of the settings without effect.
 std::string settings_as_markdown();
 
 }  // namespace quorate::server

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <vector>
 
 #include "base/limits.hpp"
 #include "server/config/settings.hpp"
@@ -14,27 +15,28 @@ constexpr std::int64_t int_max = INT32_MAX;
 constexpr std::int64_t frame_max = limits::frame_bytes_ceiling;
 
 // clang-format off
-constexpr std::array table = std::to_array<Setting>({
-    // Where the server listens and keeps its data.
+constexpr std::array place_rows = std::to_array<Setting>({
     {"clientPort", "", Kind::integer, "2181", 0, 65535, "port", Effect::active,
      "Port for clients; 0 picks a free port. A zoo.cfg must set it, here or in the server line."},
     {"clientPortAddress", "", Kind::text, "", 0, 0, "host", Effect::active,
      "Address or host name to listen on. Default with a file: the address in the server line, or else all interfaces. Without a file: 127.0.0.1.", false, Protection::address},
     {"clientPortListenBacklog", "", Kind::integer, "-1", -1, int_max, "connections", Effect::active,
-     "Length of the queue of connections waiting to be accepted; -1: the system's maximum."},
+     "Length of the accept queue; -1: the system's maximum."},
     {"clientPortListenOnAllIPs", "", Kind::boolean, "false", 0, 0, "", Effect::active,
-     "true: the client host in this server's line is only announced to clients, and is not the default of clientPortAddress."},
+     "true: the client host in this server's line is only announced, and is not the default of clientPortAddress."},
     {"dataDir", "", Kind::text, "data", 0, 0, "path", Effect::active,
-     "Directory for the server's identity, snapshots and log. A zoo.cfg must set it. The file formats differ from ZooKeeper's."},
+     "Directory for the server's identity, snapshots and log. A zoo.cfg must set it."},
     {"dataLogDir", "", Kind::text, "", 0, 0, "path", Effect::active,
      "Directory for the log, ideally on a dedicated device. Default: dataDir."},
     {"datadir.autocreate", "", Kind::lenient, "true", 0, 0, "", Effect::active,
      "false: refuse to start if the data directory does not exist."},
     {"importZooKeeperData", "", Kind::boolean, "false", 0, 0, "", Effect::active,
-     "true: if the data directory holds ZooKeeper's data (version-2) and none of Quorate's, the server imports it at startup, as quorate import does. Quorate only."},
-    // Sessions.
+     "true: a server without data of its own [imports](migration.md) ZooKeeper's at startup. Quorate only."},
+});
+
+constexpr std::array session_rows = std::to_array<Setting>({
     {"tickTime", "", Kind::integer, "3000", 1, 3'600'000, "ms", Effect::active,
-     "The basic time unit. It sets the granularity of session expiry and the default session timeout limits."},
+     "The unit of the session timeout limits, initLimit and syncLimit, and the granularity of session expiry."},
     {"minSessionTimeout", "", Kind::integer, "-1", -1, int_max, "ms", Effect::active,
      "Minimum negotiated session timeout; -1: 2 ticks."},
     {"maxSessionTimeout", "", Kind::integer, "-1", -1, int_max, "ms", Effect::active,
@@ -43,11 +45,10 @@ constexpr std::array table = std::to_array<Setting>({
      "Sessions that are not logged. In Quorate, all sessions are global."},
     {"localSessionsUpgradingEnabled", "", Kind::boolean, "false", 0, 0, "", Effect::upcoming,
      "Local sessions become global with their first ephemeral znode."},
-    // Connections and limits.
     {"maxClientCnxns", "", Kind::integer, "60", -1, int_max, "connections", Effect::active,
-     "Maximum connections from one client address; further ones are closed immediately. 0 or less: no limit.", true},
+     "Maximum connections from one client address; 0 or less: no limit.", true},
     {"maxCnxns", "", Kind::integer, "0", 0, int_max, "connections", Effect::active,
-     "Maximum client connections in total; further ones are closed immediately. 0: no limit."},
+     "Maximum client connections in total; 0: no limit."},
     {"nio.sessionlessCnxnTimeout", "", Kind::integer, "10000", 1, int_max, "ms", Effect::active,
      "A connection that has no session within this time is closed."},
     {"jute.maxbuffer", "", Kind::size, "1048575", 1024, frame_max, "bytes", Effect::active,
@@ -55,24 +56,28 @@ constexpr std::array table = std::to_array<Setting>({
     {"jute.maxbuffer.extrasize", "", Kind::size, "", 0, int_max, "bytes", Effect::ignored,
      "Extra space for ZooKeeper's records between servers."},
     {"globalOutstandingLimit", "", Kind::integer, "16384", 1, int_max, "requests", Effect::active,
-     "With more requests than this in progress, the server stops reading from connections that have pending requests (ZooKeeper's default: 1000).", true},
+     "With more requests in progress, the server stops reading from connections that have pending requests.", true},
     {"tcpKeepAlive", "", Kind::lenient, "false", 0, 0, "", Effect::implied, "Servers detect dead peer connections themselves."},
     {"clientTcpKeepAlive", "", Kind::lenient, "false", 0, 0, "", Effect::active, "true: enable TCP keep-alive on client connections."},
     {"readLevel", "", Kind::text, "session", 0, 0, "", Effect::active,
-     "Read consistency. session: as in ZooKeeper, never older than what the session has seen. linearizable: the latest state, confirmed with the leader. lease: the same, but a leader that holds a lease skips the quorum round trip. A session can choose its own level with an auth packet of scheme quorate.read. Quorate only."},
-    // Durability, log and snapshots.
+     "The default [read level](reads.md): session, linearizable or lease. Quorate only."},
+    {"clientLoops", "", Kind::integer, "-1", -1, 64, "", Effect::active,
+     "Additional threads for client connections and reads. 0: the main thread does everything; -1: one per CPU beyond the first two, at most 6. Quorate only."},
+});
+
+constexpr std::array storage_rows = std::to_array<Setting>({
     {"forceSync", "", Kind::yes_no, "yes", 0, 0, "", Effect::active,
-     "no: writes are acknowledged before they are on disk. A crash of the machine then loses acknowledged writes."},
+     "no: writes are acknowledged before they are on disk, so a crash of the machine loses them."},
     {"fsync.warningthresholdms", "", Kind::integer, "1000", 1, int_max, "ms", Effect::active,
      "Log a warning when a flush takes longer than this.", true},
     {"snapCount", "", Kind::integer, "100000", -int_max, int_max, "entries", Effect::active,
-     "Log entries between snapshots. Each interval is chosen at random between half this value and all of it. Values below 2 are raised to 2. If it is not set, the count grows with the tree: to one entry per 32 bytes of paths and data, up to 500,000, or to half the number of znodes if that is more."},
+     "Log entries between snapshots: a random number between half this value and all of it. Values below 2 count as 2. If it is not set, it grows with the tree: to one entry per 32 bytes of paths and data, up to 500,000, or to half the number of znodes if that is more."},
     {"snapSizeLimitInKb", "", Kind::integer, "4194304", -int_max, INT64_MAX / 1024, "KiB", Effect::active,
      "Log size between snapshots; 0 or less: no limit. A snapshot is also taken when the log since the last one exceeds 256 MiB and also exceeds the tree's size, half of the remaining memory or half of the remaining disk space."},
     {"treeMemoryLimitInMb", "", Kind::integer, "-1", -1, INT64_MAX >> 20, "MiB", Effect::active,
      "Memory limit for the tree. Creates and sets that would exceed it are refused with error -1. Deletes still work, and so do new sessions while sessions use less than an eighth of the limit. 0: no limit. -1: 75% of the memory that the machine, cgroup or ulimit -v allows, leaving at least 192 MiB free, but no less than 25%; in a cluster 40%, because a resync holds two trees. Quorate only."},
     {"preAllocSize", "", Kind::integer, "65536", 1024, 1'048'576, "KiB", Effect::active,
-     "Size of a log segment; smaller when disk space is low. If it is not set, segments start at 4 MiB and double up to the default. Segments are zero-filled once and then recycled.", true},
+     "Size of a log segment; smaller when disk space is low. If it is not set, segments start at 4 MiB and double up to the default.", true},
     {"txnLogSizeLimitInKb", "", Kind::integer, "-1", -int_max, INT64_MAX / 1024, "KiB", Effect::ignored,
      "Segments have the size of preAllocSize."},
     {"autopurge.snapRetainCount", "", Kind::integer, "3", 3, int_max, "snapshots", Effect::active,
@@ -91,7 +96,7 @@ constexpr std::array table = std::to_array<Setting>({
     {"snapshot.compression.method", "", Kind::text, "", 0, 0, "", Effect::ignored,
      "Snapshots are always compressed, with zstd."},
     {"snapshot.trust.empty", "", Kind::lenient, "false", 0, 0, "", Effect::active,
-     "true: an import accepts ZooKeeper logs without a snapshot even if they begin in an epoch after the first. Quorate's own log is accepted without a snapshot only if it is complete."},
+     "true: an import accepts ZooKeeper's logs [without a snapshot](migration.md#damaged-or-incomplete-files)."},
     {"db.autocreate", "", Kind::lenient, "true", 0, 0, "", Effect::ignored,
      "A server with an empty data directory never votes until it has joined a cluster."},
     {"serializeLastProcessedZxid.enabled", "", Kind::lenient, "true", 0, 0, "", Effect::ignored,
@@ -99,7 +104,9 @@ constexpr std::array table = std::to_array<Setting>({
     {"closeSessionTxn.enabled", "", Kind::lenient, "true", 0, 0, "", Effect::ignored, "Closing a session is always a single log entry."},
     {"digest.enabled", "", Kind::lenient, "true", 0, 0, "", Effect::ignored,
      "The digest of the tree is always maintained."},
-    // The tree.
+});
+
+constexpr std::array znode_rows = std::to_array<Setting>({
     {"skipACL", "", Kind::yes_no, "no", 0, 0, "", Effect::active, "yes: do not check ACLs, so every client has full access.", false, Protection::when_false},
     {"enforceQuota", "", Kind::lenient, "false", 0, 0, "", Effect::active,
      "true: writes that exceed a hard quota fail (-125). Otherwise, exceeded quotas are only logged.", false, Protection::when_true},
@@ -116,52 +123,56 @@ constexpr std::array table = std::to_array<Setting>({
     {"maxResponseCacheSize", "", Kind::integer, "400", -int_max, int_max, "", Effect::ignored, "Quorate has no response cache."},
     {"maxGetChildrenResponseCacheSize", "", Kind::integer, "400", -int_max, int_max, "", Effect::ignored,
      "Quorate has no response cache."},
-    // Access.
+});
+
+constexpr std::array login_rows = std::to_array<Setting>({
     {"DigestAuthenticationProvider.superDigest", "", Kind::secret, "", 0, 0, "", Effect::active,
-     "super:<base64 of the hash of super:password, see digestAlg>. A client that authenticates with this password has full access."},
+     "The hash of [the operator's password](operations.md#set-the-operators-password), which gives full access."},
     {"DigestAuthenticationProvider.enabled", "", Kind::lenient, "true", 0, 0, "", Effect::active,
      "false: disable digest authentication.", false, Protection::when_false},
     {"DigestAuthenticationProvider.digestAlg", "", Kind::text, "SHA1", 0, 0, "", Effect::active,
      "Hash function for digest ids, such as SHA-256. It applies to superDigest and to the ids in ACLs.", false, Protection::when_set},
     {"enforce.auth.enabled", "", Kind::lenient, "false", 0, 0, "", Effect::active,
-     "true: refuse requests (-124) from connections that have not authenticated with one of enforce.auth.schemes.", false, Protection::when_true},
+     "true: [require a login](sasl.md#requiring-a-login) with one of enforce.auth.schemes.", false, Protection::when_true},
     {"enforce.auth.schemes", "", Kind::text, "", 0, 0, "list", Effect::active,
-     "Schemes for enforce.auth.enabled, comma separated: sasl, x509, digest, ip.", false, Protection::allow_list},
+     "Any of sasl, x509, digest and ip.", false, Protection::allow_list},
     {"java.security.auth.login.config", "", Kind::text, "", 0, 0, "path", Effect::active,
-     "The JAAS file with the SASL users or the Kerberos keytab. Its Server section turns on SASL for clients.", false, Protection::when_set},
+     "The [JAAS file](sasl.md#passwords), with the SASL users or the Kerberos keytab.", false, Protection::when_set},
     {"sasl.serverconfig", "", Kind::text, "Server", 0, 0, "", Effect::active, "The JAAS section that authenticates clients.", false, Protection::when_set},
     {"sessionRequireClientSASLAuth", "", Kind::lenient, "false", 0, 0, "", Effect::active,
-     "true: the same as enforce.auth.enabled=true with enforce.auth.schemes=sasl.", false, Protection::when_true},
+     "true: require a SASL login.", false, Protection::when_true},
     {"requireClientAuthScheme", "", Kind::text, "", 0, 0, "list", Effect::active,
-     "Enforces these schemes if neither enforce.auth.enabled nor sessionRequireClientSASLAuth is set. ZooKeeper ignores this key.", false, Protection::when_set},
+     "Require a login with one of these schemes. ZooKeeper ignores this key.", false, Protection::when_set},
     {"allowSaslFailedClients", "", Kind::lenient, "false", 0, 0, "", Effect::active,
-     "true: a client whose SASL login fails stays connected without an identity, unless SASL is enforced.", false, Protection::when_false},
+     "true: a client whose SASL login fails stays connected without an identity, unless SASL is required.", false, Protection::when_false},
     {"superUser", "", Kind::text, "", 0, 0, "", Effect::active, "A SASL identity with all rights."},
     {"letAnySaslUserDoX", "", Kind::text, "", 0, 0, "", Effect::active,
-     "A name, such as anyone. An ACL entry of the scheme sasl with this name applies to every SASL user. Their first write raises the cluster to feature level 8, after which a downgrade is not possible."},
+     "An ACL entry of the scheme sasl with this name applies to every SASL user. It [raises the feature level](upgrading.md#feature-levels)."},
     {"SASLAuthenticationProvider.superPassword", "", Kind::secret, "", 0, 0, "", Effect::active,
      "Replaces the password of user_super in the JAAS file. That user has all rights only with superUser=super."},
     {"ensembleAuthName", "", Kind::text, "", 0, 0, "list", Effect::active,
-     "The names of this cluster. A client that sends another name with the auth scheme ensemble is disconnected."},
+     "The [names of this cluster](security.md#checking-the-clusters-name), which clients can check."},
     {"X509AuthenticationProvider.superUser", "", Kind::text, "", 0, 0, "", Effect::active,
      "The subject of a client certificate that has all rights."},
     {"IPAuthenticationProvider.usexforwardedfor", "", Kind::lenient, "false", 0, 0, "", Effect::upcoming, "For the admin server."},
     {"audit.enable", "", Kind::lenient, "false", 0, 0, "", Effect::active, "true: log every write of this server's clients.", false, Protection::when_true},
     {"audit.file", "", Kind::text, "", 0, 0, "path", Effect::active, "The file that the audit log is appended to; by default, standard error."},
-    // Watching the server.
+});
+
+constexpr std::array admin_rows = std::to_array<Setting>({
     {"4lw.commands.whitelist", "", Kind::text, "srvr", 0, 0, "list", Effect::active,
-     "Comma-separated list of enabled four-letter words; * enables all. srvr and clid are always enabled.", false, Protection::allow_list},
+     "The enabled four-letter words; * enables all. srvr and clid are always enabled.", false, Protection::allow_list},
     {"admin.enableServer", "", Kind::text, "true", 0, 0, "", Effect::active,
-     "false: do not open the admin port, which serves /commands, /metrics and the health probes over HTTP.", false, Protection::when_false},
+     "false: do not open the [admin port](monitoring.md#ports).", false, Protection::when_false},
     {"admin.serverAddress", "", Kind::text, "127.0.0.1", 0, 0, "host", Effect::active,
-     "The address of the admin port; 0.0.0.0 means all interfaces. Status commands need no credentials.", false, Protection::address},
+     "Its address; 0.0.0.0 means all interfaces.", false, Protection::address},
     {"admin.serverPort", "", Kind::integer, "8080", 0, 65535, "port", Effect::active,
-     "The admin port. If it is in use, the server logs a warning and retries every second."},
+     "Its port number."},
     {"admin.commandURL", "", Kind::text, "/commands", 0, 0, "", Effect::active, "The path of the admin commands."},
     {"admin.enableConsole", "", Kind::boolean, "true", 0, 0, "", Effect::active,
-     "false: do not serve the web console and /api/v1/, which show znodes to anyone whom their ACLs allow.", false, Protection::when_false},
+     "false: do not serve the web console and /api/v1/, which show znodes.", false, Protection::when_false},
     {"admin.consoleHosts", "", Kind::text, "", 0, 0, "list", Effect::active,
-     "Further host names under which the console may be opened, comma separated. IP addresses and the servers' own names always work."},
+     "Host names for the console, besides IP addresses and the servers' own names."},
     {"admin.clusterName", "", Kind::text, "", 0, 0, "", Effect::active,
      "A name of at most 64 bytes for the console's header, such as production. It is shown before a login. Quorate only."},
     {"admin.clusterColor", "", Kind::text, "", 0, 0, "", Effect::active,
@@ -170,9 +181,9 @@ constexpr std::array table = std::to_array<Setting>({
      "An HTTP connection that is idle for this long is closed; 0 means never."},
     {"admin.httpVersion", "", Kind::integer, "11", 0, int_max, "", Effect::ignored, "HTTP/1.0 and HTTP/1.1 are both accepted."},
     {"admin.portUnification", "", Kind::lenient, "false", 0, 0, "", Effect::active,
-     "true: the admin port accepts HTTPS as well as HTTP, with the key store of ssl.quorum.keyStore.location."},
+     "true: accept [HTTPS](monitoring.md#https) as well as HTTP."},
     {"admin.forceHttps", "", Kind::lenient, "false", 0, 0, "", Effect::active,
-     "true: the admin port accepts only HTTPS, with the key store of ssl.quorum.keyStore.location.", false, Protection::when_true},
+     "true: accept only HTTPS.", false, Protection::when_true},
     {"admin.needClientAuth", "", Kind::lenient, "false", 0, 0, "", Effect::active,
      "true: HTTPS clients need a certificate that ssl.quorum.trustStore.location trusts.", false, Protection::when_true},
     {"admin.snapshot.enabled", "", Kind::lenient, "true", 0, 0, "", Effect::active,
@@ -181,31 +192,34 @@ constexpr std::array table = std::to_array<Setting>({
      "A running server cannot be restored; use quorate restore."},
     {"admin.rateLimiterIntervalInMS", "", Kind::integer, "0", 0, int_max, "ms", Effect::active,
      "Minimum time between two snapshot commands; 0: no limit."},
+});
+
+constexpr std::array metrics_rows = std::to_array<Setting>({
     {"metricsProvider.className", "", Kind::text, "", 0, 0, "", Effect::active,
      "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider opens the metrics port."},
     {"metricsProvider.httpHost", "", Kind::text, "0.0.0.0", 0, 0, "host", Effect::active, "The address of the metrics port.", false, Protection::address},
     {"metricsProvider.httpPort", "", Kind::integer, "7000", 0, 65535, "port", Effect::active,
-     "The metrics port, which serves only /metrics and the health probes. It is opened if this key or className is set."},
+     "The port for /metrics and the probes alone. It is opened if this key or className is set."},
     {"metricsProvider.httpsPort", "", Kind::integer, "", 0, 65535, "port", Effect::active,
      "A metrics port with HTTPS. It uses the metricsProvider.ssl settings, or without them the ssl.quorum stores and admin.needClientAuth.", false, Protection::when_set},
     {"metricsProvider.ssl.keyStore.location", "", Kind::text, "", 0, 0, "path", Effect::active,
-     "The private key and certificates of metricsProvider.httpsPort: PEM, PKCS12 or JKS.", false, Protection::when_set},
-    {"metricsProvider.ssl.keyStore.password", "", Kind::secret, "", 0, 0, "", Effect::active, "The password of the key store."},
+     "As its ssl.* counterpart, for httpsPort.", false, Protection::when_set},
+    {"metricsProvider.ssl.keyStore.password", "", Kind::secret, "", 0, 0, "", Effect::active, "As its ssl.* counterpart, for httpsPort."},
     {"metricsProvider.ssl.keyStore.type", "", Kind::text, "", 0, 0, "", Effect::active,
-     "PEM, PKCS12 or JKS. The format is recognised by the content."},
+     "As its ssl.* counterpart, for httpsPort."},
     {"metricsProvider.ssl.trustStore.location", "", Kind::text, "", 0, 0, "path", Effect::active,
-     "The certificates that metricsProvider.httpsPort trusts.", false, Protection::when_set},
-    {"metricsProvider.ssl.trustStore.password", "", Kind::secret, "", 0, 0, "", Effect::active, "The password of the trust store."},
+     "As its ssl.* counterpart, for httpsPort.", false, Protection::when_set},
+    {"metricsProvider.ssl.trustStore.password", "", Kind::secret, "", 0, 0, "", Effect::active, "As its ssl.* counterpart, for httpsPort."},
     {"metricsProvider.ssl.trustStore.type", "", Kind::text, "", 0, 0, "", Effect::active,
-     "PEM, PKCS12 or JKS. The format is recognised by the content."},
+     "As its ssl.* counterpart, for httpsPort."},
     {"metricsProvider.ssl.need.client.auth", "", Kind::lenient, "true", 0, 0, "", Effect::active,
      "With metricsProvider.ssl.keyStore.location: clients need a certificate that the trust store trusts.", false, Protection::when_true},
     {"metricsProvider.ssl.want.client.auth", "", Kind::lenient, "true", 0, 0, "", Effect::active,
      "If no certificate is needed: ask for one all the same, and refuse it unless the trust store trusts it.", false, Protection::when_true},
     {"metricsProvider.ssl.allowWeakAlgorithms", "", Kind::boolean, "false", 0, 0, "", Effect::active,
      "As ssl.allowWeakAlgorithms, for the metrics port. Quorate only.", false, Protection::when_false},
-    {"metricsProvider.ssl.enabledProtocols", "", Kind::text, "", 0, 0, "", Effect::active, "TLSv1.2, TLSv1.3, or both, which is the default.", false, Protection::allow_list},
-    {"metricsProvider.ssl.ciphersuites", "", Kind::text, "", 0, 0, "", Effect::active, "Cipher suites by Java's names, in order of preference.", false, Protection::allow_list},
+    {"metricsProvider.ssl.enabledProtocols", "", Kind::text, "", 0, 0, "", Effect::active, "As its ssl.* counterpart, for httpsPort.", false, Protection::allow_list},
+    {"metricsProvider.ssl.ciphersuites", "", Kind::text, "", 0, 0, "", Effect::active, "As its ssl.* counterpart, for httpsPort.", false, Protection::allow_list},
     {"metricsProvider.numWorkerThreads", "", Kind::integer, "1", -int_max, int_max, "", Effect::ignored,
      "Metrics need no threads of their own."},
     {"metricsProvider.maxQueueSize", "", Kind::integer, "1000000", -int_max, int_max, "", Effect::ignored,
@@ -213,13 +227,16 @@ constexpr std::array table = std::to_array<Setting>({
     {"metricsProvider.workerShutdownTimeoutMs", "", Kind::integer, "1000", -int_max, int_max, "ms", Effect::ignored,
      "Metrics need no threads of their own."},
     {"metricsProvider.exportJvmInfo", "", Kind::lenient, "true", 0, 0, "", Effect::ignored, "Quorate does not use a JVM."},
-    // Throttling (operations 1.4); the second spelling is the property that ZooKeeper really reads.
+});
+
+// Operations 1.4. The second spelling is the property that ZooKeeper really reads.
+constexpr std::array throttle_rows = std::to_array<Setting>({
     {"requestThrottleLimit", "request_throttle_max_requests", Kind::integer, "0", 0, int_max, "requests", Effect::active,
      "With more writes than this in progress, all further requests wait, including those of otherwise idle connections. 0: off."},
     {"requestThrottleStallTime", "request_throttle_stall_time", Kind::integer, "100", 0, int_max, "ms", Effect::ignored,
      "Waiting requests resume as soon as there is capacity, without polling."},
     {"requestThrottleDropStale", "request_throttle_drop_stale", Kind::lenient, "true", 0, 0, "", Effect::active,
-     "false: requestStaleLatencyCheck has no effect. Waiting requests of closed connections are always dropped."},
+     "false: requestStaleLatencyCheck has no effect."},
     {"requestStaleLatencyCheck", "request_stale_latency_check", Kind::lenient, "false", 0, 0, "", Effect::active,
      "true: a request that waited longer than its session's timeout is dropped, and its connection closed."},
     {"requestStaleConnectionCheck", "request_stale_connection_check", Kind::lenient, "true", 0, 0, "", Effect::ignored,
@@ -255,27 +272,34 @@ constexpr std::array table = std::to_array<Setting>({
      "TLS handshakes have threads of their own."},
     {"request_throttler.shutdownTimeout", "", Kind::integer, "10000", 0, int_max, "ms", Effect::ignored,
      "Shutdown always waits for the current flush to finish."},
-    {"clientLoops", "", Kind::integer, "-1", -1, 64, "", Effect::active,
-     "Additional threads for client connections and reads. 0: the main thread does everything; -1: one per CPU beyond the first two, at most 6. Quorate only."},
+});
+
+constexpr std::array keeper_rows = std::to_array<Setting>({
     {"keeperExtensions", "", Kind::boolean, "false", 0, 0, "", Effect::active,
-     "true: serve ClickHouse Keeper's protocol extensions, and announce them in read-only znodes under /keeper. Set it on all servers. It raises the cluster to feature level 4, after which a downgrade is not possible. Quorate only."},
+     "true: serve [ClickHouse Keeper's extensions](clickhouse.md#turn-on-the-extensions). It raises the feature level. Quorate only."},
     {"keeperAvailabilityZone", "", Kind::text, "", 0, 0, "", Effect::active,
-     "The contents of /keeper/availability_zone on this server, by which ClickHouse can prefer a nearby server. It needs keeperExtensions=true. Quorate only."},
-    // History.
+     "This server's zone, so that ClickHouse can prefer a nearby server. It needs keeperExtensions. Quorate only."},
+});
+
+constexpr std::array history_rows = std::to_array<Setting>({
     {"history.enabled", "", Kind::boolean, "true", 0, 0, "", Effect::active,
-     "true: keep a journal of all changes, with old values and authors, in dataDir/history. Deleted data then stays on disk until history.maxAge has passed. Quorate only.", false, Protection::when_false},
+     "true: keep the [history](history.md) in dataDir/history, where deleted data stays on disk. Quorate only.", false, Protection::when_false},
     {"history.maxAge", "", Kind::text, "24h", 0, 0, "s, m, h or d", Effect::active,
-     "How long the history is kept. Quorate only."},
+     "How long it is kept, in s, m, h or d. Quorate only."},
     {"history.maxSize", "", Kind::text, "1GiB", 0, 0, "MiB, GiB or TiB", Effect::active,
-     "The most disk space that the history takes. It also takes no more than a tenth of the free space. Quorate only."},
+     "The most disk space that it takes, in MiB, GiB or TiB. Quorate only."},
     {"history.exclude", "", Kind::text, "", 0, 0, "list", Effect::active,
-     "Subtrees whose changes are not recorded, such as secrets or busy counters, separated by commas. Patterns, quotes and comments prevent startup. Quorate only.", false, Protection::subtrees},
-    // Live migration.
+     "Subtrees that are [not recorded](history.md#keep-secrets-out). Quorate only.", false, Protection::subtrees},
+});
+
+constexpr std::array migration_rows = std::to_array<Setting>({
     {"migration.source", "", Kind::text, "", 0, 0, "path", Effect::active,
-     "The zoo.cfg of a running ZooKeeper ensemble, which this empty cluster follows until quorate migrate switch. The client ports stay closed until then. Quorate only."},
+     "The zoo.cfg of a running ZooKeeper ensemble, which this empty cluster [follows](live-migration.md). Quorate only."},
     {"migration.trialPort", "", Kind::integer, "0", 0, 65535, "", Effect::active,
      "A port on which clients can read the copy while the cluster follows ZooKeeper; 0: none. It uses TLS if there is only a secureClientPort. Quorate only."},
-    // Among several servers.
+});
+
+constexpr std::array cluster_rows = std::to_array<Setting>({
     {"myid", "", Kind::integer, "", 0, INT64_MAX, "", Effect::active,
      "This server's id, the N of its server.N line. Default: the contents of the file myid in dataDir."},
     {"heartbeatInterval", "", Kind::integer, "100", 1, 60'000, "ms", Effect::active,
@@ -283,9 +307,9 @@ constexpr std::array table = std::to_array<Setting>({
     {"electionTimeout", "", Kind::integer, "1000", 10, 600'000, "ms", Effect::active,
      "A follower starts an election when the leader is silent for one to two times this long. A leader whose process has exited is replaced immediately. Quorate only."},
     {"electionPriority", "", Kind::integer, "100", 1, 100, "", Effect::active,
-     "A server with a lower priority waits longer before it starts an election, up to three times as long. It still becomes the leader if no other server can. A leader that hands over prefers a higher priority. Quorate only."},
+     "A server with a higher priority is [preferred as the leader](three-sites.md#keep-the-leader-in-one-site). The lowest waits three times as long before it starts an election. Quorate only."},
     {"leaseReads", "", Kind::boolean, "false", 0, 0, "", Effect::active,
-     "true: reads at level lease need no quorum round trip while the leader holds a lease. This assumes that clock rates differ by at most 2%. A crashed leader is then replaced after electionTimeout instead of immediately. The leader's value applies to the cluster. electionTimeout must be the same on all servers; change it only while leaseReads is off. Quorate only."},
+     "true: turn on [leases](reads.md#turn-on-leases). The leader's value applies to the cluster. Quorate only."},
     {"initLimit", "", Kind::integer, "10", 1, 1'000'000, "ticks", Effect::active,
      "If a joining server makes no progress for this long while catching up, the attempt is abandoned and retried. It counts as at least twice electionTimeout."},
     {"syncLimit", "", Kind::integer, "5", 1, 1'000'000, "ticks", Effect::active,
@@ -304,7 +328,7 @@ constexpr std::array table = std::to_array<Setting>({
     {"reconfigMovesServers", "", Kind::boolean, "true", 0, 0, "", Effect::active,
      "false: addresses come only from the server lines, and /zookeeper/config follows them; reconfig changes only membership and roles. Must be the same on all servers. Quorate only."},
     {"reloadServerLines", "", Kind::boolean, "false", 0, 0, "", Effect::active,
-     "true: server lines that are added to the file or removed from it take effect without a restart, and a server whose line is gone from all files leaves the cluster. Needs reconfigEnabled=false. Quorate only."},
+     "true: added and removed server lines take effect [without a restart](operations.md#change-the-members-without-restarts). Quorate only."},
     {"connectToLearnerMasterLimit", "", Kind::integer, "0", 0, int_max, "ticks", Effect::ignored,
      "Servers keep trying to connect to each other indefinitely."},
     {"leaderServes", "", Kind::yes_no, "yes", 0, 0, "", Effect::ignored, "The leader always serves clients."},
@@ -332,9 +356,11 @@ constexpr std::array table = std::to_array<Setting>({
      "A follower gets a snapshot only if the log lacks the entries that it needs. To force one, empty its data directory."},
     {"testingonly.initialZxid", "", Kind::text, "", 0, 0, "", Effect::ignored, "The zxid cannot be set, and it does not roll over."},
     {"readonlymode.enabled", "", Kind::lenient, "false", 0, 0, "", Effect::active,
-     "true: after half of minSessionTimeout without a leader, and at least three times electionTimeout, serve local reads to clients that set canBeReadOnly. They are disconnected when a leader is available again. Also enables `isro`."},
+     "true: serve read-only clients [without a leader](reads.md#read-without-a-leader), and enable isro."},
     {"oraclePath", "", Kind::text, "", 0, 0, "path", Effect::upcoming, "Clusters of two with an oracle file are not supported."},
-    // Encryption.
+});
+
+constexpr std::array tls_rows = std::to_array<Setting>({
     {"secureClientPort", "", Kind::integer, "", 0, 65535, "port", Effect::active,
      "The TLS port for clients. Without clientPort, or with clientPort=0, no plaintext port is opened.", false, Protection::when_set},
     {"secureClientPortAddress", "", Kind::text, "", 0, 0, "host", Effect::active,
@@ -344,9 +370,9 @@ constexpr std::array table = std::to_array<Setting>({
     {"client.certReload", "", Kind::lenient, "true", 0, 0, "", Effect::active,
      "Reloads the ssl.* stores when their files change. SIGHUP always reloads them."},
     {"clusterSecretFile", "", Kind::text, "", 0, 0, "path", Effect::active,
-     "File with a secret that all servers share. Connections between servers are then authenticated and encrypted with TLS 1.3, without certificates. Quorate only.", false, Protection::when_set},
+     "A [shared secret](peer-security.md#cluster-secret) that authenticates and encrypts the connections between servers. Quorate only.", false, Protection::when_set},
     {"portUnification", "", Kind::boolean, "false", 0, 0, "", Effect::active,
-     "true: the peer port accepts plaintext as well as TLS, while a running cluster moves to clusterSecretFile or sslQuorum.", false, Protection::when_false},
+     "true: the peer port accepts plaintext as well as TLS, while a running cluster moves to TLS.", false, Protection::when_false},
     {"sslQuorum", "", Kind::boolean, "false", 0, 0, "", Effect::active,
      "true: connections between servers use TLS with the certificates of the ssl.quorum settings.", false, Protection::when_true},
     {"sslQuorumReloadCertFiles", "", Kind::boolean, "true", 0, 0, "", Effect::active,
@@ -356,7 +382,7 @@ constexpr std::array table = std::to_array<Setting>({
     {"ssl.keyStore.password", "", Kind::secret, "", 0, 0, "", Effect::active,
      "The password of the key store."},
     {"ssl.keyStore.passwordPath", "", Kind::text, "", 0, 0, "path", Effect::active,
-     "A file whose first line is that password; it takes precedence."},
+     "A file whose first line is the store's password; it takes precedence."},
     {"ssl.keyStore.type", "", Kind::text, "", 0, 0, "", Effect::active,
      "PEM, PKCS12 or JKS. The format is recognised by the content."},
     {"ssl.trustStore.location", "", Kind::text, "", 0, 0, "path", Effect::active,
@@ -364,7 +390,7 @@ constexpr std::array table = std::to_array<Setting>({
     {"ssl.trustStore.password", "", Kind::secret, "", 0, 0, "", Effect::active,
      "The password of the trust store."},
     {"ssl.trustStore.passwordPath", "", Kind::text, "", 0, 0, "path", Effect::active,
-     "A file whose first line is that password; it takes precedence."},
+     "A file whose first line is the store's password; it takes precedence."},
     {"ssl.trustStore.type", "", Kind::text, "", 0, 0, "", Effect::active,
      "PEM, PKCS12 or JKS. The format is recognised by the content."},
     {"ssl.clientAuth", "", Kind::text, "need", 0, 0, "", Effect::active,
@@ -398,7 +424,7 @@ constexpr std::array table = std::to_array<Setting>({
     {"ssl.quorum.keyStore.password", "", Kind::secret, "", 0, 0, "", Effect::active,
      "The password of the key store."},
     {"ssl.quorum.keyStore.passwordPath", "", Kind::text, "", 0, 0, "path", Effect::active,
-     "A file whose first line is that password; it takes precedence."},
+     "A file whose first line is the store's password; it takes precedence."},
     {"ssl.quorum.keyStore.type", "", Kind::text, "", 0, 0, "", Effect::active,
      "PEM, PKCS12 or JKS. The format is recognised by the content."},
     {"ssl.quorum.trustStore.location", "", Kind::text, "", 0, 0, "path", Effect::active,
@@ -406,7 +432,7 @@ constexpr std::array table = std::to_array<Setting>({
     {"ssl.quorum.trustStore.password", "", Kind::secret, "", 0, 0, "", Effect::active,
      "The password of the trust store."},
     {"ssl.quorum.trustStore.passwordPath", "", Kind::text, "", 0, 0, "path", Effect::active,
-     "A file whose first line is that password; it takes precedence."},
+     "A file whose first line is the store's password; it takes precedence."},
     {"ssl.quorum.trustStore.type", "", Kind::text, "", 0, 0, "", Effect::active,
      "PEM, PKCS12 or JKS. The format is recognised by the content."},
     {"ssl.quorum.clientAuth", "", Kind::text, "need", 0, 0, "", Effect::active,
@@ -433,6 +459,9 @@ constexpr std::array table = std::to_array<Setting>({
      "Java classes cannot be loaded; a value prevents startup if TLS is on.", false, Protection::when_set},
     {"ssl.quorum.handshakeDetectionTimeoutMillis", "", Kind::integer, "5000", 0, int_max, "ms", Effect::ignored,
      "The whole handshake on the peer port is limited to 3 s."},
+});
+
+constexpr std::array sasl_rows = std::to_array<Setting>({
     {"quorum.auth.enableSasl", "", Kind::boolean, "false", 0, 0, "", Effect::active,
      "true: other servers may authenticate with SASL (DIGEST-MD5), as users of the JAAS file.", false, Protection::when_true},
     {"quorum.auth.learnerRequireSasl", "", Kind::boolean, "false", 0, 0, "", Effect::active,
@@ -454,11 +483,28 @@ constexpr std::array table = std::to_array<Setting>({
      "A missing default realm does not prevent startup."},
     {"kerberos.minReLoginTimeMs", "", Kind::text, "60000", 0, 0, "ms", Effect::ignored, "The server reads its keytab, and has no ticket to renew."},
     {"kinit", "", Kind::text, "", 0, 0, "path", Effect::ignored, "The server reads its keytab, and has no ticket to renew."},
-    {"security.auth_to_local", "", Kind::text, "DEFAULT", 0, 0, "", Effect::active, "Rules that map Kerberos principals to short names, with Java's regular expressions. In a file, write each backslash twice."},
+    {"security.auth_to_local", "", Kind::text, "DEFAULT", 0, 0, "", Effect::active, "[Rules](sasl.md#kerberos) that map Kerberos principals to short names."},
     {"serverCnxnFactory", "", Kind::text, "", 0, 0, "", Effect::ignored, "Names a Java class."},
     {"fips-mode", "", Kind::lenient, "true", 0, 0, "", Effect::ignored, "A mode of Java's TLS."},
 });
 // clang-format on
+
+constexpr std::array groups_in_order = std::to_array<SettingGroup>({
+    {"Client port and directories", place_rows},
+    {"Sessions and connections", session_rows},
+    {"Log, snapshots and memory", storage_rows},
+    {"Znodes", znode_rows},
+    {"Logins and audit", login_rows},
+    {"Admin port", admin_rows},
+    {"Metrics port", metrics_rows},
+    {"Throttling", throttle_rows},
+    {"ClickHouse", keeper_rows},
+    {"History", history_rows},
+    {"Live migration", migration_rows},
+    {"Cluster", cluster_rows},
+    {"TLS", tls_rows},
+    {"SASL between servers, and Kerberos", sasl_rows},
+});
 
 constexpr std::array java = std::to_array<std::string_view>({
     "nio.numSelectorThreads",
@@ -509,7 +555,18 @@ constexpr std::array java_client = std::to_array<std::string_view>({
 }  // namespace
 
 std::span<const Setting> settings() {
-  return table;
+  static const std::vector<Setting> all = [] {
+    std::vector<Setting> rows;
+    for (const SettingGroup& group : groups_in_order) {
+      rows.insert(rows.end(), group.settings.begin(), group.settings.end());
+    }
+    return rows;
+  }();
+  return all;
+}
+
+std::span<const SettingGroup> setting_groups() {
+  return groups_in_order;
 }
 
 std::span<const std::string_view> java_settings() {
