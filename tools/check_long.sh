@@ -7,7 +7,7 @@
 #   ./check --long cluster         50 times each fault of one server or its links, with clients on the others; many at a time; storms, overload
 #   ./check --long soak            an hour of writes: disk and memory of three servers stay bounded
 #   ./check --long differential    500,000 random steps against Debian's ZooKeeper, and the slower tests of our commands against it
-#   ./check --long systems         Kafka and SolrCloud through leader kills and a migration; random steps against ZooKeeper 3.9
+#   ./check --long systems         Kafka and SolrCloud through leader kills and a migration; random steps against ZooKeeper 3.9; the manual's Go program
 #   ./check --long migration       50 live migrations from ZooKeeper 3.8 and 3.9, under load and with faults
 #   ./check --long containers      live migrations from ZooKeeper containers on Podman, in three layouts; it needs root
 #   ./check --long kubernetes      the built image on Podman, and the Helm chart on a real Kubernetes; it needs root
@@ -102,7 +102,10 @@ long_differential() { /usr/bin/python3 test/differential.py --quorate "$quorate"
   /usr/bin/python3 test/differential.py --quorate "$quorate" --servers 3 --steps 100000 --seed "$RANDOM" &&
   /usr/bin/python3 test/differential.py --self --prove &&
   ctest --test-dir build/release --output-on-failure --no-tests=error -L '^long$' -j2; }
-long_systems() { /usr/bin/python3 test/systems.py --quorate "$quorate"; }
+long_systems() {
+  tools/setup.sh go && /usr/bin/python3 test/languages.py go --quorate "$quorate" &&
+    /usr/bin/python3 test/systems.py --quorate "$quorate"
+}
 long_migration() { /usr/bin/python3 test/live_migration.py --quorate "$quorate" --long; }
 long_containers() { /usr/bin/python3 test/live_containers.py --quorate "$quorate"; }
 long_kubernetes() { /usr/bin/python3 test/kubernetes.py; }

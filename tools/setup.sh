@@ -3,6 +3,7 @@
 #   tools/setup.sh run       to build and run
 #   tools/setup.sh quick     also for ./check
 #   tools/setup.sh check     also for ./check --strict, ./check --long and bench/compare
+#   tools/setup.sh go        only Go and its ZooKeeper client, for ./check --long systems
 set -euo pipefail
 
 run_packages=(g++ cmake make ninja-build pkg-config ccache
@@ -13,7 +14,7 @@ run_packages=(g++ cmake make ninja-build pkg-config ccache
 quick_packages=(python3 python3-kazoo python3-cryptography gcc git procps util-linux e2fsprogs)
 strict_packages=(clang-19 clang-tidy-22 clang-format-19 libclang-rt-19-dev lld-19 llvm-19
   flake8 mypy shellcheck zookeeper zookeeper-bin libzookeeper-mt-dev
-  default-jdk-headless libcurator-client-java libcurator-framework-java libcurator-recipes-java
+  default-jdk-headless libcurator-client-java libcurator-framework-java libcurator-recipes-java libjackson2-databind-java
   curl libservlet-api-java prometheus krb5-kdc krb5-admin-server python3-pure-sasl python3-kerberos
   iproute2 python3-yaml valgrind
   dpkg-dev lintian mount systemd zsh chromium)
@@ -22,7 +23,8 @@ case "${1:-run}" in
   run) wanted=("${run_packages[@]}") ;;
   quick) wanted=("${run_packages[@]}" "${quick_packages[@]}") ;;
   check) wanted=("${run_packages[@]}" "${quick_packages[@]}" "${strict_packages[@]}") ;;
-  *) echo "usage: tools/setup.sh run|quick|check" >&2; exit 2 ;;
+  go) wanted=(golang-go golang-github-samuel-go-zookeeper-dev) ;;
+  *) echo "usage: tools/setup.sh run|quick|check|go" >&2; exit 2 ;;
 esac
 
 if ! command -v dpkg-query >/dev/null; then

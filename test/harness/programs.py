@@ -3,6 +3,7 @@
 import contextlib
 import os
 import pathlib
+import signal
 import subprocess
 import tempfile
 
@@ -59,6 +60,13 @@ class Program:
         self.process.wait()
         with contextlib.suppress(OSError):
             self.process.stdin.close()
+
+    def kill_descendants(self):
+        """All that it has started, also in process groups of their own."""
+        for name in filter(str.isdigit, os.listdir("/proc")):
+            with contextlib.suppress(ProcessLookupError):
+                if os.getsid(int(name)) == self.process.pid:
+                    os.kill(int(name), signal.SIGKILL)
 
 
 class Programs(contextlib.ExitStack):

@@ -1,0 +1,96 @@
+#!/usr/bin/python3
+"""Runs the programs of docs/languages.md against three servers, with the commands that the page gives."""
+
+import re
+
+from harness import cases, cluster, manual, protocol, servers, waiting, web
+from harness.cases import check, same
+from harness.opcode_proxy import OpcodeProxy
+from harness.programs import Programs
+
+SECONDS = 120
+AUTH = 100
+EPHEMERAL_SEQUENTIAL = 3
+# How each library names a contender.
+CONTENDERS = {"python": "0123456789abcdef__lock__", "java": "_c_0-lock-", "go": "_c_0-lock-"}
+
+
+def start_program(programs, text, language):
+    section = manual.section(text, language.capitalize())
+    (source,), (commands,) = manual.blocks(section, language), manual.blocks(section, "sh")
+    check('"quorate.read", ' in source and '"linearizable"' in source, "the program chooses no read level")
+    install, _, run = commands.partition("\n")
+    known = (servers.ROOT / "tools/setup.sh").read_text()
+    for package in install.removeprefix("sudo apt-get install ").split():
+        check(re.search(rf"[ (]{re.escape(package)}[\s)]", known), f"tools/setup.sh does not install {package}")
+    folder = programs.folder()
+    (folder / run.split()[-1]).write_text(source)
+    program = programs.start("env", "-C", folder, f"GOCACHE={folder}/cache", f"GOTMPDIR={folder}", "no_proxy=127.0.0.1",
+                             "bash", "-ec", run)
+    programs.callback(program.kill_descendants)
+    return program
+
+
+def contender_czxid(client, program, lock, holder):
+    """Waits until the program has joined the line behind the holder."""
+
+    def contenders():
+        check(program.process.poll() is None, f"it has ended: {program.said()}")
+        return {f"{lock}/{name}" for name in client.children(lock).body[0]} - {holder}
+
+    (path,) = waiting.until(contenders, SECONDS, "the program asks for the lock")
+    return client.exists(path).body[0].czxid
+
+
+def run_program(options, language):
+    members = cluster.Cluster(options)
+    for member in members:
+        web.with_admin(member)
+    with cluster.running(members), Programs(hosts="") as programs:
+        # The program is to lose the leader, and it is the first server whose feed it asks.
+        leader = members.leader()
+        order = [leader, *members.followers(leader)]
+        proxies = [programs.enter_context(OpcodeProxy(member.port)) for member in order]
+        ports = {2181 + at: proxy.port for at, proxy in enumerate(proxies)}
+        ports.update({8080 + at: member.admin_port for at, member in enumerate(order)})
+        client = protocol.opened(order[1].port, timeout=40000)
+        lock = f"/locks/{language}"
+        for path in ("/app", "/app/config", "/app/config/db", "/locks", lock):
+            same(client.create(path, b"db1").error, 0, f"create {path}")
+        holder = client.create(f"{lock}/{CONTENDERS[language]}", flags=EPHEMERAL_SEQUENTIAL).body[0]
+
+        program = start_program(programs, manual.page("languages.md", ports), language)
+        fence = contender_czxid(client, program, lock, holder)
+        waiting.until(lambda: any(holder.encode() in member.four_letter_word("wchp") for member in order), SECONDS,
+                      "the program watches the holder")
+        same(client.set("/app/config/db", b"db2").error, 0, "a write by the holder")
+        same(program.lines(), [], "what it prints before it has the lock")
+        same(client.delete(holder).error, 0, "the release")
+        expected = [f"fence {fence}, db db2", "data_changed /app/config/db"]
+        program.line("data_changed", SECONDS)
+        same(client.children(lock).body[0], [], "contenders after the program's release")
+        check(sum(proxy.opcodes[AUTH] for proxy in proxies) > 0, "no server was asked for the read level")
+
+        for number in range(6):
+            if number == 3:
+                leader.kill()
+            same(client.create(f"/app/n{number}").error, 0, "a create")
+            expected.append(f"created /app/n{number}")
+        same(client.create("/elsewhere").error, 0, "a create outside /app")
+        same(client.delete("/app/n0").error, 0, "a delete")
+        program.line("deleted", SECONDS)
+        same(program.lines(), [*expected, "deleted /app/n0"], "what it prints")
+
+
+def main():
+    parser = servers.arguments(__doc__)
+    parser.add_argument("languages", nargs="+", choices=list(CONTENDERS))
+    options = parser.parse_args()
+    report = cases.Report(options.only)
+    for language in options.languages:
+        report.run(language, run_program, options, language)
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()
