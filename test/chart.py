@@ -1,7 +1,11 @@
 #!/usr/bin/python3
 """What the Helm chart (docs/kubernetes.md) renders and refuses. test/kubernetes.py installs it on a real cluster."""
 
+import os
+import pathlib
 import re
+import subprocess
+import tempfile
 
 from harness import cases, servers
 from harness.cases import check, same
@@ -184,6 +188,28 @@ def refuses_invalid_values(helm):
         check(done.returncode != 0 and phrase in done.stderr, f"{values} gives {done.returncode}: {done.stderr}")
 
 
+def release_files(helm):
+    """The parts of packaging/build-release that compile nothing."""
+    version = re.search(r"^version: (.*)", (CHART / "Chart.yaml").read_text(), re.MULTILINE)[1]
+    with tempfile.TemporaryDirectory(prefix="quorate-test-release-") as home:
+        output = pathlib.Path(home, "dist")
+
+        def build(tag):
+            words = ["--tag", tag, "--output", output, "chart", "notes", "checksums"]
+            path = f"{os.path.dirname(helm)}:{os.environ['PATH']}"
+            return subprocess.run([servers.ROOT / "packaging/build-release", *words], capture_output=True, text=True,
+                                  env={"PATH": path, "HOME": home}, timeout=300, check=False)
+
+        done = build("v0.0.1")
+        check(done.returncode == 2 and version in done.stderr and not output.exists(), f"another tag: {done}")
+        done = build(f"v{version}")
+        same(done.returncode, 0, f"exit code: {done.stderr}")
+        sums = subprocess.run(["sha256sum", "-c", "SHA256SUMS"], cwd=output, capture_output=True, text=True, check=True)
+        same(sums.stdout, f"quorate-{version}.tgz: OK\n", "the checksums")
+        section = (servers.ROOT / "CHANGELOG.md").read_text().split(f"\n## {version}")[1].split("\n## ")[0]
+        same((output / "NOTES.md").read_text().strip(), section.partition("\n")[2].strip(), "the notes")
+
+
 def main():
     options = servers.arguments(__doc__.splitlines()[0]).parse_args()
     report = cases.Report(options.only)
@@ -202,6 +228,7 @@ def main():
     report.run("scaling restarts no pod", scaling_keeps_the_template, helm)
     report.run("the values of the released chart still render", released_values, helm)
     report.run("invalid values are refused", refuses_invalid_values, helm)
+    report.run("a release has the chart, its notes and checksums", release_files, helm)
     return report.finish()
 
 

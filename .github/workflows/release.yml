@@ -1,0 +1,75 @@
+# A tag such as v0.3.0 builds the files of a release, and attaches them to a draft. A manual run only builds them.
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  TAG: ${{ github.event_name == 'push' && github.ref_name || '' }}
+
+jobs:
+  # The package depends on the libraries of the system that builds it.
+  on-debian:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container: debian:12
+    strategy:
+      matrix:
+        part: [package, playground]
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates dpkg-dev git
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: git config --system --add safe.directory '*'
+      - uses: mamba-org/setup-micromamba@v2
+        if: matrix.part == 'playground'
+        with:
+          init-shell: none
+      - run: tools/setup.sh run
+      - run: packaging/build-release --tag "$TAG" ${{ matrix.part }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.part }}
+          path: build/dist/
+          if-no-files-found: error
+
+  # The runner has Docker and Helm.
+  on-runner:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: packaging/build-release --tag "$TAG" chart image
+      - uses: actions/upload-artifact@v4
+        with:
+          name: chart-and-image
+          path: build/dist/
+          if-no-files-found: error
+
+  draft:
+    if: github.event_name == 'push'
+    needs: [on-debian, on-runner]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          path: build/dist
+          merge-multiple: true
+      - run: packaging/build-release --tag "$TAG" notes checksums
+      - run: gh release create "$TAG" --draft --verify-tag --title "Quorate ${TAG#v}" --notes-file build/dist/NOTES.md build/dist/quorate* build/dist/SHA256SUMS
+        env:
+          GH_TOKEN: ${{ github.token }}
