@@ -87,7 +87,7 @@ class Counters:
 
     def leader(self):
         def agreed():
-            leaders = {self.ask(number, "status") for number in MEMBERS}
+            leaders = {self.ask(number, "status").split(",")[0] for number in MEMBERS}
             return len(leaders) == 1 and int(leaders.pop().split()[1])
 
         return waiting.until(agreed, 60, "all three know one leader")
@@ -137,7 +137,7 @@ def wiped_member_rejoins_and_votes(folder):
         shutil.rmtree(counters.folder / str(wiped))
         counters.start(wiped)
         same(counters.number(wiped, "get"), 3, "the value at the wiped member")
-        waiting.until(lambda: counters.ask(wiped, "status").endswith(" of 3"), 60, "it has its vote again")
+        waiting.until(lambda: counters.ask(wiped, "status").endswith(", voting"), 60, "it has its vote again")
         counters.kill(wiped % 3 + 1)
         same(counters.number(wiped, "add"), next(values), "the reply of the remaining two")
 

@@ -37,7 +37,7 @@ int main(int argc, char** argv) {
   for (std::string line; std::getline(std::cin, line);) {
     const rsm::Status status = member->status();
     rsm::Result<std::string> reply =
-        "leader " + std::to_string(status.leader) + " of " + std::to_string(status.members.size());
+        "leader " + std::to_string(status.leader) + (status.is_voter ? ", voting" : ", not voting");
     if (line == "add") {
       reply = member->write("add");
     } else if (line == "get") {

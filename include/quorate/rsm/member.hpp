@@ -39,8 +39,8 @@ struct Options {
   std::uint32_t id = 0;
   // It is created if it is missing, and must otherwise be empty or this member's own.
   std::filesystem::path directory{};
-  // The first start needs all of them, each with the same list. Later the list only says where they are, and
-  // set_members() decides who belongs to the group.
+  // The first start needs all of them, each with the same list. Keep every member's list equal to the group: a leader
+  // admits an empty member that its list names, and listed members that all lose their disks found a new group.
   Members members{};
   // Links between members always use TLS 1.3, with a key that is derived from `application` and this secret. Without a
   // secret, anybody who reaches the port and knows the application's name can pose as a member.
@@ -56,13 +56,17 @@ struct Options {
 };
 
 struct Status {
-  bool is_serving = false;         // It has caught up since its start, is a member, and knows a leader.
-  std::uint32_t leader = 0;        // 0: none is known.
-  std::uint64_t term = 0;          // It rises with every election.
-  std::uint64_t applied = 0;       // The index of the last entry that this member has applied.
-  Members members{};               // The voters as of that entry. It is empty until the member has found its group.
-  bool is_repairing = false;       // Damage has cost it entries, which it is fetching from the others.
-  std::optional<Error> failure{};  // Why it has stopped. Destroy it, remove the cause, and open it again.
+  bool is_serving = false;  // It has caught up since its start, knows a leader, and has not been removed.
+  // It has caught up, and has its vote with this very directory. Only then has a new or replaced member arrived.
+  bool is_voter = false;
+  std::uint32_t leader = 0;   // 0: none is known.
+  std::uint64_t term = 0;     // It rises with every election.
+  std::uint64_t applied = 0;  // The index of the last entry that this member has applied.
+  Members members{};          // The voters as of that entry. It is empty until the member has caught up.
+  bool is_disk_full = false;  // It refuses writes and falls behind, until there is space again.
+  bool is_repairing = false;  // Damage has cost it entries, which it is fetching from the others.
+  // Why it has stopped. Destroy it, remove the cause, and open it again.
+  std::optional<Error> failure{};
 };
 
 class Runner;
@@ -90,9 +94,10 @@ class MemberBase {
                                          Timeout timeout = default_timeout);
 
   // Makes these the members, and returns when the change is committed. Open a new member first, with an empty directory
-  // and the new list. It gets its vote once it has caught up. A removed member refuses all calls.
+  // and the new list. It gets its vote once it has caught up. A removed member refuses all calls. Give every
+  // member the new list at its next start. A group of one grows differently: open it again with the longer list.
   // Errors: `refused` if another change is under way, a new member is absent for 30 s, or the new members would have no
-  // working majority; `unknown` as for a write; `invalid` for a malformed list.
+  // working majority; `unknown` as for a write; `invalid` for a malformed list, or at a member that lists only itself.
   Result<void> set_members(const Members& members, Timeout timeout = std::chrono::minutes(1));
   [[nodiscard]] Result<void> set_members_async(const Members& members, Callback<void> done,
                                                Timeout timeout = std::chrono::minutes(1));
@@ -119,7 +124,7 @@ class Member : public MemberBase {
  public:
   // Opens the port and the directory, loads the newest snapshot, and starts the member. It does not wait for the other
   // members, unless only they can replace a damaged directory; then it waits for up to 30 s.
-  // Errors: `invalid`, `unusable` and `damaged`.
+  // Errors: `invalid`, `unusable` and `damaged`; `failed` if the state machine's constructor throws.
   [[nodiscard]] static Result<Member> open(Options options) {
     Result<std::shared_ptr<Runner>> runner = start(std::move(options), make_empty<Machine>);
     if (!runner) {
@@ -145,6 +150,9 @@ class Member : public MemberBase {
   }
   // The state is valid only while `done` runs.
   [[nodiscard]] Result<void> read_async(Callback<const Machine*> done, Timeout timeout = default_timeout) {
+    if (!done) {
+      return read_state_async(nullptr, timeout);
+    }
     return read_state_async(
         [done = std::move(done)](Result<const StateMachine*> state) mutable {
           done(state ? Result<const Machine*>(&typed(**state)) : std::unexpected(std::move(state.error())));

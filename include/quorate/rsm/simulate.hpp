@@ -52,8 +52,12 @@ struct Subject {
 // `invariant` must hold for the empty state and after every command. `observe` describes what your reads can see, so
 // that a field which affects no reply is compared too. Both are optional.
 //
+// One of the objects sees clocks that are years off. For that, Quorate::rsm_simulate defines clock_gettime(),
+// gettimeofday() and time() in the test program; they are unchanged outside of that object's apply(). All objects live
+// in one process, so a static variable is found only if it makes them differ: one that is set once is not.
+//
 // It stops at the first failure, and prints Report::message to standard error. It takes at least a second, because it
-// applies the first run's log once more to notice a clock that counts seconds. Call it on one thread at a time.
+// applies the first run's log once more at the end. Call it on one thread at a time.
 template <std::derived_from<StateMachine> Machine>
 [[nodiscard]] Report simulate(Seeds seeds, std::function<std::string(Random&)> next_command,
                               std::function<bool(const Machine&)> invariant = {},

@@ -62,11 +62,12 @@ class StateMachine {
   virtual void save(RecordWriter& out) const = 0;
 
   // Reads what save() wrote, into a new object and possibly on another thread. If it returns an error or throws, the
-  // object is discarded: a start then fails with Code::unusable, and a snapshot from the leader is refused.
+  // object is discarded: a start then fails with Code::unusable, and a running member stops.
   virtual Result<void> load(RecordReader& in) = 0;
 
   // Optional: a hash of the state that is cheap to get, such as one that apply() keeps up to date. Members compare it
-  // every 512 entries. One that differs from the majority fetches the leader's state, at most once a day.
+  // every 512 entries. One that differs from the majority fetches the leader's state, at most once a day, and all stop
+  // if there is no majority. Versions of your program that run together must compute it alike.
   [[nodiscard]] virtual std::uint64_t digest() const { return 0; }
 };
 

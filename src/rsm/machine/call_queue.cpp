@@ -31,7 +31,7 @@ void CallQueue::take_while(const std::function<bool(Call&)>& take) {
   }
 }
 
-void CallQueue::expire(MonoTime now) {
+void CallQueue::expire(MonoTime now, const char* reason) {
   std::vector<Call> expired;
   {
     const std::scoped_lock lock(mutex_);
@@ -47,7 +47,7 @@ void CallQueue::expire(MonoTime now) {
     }
   }
   for (Call& call : expired) {
-    call.fail({Code::refused, "this member had no leader, or no room for the call, until the timeout"});
+    call.fail({Code::refused, reason});
   }
 }
 

@@ -40,8 +40,8 @@ class CallQueue {
   Result<bool> push(Call&& call);
   // Offers the calls in order, and removes them while `take` returns true. It must not use the queue.
   void take_while(const std::function<bool(Call&)>& take);
-  // Refuses the calls whose deadline has passed.
-  void expire(MonoTime now);
+  // Refuses the calls whose deadline has passed, with this reason.
+  void expire(MonoTime now, const char* reason);
   // Refuses all calls with this reason, now and from now on.
   void close(const std::string& reason);
   [[nodiscard]] bool empty() const;

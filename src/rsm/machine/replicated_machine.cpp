@@ -39,6 +39,25 @@ bool ReplicatedMachine::is_serving() const {
   return node_.is_serving() && node_.core().leader() != NodeId{} && !node_.is_halted() && !is_removed();
 }
 
+bool ReplicatedMachine::is_voter() const {
+  const raft::Config& own = node_.core().config();
+  const raft::Member* const member = raft::find_member(node_.state().configuration(), own.self);
+  return node_.is_serving() && member != nullptr && member->role == raft::MemberRole::voter &&
+         member->incarnation_high == own.incarnation.value_or(raft::Incarnation{}).high;
+}
+
+// Without a majority nobody knows which state is right, so no member can heal itself.
+void ReplicatedMachine::notice_failure() {
+  if (const std::optional<Index> disputed = node_.stats().disputed_at; disputed && !failure_) {
+    failure_ = fmt::format(
+        "no majority of the members has the same digest() after index {}. Either apply() is not deterministic, or "
+        "their versions compute digest() differently",
+        raw(*disputed));
+  }
+  const std::scoped_lock lock(refusal_mutex_);
+  failure_ = failure_ ? failure_ : refusal_;
+}
+
 void ReplicatedMachine::take_calls(CallQueue& waiting, MonoTime now) {
   if (is_serving()) {
     waiting.take_while([this, now](Call& call) { return calls_.take(call, now); });
@@ -54,7 +73,12 @@ void ReplicatedMachine::take_calls(CallQueue& waiting, MonoTime now) {
   }
   if (now >= next_expiry_) {
     next_expiry_ = after_ms(now, waiting_expiry_ms);
-    waiting.expire(now);
+    notice_failure();
+    waiting.expire(
+        now, node_.core().leader() == NodeId{}
+                 ? "there was no leader until the timeout; a majority of the members must run and reach each other"
+             : !node_.is_serving() ? "this member had not caught up, or its group was not complete, until the timeout"
+                                   : "too many calls were under way until the timeout");
   }
   calls_.tick(now);
 }
@@ -172,7 +196,10 @@ void ReplicatedMachine::begin_snapshot(formats::ItemWriter write) {
 }
 
 std::unique_ptr<node::DetachedState> ReplicatedMachine::load() const {
-  return std::make_unique<LoadedState>(make_);
+  return std::make_unique<LoadedState>(make_, [this](const std::string& why) {
+    const std::scoped_lock lock(refusal_mutex_);
+    refusal_ = "it cannot use the leader's snapshot, because " + why;
+  });
 }
 
 void ReplicatedMachine::install(const formats::SnapshotHeader& /*header*/, node::DetachedState& state) {

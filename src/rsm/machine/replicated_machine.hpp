@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 
@@ -35,7 +36,9 @@ class ReplicatedMachine final : private node::Application {
   // This member has caught up, and its log says that it has been removed since.
   [[nodiscard]] bool is_removed() const;
   [[nodiscard]] bool is_serving() const;
-  // The user's code has failed. Nothing may be applied or read any more.
+  // It has caught up, and its own data directory has a vote.
+  [[nodiscard]] bool is_voter() const;
+  // The user's code has failed, or the members' states differ. Nothing may be applied or read any more.
   [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
 
  private:
@@ -44,6 +47,7 @@ class ReplicatedMachine final : private node::Application {
   void request_members(const node::Committed& committed);
   void refuse_members(const node::Committed& committed);
   void follow_members();
+  void notice_failure();
   [[nodiscard]] std::uint64_t digest() const override { return machine_->digest(); }
   [[nodiscard]] node::StateSize size() const override;
   [[nodiscard]] Settings settings() const override { return {.last_time = state_.time, .allows_reconfig = true}; }
@@ -58,6 +62,8 @@ class ReplicatedMachine final : private node::Application {
   StateMachine* machine_;  // That of `state_`.
   Observer observer_;
   std::optional<std::string> failure_;
+  mutable std::mutex refusal_mutex_;
+  mutable std::optional<std::string> refusal_;  // Of the leader's snapshot, by the user's load() on a disk thread.
   node::Node node_;
   OpenCalls calls_{node_};
   MonoTime next_expiry_{};

@@ -200,6 +200,9 @@ quorate::Result<void> LoadedState::finish() {
   }
   if (!records.mistake.empty()) {
     refusal_ = {ErrorCode::unsupported, "the state machine's load() failed: " + records.mistake};
+    if (on_refusal_) {
+      on_refusal_(refusal_->message);
+    }
     return std::unexpected(*refusal_);
   }
   return {};

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <quorate/rsm/state_machine.hpp>
@@ -35,7 +36,11 @@ quorate::Result<std::uint64_t> save_state(const StateMachine& machine, WallTime 
 // A state that is not in use. It is empty until its sink has taken a whole snapshot.
 class LoadedState final : public node::DetachedState {
  public:
-  explicit LoadedState(Factory make) : make_(make) {}
+  using OnRefusal = std::function<void(const std::string& why)>;
+
+  // `on_refusal` is called on the loading thread.
+  explicit LoadedState(Factory make, OnRefusal on_refusal = nullptr)
+      : make_(make), on_refusal_(std::move(on_refusal)) {}
 
   [[nodiscard]] formats::SnapshotSink sink() override;
 
@@ -52,6 +57,7 @@ class LoadedState final : public node::DetachedState {
   quorate::Result<void> finish();
 
   Factory make_;
+  OnRefusal on_refusal_;
   std::optional<quorate::Error> refusal_;
   std::unique_ptr<StateMachine> machine_;
   std::deque<std::string> blocks_;  // load() pulls its records, so they wait here until all have come.

@@ -73,6 +73,11 @@ Result<void> MemberBase::set_members_async(const Members& members, Callback<void
   if (!lines || !done) {
     return lines ? no_callback() : std::unexpected(lines.error());
   }
+  if (runner_->lists_only_itself() && members.size() > 1) {
+    return error(Code::invalid,
+                 "this member lists only itself, so it would found a second group after losing its disk. Open it again "
+                 "with the new list; it then adds the new members by itself");
+  }
   auto on_reply = [done = std::move(done)](Result<std::string> reply) mutable {
     done(reply ? Result<void>() : std::unexpected(std::move(reply.error())));
   };

@@ -57,7 +57,7 @@ Result<MemberLoop::Sequel> MemberLoop::run() {
   }
   {
     const std::scoped_lock lock(shared_.mutex);
-    shared_.status.is_serving = false;
+    shared_.status.is_serving = shared_.status.is_voter = false;
     shared_.status.failure = *end ? std::nullopt : std::optional(end->error());
   }
   machine_.calls().abandon(!*end                   ? "the member has stopped: " + end->error().message
@@ -194,11 +194,14 @@ void MemberLoop::publish() {
   const std::scoped_lock lock(shared_.mutex);
   Status& status = shared_.status;
   status.is_serving = machine_.is_serving();
+  status.is_voter = machine_.is_voter();
+  status.is_disk_full = node_.disk().disk_space() != node::DiskSpace::enough;
   status.leader = static_cast<std::uint32_t>(raw(node_.core().leader()));
   status.term = raw(node_.core().term());
   status.applied = raw(node_.applied());
   status.is_repairing = node_.core().repair().is_active();
-  if (const node::AppliedState& applied = node_.state(); published_members_ != applied.configuration_entry()) {
+  if (const node::AppliedState& applied = node_.state();
+      node_.is_serving() && published_members_ != applied.configuration_entry()) {
     published_members_ = applied.configuration_entry();
     status.members = members_of(node::servers_of(applied.configuration()));
   }

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "base/checksum.hpp"
 #include "base/text.hpp"
 #include "host/peers/founding_stage.hpp"
 #include "host/peers/rejoin_stage.hpp"
@@ -38,9 +39,29 @@ Result<std::vector<net::Listener>> open_port(const Settings& settings) {
   return listeners;
 }
 
-// The file `application` holds the name. It is written before anything else, so a directory that has other files but
-// not this one was made by another program.
-quorate::Result<void> claim_directory(const Settings& settings, storage::Disk& disk) {
+// The name and its checksum, so that damage can be told from another name.
+std::string claim_of(std::string_view application) {
+  return fmt::format("{}\n{:016x}\n", application, checksum(application));
+}
+
+bool holds_other_claim(storage::Disk& disk, const std::string& path) {
+  constexpr std::size_t claim_bytes_max = 512;
+  const auto file = disk.open(path, storage::Disk::Open::existing);
+  std::string text(claim_bytes_max, '\0');
+  text.resize(file ? (*file)->read(0, text).value_or(0) : 0);
+  const std::size_t tail_bytes = claim_of("").size();
+  return text.size() > tail_bytes && text == claim_of(text.substr(0, text.size() - tail_bytes));
+}
+
+quorate::Result<void> write_claim(const Settings& settings, storage::Disk& disk) {
+  const auto written =
+      storage::write_whole_file(disk, settings.start.paths.data, application_file, claim_of(settings.application));
+  return written ? quorate::Result<void>() : std::unexpected(written.error());
+}
+
+// The file `application` is written before anything else. Returns false if the directory has an identity, and that file
+// is damaged or missing: the recovery then shows whether the data is a member's or a server's.
+quorate::Result<bool> claim_directory(const Settings& settings, storage::Disk& disk) {
   const std::string& directory = settings.start.paths.data;
   const quorate::Result<void> made = disk.make_directory(directory);
   const quorate::Result<std::vector<std::string>> names = made ? disk.list(directory) : std::unexpected(made.error());
@@ -48,12 +69,15 @@ quorate::Result<void> claim_directory(const Settings& settings, storage::Disk& d
     return std::unexpected(names.error());
   }
   const std::string path = directory + "/" + application_file;
-  if (std::ranges::count(*names, application_file) > 0) {
-    if (storage::holds_text(disk, path, settings.application)) {
-      return {};
-    }
+  if (storage::holds_text(disk, path, claim_of(settings.application))) {
+    return true;
+  }
+  if (holds_other_claim(disk, path)) {
     return failure(ErrorCode::refused, fmt::format("{} does not name the application \"{}\"; choose another directory",
                                                    path, settings.application));
+  }
+  if (std::ranges::count(*names, "identity") > 0) {
+    return false;
   }
   const auto is_foreign = [](const std::string& name) {
     return name != "lost+found" && !name.starts_with(std::string(application_file) + ".");
@@ -61,11 +85,10 @@ quorate::Result<void> claim_directory(const Settings& settings, storage::Disk& d
   if (const auto found = std::ranges::find_if(*names, is_foreign); found != names->end()) {
     return failure(
         ErrorCode::refused,
-        fmt::format("{} holds \"{}\" but no file \"{}\", so it is not a member's directory; choose an empty one",
-                    directory, *found, application_file));
+        fmt::format("{} holds \"{}\", and is not a member's directory; choose an empty one", directory, *found));
   }
-  const auto written = storage::write_whole_file(disk, directory, application_file, settings.application);
-  return written ? quorate::Result<void>() : std::unexpected(written.error());
+  const quorate::Result<void> written = write_claim(settings, disk);
+  return written ? quorate::Result<bool>(true) : std::unexpected(written.error());
 }
 
 std::unexpected<Error> error_of(host::StartFailure failure) {
@@ -149,7 +172,8 @@ Result<OpenedMember> open_member(const Settings& settings, Factory make, storage
   if (!listeners) {
     return std::unexpected(std::move(listeners.error()));
   }
-  if (const quorate::Result<void> claimed = claim_directory(settings, disk); !claimed) {
+  const quorate::Result<bool> claimed = claim_directory(settings, disk);
+  if (!claimed) {
     return error(Code::unusable, claimed.error().message);
   }
   if (std::optional<host::StartFailure> damage = find_lone_damage(settings.start, disk)) {
@@ -160,6 +184,16 @@ Result<OpenedMember> open_member(const Settings& settings, Factory make, storage
   host::Started<host::OpenedData> data = host::open_data(settings.start, disk, start);
   if (!data) {
     return error_of(std::move(data.error()));
+  }
+  if (!data->is_sole_voter && settings.start.cluster.servers.size() == 1) {
+    return error(
+        Code::invalid,
+        "this member belongs to a larger group, but Options::members lists only itself. List the others, or it "
+        "would found a second group after losing its disk");
+  }
+  if (const quorate::Result<void> written = *claimed ? quorate::Result<void>() : write_claim(settings, disk);
+      !written) {
+    return error(Code::unusable, written.error().message);
   }
   opened.data = std::move(*data);
   return opened;

@@ -15,6 +15,10 @@ namespace {
 
 constexpr std::chrono::hours timeout_max{24 * 365};  // A longer one would overflow the clock.
 
+constexpr const char* no_group_yet =
+    "this member had not joined its group until the timeout; the others must run, with the same application, secret "
+    "and list of members";
+
 thread_local const Runner* running_here = nullptr;
 
 // The program's signals go to the program's threads. The disk threads inherit this mask.
@@ -97,7 +101,7 @@ Result<void> Runner::serve() {
   storage::PosixDisk disk;
   const host::WaitHooks hooks{.should_stop = [this] { return shared_.must_stop.load(); },
                               .on_waiting = [this] { announce({}); },
-                              .attend = [this](MonoTime now) { shared_.calls.expire(now); }};
+                              .attend = [this](MonoTime now) { shared_.calls.expire(now, no_group_yet); }};
   for (;;) {
     Result<OpenedMember> opened = open_member(settings_, make_, disk, hooks);
     if (!opened) {

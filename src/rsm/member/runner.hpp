@@ -22,6 +22,7 @@ class Runner {
 
   // Sets the call's deadline. Errors: refused.
   Result<void> submit(Call&& call, Timeout timeout);
+  [[nodiscard]] bool lists_only_itself() const { return settings_.peers.cluster.servers.size() == 1; }
   [[nodiscard]] bool is_own_thread() const;
   [[nodiscard]] Shared& shared() { return shared_; }
 

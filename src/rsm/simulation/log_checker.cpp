@@ -7,7 +7,7 @@ namespace quorate::rsm {
 
 namespace {
 
-constexpr std::size_t shown_commands_max = 20;
+constexpr std::size_t shown_commands_max = 50;
 
 }  // namespace
 
@@ -133,11 +133,12 @@ std::string LogChecker::explain() const {
   const std::vector<LoggedCommand> few = shrink_log(subject_, log_);
   const std::optional<std::string> wrong = Replay(subject_).run(few);
   std::string text = wrong.value_or(failure_.value_or(""));
-  if (wrong && !few.empty() && few.size() <= shown_commands_max) {
+  if (wrong && !few.empty()) {
     text += ".\nThese commands show it, from the empty state:";
-    for (const LoggedCommand& command : few) {
+    for (const LoggedCommand& command : std::span(few).first(std::min(few.size(), shown_commands_max))) {
       text += "\n  " + quote(command.bytes);
     }
+    text += few.size() > shown_commands_max ? fmt::format("\n  and {} more", few.size() - shown_commands_max) : "";
   }
   return text;
 }

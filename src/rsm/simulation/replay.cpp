@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/checksum.hpp"
+#include "rsm/simulation/skewed_clocks.hpp"
 
 namespace quorate::rsm {
 
@@ -21,6 +22,11 @@ class RecordCollector final : public RecordWriter {
   void write(std::string_view record) override { records.emplace_back(record); }
   std::vector<std::string> records;
 };
+
+std::string apply_in_another_year(StateMachine& machine, const Command& command) {
+  const SkewedClocks skewed;
+  return machine.apply(command);
+}
 
 }  // namespace
 
@@ -76,14 +82,14 @@ std::optional<std::string> Replay::apply(const Command& command) {
   try {
     wrong = step(command);
   } catch (...) {
-    wrong = "the state machine threw: " + describe_exception();
+    wrong = "the state machine or a function of the test threw: " + describe_exception();
   }
   return wrong ? std::optional(fmt::format("at the command {}, {}", quote(command.bytes), *wrong)) : std::nullopt;
 }
 
 std::optional<std::string> Replay::step(const Command& command) {
   reply_ = reference_->apply(command);
-  if (const std::string other = twin_->apply(command); other != reply_) {
+  if (const std::string other = apply_in_another_year(*twin_, command); other != reply_) {
     return fmt::format("two objects with the same history reply {} and {}. {}", quote(reply_), quote(other),
                        impure_advice);
   }

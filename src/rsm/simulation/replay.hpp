@@ -1,7 +1,7 @@
 #pragma once
 
-// Replay applies a log to three objects of a user's state machine, and says how they differ. Two are treated alike, so
-// they differ only if apply() is not deterministic. The third is saved and loaded before each command.
+// Replay applies a log to three objects of a user's state machine, and says how they differ. Two differ only in their
+// clocks, which a deterministic apply() does not read. The third is saved and loaded before each command.
 
 #include <cstdint>
 #include <memory>

@@ -177,9 +177,15 @@ TEST_F(Group, a_call_without_a_majority_is_refused_or_unknown) {
 TEST_F(Group, members_are_added_and_removed_and_a_removed_one_can_return) {
   open_all(list({1}));
   write_many(1, 120);
-  open(options(2, list({1, 2, 3})));
+  EXPECT_EQ(code_of(at(1).set_members(list({1, 2}))), Code::invalid) << "its own list would stay at one";
+  open_all(list({1, 2}));
+  ASSERT_TRUE(becomes_true([this] { return at(2).status().is_voter; }));
+  members_.erase(1);
+  EXPECT_THAT(message_of(Member<Lines>::open(options(1, list({1})))), HasSubstr("belongs to a larger group"));
+  open(options(1, list({1, 2})));
   open(options(3, list({1, 2, 3})));
-  ASSERT_EQ(code_of(at(1).set_members(list({1, 2, 3}))), std::nullopt);
+  EXPECT_FALSE(at(3).status().is_voter);
+  ASSERT_EQ(code_of(at(1).set_members(list({1, 2, 3}), 60s)), std::nullopt);
   EXPECT_EQ(at(1).status().members, list({1, 2, 3}));
   EXPECT_EQ(lines_at(3).size(), 120U);
   EXPECT_TRUE(at(3).set_members(list({1, 2, 3}))) << "nothing changes";
@@ -197,12 +203,16 @@ TEST_F(Group, a_member_with_a_damaged_or_lost_disk_gets_everything_back) {
   ASSERT_EQ(lines_at(3).size(), 120U);
   members_.erase(3);
   damage(3, "log");
+  std::ofstream(options(3, {}).directory / "application") << "noise";
   open(options(3, list({1, 2, 3})));
   EXPECT_EQ(lines_at(3), lines_at(1));
   members_.erase(2);
   std::filesystem::remove_all(options(2, {}).directory);
   open(options(2, list({1, 2, 3})));
   EXPECT_EQ(lines_at(2), lines_at(1));
+  ASSERT_TRUE(becomes_true([this] { return at(2).status().is_voter; }));
+  members_.erase(1);
+  write_many(2, 1);
   EXPECT_EQ(code_of(at(2).accept_loss()), Code::refused);
 }
 
@@ -258,6 +268,7 @@ TEST_F(Group, options_that_make_no_sense_are_invalid) {
 
 TEST_F(Group, a_callback_cannot_wait_but_may_close_its_member) {
   open_all(list({1}));
+  EXPECT_EQ(code_of(at(1).read_async(nullptr)), Code::invalid);
   std::promise<std::optional<Code>> inner;
   const auto wait_inside = [&](const Result<std::string>& /*reply*/) { inner.set_value(code_of(at(1).write("b"))); };
   ASSERT_TRUE(at(1).write_async("a", wait_inside));
@@ -275,6 +286,39 @@ TEST_F(Group, a_callback_cannot_wait_but_may_close_its_member) {
   is_submitted.set_value();
   EXPECT_EQ(size.get_future().get(), 1U);
   EXPECT_TRUE(becomes_true([this] { return Member<Lines>::open(options(1, list({1}))).has_value(); }));
+}
+
+TEST_F(Group, members_stop_and_say_so_if_no_majority_has_one_digest) {
+  struct Different : Lines {
+    [[nodiscard]] std::uint64_t digest() const override { return reinterpret_cast<std::uintptr_t>(this); }
+  };
+  std::vector<Member<Different>> members;
+  for (const std::uint32_t id : {1U, 2U, 3U}) {
+    members.push_back(Member<Different>::open(options(id, list({1, 2, 3}))).value());
+  }
+  for (int each = 0; each < 600; ++each) {
+    (void)members.front().write_async("a", [](const Result<std::string>& /*reply*/) {}, 60s);
+  }
+  EXPECT_TRUE(has_logged("the member has stopped: no majority of the members has the same digest()"));
+  EXPECT_TRUE(std::ranges::any_of(members, [](const auto& member) { return member.status().failure.has_value(); }));
+}
+
+TEST_F(Group, a_member_that_cannot_load_the_leaders_snapshot_stops_and_says_so) {
+  open_all(list({1, 2, 3}));
+  for (int each = 0; each < 4; ++each) {
+    ASSERT_TRUE(at(1).write(std::string(600'000, 'x'), 60s));
+  }
+  const auto has_first_segment = [this](std::uint32_t id) {
+    return std::filesystem::exists(options(id, {}).directory / "log/00000000000000000001.log");
+  };
+  ASSERT_TRUE(becomes_true([&] { return at(1).write("a", 60s) && !has_first_segment(1) && !has_first_segment(2); }));
+  members_.clear();
+  std::filesystem::remove_all(options(3, {}).directory);
+  open(options(1, list({1, 2, 3})));
+  open(options(2, list({1, 2, 3})));
+  const Member<Unloadable> third = Member<Unloadable>::open(options(3, list({1, 2, 3}))).value();
+  ASSERT_TRUE(becomes_true([&third] { return third.status().failure.has_value(); }));
+  EXPECT_THAT(third.status().failure->message, HasSubstr("another format"));
 }
 
 TEST_F(Group, an_exception_from_apply_stops_the_member_and_not_the_process) {

@@ -112,7 +112,16 @@ TEST(Simulate, finds_a_clock_in_apply_even_if_it_counts_seconds) {
     std::string apply(const Command& /*command*/) override { return std::to_string(std::time(nullptr)); }
   };
   EXPECT_THAT(failure_of<Fine>(), ::testing::HasSubstr("a clock"));
-  EXPECT_THAT(failure_of<Coarse>({1, 1}), ::testing::HasSubstr("replies \""));
+  EXPECT_THAT(failure_of<Coarse>({1, 1}), ::testing::HasSubstr("repl"));
+}
+
+TEST(SimulateClocks, finds_a_deadline_that_is_compared_with_the_real_clock) {
+  struct Leasing : Tickets {
+    std::string apply(const Command& command) override {
+      return std::chrono::system_clock::now() < command.time + std::chrono::seconds(5) ? "live" : "expired";
+    }
+  };
+  EXPECT_THAT(failure_of<Leasing>({1, 1}), ::testing::HasSubstr("\"expired\" and \"live\""));
 }
 
 TEST(Simulate, finds_a_static_variable) {

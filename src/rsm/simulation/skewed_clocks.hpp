@@ -1,0 +1,16 @@
+#pragma once
+
+// While a SkewedClocks exists, the clocks of its thread are years off. A state machine that compares the real time with
+// Command::time would otherwise give the same answer in every object, because no real time passes in a simulation.
+
+namespace quorate::rsm {
+
+class SkewedClocks {
+ public:
+  SkewedClocks();
+  ~SkewedClocks();
+  SkewedClocks(const SkewedClocks&) = delete;
+  SkewedClocks& operator=(const SkewedClocks&) = delete;
+};
+
+}  // namespace quorate::rsm
