@@ -2,10 +2,11 @@
 # They need Debian's python3 with python3-kazoo, zookeeper, libzookeeper-mt-dev and a C compiler.
 
 # The tests that also run against a binary with sanitizers (./check --long sanitize and threads), and the samples of the strict tier.
-set(address_sample history top console_api console_cluster monitoring tls live_layouts)
+set(address_sample history top console_api console_cluster monitoring tls)
 set(address_tests ${address_sample}
   commands everyday command_input connecting subtrees undo wrappers backups backup_restore doctor why migration import_files up rescue
-  admin_http console_subtrees logins certificate_rules peer_security history_faults journal live_migration client applications reconfig)
+  admin_http console_subtrees logins certificate_rules peer_security history_faults journal live_migration live_layouts client applications
+  reconfig)
 set(thread_sample client golden_loops console_api console_cluster leader_dies sasl history)
 set(thread_tests ${thread_sample}
   commands wrappers backup_restore admin_http console_subtrees logins monitoring caps top tls peer_security links
@@ -165,9 +166,12 @@ foreach(label IN LISTS quick)
   set_property(TEST process_${label} APPEND PROPERTY LABELS quick)
 endforeach()
 
-# These repeat a test of the strict tier against ZooKeeper, and take minutes. ./check --long differential runs them.
-foreach(label IN ITEMS everyday wrappers large_directories ensemble_auth)
-  set_property(TEST process_${label}_zookeeper APPEND PROPERTY LABELS long)
+# These keep ZooKeeper or several clusters busy for minutes, and most of them repeat a test of the strict tier in another setting.
+# ./check --long differential runs them.
+set(long everyday_zookeeper wrappers_zookeeper large_directories_zookeeper ensemble_auth_zookeeper history_zookeeper
+  commands_zookeeper differential_loops certificate_rules live_layouts scaling)
+foreach(label IN LISTS long)
+  set_property(TEST process_${label} APPEND PROPERTY LABELS long)
 endforeach()
 
 # They load the machine themselves, and their deadlines mean one that does nothing else.

@@ -6,7 +6,7 @@
 #   ./check --long kill            50 times kill -9 under load, and an end in the midst of 400 changes of the disk
 #   ./check --long cluster         50 times each fault of one server or its links, with clients on the others; many at a time; storms, overload
 #   ./check --long soak            an hour of writes: disk and memory of three servers stay bounded
-#   ./check --long differential    500,000 random steps against Debian's ZooKeeper, and the slower tests of our commands against it
+#   ./check --long differential    500,000 random steps against Debian's ZooKeeper, and the slowest process tests
 #   ./check --long systems         Kafka and SolrCloud through leader kills and a migration; random steps against ZooKeeper 3.9; the manual's Go program
 #   ./check --long migration       50 live migrations from ZooKeeper 3.8 and 3.9, under load and with faults
 #   ./check --long containers      live migrations from ZooKeeper containers on Podman, in three layouts; it needs root
