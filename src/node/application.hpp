@@ -1,8 +1,8 @@
 #pragma once
 
-// Application is what runs on a replicated log: a deterministic state machine, and the side that its clients see. There
-// are two, ZooKeeper (replica::Replica) and the simulator's registers. An application owns a Node, submits commands to
-// it, and is called back through this interface. formats::ContentFormat describes its bytes.
+// Application is what runs on a replicated log: a deterministic state machine, and the side that its clients see. They
+// are ZooKeeper (replica::Replica), quorate::rsm and the simulator's registers. An application owns a Node, submits
+// commands to it, and is called back through this interface. formats::ContentFormat describes its bytes.
 //
 // All calls come from the node's thread, except that a DetachedState is made, filled and destroyed on a disk thread.
 // Functions with a body are optional.

@@ -55,6 +55,8 @@ struct Mailbox {
   // See WindowBudget. Both are multiples of the write window's floor, and clear() keeps them.
   double window_share = 1;  // What the front may have in flight.
   double window_load = 0;   // What it has; the front sets this one.
+  // The largest reply to a read that goes with a write. The front sets it to the limit of a multiRead.
+  std::size_t reply_bytes_max = bytes_max;
   // For each slot, the last life whose watches the front has dropped, or has begun to. clear() keeps it too.
   std::vector<std::uint32_t> gone;
 

@@ -219,6 +219,45 @@ TEST(Order, reads_of_what_is_or_becomes_large_wait_for_the_write) {  // R-720, S
             2U);
 }
 
+TEST(Order, reads_go_with_long_writes_and_beside_zookeepers_checks_of_writes) {
+  ServerOptions options;
+  options.front.checks_acls_early = true;
+  options.front.large_request_threshold = 500'000;
+  Server server(options);
+  Client client = Client::with_session(server);
+  client.create("/a", "0");
+  server.set_disk_slow(true);
+  std::string requests;
+  for (int i = 1; i <= 5; ++i) {
+    requests += request_frame(3 * i, Opcode::set_data, set_body("/a", std::string(20'000, 'x')));
+    requests += request_frame(3 * i + 1, Opcode::get_data, watch_body("/a"));
+    requests += request_frame(3 * i + 2, Opcode::get_children, watch_body("/a"));
+  }
+  client.send(requests);
+  server.turn();
+  EXPECT_EQ(server.output.append.size(), 5U) << "all writes are under way at once";
+  EXPECT_EQ(take_after_disk(server, client).size(), 15U);
+}
+
+TEST(Order, carried_reads_are_answered_although_another_session_has_grown_their_znode) {  // R-720, S-203
+  Server server;
+  Client client = Client::with_session(server);
+  Client other = Client::with_session(server);
+  client.create("/a", "0");
+  client.create("/grown", "");
+  server.set_disk_slow(true);
+  other.send(request_frame(100, Opcode::set_data, set_body("/grown", std::string(1'000'000, 'x'))));
+  server.turn();
+  std::string reads;
+  for (int i = 0; i < 40; ++i) {
+    reads += request_frame(102, Opcode::get_data, watch_body("/grown"));
+  }
+  send_between_sets(server, client, reads);
+  const std::vector<Reply> replies = take_after_disk(server, client);
+  ASSERT_EQ(replies.size(), 42U);
+  EXPECT_EQ(std::ranges::count(replies, 0, &Reply::error), 42);
+}
+
 TEST(Order, reads_behind_a_refused_write_are_answered) {
   Server server;
   Client client = Client::with_session(server);

@@ -164,7 +164,8 @@ void ReplyRouter::post_reads(ByteView frames, tree::CredentialsView credentials,
   }
   // The znodes were small when the reads arrived, but other writes may have grown them since (S-203). If none has, the
   // replies stay below this bound, because no entry is applied to a full mailbox.
-  constexpr std::size_t mail_bytes_max = 2 * Mailbox::bytes_max;
+  const std::size_t reply_bytes_max = std::max(front.mailbox->reply_bytes_max, Mailbox::bytes_max);
+  const std::size_t mail_bytes_max = 2 * reply_bytes_max;
   const Zxid zxid = machine_.tree().last_zxid();
   const ReadingClient client{.out = front.mailbox->bytes,
                              .credentials = credentials,
@@ -174,7 +175,7 @@ void ReplyRouter::post_reads(ByteView frames, tree::CredentialsView credentials,
   while (!frames.empty()) {
     post(origin, {.kind = MailItem::Kind::reply, .zxid = zxid}, [&](const std::string& out) {
       const tree::Status refusal = out.size() > mail_bytes_max ? status_of(Refusal::busy) : tree::Status::ok;
-      carried_.answer_next(client, origin.read_dialect, zxid, frames, refusal);
+      carried_.answer_next(client, origin.read_dialect, zxid, frames, refusal, reply_bytes_max);
     });
   }
 }

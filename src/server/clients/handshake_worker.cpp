@@ -99,8 +99,9 @@ void HandshakeWorker::proceed(Position position) {
 void HandshakeWorker::put_off(Position position) {
   waiting_.insert(position->first);
   if (delay_lines_.admit(now_)) {
-    log_warning(fmt::format("TLS handshakes from {} are delayed, because too many handshakes have failed",
-                            position->second.client.host));
+    log_warning(
+        fmt::format("TLS handshakes from {} are delayed, because too many handshakes have failed or are unfinished",
+                    position->second.client.host));
   }
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// What the servers of a world run, who uses them, and how that is judged. There are two: registers, and the whole
-// replica with clients that speak ZooKeeper's protocol.
+// What the servers of a world run, who uses them, and how that is judged. They may be registers, the whole
+// replica with clients that speak ZooKeeper's protocol, or the state machine of a user of quorate::rsm.
 
 #include <cstddef>
 #include <cstdint>

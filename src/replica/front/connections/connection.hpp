@@ -223,7 +223,8 @@ struct Connection {
     std::size_t ephemeral_bytes = 0;         // The sum over `unanswered`.
     std::size_t reads_attached = 0;          // Frames behind the first that were submitted with it.
     bool attaches_reads = true;              // False while those frames may be capped (RequestCaps).
-    std::uint64_t large_writes_end = 0;      // The ordinal after the newest large write.
+    std::size_t value_bytes_max = 0;         // No unanswered write has a longer value.
+    std::uint64_t value_bytes_end = 0;       // The ordinal after the newest write with a long value.
     std::vector<std::string> refused_reads;  // The frames that were attached to refused writes, in order.
   };
   struct Reads {                          // ReadExecutor

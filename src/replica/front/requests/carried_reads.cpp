@@ -13,13 +13,9 @@
 namespace quorate::replica {
 namespace {
 
-constexpr std::size_t behind_frame_bytes_max = 1024;
 constexpr std::size_t behind_data_bytes_max = 4096;
-constexpr std::size_t before_reply_bytes_max = 64U << 10;
 constexpr std::size_t before_bytes_max = 512U << 10;
 constexpr std::size_t stat_reply_bytes = 100;
-// Other writes may grow a directory after its list was measured. Beyond this size the client has to ask again.
-constexpr std::size_t grown_reply_bytes_max = 8U << 20;
 
 bool is_ever_carried(wire::Opcode opcode, bool has_keeper_extensions) {
   switch (opcode) {
@@ -143,7 +139,7 @@ std::optional<std::size_t> CarriedReads::reply_bytes(wire::Opcode opcode, const 
 }
 
 void CarriedReads::answer_next(const ReadingClient& client, ReadDialect dialect, Zxid zxid, ByteView& frames,
-                               tree::Status refusal) {
+                               tree::Status refusal, std::size_t bytes_max) {
   const auto length = static_cast<std::size_t>(wire::Reader(frames).read_int());
   const auto request = decode(frames.substr(length_bytes, length), dialect != ReadDialect::zookeeper);
   ensure(request.has_value(), "a read was decoded before it went with a write");
@@ -151,14 +147,14 @@ void CarriedReads::answer_next(const ReadingClient& client, ReadDialect dialect,
   const wire::Opcode opcode{request->type};
   wire::ReplyHeader header{.xid = request->xid, .zxid = zxid};
   const bool is_refused = refusal != tree::Status::ok && opcode != wire::Opcode::ping;
-  header.status = is_refused ? refusal : answer(client, header, opcode, dialect);
+  header.status = is_refused ? refusal : answer(client, header, opcode, dialect, bytes_max);
   if (header.status != tree::Status::ok) {
     wire::encode_header_only(client.out, header);
   }
 }
 
 tree::Status CarriedReads::answer(const ReadingClient& client, const wire::ReplyHeader& header, wire::Opcode opcode,
-                                  ReadDialect dialect) {
+                                  ReadDialect dialect, std::size_t bytes_max) {
   if (const auto* check = std::get_if<tree::Check>(&request_)) {
     const tree::Status status = view_.stored().check(client.credentials, *check);
     if (status == tree::Status::ok) {
@@ -171,8 +167,8 @@ tree::Status CarriedReads::answer(const ReadingClient& client, const wire::Reply
   if (operations.empty() && !is_multi) {
     return answer_simple_read(client, view_.stored(), header, opcode, request_);
   }
-  const std::size_t cost = cost_of_reads(view_, client.credentials, operations, grown_reply_bytes_max);
-  if (cost > grown_reply_bytes_max) {
+  const std::size_t cost = cost_of_reads(view_, client.credentials, operations, bytes_max);
+  if (cost > bytes_max) {
     return status_of(Refusal::busy);
   }
   const ReadBatch::Form form =

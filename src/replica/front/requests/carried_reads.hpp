@@ -22,6 +22,8 @@ class CarriedReads {
  public:
   static constexpr std::size_t before_max = 256;
   static constexpr std::size_t behind_max = 32;
+  static constexpr std::size_t behind_frame_bytes_max = 1024;
+  static constexpr std::size_t before_reply_bytes_max = 64U << 10;
 
   // The first frames of some input.
   struct Run {
@@ -38,8 +40,10 @@ class CarriedReads {
   [[nodiscard]] std::optional<Run> before(ByteView frames, const FrontConfig& config,
                                           tree::CredentialsView credentials);
 
-  // Takes the first frame off `frames` and appends its reply. Unless `refusal` is ok, the reply is that error.
-  void answer_next(const ReadingClient& client, ReadDialect dialect, Zxid zxid, ByteView& frames, tree::Status refusal);
+  // Takes the first frame off `frames` and appends its reply. Unless `refusal` is ok, the reply is that error. Other
+  // writes may have grown a list since it was measured, and beyond `bytes_max` the client has to ask again.
+  void answer_next(const ReadingClient& client, ReadDialect dialect, Zxid zxid, ByteView& frames, tree::Status refusal,
+                   std::size_t bytes_max);
 
  private:
   // Decodes into `request_`. Nothing: it is malformed, or of a kind that is never carried.
@@ -50,7 +54,7 @@ class CarriedReads {
   [[nodiscard]] std::optional<std::size_t> reply_bytes(wire::Opcode opcode, const FrontConfig& config,
                                                        tree::CredentialsView credentials);
   [[nodiscard]] tree::Status answer(const ReadingClient& client, const wire::ReplyHeader& header, wire::Opcode opcode,
-                                    ReadDialect dialect);
+                                    ReadDialect dialect, std::size_t bytes_max);
 
   KeeperTree view_;  // Without the discovery znodes.
   wire::DecodeScratch scratch_;

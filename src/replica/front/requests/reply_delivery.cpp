@@ -193,7 +193,7 @@ void ReplyDelivery::answer_refused_reads(Connection& connection, tree::Status re
       const ReadingClient client{
           .out = out, .credentials = connection.credentials(), .watches = watches_, .watcher = connection.watcher()};
       carried_.answer_next(client, connection.read_dialect(config_.keeper_extensions), connection.last_zxid, rest,
-                           status);
+                           status, config_.sizes.multi_read_bytes_max);
     });
     connection.output.end_reply();
   }

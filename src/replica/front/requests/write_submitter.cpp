@@ -1,5 +1,6 @@
 #include "replica/front/requests/write_submitter.hpp"
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -12,6 +13,36 @@
 #include "wire/zookeeper/readable.hpp"
 
 namespace quorate::replica {
+namespace {
+
+constexpr std::size_t small_value_bytes = 8192;
+
+// By how much the connection's own unanswered writes may enlarge the reply to a read. Small values do not count.
+std::size_t growth_in_flight(const Connection& connection) {
+  return connection.writes.first_ordinal < connection.writes.value_bytes_end ? connection.writes.value_bytes_max : 0;
+}
+
+std::size_t longest_value_in(const wire::MultiRequest& multi) {
+  std::size_t longest = 0;
+  for (const tree::Operation& operation : multi.operations) {
+    if (const auto* create = std::get_if<tree::Create>(&operation)) {
+      longest = std::max(longest, create->data.size());
+    } else if (const auto* set = std::get_if<tree::SetData>(&operation)) {
+      longest = std::max(longest, set->data.size());
+    }
+  }
+  return longest;
+}
+
+// The longest value counts until all long ones have been answered. Reads that wait for one bring that about.
+void note_value(Connection& connection, std::uint64_t ordinal, std::size_t bytes) {
+  if (bytes > small_value_bytes) {
+    connection.writes.value_bytes_max = std::max(growth_in_flight(connection), bytes);
+    connection.writes.value_bytes_end = ordinal + 1;
+  }
+}
+
+}  // namespace
 
 std::optional<WriteSubmitter::Carrier> WriteSubmitter::find_carrier(const Connection& connection) {
   if (connection.receiving.pings_answered > connection.receiving.consumed) {
@@ -27,9 +58,12 @@ std::optional<WriteSubmitter::Carrier> WriteSubmitter::find_carrier(const Connec
       break;
     }
     if (info->op_class == wire::OpClass::write) {
-      const auto run = count > 0 && may_attach_reads(connection, info->opcode)
-                           ? carried_.before(reads, config_, connection.credentials())
-                           : std::nullopt;
+      auto run = count > 0 && may_attach_reads(connection, info->opcode, reads.size())
+                     ? carried_.before(reads, config_, connection.credentials())
+                     : std::nullopt;
+      if (run) {
+        run->bytes += run->count * growth_in_flight(connection);
+      }
       return run ? std::optional(Carrier{.reads = *run, .info = info, .frame = *frame}) : std::nullopt;
     }
   }
@@ -38,7 +72,6 @@ std::optional<WriteSubmitter::Carrier> WriteSubmitter::find_carrier(const Connec
 
 bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire::OpcodeInfo& info, ByteView frame,
                             const CarriedReads::Run& before) {
-  constexpr std::size_t small_write_bytes = 8192;
   const ByteView received = frame.substr(wire::request_header_bytes);
   const wire::Request& request = decoder_.request();
   if (decoder_.decode(connection, info.opcode, received) != tree::Status::ok ||
@@ -79,9 +112,10 @@ bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire
   connection.stats.last_operation = info.short_name;
   connection.stats.last_xid = xid;
   connection.receiving.is_closed = info.opcode == wire::Opcode::close_session;
-  if (frame.size() > small_write_bytes) {
-    connection.writes.large_writes_end = ordinal + 1;
-  } else if (may_attach_reads(connection, info.opcode)) {
+  if (frame.size() > small_value_bytes) {
+    note_value(connection, ordinal, multi != nullptr ? longest_value_in(*multi) : frame.size());
+  }
+  if (may_attach_reads(connection, info.opcode, CarriedReads::behind_frame_bytes_max)) {
     attach_reads(connection, submissions_.back(),
                  connection.input.view().substr(before.frames.size() + length_bytes + frame.size()));
   }
@@ -96,23 +130,23 @@ ByteView WriteSubmitter::with_valid_utf8(ByteView body) {
   return is_as_sent ? body : rewritten_bodies_.emplace_back(std::move(storage));
 }
 
-// An attached read skips the front's checks of each request, so there must be none. It also must not follow a large
-// write in flight, which could make its reply large.
-bool WriteSubmitter::may_attach_reads(const Connection& connection, wire::Opcode opcode) const {
+// An attached read of up to `read_bytes` skips the front's checks of each request, so there must be none. It also must
+// not follow a write in flight that could make its reply too large to be carried.
+bool WriteSubmitter::may_attach_reads(const Connection& connection, wire::Opcode opcode, std::size_t read_bytes) const {
   constexpr std::int64_t refusals_last_us = 1'000'000;
   const bool checks_each_request = config_.throttled_op_wait_ms > 0 || config_.drops_late_requests ||
-                                   config_.checks_acls_early || config_.large_request_threshold >= 0 ||
-                                   config_.request_throttle_max > 0 || connection.barrier.level != ReadLevel::session;
+                                   flow_.is_large(read_bytes) || config_.request_throttle_max > 0 ||
+                                   connection.barrier.level != ReadLevel::session;
   return opcode != wire::Opcode::reconfig && opcode != wire::Opcode::close_session && !checks_each_request &&
          connection.writes.attaches_reads &&
          !(last_refusal_ && elapsed_us(*last_refusal_, clock_.now()) < refusals_last_us) &&
-         connection.writes.first_ordinal >= connection.writes.large_writes_end;
+         growth_in_flight(connection) <= CarriedReads::before_reply_bytes_max;
 }
 
 void WriteSubmitter::attach_reads(Connection& connection, Submission& write, ByteView following) {
   const std::string_view written = write.opcode == wire::Opcode::multi ? "" : wire::Reader(write.request).read_string();
   const CarriedReads::Run reads = carried_.behind(following, config_, written);
-  if (reads.count == 0 || !flow_.try_grow_write(connection, reads.bytes)) {
+  if (reads.count == 0 || !flow_.try_grow_write(connection, reads.bytes + reads.count * growth_in_flight(connection))) {
     return;
   }
   write.reads_behind = static_cast<std::uint32_t>(reads.count);

@@ -48,7 +48,7 @@ class WriteSubmitter {
 
  private:
   [[nodiscard]] ByteView with_valid_utf8(ByteView body);
-  [[nodiscard]] bool may_attach_reads(const Connection& connection, wire::Opcode opcode) const;
+  [[nodiscard]] bool may_attach_reads(const Connection& connection, wire::Opcode opcode, std::size_t read_bytes) const;
   void attach_reads(Connection& connection, Submission& write, ByteView following);
   void push_reads(Connection& connection, ByteView frames);
 
