@@ -95,7 +95,7 @@ void Nemesis::relocate(Server& server) {
     if (member != nullptr && member->address == place_of(member->id, member->role, true)) {
       return supervisor_.move(server);
     }
-    if (!is_healed_) {
+    if (!is_healed_ && !leading->node().is_forming()) {  // A cluster that serves nobody takes no reconfig.
       (void)leading->change_members(committed.members, relocated_);
     }
   }
