@@ -50,7 +50,8 @@ struct LogEntry {
   std::uint64_t term = 0;  // Or ballot, or epoch. Logs are drawn with this number.
   std::string value;
   bool is_hole = false;
-  Id proposer = 0;  // Of a ballot, whose counter is `term`.
+  Id proposer = 0;                 // Of a ballot, whose counter is `term`.
+  std::string configuration = {};  // Of an entry that changes the membership: the members, in words.
 };
 
 // What a node shows to stories, traces, players and a scenario's `expect`. Leave out what the protocol does not have.

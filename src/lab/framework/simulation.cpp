@@ -25,6 +25,11 @@ void add_log(Fields& fields, const std::vector<LogEntry>& log) {
     std::ranges::transform(log, proposers.begin(), &LogEntry::proposer);
     fields.add("proposers", proposers);
   }
+  if (std::ranges::any_of(log, [](const LogEntry& entry) { return !entry.configuration.empty(); })) {
+    Words configurations(log.size());
+    std::ranges::transform(log, configurations.begin(), &LogEntry::configuration);
+    fields.add("configurations", configurations);
+  }
 }
 
 }  // namespace

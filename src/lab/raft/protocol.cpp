@@ -50,6 +50,7 @@ class RaftCluster final : public Cluster {
     config_.has_pre_vote = setup.is_on("pre-vote");
     config_.has_check_quorum = setup.is_on("check-quorum");
     config_.has_stickiness = setup.is_on("stickiness");
+    config_.has_leases = setup.is_on("leases");
     // With larger messages an old entry rarely travels without the new leader's no-op, which hides that mistake.
     config_.limits.message_entries_max =
         options_.variant == Variant::commit_old_terms ? 1 : static_cast<std::size_t>(setup.number("batch"));
@@ -115,8 +116,8 @@ class RaftCluster final : public Cluster {
     switch (random.below(5)) {
       case 0:
         return fmt::format("transfer leader {}", one);
-      case 1:
-        return fmt::format("campaign {},{}", one, other);
+      case 1:  // A timer that fires early is a clock that runs fast, which leases do not claim to survive.
+        return config_.has_leases ? "read leader" : fmt::format("campaign {},{}", one, other);
       case 2:
         return "unseat";
       default:
@@ -267,6 +268,9 @@ Result<std::unique_ptr<Cluster>> create_raft_cluster(World& world, const Setup& 
   if (setup.number("spares") >= setup.servers) {
     return invalid("the parameter spares must be less than the number of servers");
   }
+  if (setup.is_on("leases") && !(setup.is_on("check-quorum") && setup.is_on("stickiness"))) {
+    return invalid("the parameter leases needs the parameters check-quorum and stickiness");
+  }
   return std::make_unique<RaftCluster>(world, setup);
 }
 
@@ -287,6 +291,7 @@ Protocol raft_protocol() {
       "A minority cannot commit anything, so its clients wait or fail.",
       "Two servers can both believe that they lead, in different terms. Only the newer one can commit.",
       "A write that was not acknowledged may still be committed. A client that retries needs deduplication.",
+      "With leases=on, a read can be stale if a clock stands still or a timer fires early.",
       "It does not survive servers that lie, or disks that lose synced data.",
   };
   protocol.message_types = sim::raft_message_types();
@@ -311,6 +316,7 @@ Protocol raft_protocol() {
       {"pre-vote", "on", "on|off", "A server asks whether it could win before it starts an election."},
       {"check-quorum", "on", "on|off", "A leader steps down when it has not heard from a majority."},
       {"stickiness", "on", "on|off", "A server ignores candidates while it hears from a leader."},
+      {"leases", "off", "on|off", "A leader that a majority has just confirmed answers reads without asking again."},
       {"spares", "0", "0..8", "The last servers that start outside the configuration."},
       {"snapshot", "0", "0..1000000", "A server takes a snapshot after this many entries; 0 means never."},
   };

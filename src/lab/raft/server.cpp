@@ -45,6 +45,22 @@ std::string voters_of(const raft::Configuration& configuration) {
                      fmt::join(members_in(raft::MemberRole::voter, configuration), ","));
 }
 
+// Such as "voters 1,2,3, learners 4,5".
+std::string members_of(const raft::Configuration& configuration) {
+  const std::vector<Id> learners = members_in(raft::MemberRole::learner, configuration);
+  return fmt::format("voters {}{}{}", voters_of(configuration), learners.empty() ? "" : ", learners ",
+                     fmt::join(learners, ","));
+}
+
+LogEntry shown_entry(const raft::Entry& entry) {
+  if (entry.kind != raft::EntryKind::configuration) {
+    return {.term = raw(entry.term), .value = std::string(entry.command.view())};
+  }
+  return {.term = raw(entry.term),
+          .value = "config",
+          .configuration = members_of(raft::testing::test_codec().decode(entry.command.view()).value())};
+}
+
 // Figure 2's nextIndex and matchIndex, by id. They are 0 for the leader itself and for servers that are no members.
 void add_progress(Fields& fields, const raft::Core& leader, Id servers) {
   std::vector<unsigned> next_indexes(servers);
@@ -74,17 +90,28 @@ Server::Server(World& world, Id id, const raft::Config& config, const ShellOptio
 }
 
 void Server::start() {
-  clock_read_ = world().now();
+  clock_read_ = read_clock();
   core_.tick(clock_);
   run_core();
 }
 
+// Only leases rest on a clock, so only they get one that a scenario can falsify.
+Time Server::read_clock() const {
+  return core_.config().has_leases ? now() : world().now();
+}
+
 // In small ticks, as the server's event loop makes them: the core takes a long gap between ticks for a pause.
 void Server::advance_clock(bool is_timeout) {
-  const MonoTime passed = after_us(clock_, world().now() - std::exchange(clock_read_, world().now()));
+  const Time read = read_clock();
+  const Time elapsed = read - std::exchange(clock_read_, read);
+  const MonoTime passed = after_us(clock_, std::max<Time>(elapsed, 0));
   const MonoTime end = is_timeout ? wake_up_ : std::min(passed, after_us(wake_up_, -1));
   while (clock_ < end) {
     clock_ = std::min(end, after_us(clock_, core_.config().timing.election_us / 2));
+    core_.tick(clock_);
+  }
+  if (core_.config().has_leases && clock_ < passed) {  // A lease must run out during a pause too.
+    clock_ = passed;
     core_.tick(clock_);
   }
 }
@@ -150,7 +177,7 @@ void Server::on_request(const Request& request) {
   const Blob command = Blob::copy(request.value);
   if (request.is_read) {
     reads_[request.id] = checker_.committed();
-    variant_ == Variant::local_reads ? answer_read(request.id) : core_.read_index(request.id, clock_);
+    variant_ == Variant::local_reads ? answer_read(request.id) : begin_read(request.id);
   } else if (const Result<Index> index = core_.propose({&command, 1}, WallTime{})) {
     writes_[*index] = {core_.term(), request.id};
     if (variant_ == Variant::reply_early) {
@@ -336,6 +363,17 @@ void Server::apply(const raft::Entry& entry) {
   }
 }
 
+void Server::begin_read(std::uint64_t request) {
+  if (core_.holds_lease(clock_)) {
+    say_detail("{} holds a lease, so it asks nobody before it reads.", id());
+  } else if (core_.role() == raft::Role::leader) {
+    say_detail("{} asks a majority whether it still leads, before it reads.", id());
+  } else if (core_.leader() != NodeId{}) {
+    say_detail("{} asks {} for a read index.", id(), raw(core_.leader()));
+  }
+  core_.read_index(request, clock_);
+}
+
 void Server::answer_read(std::uint64_t request) {
   reply(request, true, value_.empty() ? Checker::nothing_written : value_);
   checker_.observe_read(id(), reads_.extract(request).mapped(), core_.applied_index());
@@ -376,9 +414,7 @@ void Server::tell_changes() {
   }
   if (const raft::Configuration& now = core_.configuration();
       role == raft::Role::leader && core_.configuration_id() != told_.configuration) {
-    const std::vector<Id> learners = members_in(raft::MemberRole::learner, now);
-    say("{} appends {} configuration: voters {}{}{}.", id(), raft::is_joint(now) ? "the joint" : "the", voters_of(now),
-        learners.empty() ? "" : ", learners ", fmt::format("{}", fmt::join(learners, ",")));
+    say("{} appends {} configuration: {}.", id(), raft::is_joint(now) ? "the joint" : "the", members_of(now));
   }
   told_ = Told{.role = role,
                .term = core_.term(),
@@ -399,10 +435,7 @@ void Server::describe(NodeState& state) const {
   std::vector<LogEntry> log;
   state.log_start = raw(core_.log().first());
   for (Index index = core_.log().first(); index <= core_.log().last().index; index = next(index)) {
-    const raft::Entry& entry = core_.log().at(index);
-    const bool is_configuration = entry.kind == raft::EntryKind::configuration;
-    log.push_back(
-        LogEntry{.term = raw(entry.term), .value = is_configuration ? "config" : std::string(entry.command.view())});
+    log.push_back(shown_entry(core_.log().at(index)));
   }
   state.log = std::move(log);
   state.fields.add("vote", raw(core_.hard_state().vote));
@@ -414,6 +447,9 @@ void Server::describe(NodeState& state) const {
   }
   if (core_.is_receiving_snapshot() && !staged_.empty()) {
     state.fields.add("snapshot_percent", 100 * staged_.size() / staged_total_);
+  }
+  if (core_.role() == raft::Role::leader && core_.config().has_leases) {
+    state.fields.add("lease", core_.holds_lease(clock_) ? "valid" : "invalid");
   }
   if (core_.role() == raft::Role::leader) {
     add_progress(state.fields, core_, world().size());

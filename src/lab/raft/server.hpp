@@ -64,6 +64,7 @@ class Server final : public Node {
     Index last{};
   };
 
+  [[nodiscard]] Time read_clock() const;
   void advance_clock(bool is_timeout);
   // `why` explains the refusal that the core may send. Returns whether it sent any answer to a request for a vote.
   bool run_core(const std::string& why = {});
@@ -73,6 +74,7 @@ class Server final : public Node {
   void move_snapshots(const raft::Output& output);
   void install(const Snapshot& snapshot);
   void apply(const raft::Entry& entry);
+  void begin_read(std::uint64_t request);
   void answer_read(std::uint64_t request);
   void commit_by_counting();
   void tell_changes();
@@ -83,7 +85,7 @@ class Server final : public Node {
   Checker& checker_;
   raft::Core core_;
   // The core's clock follows true time, but waits just before `wake_up_` until the timer fires. So a scenario can fire
-  // the timer early or switch timers off.
+  // the timer early or switch timers off. With leases it never waits.
   MonoTime clock_{};
   MonoTime wake_up_{};
   Time clock_read_ = 0;

@@ -22,6 +22,22 @@ void Store::start() {
   if (is_waiting_) {
     set_timer("restart-delay", options_.ttl);
   }
+  watch_lease();
+}
+
+// The timer decides nothing. It makes the expiry a step of the run, so that a trace shows the store as free from then
+// on.
+void Store::watch_lease() {
+  if (is_locked() && options_.variant != "no-expiry") {
+    set_timer("lease", lease_.expires - now());
+  } else {
+    cancel_timer("lease");
+  }
+}
+
+void Store::on_timer(std::string_view name, std::uint64_t /*key*/) {
+  is_waiting_ = is_waiting_ && name != "restart-delay";
+  watch_lease();
 }
 
 void Store::on_message(Id from, const Message& message) {
@@ -37,12 +53,14 @@ void Store::handle(Id from, const Message& message) {
   if (std::holds_alternative<Unlock>(message)) {
     if (lease_.owner == owner || options_.variant == "unlock-any-owner") {
       lease_.owner = 0;
+      watch_lease();
     }
     return;
   }
   if (!is_locked()) {  // SET key owner NX PX ttl
     lease_ = {owner, now() + (options_.variant == "no-expiry" ? time_max : options_.ttl),
-              options_.is_fenced ? lease_.token + 1 : 0};
+              options_.is_fenced ? lease_.token + 1 : 0, from};
+    watch_lease();
   }
   send(from, lease_.owner == owner ? Message{Granted{{owner, lease_.token}}} : Message{Taken{{owner}}});
 }
@@ -50,6 +68,7 @@ void Store::handle(Id from, const Message& message) {
 void Store::describe(NodeState& state) const {
   const std::string_view serving = is_locked() ? "locked" : "free";
   state.role = is_waiting_ && !options_.is_fenced ? "waiting" : serving;
+  state.fields.add("for", is_locked() ? world().name(lease_.client) : "none");
   if (options_.is_fenced) {
     state.fields.add("token", lease_.token);
   }
@@ -110,7 +129,7 @@ void Client::end_attempt() {
 void Client::call_resource() {
   if (valid_until_ - now() > options_.ttl / 4 + (stage_ == Stage::reading ? options_.work : 0)) {
     send(options_.resource,
-         stage_ == Stage::reading ? Message{Read{attempt_}} : Message{Write{attempt_, counter_ + 1}});
+         stage_ == Stage::reading ? Message{Read{attempt_}} : Message{Write{{attempt_, counter_ + 1}}});
     set_timer("step", answer_timeout);
   }
 }
@@ -148,7 +167,7 @@ void Client::on_timer(std::string_view name, std::uint64_t /*key*/) {
   } else if (stage_ == Stage::working) {
     // A pause between the last look at the clock and this line goes unnoticed.
     stage_ = Stage::writing;
-    send(options_.resource, Write{attempt_, counter_ + 1});
+    send(options_.resource, Write{{attempt_, counter_ + 1}});
     set_timer("step", answer_timeout);
   } else {
     call_resource();
@@ -197,7 +216,7 @@ void Resource::on_message(Id from, const Message& message) {
   }
   disk_.highest_token = about.token;
   if (write == nullptr) {
-    send(from, Value{about, disk_.counter});
+    send(from, Value{{about, disk_.counter}});
     return;
   }
   say("The resource accepts the write of {} from {}.", write->counter, world().name(from));

@@ -23,14 +23,15 @@ using Granted = Tagged<"granted", About>;
 using Taken = Tagged<"taken", About>;
 using Unlock = Tagged<"unlock", About>;
 using Read = Tagged<"read", About>;
-struct Value : About {
-  static constexpr std::string_view type = "value";
+struct Counted : About {
   std::uint64_t counter = 0;
+  void describe(Fields& fields) const {
+    About::describe(fields);
+    fields.add("counter", counter);
+  }
 };
-struct Write : About {
-  static constexpr std::string_view type = "write";
-  std::uint64_t counter = 0;
-};
+using Value = Tagged<"value", Counted>;
+using Write = Tagged<"write", Counted>;
 using Written = Tagged<"written", About>;
 using Refused = Tagged<"refused", About>;
 using Message = std::variant<Lock, Granted, Taken, Unlock, Read, Value, Write, Written, Refused>;
@@ -48,6 +49,7 @@ struct Lease {
   std::uint64_t owner = 0;
   Time expires = 0;  // By the store's clock.
   std::uint64_t token = 0;
+  Id client = 0;  // For drawings; the store itself knows only the owner value.
 };
 
 // A store of RedLock keeps its lease in memory. The fenced lock's only store stands for a replicated service such as
@@ -62,11 +64,12 @@ class Store final : public TypedNode<Message> {
 
   void start() override;
   void on_message(Id from, const Message& message) override;
-  void on_timer(std::string_view /*name*/, std::uint64_t /*key*/) override { is_waiting_ = false; }
+  void on_timer(std::string_view name, std::uint64_t key) override;
   void describe(NodeState& state) const override;
 
  private:
   void handle(Id from, const Message& message);
+  void watch_lease();
   [[nodiscard]] bool is_locked() const { return lease_.owner != 0 && now() < lease_.expires; }
 
   const Options& options_;
