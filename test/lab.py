@@ -30,6 +30,7 @@ REFUSED = [
     ("run raft --servers 1000", "1000"),
     ("run raft --set nothing=1", "nothing"),
     ("run raft --set election=60ms", "heartbeat"),
+    ("run raft --set leases=on --set stickiness=off", "stickiness"),
     ("run raft --loss 2", "2"),
     ("run raft --partition 1,2", "--partition"),
     ("run raft --partition 1/2@3s..2s", "--partition"),
@@ -230,6 +231,17 @@ def reads_under_faults(lab):
         same(lab.result(name, "--set", "reads=on", "--seeds", "1..30")["violations"], [], name)
 
 
+def leases(lab):
+    same(lab.result("raft", "--set", "leases=on", "--seeds", "1..20")["violations"], [], "random runs with leases")
+    stories = (lab.run("run", "raft", "--set", "leases=on", "--seed", str(seed), "--verbose") for seed in range(1, 21))
+    check(any("holds a lease" in story.stdout for story in stories), "no read used a lease")
+    # The tour in which a stopped clock gives a stale read, with a clock that has gone on.
+    with open(os.path.join(ROOT, "src/lab/raft/testdata/tour-stopped-clock.txt"), "rb") as file:
+        paused = file.read().split(b"clock 1 ")[0]
+    lab.write("mine.txt", paused + b"resume 1\nread 1\nrun 1s\nexpect story At 1, the read fails\n")
+    lab.run("run", "raft", "--scenario", "mine.txt")
+
+
 def unchecked_liveness(lab):
     lab.write("mine.txt", b"protocol raft\ncrash 1-3\nrun 2s\n")
     output = lab.run("run", "raft", "--scenario", "mine.txt").stdout
@@ -286,8 +298,8 @@ def main():
         for path in sorted(glob.glob(os.path.join(ROOT, "docs/lab/*.md"))):
             report.run(f"page {os.path.basename(path)}", page, lab, path)
         report.run("scripts of the Raft core", scripts, lab, protocols["raft"])
-        for case in (fault_flags, reserved_value, reads_under_faults, unchecked_liveness, replay_keeps_the_flags,
-                     unmet_expectation, bad_input):
+        for case in (fault_flags, reserved_value, reads_under_faults, leases, unchecked_liveness,
+                     replay_keeps_the_flags, unmet_expectation, bad_input):
             report.run("command: " + case.__name__.replace("_", " "), case, lab)
     report.finish()
 

@@ -1,120 +1,49 @@
-// Every step of every tour, in Chromium at 1280x720. In a tour's scenario, the `expect` lines before a caption state what it
-// claims. They are checked here against what the page shows, not against the simulation.
+// Every step of every tour, and every caption of the other scenarios, in Chromium at 1280x720.
 
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { after, afterEach, before, describe, test } from "node:test";
-import { launch, open, screenshot } from "./browser.js";
-import { startPlayground } from "./playground.js";
+import { launch, open, quorate, screenshot } from "./browser.js";
+import { assertAgrees, flawsOf, readCaptions } from "./captions.js";
+import { folder, startPlayground } from "./playground.js";
 
-const CAPTION_LENGTH_MAX = 160;
-const TEXT_PIXELS_MIN = 11;
-const TOURS = ["raft", "paxos", "zab", "zookeeper", "gossip", "transactions"];
+const TOURS = ["raft", "membership", "reads", "paxos", "zab", "zookeeper", "redlock", "gossip", "transactions"];
 const viewport = { width: 1280, height: 720 };
 
-/** The captions of each tour scenario with their claims, by protocol and name. */
-function readChapters() {
-  const lab = new URL("../../src/lab/", import.meta.url);
-  const chapters = new Map();
-  for (const protocol of readdirSync(lab, { withFileTypes: true }).filter((entry) => entry.isDirectory())) {
-    if (!readdirSync(new URL(protocol.name, lab)).includes("testdata")) continue;
-    for (const file of readdirSync(new URL(`${protocol.name}/testdata`, lab)).filter((name) => name.startsWith("tour-"))) {
-      const text = readFileSync(new URL(`${protocol.name}/testdata/${file}`, lab), "utf8");
-      const steps = [...text.matchAll(/^((?:expect .*\n)*)say (.*)$/gm)].map(([, claims, caption]) => ({ caption, claims: claims.match(/(?<=^expect ).*/gm) ?? [] }));
-      chapters.set(`${/^protocol (.*)$/m.exec(text)[1]} ${file.replace(".txt", "")}`, steps);
-    }
-  }
-  return chapters;
-}
-
 let server, browser, page;
-const chapters = readChapters();
+const directory = mkdtempSync(join(tmpdir(), "quorate-tours-"));
+const scenarios = readCaptions();
+const chapters = new Map([...scenarios].filter(([name]) => name.includes(" tour-")));
 const visited = new Set();
 
 const idle = (on = page) => on.locator('main[aria-busy="false"]').waitFor();
 const click = (name, on = page) => on.getByRole("button", { name, exact: true }).click().then(() => idle(on));
+const choose = (label, value) => page.getByLabel(label, { exact: true }).selectOption(value).then(() => idle());
 const caption = (on = page) => on.locator(".tour p").first().innerText();
+const chosenScenario = () => page.locator(".top select").evaluateAll(([protocol, scenario]) => `${protocol.value} ${scenario.value}`);
+const picture = () => page.locator(":is(.tour, .clock, .story), .node").allTextContents();
 
-/** Runs in the page. Reads each node's state from the stage, the logs and the table of states, under the keys of a scenario. */
-async function readPage() {
-  const all = (selector, root = document) => [...root.querySelectorAll(selector)];
-  const show = async (name) => {
-    const tab = all(".tabs button").find((one) => one.textContent === name);
-    tab?.click();
-    await new Promise((resolve) => setTimeout(resolve));
-    return !!tab;
-  };
-  const nodes = all(".stage .node").map((node) => {
-    const [, name, role, term] = /^Node (\S+): ([\w-]+)(?:, term (\d+))?/.exec(node.getAttribute("aria-label"));
-    const status = /^(down|paused)$/.test(role) ? role : "up";
-    return { name, status, term, role: status === "paused" ? /([\w-]+), paused/.exec(node.querySelector(".label").textContent)?.[1] : role };
+/** Follows a link within the page, and waits until the page has taken it up. */
+async function follow(fragment) {
+  await page.evaluate((hash) => new Promise((resolve) => {
+    addEventListener("hashchange", () => setTimeout(resolve), { once: true });
+    location.hash = hash;
+  }), fragment);
+  await idle();
+}
+
+/** The positions on the timeline at which a scenario's captions appear. */
+function captionFrames(protocol, scenario) {
+  const file = join(directory, `${protocol}-${scenario}.jsonl`);
+  spawnSync(quorate, ["lab", "run", protocol, "--scenario", scenario, "--trace", file], { timeout: 120_000 });
+  const moments = new Set();
+  return readFileSync(file, "utf8").trimEnd().split("\n").map((line) => JSON.parse(line)).flatMap(({ step, us, kind }) => {
+    moments.add(`${step} ${us}`);
+    return kind === "narration" ? [moments.size - 1] : [];
   });
-  const roles = all(".role").map((box) => box.getAttribute("aria-label"));
-  const znodes = all('[aria-label="Znodes"] code').map((path) => path.textContent);
-  const requests = all(".client .request").map((request) => request.textContent);
-  const wrong = all(".entry.wrong").length;
-  const usual = document.querySelector('.tabs [aria-pressed="true"]').textContent;
-  await show("State");
-  all(".states tr").forEach((row, index) => {
-    for (const field of all(".field", row)) nodes[index][field.firstChild.textContent] ??= field.textContent.slice(field.firstChild.textContent.length).trim();
-  });
-  if (await show("Logs")) {
-    const column = (name) => all(`.logs tbody .${name}`).map((cell) => cell.textContent || "0").join();
-    all(".logs tbody tr").forEach((row, index) => {
-      const entries = all(".entry:has(b), .entry.hole", row);
-      const snapshot = /up to index (\d+), (.*)/.exec(row.querySelector(".snapshot")?.title ?? "");
-      Object.assign(nodes[index], {
-        log: entries.map((entry) => entry.querySelector("b")?.textContent.split(".")[0] ?? "_").join(),
-        values: entries.map((entry) => (entry.matches(".hole") ? "_" : (entry.querySelector("small")?.textContent ?? ""))).join(),
-        commit: row.querySelector(".commit")?.textContent,
-        log_start: String(Number(snapshot?.[1] ?? 0) + 1),
-        snapshot: snapshot?.[2],
-        snapshot_percent: row.querySelector(".arriving")?.textContent.replace(/\D/g, ""),
-        next_index: column("next-index"),
-        match_index: column("match-index"),
-      });
-    });
-  }
-  await show(usual);
-  const story = all('.story li:not([data-kind="narration"])').map((line) => line.lastChild.textContent);
-  return { nodes, roles, znodes, requests, wrong, story, violated: all(".invariants .bad summary :first-child").map((name) => name.textContent) };
-}
-
-function holds(node, comparison) {
-  const [, key, relation, wanted] = /^([\w-]+)(=|!=|>)(.*)$/.exec(comparison);
-  const found = node[key] ?? ""; // The page leaves out empty lists.
-  return relation === ">" ? Number(found) > Number(wanted) : relation === "=" ? found === wanted : found !== wanted && found !== "";
-}
-
-function isShown(claim, { nodes, story, violated, wrong }) {
-  const [subject, ...words] = claim.split(" ");
-  if (subject === "story") return story.some((line) => line.includes(words.join(" ")));
-  if (subject === "violation") return violated.includes(words[0]) && wrong > 0;
-  const fits = (node) => words.every((comparison) => holds(node, comparison));
-  if (subject === "some") return nodes.some(fits);
-  const named = (part) => (/^\d+-\d+$/.test(part) ? nodes.slice(part.split("-")[0] - 1, part.split("-")[1]) : [nodes.find((node) => node.name === part)]);
-  return (subject === "all" ? nodes : subject.split(",").flatMap(named)).every(fits);
-}
-
-/** The other drawings must agree with the nodes and the story. */
-function assertConsistent({ nodes, roles, znodes, requests, story }) {
-  for (const box of roles) {
-    const role = box.split(":")[0];
-    assert.equal(box, `${role}: ${nodes.filter((node) => node.role.replace("pre-", "") === role).map((node) => node.name)}`);
-  }
-  if (znodes.length > 0) assert.deepEqual(znodes.sort(), nodes[0].znodes.split(",").sort());
-  const [, value] = story.map((line) => /^A client asks \S+ to (?:write (\S+)|read)\.$/.exec(line)).find(Boolean) ?? [];
-  if (value && znodes.length === 0) {
-    const answer = story.map((line) => new RegExp(`the write of ${value} (succeeds|fails)|^A client asks`).exec(line)).find(Boolean)[1];
-    assert.match(requests.at(-1), new RegExp(`^write ${value.slice(0, 5)}.*: ${{ succeeds: "ok", fails: "failed" }[answer] ?? "(waiting|unknown)"}$`));
-  }
-}
-
-/** Runs in the page. The texts that are too small, and the parts that do not fit. */
-function findFlaws(pixelsMin) {
-  const small = [...document.querySelectorAll(".theatre svg text")].filter((text) => Number.parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a < pixelsMin - 0.1);
-  const cramped = [document.documentElement, ...document.querySelectorAll(".figures, .pane, .pane .scroll")].filter((box) => box.scrollHeight > box.clientHeight + 2 || box.scrollWidth > box.clientWidth + 2);
-  return [...small.map((text) => `small: ${text.textContent}`), ...cramped.map((box) => `scrolls: ${box.className || box.tagName}`)];
 }
 
 describe("the tours", () => {
@@ -127,6 +56,7 @@ describe("the tours", () => {
   after(async () => {
     await browser?.close();
     server?.stop();
+    rmSync(directory, { recursive: true });
   });
 
   for (const tour of TOURS) {
@@ -134,17 +64,14 @@ describe("the tours", () => {
       await page.getByLabel("Tours").selectOption(tour).then(() => idle());
       const flaws = [];
       for (let number = 1; await page.locator(".tour").isVisible(); ) {
-        const run = new URLSearchParams(new URL(page.url()).hash.slice(1));
-        const name = `${run.get("protocol")} ${run.get("scenario")}`;
+        const name = await chosenScenario();
+        let shown;
         visited.add(name);
         for (const step of chapters.get(name)) {
           assert.equal(await caption(), step.caption);
-          assert.ok(step.caption.length <= CAPTION_LENGTH_MAX && step.claims.length > 0, `too long, or without a claim: ${step.caption}`);
           await screenshot(page, `tour-${tour}-${String(number++).padStart(2, "0")}`);
-          flaws.push(...(await page.evaluate(findFlaws, TEXT_PIXELS_MIN)).map((flaw) => `${name}: ${flaw}`));
-          const shown = await page.evaluate(readPage);
-          for (const claim of step.claims) assert.ok(isShown(claim, shown), `${name}: the page does not show \`${claim}\`: ${JSON.stringify(shown.nodes)}`);
-          assertConsistent(shown);
+          flaws.push(...(await flawsOf(page)).map((flaw) => `${name}: ${flaw}`));
+          shown = await assertAgrees(page, name, step, shown);
           await page.locator(".tour .primary").click().then(() => idle());
         }
       }
@@ -157,16 +84,108 @@ describe("the tours", () => {
     assert.deepEqual([...visited].sort(), [...chapters.keys()].sort());
   });
 
-  test("a candidate's label counts only the votes that have reached it", async () => {
+  // The standard figures are always checked. All of the scenarios take longer, so they are left to the static playground's run.
+  test("the page shows what each caption of the other scenarios says, when it appears", async () => {
+    assert.deepEqual([...scenarios.values()].flat().filter((step) => step.claims.length === 0), []);
+    const source = readFileSync(new URL("../src/play/figures.ts", import.meta.url), "utf8");
+    const figures = [...source.matchAll(/protocol: "(.*)", scenario: "(.*)"/g)].map((match) => match.slice(1).join(" "));
+    assert.ok(figures.includes("raft figure-8"));
+    for (const [name, steps] of [...scenarios].filter(([one]) => (folder ? !chapters.has(one) : figures.includes(one)))) {
+      const [protocol, scenario] = name.split(" ");
+      await follow(`protocol=${protocol}&scenario=${scenario}`);
+      const frames = captionFrames(protocol, scenario);
+      assert.equal(frames.length, steps.length, name);
+      let shown;
+      for (const [index, step] of steps.entries()) {
+        const comment = await page.evaluate(async (frame) => {
+          Object.assign(document.querySelector(".timeline input"), { value: frame }).dispatchEvent(new Event("input"));
+          await new Promise((resolve) => setTimeout(resolve));
+          return document.querySelector(".comment.present")?.lastChild.textContent;
+        }, frames[index]);
+        assert.equal(comment, step.caption, name);
+        await screenshot(page, `caption-${protocol}-${scenario}-${index + 1}`);
+        shown = await assertAgrees(page, name, step, shown);
+      }
+    }
+  });
+
+  test("Raft's tour opens with why consensus is needed, and shows an invariant only once it is violated", async () => {
+    const invariants = () => page.locator(".invariants summary :first-child").allTextContents();
     await click("Tour of Raft");
+    assert.match(await page.getByLabel("Chapter").locator("option:checked").innerText(), /^1 of 11: Why consensus is needed$/);
+    assert.equal(await page.locator("aside .card").count(), 1);
     for (const name of ["Next", "Next"]) await click(name);
+    assert.deepEqual(await invariants(), ["no-lost-write"]);
+    await choose("Chapter", { label: "2 of 11: Electing a leader" });
+    assert.deepEqual(await invariants(), []);
+    await choose("Chapter", { label: "11 of 11: Your turn" });
+    assert.equal((await invariants()).length, 9);
+  });
+
+  test("a reload keeps the step and the user's actions, until the user leaves the tour", async () => {
+    const assertKept = async () => {
+      const shown = await picture();
+      await page.reload().then(() => idle());
+      assert.deepEqual(await picture(), shown);
+    };
+    await choose("Tours", "reads");
+    await choose("Chapter", { label: "3 of 4: Leases" });
+    await click("Back");
+    assert.equal(new URL(page.url()).hash, `#tour=reads&chapter=2&step=${chapters.get("raft tour-read-index").length}`);
+    await assertKept();
+    await page.locator('.node[aria-label^="Node 3:"]').press("Enter");
+    await click("Crash");
+    await page.getByText("The picture has left this step").waitFor();
+    await assertKept();
+    await click("Replay");
+    assert.equal(await page.locator(".node.down, .tour .outcome").count(), 0);
+    await click("Go to the start");
+    await page.getByText("The picture has left this step").waitFor();
+    await click("Leave");
+    await page.reload().then(() => idle());
+    assert.deepEqual([await chosenScenario(), await page.locator(".tour").count()], ["raft tour-read-index", 0]);
+  });
+
+  test("a link to a place that does not exist says so, and one beyond a chapter's end opens its last step", async () => {
+    for (const [fragment, reason] of [["chapter=3", /has no chapter 3. Its last is 2/], ["chapter=0", /its chapter is not a number/], ["step=<b>", /its step is not a number/], ["do=1_0_jump", /no command/]]) {
+      await follow(`tour=membership&${fragment}`);
+      assert.match(await page.getByRole("alert").innerText(), reason);
+    }
+    await follow("tour=membership&chapter=2&step=99");
+    assert.equal(await caption(), chapters.get("raft tour-joint").at(-1).caption);
+  });
+
+  test("configuration entries say which stage they are, and refusals go once they are no longer true", async () => {
+    await click("Joint consensus");
+    await click("Go to the end");
+    assert.deepEqual(await page.locator(".logs tr.leading small").allTextContents(), ["x", "learn", "joint", "y", "new", "z"]);
+    assert.deepEqual(await page.locator(".configurations span").allTextContents(), [
+      "Index 3, learn: voters 1,2,3, learners 4,5",
+      "Index 4, joint: voters 1,2,3 and 1,4,5",
+      "Index 6, new: voters 1,4,5",
+    ]);
+    assert.match(await page.locator(".story ol").innerText(), /3 refuses the append/);
+    assert.equal(await page.getByLabel("Refusals").count(), 0);
+  });
+
+  test("arrows show the values of Paxos, and the heartbeats that confirm a read", async () => {
+    const arrows = async () => [...new Set(await page.locator(".arrow .label").allTextContents())];
+    await follow("tour=paxos&chapter=2&step=4");
+    assert.deepEqual((await arrows()).slice(-5), ["prepare 1.3", "promise 1.3 (1.1:x)", "accept 1.3:x", "accepted 1.3:x", "chosen x"]);
+    await follow("tour=reads&chapter=2&step=2");
+    assert.deepEqual((await arrows()).slice(-2), ["heartbeat term=1", "heartbeat-reply term=1"]);
+    assert.equal(await page.locator(".arrow", { hasText: "heartbeat" }).count(), 4);
+  });
+
+  test("a candidate's label counts only the votes that have reached it", async () => {
+    await follow("tour=raft&chapter=2&step=3");
     assert.equal(await page.locator('.message[aria-label^="Message vote-reply"]').count(), 4);
     assert.equal(await page.locator('.node[aria-label^="Node 2:"] .label').textContent(), "candidate, 1 vote");
   });
 
   test("in the last step of Raft's tour, firing a timer starts an election", async () => {
     await click("Tour of Raft");
-    while (await page.getByRole("button", { name: "Next" }).isVisible()) await click("Next");
+    await choose("Chapter", { label: "11 of 11: Your turn" });
     await page.locator('.node[aria-label^="Node 3:"]').press("Enter");
     await click("Fire election timer");
     await page.locator('.node[aria-label="Node 3: candidate, term 2"]').waitFor();

@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import type { Player } from "./player";
 import { isBefore, latest } from "./trace";
-import { formatTime } from "./words";
+import { formatSeconds, formatTime } from "./words";
 
 /** A violation, the end of the scenario or the end of the run, once playback has reached it. */
 export function outcomeOf(player: Player): { tone: string; words: string } | undefined {
@@ -25,16 +25,21 @@ export function Caption({ player }: { player: Player }): JSX.Element {
   const firstAction = run?.actions?.[0];
   // The scenario's comments describe the run without the user's actions.
   const isChanged = !!firstAction && firstAction.step < player.moment.step;
-  const comment = isChanged ? undefined : latest(trace.narration, cursor.frame)?.words;
+  const comment = isChanged ? undefined : latest(trace.narration, cursor.frame);
+  // A comment describes one moment, so it shows its time, and fades when the run goes on.
+  const said = comment && trace.at(comment.frame).us;
+  const isPresent = said === cursor.us && latest(trace.story, cursor.frame) === comment;
   const isScripted = !!(run?.scenario || run?.text);
   const title = summary?.title || (run?.scenario === "random" ? "A workload under random faults" : run?.text ? "A scenario from a file" : "Free play");
   const otherwise = isChanged && isScripted ? "You have changed this run. The scenario's remaining commands still run where they apply." : player.protocol && `${player.protocol.summary}.`;
   return (
     <div class="caption">
       <h1>{title}</h1>
-      <p role="status" class={outcome ? `outcome ${outcome.tone}` : ""}>
-        {outcome?.words ?? comment ?? otherwise ?? `A run of the simulator, with seed ${trace.seed}.`}
-      </p>
+      <div role="status">
+        {comment && (isPresent || !outcome) && <p class={isPresent ? "comment present" : "comment"}><time>At {formatSeconds(said ?? 0)} s</time>{comment.words}</p>}
+        {outcome && <p class={`outcome ${outcome.tone}`}>{outcome.words}</p>}
+        {!comment && !outcome && <p>{otherwise ?? `A run of the simulator, with seed ${trace.seed}.`}</p>}
+      </div>
     </div>
   );
 }

@@ -3,16 +3,16 @@
 import type { JSX } from "preact";
 import { countWhile, type Cursor, type Request, type Trace } from "./trace";
 import { LINE_HEIGHT, type Layout } from "./views";
+import { shortened } from "./words";
 
 const ROWS = 3;
 const WIDTH = 140;
+const VALUE_LENGTH_MAX = 7;
 const ANSWER_SHOWN_US = 120_000;
-
-const shortened = (words: string): string => (words.length > 6 ? `${words.slice(0, 5)}…` : words);
 
 function outcomeOf(trace: Trace, { server, frame: sent, reply, kind }: Request, frame: number): { tone: string; words: string } {
   if (reply && reply.frame <= frame) {
-    return reply.isOk ? { tone: "good", words: kind === "read" ? shortened(reply.result) || "nothing" : "ok" } : { tone: "bad", words: "failed" };
+    return reply.isOk ? { tone: "good", words: kind === "read" ? shortened(reply.result, VALUE_LENGTH_MAX) || "nothing" : "ok" } : { tone: "bad", words: "failed" };
   }
   const states = trace.nodes.get(server)?.states ?? [];
   const since = states.slice(countWhile(states, (state) => state.frame < sent), countWhile(states, (state) => state.frame <= frame));
@@ -48,7 +48,7 @@ export function Client({ trace, cursor, layout }: { trace: Trace; cursor: Cursor
       <text class="title" x={9} y={16}>client</text>
       {rows.map(({ request, tone, words }, index) => (
         <text key={request.frame} class={`request ${tone}`} x={9} y={16 + LINE_HEIGHT * (index + 1)}>
-          {`${request.kind} ${shortened(request.value)}`.trim()}: <tspan>{words}</tspan>
+          {`${request.kind} ${shortened(request.value, VALUE_LENGTH_MAX)}`.trim()}: <tspan>{words}</tspan>
         </text>
       ))}
     </g>

@@ -6,7 +6,7 @@ import { Logs } from "./logs";
 import { Membership } from "./membership";
 import { hasRoles, Roles } from "./roles";
 import { Sequence } from "./sequence";
-import { countWhile, type Trace } from "./trace";
+import { countWhile, type StoryLine, type Trace } from "./trace";
 import { type Pane as Name, termWord, viewOf } from "./views";
 import { Znodes } from "./znodes";
 
@@ -35,13 +35,23 @@ function States({ trace, frame }: { trace: Trace; frame: number }): JSX.Element 
 
 const PANES = { Logs, Roles, Membership, Znodes, Messages: Sequence, State: States };
 
+/** Whether the node that refused something is still as it was then. Once it has caught up, its reason is no longer true. */
+function stillStands(trace: Trace, refusal: StoryLine, frame: number): boolean {
+  const [then, now] = [refusal.frame, frame].map((at) => {
+    const { status, term, log, logStart, values, proposers, own } = trace.state(refusal.node, at);
+    return JSON.stringify([status, term, log, logStart, values, proposers, own.promised]);
+  });
+  return then === now;
+}
+
 /** The latest refusals of the story, which say why. */
 function Reasons({ trace, frame }: { trace: Trace; frame: number }): JSX.Element | null {
   const since = trace.at(frame).us - REASON_SHOWN_US;
   const recent = trace.story.slice(countWhile(trace.story, (line) => trace.at(line.frame).us < since), countWhile(trace.story, (line) => line.frame <= frame));
   // A caption closes what came before it, once the run has gone on.
   const closed = recent.filter((line) => line.kind === "narration" && line.frame < frame).at(-1)?.frame ?? -1;
-  const refusals = recent.filter((line) => line.frame > closed && line.kind !== "narration" && / (refuses|ignores) .*: /.test(line.words)).slice(-REASONS_MAX);
+  const refusals = recent.filter((line) => line.frame > closed && line.kind !== "narration" && / (refuses|ignores) .*: /.test(line.words))
+    .slice(-REASONS_MAX).filter((line) => stillStands(trace, line, frame));
   return refusals.length > 0 ? <ul class="reasons" aria-label="Refusals">{refusals.map((line, index) => <li key={index}>{line.words}</li>)}</ul> : null;
 }
 

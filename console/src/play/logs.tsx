@@ -10,10 +10,19 @@ import { lastDigits } from "./words";
 const COLUMNS_MIN = 6;
 const COLUMNS_WIDE = 7;
 const COLUMNS_MAX = 48;
+const CONFIGURATIONS_MAX = 3;
 
 interface Props { trace: Trace; frame: number }
 
 const endOf = (state: State): number => state.logStart + (state.log?.length ?? 0) - 1;
+
+/** One word for a configuration, which fits an entry. The legend has the members. */
+const stageOf = (configuration: string): string => (configuration.includes("+") ? "joint" : configuration.includes("learners") ? "learn" : "new");
+
+function wordOf({ values, configurations }: State, offset: number): string {
+  const configuration = configurations[offset];
+  return configuration ? stageOf(configuration) : (values[offset] ?? "");
+}
 
 /** A leader's or a committed entry differs from the one that was committed at its index before. */
 function contradicts({ trace, frame }: Props, state: State, index: number): boolean {
@@ -29,14 +38,15 @@ function Entry({ state, index, isNext, ...moment }: Props & { state: State; inde
   if (term === undefined) return <td class={cell}>{state.log && index < state.logStart ? <span class="entry compacted" title="Not shown">…</span> : <span class="entry none" />}</td>;
   if (term === null) return <td><span class="entry hole">hole</span></td>;
   const [value, proposer] = [state.values[index - state.logStart], state.proposers[index - state.logStart]];
+  const configuration = state.configurations[index - state.logStart];
   const isCommitted = index <= (state.commit ?? Infinity);
   const fate = state.commit === undefined ? "" : isCommitted ? ", committed" : ", not known to be committed";
-  const classes = `entry ${termTone(term, proposer)} ${isCommitted ? "committed" : ""} ${contradicts(moment, state, index) ? "wrong" : ""}`;
+  const classes = `entry ${termTone(term, proposer)} ${isCommitted ? "committed" : ""} ${contradicts(moment, state, index) ? "wrong" : ""} ${configuration ? "configuration" : ""}`;
   return (
     <td class={cell}>
-      <span class={classes} title={`Index ${index}, ${proposer ? `ballot ${term}.${proposer}` : `term ${term}`}${value ? `, ${value}` : ""}${fate}`}>
+      <span class={classes} title={`Index ${index}, ${proposer ? `ballot ${term}.${proposer}` : `term ${term}`}${value ? `, ${configuration || value}` : ""}${fate}`}>
         <b>{lastDigits(term, 3)}{proposer ? `.${proposer}` : ""}</b>
-        {value && <small>{value}</small>}
+        {value && <small>{wordOf(state, index - state.logStart)}</small>}
       </span>
     </td>
   );
@@ -77,6 +87,16 @@ function EverCommitted({ trace, frame, indexes }: Props & { indexes: number[] })
   );
 }
 
+function Configurations({ state }: { state: State }): JSX.Element | null {
+  const entries = state.configurations.map((members, offset) => ({ members, index: state.logStart + offset })).filter(({ members }) => members).slice(-CONFIGURATIONS_MAX);
+  if (entries.length === 0) return null;
+  return (
+    <p class="legend configurations">
+      {entries.map(({ members, index }) => <span key={index}>Index {index}, <b>{stageOf(members)}</b>: {members.replace("+", " and ")}</span>)}
+    </p>
+  );
+}
+
 export function Logs({ trace, frame }: Props): JSX.Element {
   const rows = [...trace.nodes.values()].map((node) => ({ node, state: trace.state(node.id, frame) }));
   const logged = rows.map(({ state }) => state).filter((state) => state.log);
@@ -87,13 +107,17 @@ export function Logs({ trace, frame }: Props): JSX.Element {
   const first = Math.max(1, last - COLUMNS_MAX + 1, isRaft ? 1 : Math.min(last, ...logged.map((state) => state.logStart)));
   const indexes = Array.from({ length: Math.max(COLUMNS_MIN, last - first + (isRaft ? 2 : 1)) }, (_, offset) => first + offset);
   const hasCommit = logged.some((state) => state.commit !== undefined);
-  const hasFoot = hasCommit && trace.violations.length > 0;
+  const hasFoot = hasCommit && trace.violations.some(({ invariant }) => !invariant.endsWith("-reads"));
+  const newest = leader?.state ?? logged.find((state) => endOf(state) === last);
+  const hasConfigurations = !!newest?.configurations.length;
+  const letters = logged.flatMap((state) => indexes.map((index) => wordOf(state, index - state.logStart).length)).reduce((a, b) => Math.max(a, b), 0);
+  const shape = { "--letters": letters, "--rows": rows.length + (hasFoot ? 1 : 0), "--columns": indexes.length, "--legend": hasConfigurations ? "112px" : "72px" };
   const scroller = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => scroller.current?.scrollTo(last > COLUMNS_WIDE ? scroller.current.scrollWidth : 0, 0), [last]);
   return (
     <>
       <div class="scroll" ref={scroller}>
-        <table class={indexes.length > COLUMNS_WIDE ? "logs long" : "logs"} aria-label="Logs" style={{ "--rows": rows.length + (hasFoot ? 1 : 0) }}>
+        <table class={indexes.length > COLUMNS_WIDE ? "logs long" : "logs"} aria-label="Logs" style={shape}>
           <thead>
             <tr>
               <th class="who" aria-label="Node" />
@@ -121,6 +145,8 @@ export function Logs({ trace, frame }: Props): JSX.Element {
           {hasFoot && <EverCommitted trace={trace} frame={frame} indexes={indexes} />}
         </table>
       </div>
+      {newest && <Configurations state={newest} />}
+      {!hasCommit && <p class="legend">Each row is a server's log. The number is the entry's {termWord(trace)}.</p>}
       {hasCommit && (
         <p class="legend">
           <span><i class="entry term-1 committed" /> committed</span>

@@ -12,34 +12,49 @@ import type { Run } from "./run";
 import { Side } from "./side";
 import { Stage } from "./stage";
 import { Toolbar } from "./toolbar";
-import { playStep, type Position, type Stop, TourCaption } from "./tour";
+import { fromTourLink, playStep, type Position, type Stop, TourCaption } from "./tour";
 import { TOURS } from "./tours";
 import { Transport } from "./transport";
 import "./play.css";
+
+const FIRST_RUN = { protocol: "raft", scenario: "election" };
 
 function Playground(): JSX.Element {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const [player] = useState(() => new Player(() => redraw(undefined)));
   const [stop, setStop] = useState<Stop>();
-  const go = (position?: Position): void => (position ? playStep(player, position, setStop) : setStop(undefined));
-  const startTour = (id: string): void => {
-    const tour = TOURS.find((one) => one.id === id);
-    if (tour) go({ tour, chapter: 0, step: 0 });
-    else player.update({ error: `There is no tour '${id}'. The tours are: ${TOURS.map((one) => one.id).join(", ")}.` });
-  };
-  const load = (run: Run): void => {
+  // In the player's queue, so that a step which is still loading cannot bring the tour back.
+  const leave = (): void => void player.attempt(async () => {
     setStop(undefined);
+    player.setPlace("");
+  });
+  const go = (position?: Position): void => (position ? void playStep(player, position, setStop) : leave());
+  const startTour = (id: string): void => go(fromTourLink(`#tour=${id}`));
+  const load = (run: Run): void => {
+    leave();
     void player.load(run);
   };
   const open = (file: File): void => {
-    setStop(undefined);
+    leave();
     void player.open(file);
+  };
+  const followTour = async (fragment: string): Promise<void> => {
+    let problem: string;
+    try {
+      await playStep(player, fromTourLink(fragment), setStop);
+      problem = player.error;
+    } catch (error) {
+      problem = (error as Error).message;
+    }
+    if (!player.summary) await player.load(FIRST_RUN);
+    player.update({ error: problem });
   };
   useEffect(() => {
     const follow = (): void => {
-      const tour = new URLSearchParams(location.hash.slice(1)).get("tour");
-      setStop(undefined);
-      void player.follow(tour === null ? location.hash : "", { protocol: "raft", scenario: "election" }).then(() => tour !== null && startTour(tour));
+      const fragment = location.hash;
+      if (new URLSearchParams(fragment.slice(1)).has("tour")) return void followTour(fragment);
+      leave();
+      void player.follow(fragment, FIRST_RUN);
     };
     follow();
     addEventListener("hashchange", follow);
@@ -86,7 +101,7 @@ function Playground(): JSX.Element {
               <Transport player={player} />
             </section>
             {(!stop || stop.isFree || player.selection) && <Actions player={player} />}
-            <Side player={player} isTour={!!stop} />
+            <Side player={player} isTour={!!stop} isGuided={!!stop && !stop.isFree} />
           </>
         )}
       </main>

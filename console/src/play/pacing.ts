@@ -11,6 +11,7 @@ const FRAMES_PER_TICK_MAX = 3000;
 
 /** Heartbeats and probes, which say only that a node is alive. */
 export function isRoutine(message: Message, trace: Trace): boolean {
+  if (message.confirmsRead) return false;
   return /^(heartbeat|ping|touches|digest)/.test(message.type) || (trace.protocol === "gossip" && message.type === "ack");
 }
 

@@ -32,6 +32,7 @@ export class Player {
   private pending = 0;
   private queue = Promise.resolve();
   private animation = 0;
+  private place = "";
 
   constructor(private readonly onChange: () => void) {}
 
@@ -66,6 +67,13 @@ export class Player {
     this.onChange();
   }
 
+  /** A tour's place, which stands in the page's address for the run that it names. It is empty outside a tour. */
+  setPlace(place: string): void {
+    if (place === this.place) return;
+    this.place = place;
+    this.writeAddress();
+  }
+
   /** Runs a task after the earlier ones, and shows its error. */
   attempt(task: () => Promise<void>): Promise<void> {
     this.pending += 1;
@@ -86,15 +94,10 @@ export class Player {
   /** Shows the run that a link's fragment describes, or `otherwise` if it is empty or wrong. */
   follow(fragment: string, otherwise: Run): Promise<void> {
     return this.attempt(async () => {
-      if (this.protocols.length === 0) this.protocols = await api.fetchProtocols();
       if (fragment.length <= 1) return this.show(otherwise);
       try {
         const { run, at } = api.fromLink(fragment);
-        const until = Math.max(at?.us ?? 0, run.actions?.at(-1)?.us ?? 0);
-        await this.show(
-          { ...run, until: Math.min(api.RUN_US_MAX, until + (run.actions?.length ? AHEAD_US : 0)) },
-          at && ((trace) => ({ from: trace.find(at.step, at.us) })),
-        );
+        await this.show({ ...run, until: at?.us }, at && ((trace) => ({ from: trace.find(at.step, at.us) })));
       } catch (error) {
         if (!this.summary) await this.show(otherwise);
         throw error;
@@ -214,12 +217,21 @@ export class Player {
 
   private async compute(run: Run): Promise<void> {
     Object.assign(this, await api.fetchTrace(run), { run });
-    const link = api.toLink(run);
+    this.writeAddress();
+  }
+
+  private writeAddress(): void {
+    if (!this.run) return;
+    const actions = api.toLink({ actions: this.run.actions }).slice(1);
+    const link = this.place ? `#${this.place}${actions && `&${actions}`}` : api.toLink(this.run);
     history.replaceState(null, "", link.length > api.LINK_LENGTH_MAX ? location.pathname : link);
   }
 
   private async show(run: Run, opening?: Opening): Promise<void> {
-    await this.compute({ ...run, until: run.until || (run.scenario || run.text ? 0 : AHEAD_US) });
+    if (this.protocols.length === 0) this.protocols = await api.fetchProtocols();
+    const action = run.actions?.at(-1);
+    const until = Math.min(api.RUN_US_MAX, action ? Math.max(run.until ?? 0, action.us) + AHEAD_US : (run.until ?? 0));
+    await this.compute({ ...run, until: until || (run.scenario || run.text ? 0 : AHEAD_US) });
     this.begin(opening);
   }
 

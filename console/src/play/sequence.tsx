@@ -1,21 +1,15 @@
-// The latest messages as a sequence diagram, without heartbeats.
+// The latest messages as a sequence diagram, without the routine heartbeats.
 
 import type { JSX } from "preact";
 import { isRoutine } from "./pacing";
 import { useSize } from "./size";
 import { messageTone } from "./stage";
-import { countWhile, type Message, type Trace } from "./trace";
+import { countWhile, type Trace } from "./trace";
 import { formatSeconds } from "./words";
 
 const ROW_HEIGHT = 25;
 const LOOK_BACK = 4000; // Messages.
 const [LEFT, TOP] = [50, 24];
-
-// The type with one telling field. The tooltip has the whole message.
-function labelOf({ type, words }: Message): string {
-  const field = /(?:ballot|transaction|term|zxid|leader|message|event|value|path|token)=\S{1,12}(?=\s|$)/.exec(words)?.[0];
-  return field ? `${type} ${field}` : type;
-}
 
 export function Sequence({ trace, frame }: { trace: Trace; frame: number }): JSX.Element {
   const [element, { width, height }] = useSize();
@@ -40,7 +34,7 @@ export function Sequence({ trace, frame }: { trace: Trace; frame: number }): JSX
         const [from, to] = [lane(message.from), lane(message.to)];
         const tip = isLost ? from + (to - from) * 0.8 : to;
         const back = tip - Math.sign(to - from) * 6;
-        const words = labelOf(message);
+        const words = message.label;
         const x = Math.max(LEFT + words.length * 3.1, Math.min(width - words.length * 3.1, (from + to) / 2));
         return (
           <g key={message.id} class={`arrow ${isLost ? "bad" : messageTone(message, trace)}`}>

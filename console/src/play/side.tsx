@@ -3,15 +3,16 @@
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Player } from "./player";
-import { countWhile, latest } from "./trace";
+import { countWhile, latest, type Violation } from "./trace";
 import { formatSeconds, formatTime } from "./words";
 
 const STORY_LINES_MAX = 60;
 
-interface Props { player: Player; isTour: boolean }
+/** `isGuided`: a tour chooses what happens, so the page shows no more than its captions have explained. */
+interface Props { player: Player; isTour: boolean; isGuided: boolean }
 
 // A tour shows the narration as its captions, so the story leaves it out.
-function Story({ player, isTour }: Props): JSX.Element {
+function Story({ player, isTour }: Omit<Props, "isGuided">): JSX.Element {
   const { trace, cursor } = player;
   const told = countWhile(trace.story, (line) => line.frame <= cursor.frame);
   const first = Math.max(0, told - STORY_LINES_MAX);
@@ -35,9 +36,9 @@ function Story({ player, isTour }: Props): JSX.Element {
   );
 }
 
-function WrongVariant({ player }: { player: Player }): JSX.Element | null {
+function WrongVariant({ player, isGuided }: Omit<Props, "isTour">): JSX.Element | null {
   const { trace, cursor } = player;
-  const coming = trace.violations.find((violation) => violation.frame > cursor.frame);
+  const coming = isGuided ? undefined : trace.violations.find((violation) => violation.frame > cursor.frame);
   if (!trace.variant && !coming) return null;
   return (
     <div class="notice warn">
@@ -67,18 +68,20 @@ function whyUnchecked({ trace, cursor: { frame }, protocol }: Player, invariant:
   return faults.length > 0 ? `it is promised only after the faults end, and ${faults.join(" and ")}` : "only the command check-liveness checks it";
 }
 
-function Invariants({ player }: { player: Player }): JSX.Element {
+function Invariants({ player, isGuided }: Omit<Props, "isTour">): JSX.Element | null {
   const { trace, cursor } = player;
   const known = player.protocol?.invariants ?? [];
   const unknown = trace.violations.filter((violation) => !known.some((one) => one.name === violation.invariant));
-  const invariants = [...known, ...unknown.map((violation) => ({ name: violation.invariant, summary: "" }))];
+  const violationOf = (name: string): Violation | undefined => trace.violations.find((one) => one.invariant === name && one.frame <= cursor.frame);
+  const invariants = [...known, ...unknown.map((violation) => ({ name: violation.invariant, summary: "" }))].filter(({ name }) => !isGuided || violationOf(name));
+  if (isGuided && invariants.length === 0 && !trace.variant) return null;
   return (
     <section class="card invariants" aria-label="Invariants">
       <h2>Invariants</h2>
-      <WrongVariant player={player} />
-      {invariants.length === 0 && <p class="muted">This trace does not record its invariant checks. The command that wrote it has printed the result.</p>}
+      <WrongVariant player={player} isGuided={isGuided} />
+      {invariants.length === 0 && !isGuided && <p class="muted">This trace does not record its invariant checks. The command that wrote it has printed the result.</p>}
       {invariants.map(({ name, summary }) => {
-        const violation = trace.violations.find((one) => one.invariant === name && one.frame <= cursor.frame);
+        const violation = violationOf(name);
         const why = violation ? undefined : whyUnchecked(player, name);
         return (
           <details key={name} class={violation ? "bad" : why ? "unchecked" : "good"} open={!!violation}>
@@ -94,11 +97,11 @@ function Invariants({ player }: { player: Player }): JSX.Element {
   );
 }
 
-export function Side({ player, isTour }: Props): JSX.Element {
+export function Side({ player, isTour, isGuided }: Props): JSX.Element {
   return (
     <aside>
       <Story player={player} isTour={isTour} />
-      <Invariants player={player} />
+      <Invariants player={player} isGuided={isGuided} />
     </aside>
   );
 }

@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { Client } from "./client";
+import { shortLabelOf } from "./labels";
 import { useInformed } from "./membership";
 import { isRoutine } from "./pacing";
 import type { Player, Selection } from "./player";
@@ -89,6 +90,7 @@ function labelsOf(player: Player, { node }: Place, state: State): string[] {
   const { trace, cursor } = player;
   let role = state.status === "down" ? "down" : [state.role, state.status === "paused" && "paused"].filter(Boolean).join(", ");
   if (role === "candidate" && "vote" in state.own) role += `, ${plural(votesOf(trace, cursor.frame, node.id, state.term), "vote")}`;
+  if (role === "looking") role += `, round ${state.own.round}`;
   if (trace.protocol === "zab" && state.status !== "down" && /^(discovery|synchronisation)$/.test(state.own.phase ?? "")) return [role, state.own.phase ?? ""];
   const facts = viewOf(trace).facts.filter((key) => state.own[key] && state.own[key] !== "none" && !(state.status === "down" && state.own[key] === "0"));
   const title = node.name.length > 2 && node.name !== role ? `${node.name}${role && role !== node.kind ? `, ${role}` : ""}` : role;
@@ -153,7 +155,7 @@ function MessageMark({ player, layout, message, isLabelled }: Props & { message:
     <g class={`message ${tone}`} transform={transform} {...selectable(player, { message: message.id }, label)}>
       <circle class="halo" r={13} />
       {dot}
-      {isLabelled && progress > 0.2 && progress < 0.8 && <text class="label" y={-size - 6}>{message.isRefusal && message.type.endsWith("-reply") ? "refused" : `${message.type} ${message.ballot}`}</text>}
+      {isLabelled && progress > 0.2 && progress < 0.8 && <text class="label" y={-size - 6}>{shortLabelOf(trace.protocol, message)}</text>}
     </g>
   );
 }

@@ -14,6 +14,7 @@ export const TOURS: Tour[] = [
     id: "raft",
     title: "Raft",
     chapters: [
+      chapter("primary-backup", "why", "Logs"),
       chapter("raft", "election", "Roles"),
       chapter("raft", "split-vote", "Roles"),
       chapter("raft", "replication", "Logs"),
@@ -26,6 +27,12 @@ export const TOURS: Tour[] = [
       chapter("raft", "your-turn", "Logs", true),
     ],
   },
+  { id: "membership", title: "a membership change", chapters: [chapter("raft", "learners", "Logs"), chapter("raft", "joint", "Logs")] },
+  {
+    id: "reads",
+    title: "ReadIndex and leases",
+    chapters: [chapter("raft", "stale-read", "Logs"), chapter("raft", "read-index", "Messages"), chapter("raft", "lease", "Roles"), chapter("raft", "stopped-clock", "Logs")],
+  },
   {
     id: "paxos",
     title: "Paxos",
@@ -33,6 +40,7 @@ export const TOURS: Tour[] = [
   },
   { id: "zab", title: "Zab", chapters: [chapter("zab", "election", "Roles"), chapter("zab", "broadcast", "Logs"), chapter("zab", "recovery", "Logs")] },
   { id: "zookeeper", title: "ZooKeeper", chapters: [chapter("zookeeper", "sessions", "Znodes"), chapter("zookeeper", "lock", "Znodes")] },
+  { id: "redlock", title: "RedLock", chapters: ["majority", "pause", "clock", "fence"].map((name) => chapter("redlock", name, "Messages")) },
   { id: "gossip", title: "gossip", chapters: [chapter("gossip", "rumour", "Membership"), chapter("gossip", "failure", "Membership")] },
   {
     id: "transactions",

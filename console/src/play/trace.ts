@@ -1,5 +1,6 @@
 // A trace, indexed so that any moment of it can be drawn at once. Going back is therefore as cheap as going forward.
 
+import { labelOf } from "./labels";
 import { causeOf, type Line, simulatorStory, text } from "./words";
 
 export const LINES_MAX = 1_500_000;
@@ -24,6 +25,8 @@ export interface State {
   values: string[];
   /** Of each entry's ballot, in the Paxos protocols. */
   proposers: number[];
+  /** The members that each of Raft's configuration entries names, such as "voters 1,2,3, learners 4". Other entries have "". */
+  configurations: string[];
   timers: Timer[];
   /** The protocol's own keys. */
   own: Record<string, string>;
@@ -36,7 +39,10 @@ export interface Message {
   to: number;
   type: string;
   words: string;
+  label: string;
   isRefusal: boolean;
+  /** A heartbeat that a read has set off, or the answer to one. */
+  confirmsRead: boolean;
   /** Such as "2.5", in the Paxos protocols. */
   ballot: string;
   sent: number;
@@ -49,11 +55,11 @@ export interface Message {
 export interface Request { frame: number; server: number; kind: string; value: string; isTold: boolean; reply?: Cursor & { isOk: boolean; result: string } }
 /** The entry at an index when any server first knew it to be committed. */
 export interface Committed { frame: number; term: number; value: string }
-export interface StoryLine { frame: number; kind: string; words: string }
+export interface StoryLine { frame: number; kind: string; words: string; node: number }
 export interface Violation { frame: number; invariant: string; words: string; node: number }
 
-const COMMON_KEYS = new Set(["status", "role", "term", "commit", "log", "log_start", "values", "proposers", "timers", "pending_writes", "clock_offset"]);
-const UNKNOWN: State = { frame: 0, status: "down", role: "", logStart: 1, values: [], proposers: [], timers: [], own: {} };
+const COMMON_KEYS = new Set(["status", "role", "term", "commit", "log", "log_start", "values", "proposers", "configurations", "timers", "pending_writes", "clock_offset"]);
+const UNKNOWN: State = { frame: 0, status: "down", role: "", logStart: 1, values: [], proposers: [], configurations: [], timers: [], own: {} };
 
 const number = (value: unknown): number | undefined => (typeof value === "number" ? value : undefined);
 const list = (value: unknown): unknown[] => (Array.isArray(value) ? value : []);
@@ -108,6 +114,7 @@ function parseState(state: Line, frame: number): State {
     logStart: number(state.log_start) ?? 1,
     values: list(state.values).map(text),
     proposers: list(state.proposers).map((id) => number(id) ?? 0),
+    configurations: list(state.configurations).map(text),
     timers: list(state.timers).map(object).map(timer),
     own: Object.fromEntries(Object.entries(state).flatMap(([key, value]) => (COMMON_KEYS.has(key) ? [] : [[key, text(value)]]))),
   };
@@ -138,7 +145,10 @@ export class Trace {
   private readonly cuts = new Map<string, { frame: number; isCut: boolean }[]>();
   private readonly open = new Map<number, Message>();
   private readonly blockEnds: number[] = [];
+  /** Paxos: the value that each acceptor was last asked to accept, by instance and ballot. Its answer names only those. */
+  private readonly offered = new Map<string, unknown>();
   private lastActive = 0;
+  private servesRead = false;
 
   /** Throws an Error that says what is wrong with the line. */
   add(json: string): void {
@@ -152,6 +162,7 @@ export class Trace {
       frame = { step, us, cause: "", dwell: 0 };
       this.frames.push(frame);
       this.lastActive = 0;
+      this.servesRead = false;
     }
     frame.cause ||= causeOf(line, this.name);
     this.readEvent(line, frame, { frame: this.frames.length - 1, us });
@@ -231,6 +242,7 @@ export class Trace {
       case "lost": {
         const message = this.open.get(line.id as number);
         if (message) Object.assign(message, { end: now, isLost: line.event === "lost" });
+        if (message && line.event === "receive") this.servesRead = message.confirmsRead || message.type === "read-index";
         this.open.delete(line.id as number);
         break;
       }
@@ -242,6 +254,7 @@ export class Trace {
         break;
       }
       case "request":
+        this.servesRead = line.kind === "read";
         if (line.kind === "write") this.writes.push({ frame: now.frame, value: text(line.value) });
         this.requests.push({ frame: now.frame, server, kind: text(line.kind), value: text(line.value), isTold: false });
         this.openRequests.set(line.request, this.requests.at(-1) as Request);
@@ -268,11 +281,11 @@ export class Trace {
         this.violations.push({ frame: now.frame, invariant: text(line.invariant), words: text(line.words), node: this.lastActive });
         break;
       case "story":
-        this.tell({ frame: now.frame, kind: text(line.kind), words: text(line.words) }, frame);
+        this.tell({ frame: now.frame, kind: text(line.kind), words: text(line.words), node: server }, frame);
         break;
       default: {
         const told = this.source === "sim" ? simulatorStory(line, this.name(server)) : undefined;
-        if (told) this.tell({ frame: now.frame, ...told }, frame);
+        if (told) this.tell({ frame: now.frame, ...told, node: server }, frame);
       }
     }
   }
@@ -291,7 +304,11 @@ export class Trace {
     const [id, to, type, fields] = [number(line.id) ?? -1, number(line.to) ?? 0, text(line.type), object(line.fields)];
     if (!this.nodes.has(from) || !this.nodes.has(to)) return;
     const isRefusal = fields.granted === false || fields.accepted === false || /^(refus|reject|no$|failed|taken|abort)/.test(type);
-    const message = { frame: now.frame, id, from, to, type, words: text(line.message), isRefusal, ballot: text(fields.ballot), sent: now.us, due: number(line.due), isLost: false };
+    const proposal = (acceptor: number): string => `${acceptor} ${text(fields.instance)} ${text(fields.ballot)}`;
+    if (type === "accept") this.offered.set(proposal(to), fields.value);
+    const label = labelOf(this.protocol, type, type === "accepted" ? { ...fields, value: this.offered.get(proposal(from)) } : fields);
+    const confirmsRead = this.servesRead && type.startsWith("heartbeat");
+    const message = { frame: now.frame, id, from, to, type, words: text(line.message), label, isRefusal, confirmsRead, ballot: text(fields.ballot), sent: now.us, due: number(line.due), isLost: false };
     this.messages.push(message);
     this.open.set(id, message);
   }

@@ -17,17 +17,17 @@ export interface View {
 }
 
 const VIEWS = new Map<string, View>([
-  ["raft", { layout: "ring", pane: "Logs", facts: ["voters"], scenario: "election" }],
+  ["raft", { layout: "ring", pane: "Logs", facts: ["voters", "lease"], scenario: "election" }],
   ["paxos", { layout: "ring", pane: "Messages", facts: ["promised", "accepted", "chosen"], scenario: "one-value" }],
   ["multi-paxos", { layout: "ring", pane: "Logs", facts: [], scenario: "failover" }],
   ["zab", { layout: "ring", pane: "Logs", facts: ["vote"], scenario: "broadcast" }],
   ["gossip", { layout: "ring", pane: "Membership", facts: ["value"], scenario: "crash" }],
   ["2pc", { layout: "hub", pane: "Messages", facts: ["lock", "value"], scenario: "commit" }],
   ["tcc", { layout: "hub", pane: "Messages", facts: ["reserved", "spent"], scenario: "confirm" }],
-  ["reliable-message", { layout: "chain", pane: "Messages", facts: ["total", "prepared", "confirmed"], scenario: "five-steps" }],
+  ["reliable-message", { layout: "chain", pane: "Messages", facts: ["total", "prepared", "confirmed", "alarms"], scenario: "five-steps" }],
   ["best-effort", { layout: "chain", pane: "Messages", facts: ["pending", "given_up", "processed"], scenario: "retry" }],
   ["primary-backup", { layout: "ring", pane: "Logs", facts: ["value"], scenario: "sync-failover" }],
-  ["redlock", { layout: "tiers", pane: "Messages", facts: ["token", "counter"], scenario: "contention" }],
+  ["redlock", { layout: "tiers", pane: "Messages", facts: ["for", "token", "counter", "writes"], scenario: "contention" }],
   ["zookeeper", { layout: "tiers", pane: "Znodes", facts: ["session", "token", "read", "counter", "fence"], scenario: "paused-holder" }],
 ]);
 
@@ -74,7 +74,7 @@ function arrange(nodes: Node[], { layout, facts }: View, size: Size, radius: num
   }
   if (layout === "tiers") {
     const kinds = [...new Set(nodes.map((node) => node.kind))];
-    const top = radius + 12 + LINE_HEIGHT;
+    const top = radius + 12 + LINE_HEIGHT * (1 + facts.filter((key) => first?.states[0]?.own[key]).length);
     const y = (tier: number): number => top + ((size.height - margin - top) * tier) / Math.max(1, kinds.length - 1);
     return kinds.flatMap((kind, tier) => row(nodes.filter((node) => node.kind === kind), size, y(tier)));
   }

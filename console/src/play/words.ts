@@ -23,6 +23,10 @@ export function lastDigits(value: number | undefined, digits: number): string {
   return all.length > digits ? `’${all.slice(1 - digits)}` : all;
 }
 
+export function shortened(words: string, lengthMax: number): string {
+  return words.length > lengthMax ? `${words.slice(0, lengthMax - 1)}…` : words;
+}
+
 export function plural(count: number, noun: string): string {
   return `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
 }
