@@ -9,6 +9,9 @@ include(GNUInstallDirs)
 add_library(quorate_client_package STATIC
   $<TARGET_OBJECTS:quorate_client>
   $<TARGET_OBJECTS:quorate_net>
+  $<TARGET_OBJECTS:quorate_subtree_api>
+  "$<FILTER:$<TARGET_OBJECTS:quorate_subtree>,INCLUDE,/(subtree_library_0|context|removal|transaction|walk)\\.cpp>"
+  "$<FILTER:$<TARGET_OBJECTS:quorate_history>,INCLUDE,/(history_library_0|net_changes|pages)\\.cpp>"
   "$<FILTER:$<TARGET_OBJECTS:quorate_auth>,INCLUDE,/(jaas|jks|kerberos|key_store|pkcs12|sasl)\\.cpp>"
   "$<FILTER:$<TARGET_OBJECTS:quorate_base>,INCLUDE,/(bytes|ensure|histogram|prng|text|text_encoding|utf8)\\.cpp>"
   "$<FILTER:$<TARGET_OBJECTS:quorate_formats>,INCLUDE,/server_line\\.cpp>"

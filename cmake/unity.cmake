@@ -16,6 +16,8 @@ set(QUORATE_BATCHES
   "front=replica/front/"
   "recipes=client/recipes/"
   "api=client/api/"
+  # The installed client library takes this batch from both modules.
+  "library=(subtree/(context|removal|transaction|walk)|history/(net_changes|pages))$"
   "checkers=sim/(kernel|plan|checkers|cluster)/"
   "history=sim/history/"
   "programs=sim/(zookeeper|recipes)/"

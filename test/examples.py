@@ -3,6 +3,7 @@
 
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import tempfile
@@ -124,6 +125,31 @@ def worker_queue(stage):
     same(sorted(map(int, finished())), list(range(100)), "the finished items")
 
 
+def outbox(stage):
+    """T-26: each order has one message, which takes effect once although its relay dies before the acknowledgement."""
+    warehouse = stage.folder()
+    for order, wanted in (("a", "placed a"), ("a", "order a exists, and has its message"), ("b", "placed b")):
+        same(stage.example("outbox", "order", order).finish().lines(), [wanted], "the shop")
+    dying = stage.example("outbox", "relay", warehouse, 600_000)
+    dying.line("shipped a")
+    dying.kill()
+    relay = stage.example("outbox", "relay", warehouse, 0)
+    waiting.until(lambda: len(relay.lines()) > 1 and not stage.quorate("ls", "/examples/shop/outbox/entries"), 60,
+                  "the outbox is empty", every=0.2)
+    same(sorted(relay.lines()), ["ignored a repetition of a", "shipped b"], "the second relay")
+    same(sorted(os.listdir(warehouse)), stage.quorate("ls", "/examples/shop/orders"), "the shipments")
+
+
+def a_dropped_result(_):
+    """A timeout that nobody looks at would let a program run without its lock. Without one, released code compiles."""
+    source = """#include <quorate/lock.hpp>
+        void take(quorate::zk::Lock& lock) { lock.acquire(); }
+        void take_in_time(quorate::zk::Lock& lock) { lock.acquire(quorate::zk::Duration(5)); }"""
+    command = ["c++", "-std=c++23", "-fsyntax-only", f"-I{servers.ROOT / 'include'}", "-xc++", "-"]
+    said = subprocess.run(command, input=source, capture_output=True, text=True, check=True).stderr
+    same(re.findall(r"<stdin>:(\d+):\d+: warning: ignoring return value", said), ["3"], "the lines with a warning")
+
+
 def cache(stage):
     """SCALE-03"""
     summary = stage.example("cache").ends_with(0, 60).lines()[0]
@@ -187,7 +213,7 @@ def main():
             build(pathlib.Path(options.quorate).parent, built)
         with cluster.running(cluster.Cluster(options)) as members:
             for case in (fenced_lock, master_election, configuration_reload, two_services, group_member, worker_queue,
-                         cache, sharding, last_ticket, two_phase_commit, unique_ids):
+                         outbox, a_dropped_result, cache, sharding, last_ticket, two_phase_commit, unique_ids):
                 report.run(case.__name__.replace("_", " "), run, case, options, members, built)
     report.finish()
 

@@ -36,11 +36,13 @@ class Lock {
 
   // Waits for the lock. A broken connection does not cost the place in line. If the session expires, the contender
   // joins the line again when Options::renew_session is set. After an error nothing is left to release.
-  // Errors: deadline_exceeded, cancelled (by release()), invalid_state (waiting, or granted and not yet released),
+  // Errors: cancelled (by release()), invalid_state (waiting, or granted and not yet released),
   // session_expired, closed, no_auth, bad_arguments, limit_reached (the path's sequence numbers are used up).
-  Result<Grant> acquire(Duration timeout = forever);
+  Result<Grant> acquire();
+  // The same, but it fails with deadline_exceeded after `timeout`. The lock is then not held.
+  [[nodiscard]] Result<Grant> acquire(Duration timeout);
   // The same, but returns nullopt instead of waiting for another contender. `timeout` bounds the wait for the servers.
-  Result<std::optional<Grant>> try_acquire(Duration timeout = Duration(0));
+  [[nodiscard]] Result<std::optional<Grant>> try_acquire(Duration timeout = Duration(0));
   // acquire() without a timeout and without blocking. `done` runs on the callback thread. Errors: forked.
   Result<void> acquire_async(Callback<Grant> done);
 

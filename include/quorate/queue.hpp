@@ -47,6 +47,11 @@ class Queue {
   // Errors: limit_reached (the sequence numbers are used up).
   Result<std::string> put(std::string_view data, std::uint32_t priority = default_priority,
                           Duration timeout = Duration(0));
+  // Returns the operation that adds an item, for Client::multi() or complete(). The item is then added if and only if
+  // the other operations take effect, and its name ends OpResult::path. This call adds no item, but creates the queue's
+  // path and checks its sequence numbers, so make it for each item. Errors: those of put(), all with not_executed.
+  [[nodiscard]] Result<Op> prepare_put(std::string_view data, std::uint32_t priority = default_priority,
+                                       Duration timeout = Duration(0));
 
   // Waits for an item that nobody has claimed, and claims it. Errors: invalid_state (waiting, or the last item was
   // neither completed nor released), cancelled (by release()), reply_too_large (the list of items exceeds

@@ -1,6 +1,6 @@
 #include "subtree/removal.hpp"
 
-#include "subtree/step_writer.hpp"
+#include "subtree/transaction.hpp"
 
 namespace quorate::subtree {
 namespace {

@@ -6,15 +6,6 @@
 
 namespace quorate::subtree {
 
-zk::ZnodeImage take_image(Visited& znode) {
-  zk::ZnodeImage image = history::image_of(znode.stat, std::move(znode.data), std::move(znode.acl));
-  if (znode.is_container || znode.ttl_ms > 0) {
-    image.kind = znode.is_container ? zk::ZnodeKind::container : zk::ZnodeKind::ttl;
-    image.ttl_ms = znode.ttl_ms;
-  }
-  return image;
-}
-
 void Source::read(zk::Callback<void> done) {
   done_ = std::move(done);
   if (zk::Result<void> valid = check_paths(); !valid) {

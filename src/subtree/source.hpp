@@ -60,7 +60,4 @@ class Source : Machine<void> {
   std::size_t bytes_ = 0;
 };
 
-// It takes the data and the ACL out of `znode`.
-[[nodiscard]] zk::ZnodeImage take_image(Visited& znode);
-
 }  // namespace quorate::subtree

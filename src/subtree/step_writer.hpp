@@ -43,7 +43,4 @@ class StepWriter : Machine<void> {
   std::vector<const PlannedZnode*> checked_;
 };
 
-// Sends a transaction. A failed guard is reported as a change of its znode.
-void send_transaction(Context& context, const Transaction& transaction, zk::Callback<void> done);
-
 }  // namespace quorate::subtree

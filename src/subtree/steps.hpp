@@ -12,6 +12,7 @@
 #include "base/limits.hpp"
 #include "client/scope.hpp"
 #include "history/undo_plan.hpp"
+#include "subtree/transaction.hpp"
 
 namespace quorate::subtree {
 
@@ -63,12 +64,7 @@ struct PackOptions {
 // Whether a step changes or deletes a znode that the plan has seen.
 [[nodiscard]] bool changes_existing(std::span<const Step> steps);
 
-// What a step with writes sends. One operation without a guard is sent by itself, because a value of the largest size
-// does not fit into a multi.
-struct Transaction {
-  std::vector<client::Guard> guards{};
-  std::vector<zk::Op> operations{};
-};
+// What a step with writes sends.
 [[nodiscard]] Transaction transaction_of(const Step& step, const PackOptions& options);
 // What a step without writes sends.
 [[nodiscard]] zk::Acl acl_of(const Step& step, const PackOptions& options);

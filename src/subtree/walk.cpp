@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text.hpp"
+#include "history/net_changes.hpp"
 
 namespace quorate::subtree {
 namespace {
@@ -22,6 +23,15 @@ struct Walk::Listing {
   zk::Callback<void> done;
   std::vector<std::string> names{};
 };
+
+zk::ZnodeImage take_image(Visited& znode) {
+  zk::ZnodeImage image = history::image_of(znode.stat, std::move(znode.data), std::move(znode.acl));
+  if (znode.is_container || znode.ttl_ms > 0) {
+    image.kind = znode.is_container ? zk::ZnodeKind::container : zk::ZnodeKind::ttl;
+    image.ttl_ms = znode.ttl_ms;
+  }
+  return image;
+}
 
 Walk::Walk(Context& context, const std::string& root, WalkOptions options)
     : Machine(context), options_(std::move(options)) {

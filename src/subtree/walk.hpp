@@ -7,6 +7,7 @@
 #include <list>
 #include <memory>
 #include <optional>
+#include <quorate/changes.hpp>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,9 @@ struct Visited {
   bool is_container = false;          // These two come with the data, if Context::knows_kinds().
   std::int64_t ttl_ms = 0;
 };
+
+// It takes the data and the ACL out of `znode`.
+[[nodiscard]] zk::ZnodeImage take_image(Visited& znode);
 
 // Reads a subtree with pipelined requests: parents before their children, and siblings in bytewise order. A walk is
 // not a snapshot. Each znode is read at its own moment, and those that are deleted meanwhile are left out.

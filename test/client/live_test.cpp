@@ -17,6 +17,7 @@
 #include <quorate/group.hpp>
 #include <quorate/lock.hpp>
 #include <quorate/queue.hpp>
+#include <quorate/subtree.hpp>
 #include <set>
 #include <sys/wait.h>
 #include <thread>
@@ -373,6 +374,92 @@ TEST_F(Live, Queues) {
   EXPECT_EQ(must(Queue(client, "/q/failed").size()), 1U);
 }
 
+TEST_F(Live, APutJoinsAMulti) {  // T-26
+  Client client = connect();
+  Queue first(client, "/first");
+  Queue second(client, "/second");
+  EXPECT_EQ(code_of(first.prepare_put("x", 1000)), Code::bad_arguments);
+  EXPECT_EQ(code_of(client.multi({must(first.prepare_put("no")), Op::check("/missing")})), Code::no_node);
+  EXPECT_EQ(must(first.size()), 0U);
+  must(client.multi({Op::create("/order"), must(first.prepare_put("yes"))}));
+  const QueueItem item = must(first.take());
+  must(first.complete({must(second.prepare_put(item.data))}));
+  EXPECT_EQ(must(first.size()), 0U);
+  EXPECT_EQ(must(second.take()).data, "yes");
+}
+
+TEST_F(Live, ParentsAreCreatedAndSubtreesRemoved) {
+  Client client = connect();
+  const Created made = must(create_with_parents(client, "/a/b/c/", "x", {.mode = CreateMode::ephemeral_sequential}));
+  EXPECT_EQ(made.path, "/a/b/c/0000000000");
+  EXPECT_EQ(must(client.get("/a/b/c")).stat.ephemeral_owner, 0);
+  EXPECT_EQ(code_of(create_with_parents(client, "/a/b")), Code::node_exists);
+  EXPECT_EQ(code_of(create_with_parents(client, made.path + "/d/e")), Code::no_children_for_ephemerals);
+  EXPECT_EQ(code_of(create_with_parents(client, "/z//y")), Code::bad_arguments);
+  Client lost = must(Client::connect(options(order("servers"), "/no/such/chroot")));
+  EXPECT_EQ(code_of(create_with_parents(lost, "/a/b")), Code::no_node);
+
+  // An ancestor that exists need not allow children.
+  must(client.set_acl("/a", {{permission::read | permission::admin}}));
+  must(create_with_parents(client, "/a/b/d/e"));
+  EXPECT_EQ(code_of(create_with_parents(client, "/a/f/g")), Code::no_auth);
+  const Error partial = remove_recursively(client, "/a").error();
+  EXPECT_EQ(partial.code, Code::no_auth);
+  EXPECT_EQ(partial.outcome, Outcome::unknown);
+  must(client.set_acl("/a", {{}}));
+
+  for (int child = 0; child < 500; ++child) {
+    must(client.create_async("/a/b/n", "", {.mode = CreateMode::persistent_sequential}, {}));
+  }
+  const Error refused = remove_recursively(client, "/a", 5).error();
+  EXPECT_EQ(refused.code, Code::bad_version);
+  EXPECT_EQ(refused.outcome, Outcome::not_executed);
+  Log<std::size_t> deleted;
+  must(client.sync_async("/", [&](const auto&) { deleted.recorder()(remove_recursively(client, "/a").value_or(0)); }));
+  EXPECT_EQ(deleted.take(1), std::vector<std::size_t>{502});
+  EXPECT_EQ(must(client.children("/")).names, Strings());
+  EXPECT_EQ(code_of(remove_recursively(client, "/a")), Code::no_node);
+  EXPECT_EQ(code_of(remove_recursively(client, "/")), Code::bad_arguments);
+  client.close();
+  EXPECT_EQ(code_of(remove_recursively(client, "/a")), Code::closed);
+}
+
+TEST_F(Live, ThePastIsRead) {  // H-502
+  Client client = connect();
+  const Stat first = must(create_with_parents(client, "/app/db/host", "old")).stat;
+  if (order("kind") != "quorate") {
+    EXPECT_EQ(code_of(get_at(client, "/app", {.zxid = first.czxid})), Code::unimplemented);
+    return;
+  }
+  Stat second;
+  ASSERT_TRUE(eventually([&] { return (second = must(client.set("/app/db/host", "new"))).mtime > first.mtime; }));
+  must(remove_recursively(client, "/app/db"));
+  must(client.create("/app/later"));
+  const auto paths = [&](const Moment& moment, const PastOptions& how) {
+    Strings found;
+    for (const auto& [path, image] : must(read_subtree_at(client, "/app", moment, how)).znodes) {
+      found.push_back(path + "=" + image.data);
+    }
+    return found;
+  };
+  EXPECT_EQ(paths({.zxid = first.czxid}, {}), (Strings{"/app=", "/app/db=", "/app/db/host=old"}));
+  EXPECT_EQ(paths({.zxid = first.czxid}, {.max_depth = 1}), (Strings{"/app=", "/app/db="}));
+  EXPECT_EQ(paths({.zxid = first.czxid}, {.with_data = false}).back(), "/app/db/host=");
+  EXPECT_EQ(paths({}, {}), (Strings{"/app=", "/app/later="}));
+  EXPECT_EQ(must(get_at(client, "/app/db/host", {.zxid = second.mzxid})).version, second.version);
+  EXPECT_LT(must(get_at(client, "/app/db/host", {.time_ms = first.mtime})).version, second.version);
+  EXPECT_EQ(code_of(get_at(client, "/app/later", {.zxid = first.czxid})), Code::no_node);
+  EXPECT_EQ(code_of(get_at(client, "/app", {.zxid = second.mzxid + 1'000'000})), Code::bad_arguments);
+  EXPECT_EQ(code_of(get_at(client, "/app", {.zxid = first.czxid, .time_ms = 1})), Code::bad_arguments);
+  EXPECT_EQ(code_of(get_at(client, "app", {})), Code::bad_arguments);
+  EXPECT_EQ(code_of(read_subtree_at(client, "/app", {}, {.max_bytes = 10})), Code::limit_reached);
+
+  // A znode that the caller could not read is not silently missing.
+  const Stat hidden = must(client.create("/app/hidden", "", {.acl = {{permission::write}}})).stat;
+  must(client.remove("/app/hidden"));
+  EXPECT_EQ(code_of(read_subtree_at(client, "/app", {.zxid = hidden.czxid})), Code::no_auth);
+}
+
 TEST_F(Live, Watches) {
   Client client = connect();
   const Watcher watcher = events.recorder();
@@ -537,7 +624,8 @@ TEST_F(Live, AForkedChildHasNeitherTheSessionNorItsSocket) {  // T-15
   const pid_t child = ::fork();
   if (child == 0) {
     const bool is_cut_off = sockets() == before && code_of(client->get("/")) == Code::forked &&
-                            code_of(client->get_async("/", {})) == Code::forked;
+                            code_of(client->get_async("/", {})) == Code::forked &&
+                            code_of(remove_recursively(*client, "/mine")) == Code::forked;
     client.reset();
     ::_exit(is_cut_off && Client::connect(own) ? 0 : 1);
   }

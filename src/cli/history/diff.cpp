@@ -45,7 +45,7 @@ zk::Result<void> diff_with_backup(zk::Client& client, const znodes::Arguments& a
   zk::Result<history::Subtree> old = znodes::read_backup_subtree(arguments, root);
   zk::Result<history::Subtree> present =
       !old             ? std::unexpected(old.error())
-      : arguments.from ? znodes::read_past_subtree(client, arguments.target, arguments.path, options, *arguments.from)
+      : arguments.from ? znodes::read_past_subtree(client, arguments.path, options, *arguments.from)
                        : znodes::read_live_subtree(client, arguments.path, options);
   if (!present) {
     return std::unexpected(present.error());
@@ -85,7 +85,7 @@ zk::Result<void> run_diff(zk::Client& client, const znodes::Arguments& arguments
   if (!arguments.from) {
     return zk::error(zk::Code::bad_arguments, "give the point to compare from, such as 10m, or a file with --backup");
   }
-  past::HistoryReader reader(client, arguments.target);
+  past::HistoryReader reader(client);
   const zk::Result<std::int64_t> from = reader.find_point(*arguments.from);
   const zk::Result<std::int64_t> to = from ? reader.find_point(arguments.to.value_or("now")) : from;
   if (!to) {

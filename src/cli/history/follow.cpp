@@ -59,7 +59,7 @@ zk::Result<void> run_follow(zk::Client& client, const znodes::Arguments& argumen
   if (!arguments.from && !arguments.with_data) {
     return znodes::run_watch(client, arguments);
   }
-  past::HistoryReader reader(client, arguments.target);
+  past::HistoryReader reader(client);
   const zk::Result<past::Point> point = reader.place(arguments.from.value_or("now"));
   const zk::Result<std::int64_t> start = point ? reader.zxid_of(*point) : std::unexpected(point.error());
   zk::FeedOptions options{.recursive = arguments.recursive,

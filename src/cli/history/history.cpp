@@ -182,13 +182,13 @@ void report_gap(const zk::ChangePage& page, const zk::Position& end, bool is_wan
 }  // namespace
 
 zk::Result<void> run_history(zk::Client& client, const znodes::Arguments& arguments) {
-  past::HistoryReader reader(client, arguments.target);
+  past::HistoryReader reader(client);
   const zk::Result<past::Point> since = reader.place(arguments.from.value_or("0"));
   const zk::Result<std::int64_t> session =
       since ? past::parse_session("--session", arguments.session.value_or("0")) : std::unexpected(since.error());
   const zk::Result<std::int64_t> now = session ? reader.zxid_of({}) : session;
   if (now && since->zxid > *now) {
-    return past::not_reached(*since->zxid, *now);
+    return subtree_api::not_reached(*since->zxid, *now);
   }
   if (!now) {
     return std::unexpected(now.error());

@@ -218,7 +218,7 @@ UndoScope scope_of_own_writes(zk::Client& client, past::HistoryReader& reader, c
 
 zk::Result<void> run_undo(zk::Client& client, const znodes::Arguments& arguments) {
   const ProgressLine progress("undo");
-  past::HistoryReader reader(client, arguments.target);
+  past::HistoryReader reader(client);
   const zk::Result<UndoScope> scope = scope_from(arguments, reader);
   const zk::Result<std::int64_t> now = scope ? reader.zxid_of({}) : std::unexpected(scope.error());
   if (!now) {

@@ -10,6 +10,7 @@
 #include "cli/shell/requests.hpp"
 #include "cli/znodes/notation.hpp"
 #include "cli/znodes/subtree.hpp"
+#include "subtree_api/calls.hpp"
 #include "tree/common/path.hpp"
 #include "tree/quota.hpp"
 
@@ -62,7 +63,7 @@ zk::Result<void> check_no_nested_quota(zk::Client& client, const std::string& pa
 }
 
 zk::Result<void> create_quota(zk::Client& client, const std::string& path, const std::string& limits) {
-  zk::Result<void> result = znodes::create_parents(client, limits_path(path));
+  zk::Result<void> result = subtree_api::create_parents(client, limits_path(path));
   if (result) {
     result = znodes::outcome_of(client.create(limits_path(path), limits));
   }

@@ -6,6 +6,7 @@
 #include <new>
 #include <quorate/counter.hpp>
 #include <quorate/registry.hpp>
+#include <quorate/subtree.hpp>
 #include <unistd.h>
 #include <utility>
 #include <vector>
@@ -167,13 +168,9 @@ zk::Result<void> run_create(zk::Client& client, const Arguments& arguments) {
   }
   const zk::CreateOptions how{
       .mode = create_mode(arguments), .acl = *acl, .ttl = zk::Duration(arguments.ttl_ms.value_or(0))};
-  zk::Result<zk::Created> created = client.create(arguments.path, *data, how);
-  if (!created && created.error().code == zk::Code::no_node && arguments.parents) {
-    if (zk::Result<void> parents = create_parents(client, arguments.path); !parents) {
-      return parents;
-    }
-    created = client.create(arguments.path, *data, how);
-  }
+  const zk::Result<zk::Created> created = arguments.parents
+                                              ? zk::create_with_parents(client, arguments.path, *data, how)
+                                              : client.create(arguments.path, *data, how);
   if (!created && created.error().code == zk::Code::no_node) {
     return std::unexpected(missing_parent_error(client, arguments.path, "-p creates missing parents"));
   }

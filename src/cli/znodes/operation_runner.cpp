@@ -48,14 +48,9 @@ class OperationRunner::DeferredSignals {
 };
 
 OperationRunner::OperationRunner(zk::Client& client, std::string_view command, bool may_raise_level)
-    : client_(client), command_(command), runtime_(client::Runtime::of(client)) {
-  subtree::Host& host = *this;
-  (void)runtime_->run([&](client::Session& session) { context_.emplace(session, host, may_raise_level); });
-}
+    : client_(client), command_(command), runner_(client, *this, may_raise_level) {}
 
-OperationRunner::~OperationRunner() {
-  (void)runtime_->run([this](client::Session&) { context_.reset(); });
-}
+OperationRunner::~OperationRunner() = default;
 
 void OperationRunner::warn(const std::string& message) {
   report(command_, "warning: " + message);
@@ -91,9 +86,9 @@ void OperationRunner::before_grants(bool may_log_in, zk::Callback<zk::Acl> done)
     done(zk::Acl());
     return;
   }
-  runtime_->deliverer()([this, done = std::move(done)]() mutable {
+  runner_.runtime().deliverer()([this, done = std::move(done)]() mutable {
     zk::Result<zk::Acl> entries = add_random_login();
-    runtime_->post(
+    runner_.runtime().post(
         [done = std::move(done), entries = std::move(entries)](client::Session&) mutable { done(std::move(entries)); });
   });
 }
@@ -101,7 +96,7 @@ void OperationRunner::before_grants(bool may_log_in, zk::Callback<zk::Acl> done)
 // The login dies with this process, so its entry grants nothing even if it is left behind.
 zk::Result<zk::Acl> OperationRunner::add_random_login() {
   const std::string secret = fmt::format("quorate-load:{:016x}{:016x}", server::true_random(), server::true_random());
-  zk::Options options = runtime_->options();
+  zk::Options options = runner_.runtime().options();
   options.credentials.push_back({.scheme = "digest", .secret = secret});
   // A server without the digest scheme ends the session that tries it, so another session goes first.
   if (const zk::Result<zk::Client> other = zk::Client::connect(options); !other) {
@@ -119,8 +114,8 @@ zk::Result<zk::Acl> OperationRunner::add_random_login() {
   return entries;
 }
 
-std::string_view OperationRunner::advice_for(const zk::Error& error) const {
-  switch (context_->cause()) {
+std::string_view OperationRunner::advice_for(const zk::Error& error) {
+  switch (context().cause()) {
     case subtree::Cause::too_large:
       return error.code == zk::Code::limit_reached ? "; do it in parts" : "; raise that setting on all servers";
     case subtree::Cause::has_children:

@@ -2,13 +2,12 @@
 
 #include <functional>
 #include <memory>
-#include <optional>
 #include <quorate/client.hpp>
 #include <string>
 #include <string_view>
 
-#include "client/runtime.hpp"
 #include "subtree/context.hpp"
+#include "subtree_api/runner.hpp"
 
 namespace quorate::cli::znodes {
 
@@ -25,16 +24,16 @@ class OperationRunner final : private subtree::Host {
   OperationRunner& operator=(const OperationRunner&) = delete;
 
   // For making a machine. Only run() may use it further.
-  [[nodiscard]] subtree::Context& context() { return *context_; }
+  [[nodiscard]] subtree::Context& context() { return runner_.context(); }
+  // For the calls of subtree_api, whose errors get no advice.
+  [[nodiscard]] subtree_api::Runner& runner() { return runner_; }
   // It is called on the I/O thread.
   void set_move_listener(std::function<void(const subtree::MoveState&)> listener) { on_move_ = std::move(listener); }
 
   // Calls `start` on the I/O thread, and waits for its callback. The machine may then be looked at or destroyed.
   template <class T>
   [[nodiscard]] zk::Result<T> run(const std::function<void(zk::Callback<T>)>& start) {
-    zk::Result<T> result =
-        runtime_->wait<T>(zk::forever, [&start](client::Session&, const client::Finish<T>& finish) { start(finish); });
-    (void)runtime_->run([](client::Session&) {});  // Until then, that thread may still be inside the machine.
+    zk::Result<T> result = runner_.run<T>(start);
     if (!result) {
       result.error().message += advice_for(result.error());
     }
@@ -56,14 +55,13 @@ class OperationRunner final : private subtree::Host {
   [[nodiscard]] bool is_interrupted() const override;
 
   [[nodiscard]] zk::Result<zk::Acl> add_random_login();
-  [[nodiscard]] std::string_view advice_for(const zk::Error& error) const;
+  [[nodiscard]] std::string_view advice_for(const zk::Error& error);
 
   zk::Client& client_;
   const std::string_view command_;
-  const std::shared_ptr<client::Runtime> runtime_;
-  std::optional<subtree::Context> context_;
   std::function<void(const subtree::MoveState&)> on_move_;
   std::unique_ptr<DeferredSignals> signals_;  // While ACLs may have a temporary entry.
+  subtree_api::Runner runner_;                // Last: its machines call the rest.
 };
 
 }  // namespace quorate::cli::znodes

@@ -5,25 +5,13 @@
 
 #include "cli/znodes/operation_runner.hpp"
 #include "subtree/acl_change.hpp"
-#include "subtree/removal.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::cli::znodes {
 
 zk::Result<void> walk(zk::Client& client, const std::string& root, const WalkOptions& options, const Visitor& visit) {
   OperationRunner runner(client, "");
-  subtree::Walk reader(runner.context(), root, options);
-  for (;;) {
-    const auto znodes = runner.run<std::vector<Visited>>([&reader](auto done) { reader.next(std::move(done)); });
-    if (!znodes || znodes->empty()) {
-      return outcome_of(znodes);
-    }
-    for (const Visited& znode : *znodes) {
-      if (zk::Result<void> visited = visit(znode); !visited) {
-        return visited;
-      }
-    }
-  }
+  return subtree_api::walk(runner.runner(), root, options, visit);
 }
 
 zk::Result<std::vector<std::string>> subtree_paths(zk::Client& client, const std::string& root) {
@@ -36,21 +24,6 @@ zk::Result<std::vector<std::string>> subtree_paths(zk::Client& client, const std
     return std::unexpected(walked.error());
   }
   return paths;
-}
-
-zk::Result<void> create_parents(zk::Client& client, const std::string& path) {
-  for (std::size_t end = path.find('/', 1); end != std::string::npos; end = path.find('/', end + 1)) {
-    const std::string parent = path.substr(0, end);
-    const zk::Result<zk::Created> created = client.create(parent);
-    if (created || created.error().code == zk::Code::node_exists) {
-      continue;
-    }
-    // Servers check the permission to create before they look whether the znode exists.
-    if (created.error().code != zk::Code::no_auth || !stat_of(client, parent)) {
-      return outcome_of(created);
-    }
-  }
-  return {};
 }
 
 zk::Error missing_parent_error(zk::Client& client, const std::string& path, std::string_view remedy) {
@@ -70,12 +43,7 @@ zk::Error missing_parent_error(zk::Client& client, const std::string& path, std:
 zk::Result<std::size_t> remove_subtree(zk::Client& client, const std::string& root, std::int32_t version,
                                        std::size_t depth) {
   OperationRunner runner(client, "rm");
-  subtree::Removal removal(runner.context(), {.root = root, .version = version, .depth = depth});
-  zk::Result<void> removed = runner.run_to_end(removal);
-  if (!removed && removal.deleted() > 0) {
-    removed.error().message += fmt::format("; znodes that were already deleted: {}", removal.deleted());
-  }
-  return removed ? zk::Result<std::size_t>(removal.deleted()) : std::unexpected(removed.error());
+  return subtree_api::remove_subtree(runner.runner(), {.root = root, .version = version, .depth = depth});
 }
 
 zk::Result<zk::Stat> set_subtree_acl(zk::Client& client, const std::string& root, const zk::Acl& acl,

@@ -4,20 +4,20 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <quorate/client.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "subtree/walk.hpp"
+#include "subtree_api/calls.hpp"
 
 namespace quorate::cli::znodes {
 
 using subtree::outcome_of;
 using subtree::Visited;
 using subtree::WalkOptions;
-using Visitor = std::function<zk::Result<void>(const Visited&)>;
+using subtree_api::Visitor;
 
 // Runs a subtree::Walk, and calls `visit` on this thread. Errors: those of the walk and of `visit`.
 [[nodiscard]] zk::Result<void> walk(zk::Client& client, const std::string& root, const WalkOptions& options,
@@ -25,9 +25,6 @@ using Visitor = std::function<zk::Result<void>(const Visited&)>;
 
 // `root` and all paths below it, parents first. Errors: those of walk(), and no_auth for any znode.
 [[nodiscard]] zk::Result<std::vector<std::string>> subtree_paths(zk::Client& client, const std::string& root);
-
-// Creates the missing ancestors of `path`, empty and open to everybody.
-[[nodiscard]] zk::Result<void> create_parents(zk::Client& client, const std::string& path);
 
 // The error for a create of `path` that failed with no_node. It names the first ancestor that is missing, and `remedy`.
 [[nodiscard]] zk::Error missing_parent_error(zk::Client& client, const std::string& path, std::string_view remedy);

@@ -6,9 +6,10 @@
 #include <utility>
 
 #include "cli/past/history_reader.hpp"
+#include "cli/znodes/operation_runner.hpp"
 #include "history/tree_images.hpp"
 #include "server/startup/rescue.hpp"
-#include "subtree/source.hpp"
+#include "subtree_api/calls.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::cli::znodes {
@@ -78,9 +79,8 @@ zk::Result<void> TreeSource::walk(const std::string& root, const WalkOptions& op
   if (live() != nullptr) {
     return znodes::walk(*client_, root, options, visit);
   }
-  zk::Result<history::Subtree> subtree =
-      arguments_.backup ? read_backup_subtree(arguments_, root)
-                        : read_past_subtree(*client_, arguments_.target, root, options, *arguments_.at);
+  zk::Result<history::Subtree> subtree = arguments_.backup ? read_backup_subtree(arguments_, root)
+                                                           : read_past_subtree(*client_, root, options, *arguments_.at);
   if (!subtree) {
     return std::unexpected(subtree.error());
   }
@@ -93,37 +93,20 @@ zk::Result<void> TreeSource::walk(const std::string& root, const WalkOptions& op
 
 zk::Result<history::Subtree> read_live_subtree(zk::Client& client, const std::string& root,
                                                const WalkOptions& options) {
-  history::Subtree subtree;
-  const zk::Result<void> walked = walk(client, root, options, [&](const Visited& node) -> zk::Result<void> {
-    if (node.denied && (options.with_data || node.depth < options.max_depth)) {
-      return std::unexpected(*node.denied);
-    }
-    Visited copy = node;
-    subtree.emplace_hint(subtree.end(), node.path, quorate::subtree::take_image(copy));
-    return {};
-  });
-  if (!walked && walked.error().code != zk::Code::no_node) {
-    return std::unexpected(walked.error());
-  }
-  return subtree;
+  OperationRunner runner(client, "");
+  return subtree_api::read_live(runner.runner(), root, options, SIZE_MAX);
 }
 
-zk::Result<history::Subtree> read_past_subtree(zk::Client& client, const ClusterTarget& target, const std::string& root,
-                                               const WalkOptions& options, const std::string& point) {
-  past::HistoryReader reader(client, target);
+zk::Result<history::Subtree> read_past_subtree(zk::Client& client, const std::string& root, const WalkOptions& options,
+                                               const std::string& point) {
+  past::HistoryReader reader(client);
   const zk::Result<std::int64_t> then = reader.find_point(point);
   zk::Result<history::Subtree> subtree =
       then ? read_live_subtree(client, root, options) : std::unexpected(then.error());
-  const zk::Result<std::int64_t> now = subtree ? reader.zxid_of({}) : std::unexpected(subtree.error());
-  if (!now) {
-    return std::unexpected(now.error());
+  if (const zk::Result<void> rewound = subtree ? reader.rewind(*subtree, root, options, *then) : outcome_of(subtree);
+      !rewound) {
+    return std::unexpected(rewound.error());
   }
-  history::NetChanges changes;
-  const zk::ChangeQuery how{.recursive = options.max_depth > 0, .with_data = options.with_data};
-  if (const zk::Result<void> read = reader.read(root, how, *then, *now, changes); !read) {
-    return std::unexpected(read.error());
-  }
-  changes.rewind(*subtree);
   return subtree;
 }
 

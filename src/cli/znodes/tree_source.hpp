@@ -31,9 +31,8 @@ class TreeSource {
 [[nodiscard]] zk::Result<history::Subtree> read_live_subtree(zk::Client& client, const std::string& root,
                                                              const WalkOptions& options);
 // H-502. Errors: the same, and those of past::HistoryReader.
-[[nodiscard]] zk::Result<history::Subtree> read_past_subtree(zk::Client& client, const ClusterTarget& target,
-                                                             const std::string& root, const WalkOptions& options,
-                                                             const std::string& point);
+[[nodiscard]] zk::Result<history::Subtree> read_past_subtree(zk::Client& client, const std::string& root,
+                                                             const WalkOptions& options, const std::string& point);
 // Errors: system_error if the file cannot be read or is damaged.
 [[nodiscard]] zk::Result<history::Subtree> read_backup_subtree(const Arguments& arguments, const std::string& root);
 

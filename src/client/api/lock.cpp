@@ -42,6 +42,10 @@ Lock::Lock(Lock&& other) noexcept = default;
 Lock& Lock::operator=(Lock&& other) noexcept = default;
 Lock::~Lock() = default;
 
+Result<Grant> Lock::acquire() {
+  return acquire(forever);
+}
+
 Result<Grant> Lock::acquire(Duration timeout) {
   const Result<Impl::Acquired> hold = impl_->acquire(client::recipes::Blocking::yes, timeout);
   if (!hold) {

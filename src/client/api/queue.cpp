@@ -56,6 +56,14 @@ Result<std::string> Queue::put(std::string_view data, std::uint32_t priority, Du
       });
 }
 
+Result<Op> Queue::prepare_put(std::string_view data, std::uint32_t priority, Duration timeout) {
+  return client::wait_in_scope<Op>(impl_->consumer.runtime(), timeout,
+                                   client::wait_timed_out(impl_->path, "the server"),
+                                   [&](client::Scope& scope, auto finish) {
+                                     impl_->producer.prepare_put(scope, std::string(data), priority, std::move(finish));
+                                   });
+}
+
 Result<std::size_t> Queue::size(Duration timeout) {
   return client::wait_in_scope<std::size_t>(
       impl_->consumer.runtime(), timeout, client::wait_timed_out(impl_->path, "the server"),

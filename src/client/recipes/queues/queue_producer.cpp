@@ -16,48 +16,84 @@ std::int64_t creates_below(const zk::Stat& parent) {
 
 }  // namespace
 
-void QueueProducer::put(Scope& scope, std::string data, std::uint32_t priority, zk::Callback<std::string> done) {
+zk::Result<zk::Op> QueueProducer::create_of(Scope& scope, std::string data, std::uint32_t priority) const {
   // A consumer that counts attempts or sets the item aside sends its data again, beside up to four paths.
   const std::size_t overhead = 1024 + 4 * (path_.size() + scope.session().options().servers.size());
   const std::size_t request_max = scope.session().options().max_request_bytes;
   if (const zk::Result<void> checked = check_recipe_path(path_); !checked) {
-    done(std::unexpected(checked.error()));
-  } else if (priority > 999) {
-    done(zk::error(zk::Code::bad_arguments, "a priority is at most 999, not " + std::to_string(priority)));
-  } else if (data.size() + overhead > request_max) {
-    done(zk::error(zk::Code::bad_arguments, path_ + ": an item of " + std::to_string(data.size()) +
-                                                " bytes is too large for requests of " + std::to_string(request_max)));
+    return std::unexpected(checked.error());
+  }
+  if (priority > 999) {
+    return zk::error(zk::Code::bad_arguments, "a priority is at most 999, not " + std::to_string(priority));
+  }
+  if (data.size() + overhead > request_max) {
+    return zk::error(zk::Code::bad_arguments, path_ + ": an item of " + std::to_string(data.size()) +
+                                                  " bytes is too large for requests of " + std::to_string(request_max));
+  }
+  const std::string prefix = "entry-" + std::to_string(1000 + priority).substr(1) + "-";
+  return zk::Op::create(child_path(entries_, prefix), std::move(data), {.mode = zk::CreateMode::persistent_sequential});
+}
+
+void QueueProducer::put(Scope& scope, std::string data, std::uint32_t priority, zk::Callback<std::string> done) {
+  zk::Result<zk::Op> create = create_of(scope, std::move(data), priority);
+  if (!create) {
+    done(std::unexpected(create.error()));
+  } else if (is_prepared_) {
+    add(scope, std::move(*create), std::move(done));
   } else {
-    const std::string prefix = "entry-" + std::to_string(1000 + priority).substr(1) + "-";
-    zk::Op create =
-        zk::Op::create(child_path(entries_, prefix), std::move(data), {.mode = zk::CreateMode::persistent_sequential});
-    is_prepared_ ? add(scope, std::move(create), std::move(done)) : prepare(scope, std::move(create), std::move(done));
+    check_counter(scope, [this, &scope, create = std::move(*create),
+                          done = std::move(done)](const zk::Result<bool>& checked) mutable {
+      checked ? add(scope, std::move(create), std::move(done)) : done(std::unexpected(checked.error()));
+    });
   }
 }
 
-// An item cannot be taken back, so the counter is checked before it is added (T-08).
-void QueueProducer::prepare(Scope& scope, zk::Op create, zk::Callback<std::string> done) {
-  Retrier(scope).exists(entries_, [this, &scope, create = std::move(create),
-                                   done = std::move(done)](const zk::Result<std::optional<zk::Stat>>& found) mutable {
-    const std::int64_t creates = found && *found ? creates_below(**found) : 0;
-    if (!found) {
-      done(std::unexpected(found.error()));
-    } else if (creates >= limits_.renew_at && (*found)->num_children == 0) {
-      renew(scope, std::move(create), std::move(done));
-    } else if (creates >= limits_.refuse_at) {
-      done(std::unexpected(sequence_used_up(entries_)));
+// The caller's multi cannot create the parent when it fails, and does not report the item's number. So both are seen to
+// here, for each item.
+void QueueProducer::prepare_put(Scope& scope, std::string data, std::uint32_t priority,
+                                zk::Callback<zk::Op> done) const {
+  zk::Result<zk::Op> create = create_of(scope, std::move(data), priority);
+  if (!create) {
+    done(std::move(create));
+    return;
+  }
+  auto hand_over = [create = std::move(create), done = std::move(done)](const zk::Result<void>& parent) mutable {
+    parent ? done(std::move(create)) : done(std::unexpected(parent.error()));
+  };
+  check_counter(scope, [this, &scope, hand_over = std::move(hand_over)](const zk::Result<bool>& exists) mutable {
+    if (!exists) {
+      hand_over(std::unexpected(exists.error()));
+    } else if (*exists) {
+      hand_over({});
     } else {
-      add(scope, std::move(create), std::move(done));
+      Retrier(scope).ensure_path(entries_, zk::CreateMode::persistent, std::move(hand_over));
     }
   });
 }
 
-void QueueProducer::renew(Scope& scope, zk::Op create, zk::Callback<std::string> done) {
+// An item cannot be taken back, so the counter is checked before it is added (T-08).
+void QueueProducer::check_counter(Scope& scope, zk::Callback<bool> done) const {
+  Retrier(scope).exists(
+      entries_, [this, &scope, done = std::move(done)](const zk::Result<std::optional<zk::Stat>>& found) mutable {
+        const std::int64_t creates = found && *found ? creates_below(**found) : 0;
+        if (!found) {
+          done(std::unexpected(found.error()));
+        } else if (creates >= limits_.renew_at && (*found)->num_children == 0) {
+          renew(scope, std::move(done));
+        } else if (creates >= limits_.refuse_at) {
+          done(std::unexpected(sequence_used_up(entries_)));
+        } else {
+          done(found->has_value());
+        }
+      });
+}
+
+void QueueProducer::renew(Scope& scope, zk::Callback<bool> done) const {
   Retrier(scope).multi({zk::Op::remove(entries_), zk::Op::create(entries_)},
-                       [this, &scope, create = std::move(create), done = std::move(done)](const auto& renewed) mutable {
+                       [this, &scope, done = std::move(done)](const auto& renewed) mutable {
                          if (renewed || is_in_doubt(renewed.error()) || renewed.error().code == zk::Code::not_empty ||
                              renewed.error().code == zk::Code::no_node) {
-                           prepare(scope, std::move(create), std::move(done));
+                           check_counter(scope, std::move(done));
                          } else {
                            done(std::unexpected(renewed.error()));
                          }

@@ -21,11 +21,14 @@ class QueueProducer {
       : path_(std::move(path)), entries_(child_path(path_, "entries")), limits_(limits) {}
 
   void put(Scope& scope, std::string data, std::uint32_t priority, zk::Callback<std::string> done);
+  void prepare_put(Scope& scope, std::string data, std::uint32_t priority, zk::Callback<zk::Op> done) const;
   void size(Scope& scope, zk::Callback<std::size_t> done) const;
 
  private:
-  void prepare(Scope& scope, zk::Op create, zk::Callback<std::string> done);
-  void renew(Scope& scope, zk::Op create, zk::Callback<std::string> done);
+  [[nodiscard]] zk::Result<zk::Op> create_of(Scope& scope, std::string data, std::uint32_t priority) const;
+  // `done` is told whether the items' parent exists.
+  void check_counter(Scope& scope, zk::Callback<bool> done) const;
+  void renew(Scope& scope, zk::Callback<bool> done) const;
   void add(Scope& scope, zk::Op create, zk::Callback<std::string> done);
 
   std::string path_;

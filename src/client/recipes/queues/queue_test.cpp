@@ -229,6 +229,25 @@ TEST_F(QueueTest, AWornQueueRefusesItemsUntilItIsEmpty) {
   EXPECT_EQ(gets(a), "z");
 }
 
+// T-26
+TEST_F(QueueTest, APreparedItemIsAddedOnlyWithItsMulti) {
+  producer = QueueProducer("/q", {.renew_at = 1, .refuse_at = 2});
+  const auto prepare = [&](const std::string& data) {
+    return bed.await<zk::Op>([&](auto done) { producer.prepare_put(source.scope(), data, 7, std::move(done)); });
+  };
+  const auto add_with = [&](const std::string& data, const zk::Op& other) {
+    const zk::Op item = prepare(data).value();
+    return bed.await<std::vector<zk::OpResult>>(
+        [&](auto done) { source.scope().multi({item, other}, std::move(done)); });
+  };
+  EXPECT_EQ(add_with("lost", zk::Op::check("/missing")).error().code, zk::Code::no_node);
+  EXPECT_EQ(add_with("x", zk::Op::create("/one")).value().front().path, "/q/entries/entry-007-0000000000");
+  ASSERT_TRUE(add_with("y", zk::Op::check("/one")));
+  EXPECT_EQ(prepare("z").error().code, zk::Code::limit_reached);
+  ASSERT_TRUE(take(a) == "x" && complete(a) && take(a) == "y" && complete(a));
+  EXPECT_EQ(add_with("z", zk::Op::check("/one")).value().front().path, "/q/entries/entry-007-0000000000");
+}
+
 TEST_F(QueueTest, BadItemsAreRefused) {
   EXPECT_EQ(put("x", 1000).error().code, zk::Code::bad_arguments);
   EXPECT_EQ(put(std::string(0xFFFFF - 500, 'x')).error().code, zk::Code::bad_arguments);

@@ -1,0 +1,44 @@
+#pragma once
+
+// Blocking operations on subtrees that the client library and the commands share. None of them is atomic.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <quorate/client.hpp>
+#include <string>
+
+#include "history/net_changes.hpp"
+#include "subtree/removal.hpp"
+#include "subtree/walk.hpp"
+#include "subtree_api/history_pages.hpp"
+#include "subtree_api/runner.hpp"
+
+namespace quorate::subtree_api {
+
+using Visitor = std::function<zk::Result<void>(const subtree::Visited&)>;
+
+// Runs a subtree::Walk, and calls `visit` on this thread. Errors: those of the walk and of `visit`.
+[[nodiscard]] zk::Result<void> walk(Runner& runner, const std::string& root, const subtree::WalkOptions& options,
+                                    const Visitor& visit);
+
+// Creates the missing ancestors of `path`, empty and with the client's default ACL.
+[[nodiscard]] zk::Result<void> create_parents(zk::Client& client, const std::string& path);
+
+// Runs a subtree::Removal, and returns how many znodes it deleted. An error's message has that number too, and
+// so has `deleted`, unless it is null.
+[[nodiscard]] zk::Result<std::size_t> remove_subtree(Runner& runner, subtree::RemovalOptions options,
+                                                     std::size_t* deleted = nullptr);
+
+// The subtree is empty if there is no `root`. Errors: those of walk(); no_auth for a znode whose data or children are
+// wanted and cannot be read; limit_reached beyond `bytes_max` of memory.
+[[nodiscard]] zk::Result<history::Subtree> read_live(Runner& runner, const std::string& root,
+                                                     const subtree::WalkOptions& options, std::size_t bytes_max);
+
+// Takes a result of read_live() back to the zxid `then`, which preceded that call (H-502). It may then have znodes
+// beyond `options.max_depth`. Errors: those of HistoryPages::read().
+[[nodiscard]] zk::Result<void> rewind(history::Subtree& live, const std::string& root,
+                                      const subtree::WalkOptions& options, std::int64_t then, HistoryPages& pages,
+                                      std::size_t bytes_max);
+
+}  // namespace quorate::subtree_api
