@@ -244,6 +244,7 @@ def held_clients_are_shown(scene):
             same(holds(), [(None, None, "127.0.0.1")], "the hold, without a login")
             for done in (scene.limit("list", *SUPER), scene.run("top", *asked, *SUPER)):
                 check(re.search(rf"digest:noisy +requests +\d +{name}", done.stdout), done.stdout)
+                check(max(map(len, done.stdout.splitlines())) <= 80, done.stdout)
             check("cap on its identity digest:noisy" in scene.run("why", "session", name, *asked, *SUPER).stdout,
                   "quorate why names the cap")
         read.get(60)

@@ -178,6 +178,8 @@ class Commands:
             self.zk.create(path, data, makepath=True, ephemeral=path == "/t/B")
         same(self.lines("ls", "/t"), ["B", "a", "a-b", "é"], "ls")
         same(self.lines("ls", "-R", "/t"), ["/t", "/t/B", "/t/a", "/t/a-b", "/t/a/x", "/t/é"], "ls -R")
+        for words in (["ls"], ["shell", "ls"], *([] if self.options.zookeeper else [["history"]])):
+            same(self.lines(*words, "-r", "/t"), self.lines(*words, "-R", "/t"), f"{words} -r")
         same(self.lines("tree", "/t"), ["/t", "├── B", "├── a", "│   └── x", "├── a-b", "└── é"], "tree")
         same(self.json("tree", "/t")["children"][1]["children"], [{"name": "x", "path": "/t/a/x", "children": []}], "a")
         same(self.lines("tree", "-d", "0", "/t"), ["/t"], "tree -d")
@@ -359,6 +361,8 @@ class Commands:
                 ("delquota -n /sh\nlistquota /sh", "count=-1,bytes=-1=;byteHardLimit=99\nOutput stat for /sh count=2,"),
                 ("delquota /sh\nls /zookeeper/quota", "[]\n"), ("config -s", "server.3="), ("version", "CLI version"),
                 ("reconfig -remove 9 -members x", "reconfig [-s]"), ("reconfig -v 1 -remove 3", ")\n"),
+                ("rmr /sh", "Did you mean deleteall?"), ("getacl /sh", "Did you mean getAcl?"),
+                ("undo /sh", "Run quorate undo outside"), ("history -r /sh", "run quorate history [-r] PATH"),
                 ("addWatch /sh\nprintwatches", "printwatches is on\n"),
             ):
                 shell.type(line + "\n")

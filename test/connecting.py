@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Every command that connects names a cluster and logs in to it in the same ways."""
 
+import concurrent.futures
 import os
 import pathlib
 import re
@@ -10,7 +11,7 @@ import time
 
 import messages
 import up
-from harness import cases, certificates, kdc, servers, waiting, web
+from harness import cases, certificates, cluster, kdc, servers, waiting, web
 from harness.cases import check, same
 
 MIGRATING = ("status", "verify", "switch", "abort", "resync")
@@ -32,6 +33,7 @@ CONNECTING = {
 }
 OFFLINE = {"serve", "up", "check-config", "restore", "verify", "repair", "rescue", "import", "export", "sim", "lab",
            "play", "generate", "help"}
+ASK_THE_ADMIN_PORT = {"why", "backup", "sessions", "locks", "top", "doctor", "correct-time", "migrate"}
 # What a single server answers, after a login, to the commands that cannot succeed on it.
 ANSWERS = {
     "resolve": "no instance is registered", "members check": "nothing was compared",
@@ -199,6 +201,31 @@ def zkcli_reads_a_client_configuration(site):
         check(done.returncode == code and wanted in done.stdout + done.stderr, f"with {more!r}: {done}")
 
 
+def without_a_quorum(site):
+    """One of three servers runs, so the library's last attempt usually ends with "Connection refused"."""
+    members = cluster.Cluster(site.options)
+    names = [name for name in CONNECTING if name.split()[0] not in ASK_THE_ADMIN_PORT and name != "members check"]
+    flags = ["--server", members.hosts(), "--connect-timeout", "500"]
+    try:
+        site.fails("refused", "get", flags)
+        alone = members.members[1].launch()
+        waiting.until(lambda: "is serving requests" in site.call("status", flags)[1], 60, "the server runs")
+
+        def explains(name):
+            def said():
+                code, text = site.call(name, flags)
+                return code != 0 and "no quorum" in text and text
+
+            return waiting.until(said, 60, f"{name} says that there is no quorum")
+
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            said = dict(zip(names, pool.map(explains, names)))
+        same([name for name in names if "refused" in said[name]], [], "commands that blame a refused connection")
+        check(f"127.0.0.1:{alone.port} is running without a leader" in said["get"], said["get"])
+    finally:
+        members.destroy()
+
+
 def main():
     options = servers.arguments(__doc__.splitlines()[0]).parse_args()
     report = cases.Report(options.only)
@@ -212,7 +239,7 @@ def main():
                 no_command_is_left_out, the_working_directory_names_the_cluster,
                 the_environment_wins_over_the_working_directory, the_data_directory_wins_over_the_environment,
                 a_chroot_is_accepted, digest_logins, sasl_logins, certificate_logins, kerberos_logins,
-                zkcli_reads_a_client_configuration, the_admin_port_checks_logins,
+                zkcli_reads_a_client_configuration, the_admin_port_checks_logins, without_a_quorum,
             ):
                 report.run(case.__name__.replace("_", " "), case, site)
     report.finish()

@@ -52,14 +52,50 @@ def groups_and_examples(options):
     same(sorted(sum(groups, [])), sorted(known), "the commands of the overview")
     check(max(map(len, groups)) <= 12 and max(map(len, overview.splitlines())) <= 80, overview)
     same(run(options, "help"), overview, "quorate help")
+    connection = run(options, "help", "connection")
     for name, text in texts.items():
         same(run(options, "help", *name.split()[1:]), text, f"the help of {name}")
         examples = re.findall(r"^  (quorate .*)", text.partition("\nExamples:\n")[2].partition("\n\n")[0], re.MULTILINE)
         check(examples and all(each.startswith(name) for each in examples), f"{name} has the examples {examples}")
         for example in examples:
             own = texts[max((each for each in texts if f"{example} ".startswith(f"{each} ")), key=len)]
+            own += connection if "quorate help connection" in " ".join(own.split()) else ""
             for flag in re.findall(r" (--?[a-zA-Z][\w-]*)", example.partition("<<<")[0]):
                 check(re.search(rf"^  (-\S*,)?{flag}\b", own, re.MULTILINE), f"{flag} of {example!r} does not exist")
+
+
+def own_options_and_exit_codes(options):
+    texts = {name.removeprefix("quorate "): " ".join(text.split()) for name, text in help_texts(options)}
+    connection = run(options, "help", "connection")
+    check(all(flag in connection for flag in ("--server", "--admin", "--tls-ca", "--kerberos")), connection)
+    check(max(map(len, connection.splitlines())) <= 80, connection)
+    for name, text in texts.items():
+        check("--tls-ca" not in text and "--kerberos" not in text, f"{name} lists the connection options")
+        same(text.count("Exit codes:"), 1, f"lists of exit codes of {name}")
+        same("22 disk failure" in text, name == "serve", f"whether {name} has the exit codes of a server")
+    for name in ("ls", "top", "limit set", "members add", "sessions end", "queue take", "backup"):
+        check("Connection options (see quorate help connection): --server," in texts[name], texts[name])
+    check("--admin" in texts["top"] and "--admin" not in texts["ls"] and "--server" not in texts["verify"], "pointers")
+    same(re.findall(r"\d+", texts["limit"].partition("Exit codes:")[2]), ["0", "1", "2"], "the exit codes of limit")
+    check(re.search("standalone server.*cluster member.*--accept-loss.*Usage:", texts["repair"]), texts["repair"])
+    check(len(run(options, "help", "ls").splitlines()) <= 30, texts["ls"])
+
+
+def suggestions(options):
+    for line, wanted in {
+        "delete /a": "'quorate rm'", "deleteall /a": "'quorate rm -r'", "getAcl /a": "'quorate acl'",
+        "setquota -n 1 /a": "'quorate shell setquota'", "-server a:1": "quorate shell -server",
+        "put /a b": "'quorate set'", "member list": "'quorate members list'", "endpoint health": "'quorate status'",
+        "snapshot save f": "'quorate backup'", "snapshot restore f": "'quorate restore'",
+        "histroy /a": "'quorate history'", "LS /": "'quorate ls'", "help stauts": "'quorate status'",
+        "members ls": "'quorate members list'", "limit rm": "'quorate limit remove'", "up stpo 1": "'quorate up stop'",
+        "queue push /a b": "'quorate queue put'", "sessions list": "'quorate sessions'",
+        "members frobnicate": "The commands are: ", "--server a:1 ls": "Options go after the command",
+        "get /a --endpoints=a:1": "'--server'", "ls --prefix /a": "'--recursive'", "get -s /a": "'quorate stat'",
+        "ls --recusive /a": "'--recursive'", "limit list --sever a:1": "'--server'", "\x1b[2J": r"'\x1b[2J'",
+    }.items():
+        done = subprocess.run([options.quorate, *line.split()], capture_output=True, text=True, timeout=100)
+        check(done.returncode == 2 and wanted in done.stderr, f"{line}: exit {done.returncode}: {done.stderr}")
 
 
 def serve_help(options):
@@ -112,7 +148,8 @@ def verify_verdict(options):
 def main():
     options = servers.arguments(__doc__.splitlines()[0]).parse_args()
     report = cases.Report(options.only)
-    for case in (standard_terms, groups_and_examples, serve_help, unlisted_flags, sim_verdict, verify_verdict):
+    for case in (standard_terms, groups_and_examples, own_options_and_exit_codes, suggestions, serve_help,
+                 unlisted_flags, sim_verdict, verify_verdict):
         report.run(case.__name__.replace("_", " "), case, options)
     report.finish()
 

@@ -4,6 +4,7 @@
 import logging
 import os
 import pathlib
+import re
 import signal
 import tempfile
 
@@ -108,6 +109,29 @@ class Top(Commands):
             check(b"session" in top.finish() and b"\x1b" not in top.output, top.output)
         hostile.stop()
 
+    def long_names_fit_80_columns(self):
+        user, path = "a-service-account-with-a-long-name", "/" + "long-é/" * 15 + "end"
+        client = self.client(user)
+
+        def shown(text):
+            client.exists(path)
+            lines = text.replace("\r", "").splitlines()
+            same([line for line in lines if len(line) > 80], [], "lines beyond 80 columns")
+            return lines
+
+        def is_wrapped():
+            joined = "".join(shown(self.run("top", "--by", "identity,path,session", *SUPER).decode()))
+            return path in joined.replace(" ", "") and f"digest:{user}" in joined
+
+        waiting.until(is_wrapped, 60, "whole names are printed")
+        with self.start("top", "--interval", "1", "--by", "path", *SUPER, terminal=True) as top:
+            def is_shortened():
+                lines = shown(re.sub(r"\x1b\[[?0-9]*[a-zA-Z]", "", top.read().decode(errors="ignore")))
+                return any(re.search(r"/long-é/.*\.\.\..*/end$", line) for line in lines)
+
+            waiting.until(is_shortened, 60, "both ends of the path are shown", every=0.2)
+        client.stop()
+
     def bad_arguments(self):
         for flag, value in (("--sort", "size"), ("--by", "color"), ("--limit", "101"), ("--interval", "0")):
             self.fails(flag, "top", flag, value, code=INVALID)
@@ -145,7 +169,7 @@ def main():
         test = Top(options, pathlib.Path(directory), cluster)
         for case in (test.a_client_that_pulls_large_values, test.a_client_that_reconnects_for_every_request,
                      test.writes_events_and_resumes, test.identities_need_the_super_user, test.in_a_terminal,
-                     test.bad_arguments):
+                     test.long_names_fit_80_columns, test.bad_arguments):
             report.run(case.__name__.replace("_", " "), case)
         if options.older:
             report.run("an older member", test.an_older_member, cluster.members[3])

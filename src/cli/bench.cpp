@@ -19,6 +19,7 @@
 #include "cli/bench_report.hpp"
 #include "cli/commands.hpp"
 #include "cli/connect/flags.hpp"
+#include "cli/connect/outage.hpp"
 #include "cli/connect/terminal.hpp"
 #include "client/load/channel.hpp"
 #include "client/load/fleet.hpp"
@@ -125,6 +126,7 @@ class Bench {
 
   BenchOptions options_;
   std::vector<client::Destination> addresses_;
+  zk::Options session_options_;
   client::Settings settings_;
   load::Mix mix_;
   Progress progress_;
@@ -135,6 +137,9 @@ Result<void> Bench::connect(load::Fleet& fleet, std::size_t count) {
   progress_.show(fmt::format("connecting {} sessions", count));
   Result<void> opened = fleet.open(count, in_ms(options_.connection.connect_timeout_ms));
   progress_.clear();
+  if (const std::string outage = opened ? "" : describe_lost_quorum(session_options_); !outage.empty()) {
+    opened.error().message = outage;
+  }
   return opened;
 }
 
@@ -408,7 +413,7 @@ Result<void> Bench::find_cluster() {
   if (!target) {
     return failure(ErrorCode::invalid, target.error().message);
   }
-  const zk::Options& session = target->client_options();
+  const zk::Options& session = session_options_ = target->client_options();
   const auto tls = client::TlsConnector::open(session.tls);
   Result<std::vector<client::Destination>> addresses =
       tls ? client::resolve_servers(target->hosts(), *tls) : std::unexpected(tls.error());

@@ -124,7 +124,7 @@ void add_writing_commands(CLI::App& app, int& exit_code) {
   CLI::Option* entries = acl.text("acl", &Arguments::acl, "ACL",
                                   "The new ACL: comma-separated scheme:id:permissions, such as "
                                   "auth::cdrwa,world:anyone:r");
-  acl.flag("-R,--recursive", &Arguments::recursive, "Replace the ACL of everything below it too")->needs(entries);
+  acl.flag("-r,-R,--recursive", &Arguments::recursive, "Replace the ACL of everything below it too")->needs(entries);
   acl.version("Fail unless the ACL has this version")->needs(entries);
 }
 
@@ -167,7 +167,7 @@ void add_reading_commands(CLI::App& app, int& exit_code) {
 
   ZnodeCommand ls(app, exit_code, "ls", znodes::run_ls, "List the children of a znode");
   ls.path("Path of the znode. Default: /");
-  ls.flag("-R,--recursive", &Arguments::recursive, "List the paths of the whole subtree");
+  ls.flag("-r,-R,--recursive", &Arguments::recursive, "List the paths of the whole subtree");
   ls.past();
 
   ZnodeCommand tree(app, exit_code, "tree", znodes::run_tree, "Draw a subtree");
@@ -189,7 +189,7 @@ void add_reading_commands(CLI::App& app, int& exit_code) {
 
   ZnodeCommand watch(app, exit_code, "watch", run_follow, "Print the changes of a znode as they happen");
   watch.path("Path of the znode, which need not exist")->required();
-  watch.flag("-R,--recursive", &Arguments::recursive, "Watch the whole subtree");
+  watch.flag("-r,-R,--recursive", &Arguments::recursive, "Watch the whole subtree");
   watch.text("--from", &Arguments::from, "POINT",
              "Start after this zxid, time, or age such as 10m, and miss no change");
   watch.flag("--data", &Arguments::with_data, "Print the new data of each change");
@@ -200,7 +200,7 @@ void add_history_commands(CLI::App& app, int& exit_code) {
   using znodes::Arguments;
   ZnodeCommand list(app, exit_code, "history", run_history, "List who changed a znode or a subtree, newest first");
   list.path("Path of the znode, which need not exist any more")->required();
-  list.flag("-R,--recursive", &Arguments::recursive, "List the changes of the whole subtree");
+  list.flag("-r,-R,--recursive", &Arguments::recursive, "List the changes of the whole subtree");
   list.text("--since", &Arguments::from, "POINT", "Only changes after this zxid, time, or age such as 10m");
   list.text("--session", &Arguments::session, "SESSION", "Only the changes of this session; the id is hexadecimal");
   list.number("-n,--count", &Arguments::count, 1, ZnodeCommand::int_max, "List at most this many");

@@ -97,8 +97,7 @@ std::shared_ptr<ConfigArguments> add_config_arguments(CLI::App& command) {
   }
   command.footer(
       "Every setting that has an effect is also a flag: tickTime is --tick-time. For all settings, see "
-      "docs/settings.md or run quorate check-config --markdown.\n\n" +
-      command.get_footer());
+      "docs/settings.md or run quorate check-config --markdown.");
   return arguments;
 }
 

@@ -314,8 +314,10 @@ void add_verify(CLI::App& app, int& exit_code) {
 void add_repair(CLI::App& app, int& exit_code) {
   CLI::App* command =
       app.add_subcommand("repair",
-                         "Truncate a standalone server's damaged log after its last valid entry. Acknowledged writes "
-                         "may be lost; the removed data is kept in quarantine-<n>. Without --yes, only show the plan");
+                         "Give up the writes that a damaged log has lost. For a standalone server, it truncates the "
+                         "log after its last valid entry, and keeps the rest in quarantine-<n>. A cluster member "
+                         "repairs itself from the others; if none of them can supply what it lacks, --accept-loss lets "
+                         "it stop waiting. Acknowledged writes may be lost. Without --yes, only show the plan");
   auto options = std::make_shared<RepairOptions>();
   command->add_option("directory", options->paths.data, "The data directory (dataDir)")->required();
   command->add_option("--log-dir", options->paths.log, "The log directory, if separate (dataLogDir)");

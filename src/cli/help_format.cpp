@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text.hpp"
+#include "cli/connect/flags.hpp"
 #include "cli/manual/catalog.hpp"
 
 namespace quorate::cli {
@@ -28,6 +29,26 @@ void append_wrapped(std::string& out, std::string_view line) {
   out.append(line).append("\n");
 }
 
+bool is_connection_group(std::string_view group) {
+  return group == connection_flag_group || group == tls_flag_group || group == sasl_flag_group;
+}
+
+std::vector<std::string> command_path(const CLI::App* app) {
+  std::vector<std::string> path;
+  for (const CLI::App* level = app; level != nullptr; level = level->get_parent()) {
+    path.insert(path.begin(), level->get_name());
+  }
+  return path;
+}
+
+// The library leaves an empty line for each group that is not shown.
+std::string without_double_gaps(std::string text) {
+  for (std::size_t gap = text.find("\n\n\n"); gap != std::string::npos; gap = text.find("\n\n\n", gap)) {
+    text.erase(gap, 1);
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string wrap_help(std::string_view text) {
@@ -40,7 +61,9 @@ std::string wrap_help(std::string_view text) {
 
 std::string HelpFormat::make_group(std::string group, bool is_positional,
                                    std::vector<const CLI::Option*> options) const {
-  return group == unlisted_group ? "" : CLI::Formatter::make_group(std::move(group), is_positional, std::move(options));
+  return group == unlisted_group || is_connection_group(group)
+             ? ""
+             : CLI::Formatter::make_group(std::move(group), is_positional, std::move(options));
 }
 
 std::string HelpFormat::make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const {
@@ -54,24 +77,65 @@ std::string HelpFormat::make_subcommands(const CLI::App* app, CLI::AppFormatMode
       text += fmt::format("  {:<30}  {}\n", entry.example, entry.summary);
     }
   }
-  return text + "\nquorate help COMMAND shows the options of a command, and more examples.\n";
+  return text +
+         "\nquorate help COMMAND shows the options of a command, and more examples.\nquorate help connection shows how "
+         "to name a cluster and log in.\n";
 }
 
 std::string HelpFormat::make_usage(const CLI::App* app, std::string name) const {
-  std::vector<std::string> path;
-  for (const CLI::App* level = app; level != nullptr; level = level->get_parent()) {
-    path.insert(path.begin(), level->get_name());
-  }
   std::string text = CLI::Formatter::make_usage(app, std::move(name));
-  const std::vector<std::string> examples = manual::examples_of(path);
+  const std::vector<std::string> examples = manual::examples_of(command_path(app));
   for (const std::string& example : examples) {
     text += fmt::format("{}  {}\n", &example == examples.data() ? "\nExamples:\n" : "", example);
   }
   return text;
 }
 
+std::string HelpFormat::make_footer(const CLI::App* app) const {
+  std::string names;
+  for (const CLI::App* level = app; level != nullptr;
+       level = level->get_fallthrough() ? level->get_parent() : nullptr) {
+    for (const CLI::Option* option : level->get_options()) {
+      if (option->get_group() == connection_flag_group) {
+        const std::string fallback = option->get_default_str();
+        names += fmt::format("--{}{}{}, ", option->get_lnames().front(), fallback.empty() ? "" : "=", fallback);
+      }
+    }
+  }
+  const std::string pointer =
+      fmt::format("\nConnection options (see quorate help connection): {}and those for TLS and SASL.\n", names);
+  return (names.empty() ? "" : pointer) + "\n" + CLI::Formatter::make_footer(app);
+}
+
 std::string HelpFormat::make_help(const CLI::App* app, std::string name, CLI::AppFormatMode mode) const {
-  return wrap_help(CLI::Formatter::make_help(app, std::move(name), mode));
+  return wrap_help(without_double_gaps(CLI::Formatter::make_help(app, std::move(name), mode)));
+}
+
+std::string connection_help() {
+  CLI::App topic;
+  ConnectionOptions options;
+  topic.set_help_flag();
+  add_connection_flags(topic, options);
+  add_admin_option(topic, options);
+  const CLI::Formatter format;
+  std::string text =
+      "These options name a cluster and log in to it. They go after the command, whose help lists those that it takes, "
+      "with its own timeouts. The commands that use the admin port take --admin, and open no session.\n";
+  for (const std::string group : {connection_flag_group, tls_flag_group, sasl_flag_group}) {
+    const auto is_in_group = [&group](const CLI::Option* option) { return option->get_group() == group; };
+    text += format.make_group(group, /*is_positional=*/false, std::as_const(topic).get_options(is_in_group));
+  }
+  return wrap_help(text);
+}
+
+void add_exit_codes(CLI::App& app) {
+  for (CLI::App* command : app.get_subcommands([](const CLI::App* each) { return !each->get_name().empty(); })) {
+    add_exit_codes(*command);
+  }
+  if (const std::string footer = app.get_footer(); !footer.contains("Exit codes:")) {
+    app.footer(fmt::format("{}{}Exit codes: {}. See docs/exit-codes.md.", footer, footer.empty() ? "" : "\n\n",
+                           manual::exit_codes_of(command_path(&app))));
+  }
 }
 
 }  // namespace quorate::cli

@@ -20,7 +20,15 @@ class HelpFormat final : public CLI::Formatter {
   std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const override;
   // The examples follow it.
   std::string make_usage(const CLI::App* app, std::string name) const override;
+  // It begins with a pointer to the connection options, which make_group() leaves out.
+  std::string make_footer(const CLI::App* app) const override;
 };
+
+// The text of `quorate help connection`.
+[[nodiscard]] std::string connection_help();
+
+// Adds its exit codes to the footer of `app` and of each command below it, unless that names them already.
+void add_exit_codes(CLI::App& app);
 
 // Breaks long lines between words. What belongs to an option or a command goes on below its description.
 [[nodiscard]] std::string wrap_help(std::string_view text);

@@ -8,16 +8,17 @@
 #include <fmt/format.h>
 #include <memory>
 #include <new>
+#include <span>
 #include <string>
 #include <vector>
 
-#include "base/text.hpp"
 #include "cli/commands.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/guard/definitions.hpp"
 #include "cli/guard/guard.hpp"
 #include "cli/help_format.hpp"
 #include "cli/lab/lab.hpp"
+#include "cli/mistakes.hpp"
 #include "cli/play/play.hpp"
 #include "client/io/sasl_login.hpp"
 #include "server/process/exit_codes.hpp"
@@ -26,36 +27,36 @@
 
 namespace {
 
-// The first argument, if it should name a command and names none: the library would only say that one is required.
-const char* unknown_command(const CLI::App& app, int count, char** arguments) {
-  if (count < 2 || arguments[1][0] == '-' || arguments[1][0] == '\0') {
-    return nullptr;
-  }
-  const auto commands = app.get_subcommands([&](const CLI::App* command) { return command->check_name(arguments[1]); });
-  return commands.empty() ? arguments[1] : nullptr;
+// Whether the first argument should name a command and names none: the library would only say that one is required.
+bool is_unknown_command(const CLI::App& app, const std::string& word) {
+  return !word.empty() && !word.starts_with('-') &&
+         app.get_subcommands([&word](const CLI::App* command) { return command->check_name(word); }).empty();
 }
 
-// `path` names `parent`, as in "quorate members".
-void report_unknown(const CLI::App& parent, const std::string& path, const std::string& unknown) {
-  std::string names;
-  for (const CLI::App* command : parent.get_subcommands([](const CLI::App*) { return true; })) {
-    quorate::append_item(names, command->get_name());
+// Prints the help, the version, or what is wrong.
+void report_parse_error(const CLI::App& app, const CLI::ParseError& error, const std::vector<std::string>& words) {
+  if (error.get_exit_code() == 0) {
+    app.exit(error);
+  } else if (const std::string unknown = quorate::cli::describe_unknown_subcommand(app); !unknown.empty()) {
+    std::fputs(unknown.c_str(), stderr);
+  } else {
+    app.exit(error);
+    std::fputs(quorate::cli::suggest_options(app, words).c_str(), stderr);
   }
-  const std::string known = names.empty() ? "It has no subcommands" : "The commands are: " + names;
-  std::fputs(fmt::format("{0}: unknown command '{1}'. {2}; see {0} --help\n", path,
-                         quorate::cli::escape_controls(unknown), known)
-                 .c_str(),
-             stderr);
 }
 
 int print_help(const CLI::App& app, const std::vector<std::string>& words) {
   const CLI::App* command = &app;
   std::string path = app.get_name();
+  if (words.size() == 1 && words.front() == "connection") {
+    std::fputs(quorate::cli::connection_help().c_str(), stdout);
+    return 0;
+  }
   for (const std::string& word : words) {
     const auto found =
         command->get_subcommands([&word](const CLI::App* each) { return !word.empty() && each->check_name(word); });
     if (found.empty()) {
-      report_unknown(*command, path, word);
+      std::fputs(quorate::cli::describe_unknown_command(*command, path, std::span(&word, 1)).c_str(), stderr);
       return static_cast<int>(quorate::server::ExitCode::invalid_config);
     }
     command = found.front();
@@ -68,7 +69,10 @@ int print_help(const CLI::App& app, const std::vector<std::string>& words) {
 void add_help(CLI::App& app, int& exit_code) {
   const auto words = std::make_shared<std::vector<std::string>>();
   CLI::App* command = app.add_subcommand("help", "Print the help of a command, or list all commands");
-  command->add_option("command", *words, "The command, and its subcommand if it has one")->type_name("NAME");
+  command
+      ->add_option("command", *words,
+                   "The command and its subcommand, or connection for the options that name a cluster and log in")
+      ->type_name("NAME");
   command->callback([&app, words, &exit_code] { exit_code = print_help(app, *words); });
 }
 
@@ -81,11 +85,6 @@ int run(int count, char** arguments) {
   app.failure_message([](const CLI::App* command, const CLI::Error& error) {
     return quorate::cli::escape_controls(CLI::FailureMessage::simple(command, error), quorate::cli::Lines::keep);
   });
-  // The commands inherit it.
-  app.footer(
-      "Exit codes: 0 success; 1 failure; 2 invalid configuration or arguments; 3 unusable data directory; 20 cannot "
-      "listen; 21 damaged data; 22 disk failure; 23 data from a newer version; 24 inconclusive; 25 state diverged. See "
-      "docs/exit-codes.md.");
   int exit_code = 0;
   quorate::cli::add_serve(app, exit_code);
   quorate::cli::add_up(app, exit_code);
@@ -104,22 +103,24 @@ int run(int count, char** arguments) {
   quorate::cli::add_play(app, exit_code);
   quorate::cli::add_generate(app, exit_code);
   add_help(app, exit_code);
+  quorate::cli::add_exit_codes(app);
   constexpr int invalid = static_cast<int>(quorate::server::ExitCode::invalid_config);
   if (count < 2) {
     std::fputs(app.help().c_str(), stdout);
     return invalid;  // Nothing was done: a service file that forgot its command should not seem to work.
   }
-  if (const char* unknown = unknown_command(app, count, arguments)) {
-    report_unknown(app, app.get_name(), unknown);
+  const std::vector<std::string> given(arguments + 1, arguments + count);
+  if (is_unknown_command(app, given.front())) {
+    std::fputs(quorate::cli::describe_unknown_command(app, app.get_name(), given).c_str(), stderr);
     return invalid;
   }
-  std::vector<std::string> words(arguments + 1, arguments + count);
+  std::vector<std::string> words = given;
   quorate::cli::translate_zkcli_flags(app, words);
   std::ranges::reverse(words);  // CLI11 takes them from the back.
   try {
     app.parse(words);
   } catch (const CLI::ParseError& error) {
-    app.exit(error);  // Prints the help, the version, or what is wrong.
+    report_parse_error(app, error, given);
     // A wrapper passes on the exit code of its command, and 2 would look like one of those.
     return error.get_exit_code() == 0 ? 0 : wrapped ? quorate::cli::guard::exit_failed : invalid;
   }

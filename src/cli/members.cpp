@@ -17,6 +17,7 @@
 #include "base/text.hpp"
 #include "cli/commands.hpp"
 #include "cli/connect/flags.hpp"
+#include "cli/connect/outage.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/consistency.hpp"
 #include "cli/status/leader.hpp"
@@ -158,11 +159,14 @@ zk::Result<zk::Client> connect(zk::Options options) {
     if (connected.error().code == zk::Code::auth_failed && options.sasl.mechanism == zk::SaslOptions::Mechanism::none) {
       return zk::error(zk::Code::auth_failed, "the server rejected the credentials given with --auth");
     }
-    if (connected.error().code != zk::Code::deadline_exceeded || net::monotonic_now() >= end) {
+    if (connected.error().code != zk::Code::deadline_exceeded) {
       return std::unexpected(connected.error());
     }
-    if (const zk::Statistics tried = session->statistics(); tried.connect_attempts > tried.hosts.size()) {
-      return zk::error(zk::Code::connection_loss, tried.last_failure);
+    const bool is_late = net::monotonic_now() >= end;
+    if (const zk::Statistics tried = session->statistics(); is_late || tried.connect_attempts > tried.hosts.size()) {
+      const std::string outage = describe_lost_quorum(options);
+      const std::string& last = is_late ? connected.error().message : tried.last_failure;
+      return zk::error(zk::Code::connection_loss, outage.empty() ? last : outage);
     }
   }
   return session;

@@ -12,6 +12,7 @@
 #include "base/json_writer.hpp"
 #include "base/text.hpp"
 #include "cli/caps/targets.hpp"
+#include "cli/connect/outage.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/reports/api.hpp"
 #include "cli/reports/holds.hpp"
@@ -35,7 +36,7 @@ std::string_view scope_name(const Cap& cap) {
 zk::Result<zk::Client> connect_without_chroot(const ClusterTarget& cluster) {
   zk::Options options = cluster.client_options();
   options.servers = cluster.hosts();
-  return zk::Client::connect(options);
+  return connect_client(options);
 }
 
 zk::Result<std::vector<StoredCap>> fetch_caps(zk::Client& client) {
@@ -187,7 +188,7 @@ int run_on_caps(const LimitOptions& options, CapCheck check, const CapAction& ac
   }
   zk::Result<void> done = action(*client, cap, *stored);
   done = done ? flush_stdout() : done;
-  return done ? 0 : report_failure("limit", done.error());
+  return done ? 0 : report_failure("limit", with_outage(done.error(), cluster->client_options()));
 }
 
 }  // namespace
@@ -232,7 +233,7 @@ int run_list(const LimitOptions& options) {
       print_caps_as_json(stored, held);
     } else {
       print_cap_table(stored);
-      reports::print_holds(held);
+      reports::print_holds(reports::Screen(reports::Screen::Overflow::wrapped), held);
     }
     // It does not ask whether such a subtree exists, because a cap could hold that request.
     for (const StoredCap& each : stored) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/limits.hpp"
+#include "cli/connect/outage.hpp"
 #include "cli/connect/text.hpp"
 #include "cli/up/access.hpp"
 #include "cli/up/control.hpp"
@@ -134,7 +135,7 @@ void ClusterTarget::lift_request_limit() {
 zk::Result<zk::Client> ClusterTarget::connect(bool renew_session) const {
   zk::Options options = options_;
   options.renew_session = renew_session;
-  return zk::Client::connect(options);
+  return connect_client(options);
 }
 
 zk::Result<zk::Client> open_session(const ConnectionOptions& given, bool renew_session) {

@@ -58,10 +58,7 @@ inline void add_connection_flags(CLI::App& command, ConnectionOptions& options) 
       ->group(connection_flag_group);
 }
 
-// For a command that talks to an admin port.
-inline void add_admin_flags(CLI::App& command, ConnectionOptions& options) {
-  add_cluster_flags(command, options);
-  command.get_option("--connect-timeout")->description("How long to wait for an admin port, in milliseconds");
+inline void add_admin_option(CLI::App& command, ConnectionOptions& options) {
   command
       .add_option("--admin", options.admin,
                   "Admin ports to try, as host:port or https://host:port, comma-separated. Default: those that the "
@@ -69,6 +66,13 @@ inline void add_admin_flags(CLI::App& command, ConnectionOptions& options) {
       ->type_name("URLS")
       ->excludes("--server", "--data-dir")
       ->group(connection_flag_group);
+}
+
+// For a command that talks to an admin port.
+inline void add_admin_flags(CLI::App& command, ConnectionOptions& options) {
+  add_cluster_flags(command, options);
+  command.get_option("--connect-timeout")->description("How long to wait for an admin port, in milliseconds");
+  add_admin_option(command, options);
 }
 
 }  // namespace quorate::cli

@@ -9,9 +9,11 @@
 
 namespace quorate::cli {
 
+inline constexpr const char* sasl_flag_group = "SASL";
+
 // `sasl` must outlive `command`.
 inline void add_sasl_flags(CLI::App& command, SaslArguments& sasl) {
-  constexpr const char* group = "SASL";
+  constexpr const char* group = sasl_flag_group;
   const auto add = [&](const char* flag, const char* type, std::string& into, const char* help) {
     return command.add_option(flag, into, help)->type_name(type)->group(group);
   };

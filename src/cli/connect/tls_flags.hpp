@@ -8,9 +8,11 @@
 
 namespace quorate::cli {
 
+inline constexpr const char* tls_flag_group = "TLS";
+
 // Each flag turns TLS on. `tls` must outlive `command`.
 inline void add_tls_flags(CLI::App& command, zk::TlsOptions& tls) {
-  constexpr const char* group = "TLS";
+  constexpr const char* group = tls_flag_group;
   command.add_flag_callback(
              "--tls", [&tls] { tls.enabled = true; }, "Connect with TLS; the flags below imply it")
       ->envname("QUORATE_TLS")

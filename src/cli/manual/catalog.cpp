@@ -51,6 +51,49 @@ constexpr auto further_examples = std::to_array<std::string_view>({
     "generate zsh",
 });
 
+struct ExitCodes {
+  std::string_view command;  // Also for its subcommands, unless an earlier row names one.
+  std::string_view codes;
+};
+
+// Of the commands whose own footer names none.
+constexpr auto exit_codes = std::to_array<ExitCodes>({
+    {"serve",
+     "0 success; 1 failure; 2 invalid configuration or arguments; 3 unusable data directory; 20 cannot listen; 21 "
+     "damaged data; 22 disk failure; 23 data from a newer version; 25 state diverged"},
+    {"check-config",
+     "0 a server would start; 2 invalid configuration or arguments; 3 unusable data directory; 21 damaged data; 23 "
+     "data from a newer version; 25 state diverged"},
+    {"up",
+     "0 success; 1 failure; 2 invalid arguments; 3 the directory is in use; 20 a port is in use. If all servers fail, "
+     "that of the first"},
+    {"members check", "0 the states match; 1 nothing could be compared; 2 invalid arguments; 25 the states differ"},
+    {"members", "0 success; 1 no server answered, or the request was refused; 2 invalid arguments"},
+    {"limit", "0 success; 1 no server answered, the request was refused, or there is no such cap; 2 invalid arguments"},
+    {"backup",
+     "0 success; 1 failure; 2 invalid arguments, or no credentials; 21 the snapshot is damaged; 23 data from a newer "
+     "version"},
+    {"restore",
+     "0 success; 1 the directory is not empty; 2 invalid arguments; 3 unusable file or directory; 21 damaged file; 23 "
+     "data from a newer version"},
+    {"verify",
+     "0 intact; 1 damaged without data loss; 2 invalid arguments; 3 unusable directory; 21 acknowledged writes may be "
+     "missing; 23 data from a newer version; 25 state diverged"},
+    {"repair",
+     "0 done, or the plan was shown; 1 nothing to repair; 2 invalid arguments; 3 unusable directory; 21 the damage "
+     "cannot be removed; 23 data from a newer version"},
+    {"rescue",
+     "0 done, or the plan was shown; 1 nothing to rescue, or the new directory exists; 2 invalid arguments; 3 unusable "
+     "directory; 21 damaged data; 23 data from a newer version"},
+    {"import",
+     "0 success; 1 failure; 2 invalid arguments; 3 nothing to import, or an unusable directory; 21 damaged data"},
+    {"export",
+     "0 success; 1 failure; 2 invalid arguments; 3 unusable directory; 21 damaged data; 23 data from a newer version"},
+    {"sim", "0 no violation; 1 an invariant was violated; 2 invalid arguments; 24 inconclusive"},
+    {"lab", "0 success; 1 an invariant was violated, or an expectation was not met; 2 invalid arguments or input"},
+    {"play", "0 success; 1 failure; 2 invalid arguments; 20 the port is in use"},
+});
+
 // clang-format off
 std::vector<CatalogGroup> everyday_groups() {
   return {
@@ -114,7 +157,7 @@ std::vector<CatalogGroup> operating_groups() {
           {"backup today.snap", "Save a snapshot of a running cluster"},
           {"restore today.snap new-data", "Start a new cluster from a backup"},
           {"verify data", "Check a backup or a data directory"},
-          {"repair data", "Truncate a damaged log"},
+          {"repair data", "Give up what a damaged log has lost"},
           {"rescue data new-data", "Start anew from the last intact disk"},
           {"migrate status", "Take over from a running ZooKeeper"},
           {"import --config zoo.cfg", "Convert ZooKeeper's data"},
@@ -164,6 +207,17 @@ std::vector<std::string> examples_of(std::span<const std::string> path) {
     consider(example);
   }
   return examples;
+}
+
+std::string_view exit_codes_of(std::span<const std::string> path) {
+  const std::string command = fmt::format("{} ", fmt::join(path, " "));
+  for (const ExitCodes& row : exit_codes) {
+    if (command.starts_with(fmt::format("quorate {} ", row.command))) {
+      return row.codes;
+    }
+  }
+  return path.size() > 1 ? "0 success; 1 failure; 2 invalid arguments"
+                         : "0 success; 1 failure; 2 invalid arguments. Some commands have more, which their help lists";
 }
 
 }  // namespace quorate::cli::manual

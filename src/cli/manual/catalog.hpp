@@ -27,4 +27,7 @@ struct CatalogGroup {
 // Whole command lines for a command such as {"quorate", "members", "add"}, with those of its subcommands.
 [[nodiscard]] std::vector<std::string> examples_of(std::span<const std::string> path);
 
+// For such a command: "0 success; 1 failure; 2 invalid arguments". docs/exit-codes.md has the details.
+[[nodiscard]] std::string_view exit_codes_of(std::span<const std::string> path);
+
 }  // namespace quorate::cli::manual

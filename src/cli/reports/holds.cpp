@@ -9,25 +9,26 @@
 
 namespace quorate::cli::reports {
 
-std::size_t print_holds(const Json& held, std::size_t rows_max) {
+std::size_t print_holds(const Screen& screen, const Json& held, std::size_t rows_max) {
   if (!held.is_array() || held.empty()) {
     return 0;
   }
-  std::vector<std::vector<std::string>> rows{{"scope", "target", "delayed", "server", "session", "client", "identity"}};
+  std::vector<std::vector<std::string>> rows{{"cap", "delayed", "server", "session", "client"}};
   for (const Json& hold : held) {
-    const auto cell = [&hold](const char* name) {
-      return member_of(hold, name).is_null() ? "hidden" : text_at(hold, name);
-    };
+    // A target shows its scope: a path, an address range, or a scheme and a name.
+    const std::string cap =
+        member_of(hold, "target").is_null() ? text_at(hold, "scope") + " (hidden)" : text_at(hold, "target");
+    const std::string identities = text_at(hold, "identities");
     if (rows.size() <= rows_max) {
-      rows.push_back({text_at(hold, "scope"), cell("target"), text_at(hold, "kind"), text_at(hold, "server"),
-                      text_at(hold, "session"), text_at(hold, "address"), cell("identities")});
+      rows.push_back({cap, text_at(hold, "kind"), text_at(hold, "server"), text_at(hold, "session"),
+                      text_at(hold, "address") + (identities.empty() ? "" : fmt::format(" ({})", identities))});
     }
   }
   const std::size_t shown = rows.size() - 1;
   print_line("");
   print_line(shown < held.size() ? fmt::format("Held by a cap in the last 10 s ({} of {}):", shown, held.size())
                                  : "Held by a cap in the last 10 s:");
-  print_table(std::move(rows));
+  screen.print_table(std::move(rows));
   return shown + 3;
 }
 

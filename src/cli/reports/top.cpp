@@ -6,9 +6,7 @@
 #include <fmt/format.h>
 #include <string>
 #include <string_view>
-#include <sys/ioctl.h>
 #include <thread>
-#include <unistd.h>
 #include <utility>
 #include <vector>
 
@@ -17,6 +15,7 @@
 #include "cli/reports/api.hpp"
 #include "cli/reports/commands.hpp"
 #include "cli/reports/holds.hpp"
+#include "cli/reports/screen.hpp"
 
 namespace quorate::cli::reports {
 namespace {
@@ -47,7 +46,9 @@ class Rates {
     if (rate < 1024) {
       return row.contains(name) ? fmt::format("{:.0f} B", rate) : "";
     }
-    return rate < 1 << 20 ? fmt::format("{:.1f} KiB", rate / 1024) : fmt::format("{:.1f} MiB", rate / (1 << 20));
+    const bool is_large = rate >= 1 << 20;
+    const double scaled = rate / (is_large ? 1 << 20 : 1 << 10);
+    return fmt::format("{:.{}f} {}", scaled, scaled < 9.95 ? 1 : 0, is_large ? "MiB" : "KiB");
   }
   [[nodiscard]] std::vector<std::string> cells(const Json& row, std::string name) const {
     return {count(row, "reads"),
@@ -102,15 +103,15 @@ std::vector<TopList> chosen_lists(const ReportOptions& options, const Json& answ
 }
 
 // Names come last in their rows, so that a narrow terminal cuts off no figure.
-void print_top_list(const TopList& list, const Json& answer, std::size_t rows_max) {
+void print_top_list(const Screen& screen, const TopList& list, const Json& answer, std::size_t rows_max) {
   const Rates rates(answer);
   print_line("");
   if (!answer.contains(list.key)) {
-    print_line(fmt::format("The server's release does not sum by {}.", list.name));
+    screen.print(fmt::format("The server's release does not sum by {}.", list.name));
     return;
   }
   if (member_of(answer, list.key).is_null()) {
-    print_line("Only the super user sees identities; log in with --auth.");
+    screen.print("Only the super user sees identities; log in with --auth.");
     return;
   }
   std::vector<std::vector<std::string>> rows{{"reads/s", "writes/s", "in/s", "out/s", "new/s", "resumed/s", list.name}};
@@ -122,36 +123,38 @@ void print_top_list(const TopList& list, const Json& answer, std::size_t rows_ma
   if (std::string_view(list.name) == "path" && std::ranges::any_of(hidden, [](const Json& sum) { return sum != 0; })) {
     rows.push_back(rates.cells(hidden, "(paths that this login may not list)"));
   }
-  print_table(std::move(rows));
+  if (std::string_view(list.name) == "path") {  // No session begins at a path, and its name needs the room.
+    for (std::vector<std::string>& row : rows) {
+      row.erase(row.end() - 3, row.end() - 1);
+    }
+  }
+  screen.print_table(std::move(rows));
 }
 
-// `lines`: the height of the terminal; 0: there is no limit.
-void print_top(const ReportOptions& options, const Json& answer, std::size_t lines) {
+// A frame has to fit the height of the terminal too, so it has one line for each row.
+void print_top(const ReportOptions& options, const Json& answer, bool is_frame) {
+  const Screen screen(is_frame ? Screen::Overflow::shortened : Screen::Overflow::wrapped);
+  const std::size_t lines = is_frame ? screen.lines() : 0;
   const Rates rates(answer);
-  print_line(fmt::format("{}, the last {} of the whole cluster, by {}", time_at(answer, "time_ms"),
-                         duration_at(answer, "window_ms"), answer.contains("addresses") ? options.sort : "requests"));
-  print_table({{"reads/s", "writes/s", "in/s", "out/s", "new/s", "resumed/s", "sum"},
-               rates.cells(member_of(answer, "total"), "all clients")});
+  screen.print(fmt::format("{}, the last {} of the whole cluster, by {}", time_at(answer, "time_ms"),
+                           duration_at(answer, "window_ms"), answer.contains("addresses") ? options.sort : "requests"));
+  screen.print_table({{"reads/s", "writes/s", "in/s", "out/s", "new/s", "resumed/s", "sum"},
+                      rates.cells(member_of(answer, "total"), "all clients")});
   std::size_t used = 5;  // With the row of hidden paths, and the line of the cursor.
   if (const std::string older = text_at(answer, "requests_only"); !older.empty()) {
-    print_line("These servers run a release that counts only requests: " + older);
+    screen.print("These servers run a release that counts only requests: " + older);
     ++used;
   }
   if (const std::string missing = text_at(answer, "unreachable"); !missing.empty() && lines > 0) {
-    print_line("These servers could not be asked: " + missing);
+    screen.print("These servers could not be asked: " + missing);
     ++used;
   }
-  used += print_holds(member_of(answer, "held"), lines == 0 ? SIZE_MAX : 3);
+  used += print_holds(screen, member_of(answer, "held"), is_frame ? 3 : SIZE_MAX);
   const std::vector<TopList> lists = chosen_lists(options, answer);
   const std::size_t fitting = std::max<std::size_t>((lines - std::min(lines, used)) / lists.size(), 3) - 2;
   for (const TopList& list : lists) {
-    print_top_list(list, answer, options.limit.value_or(lines == 0 ? top_rows_default : fitting));
+    print_top_list(screen, list, answer, options.limit.value_or(lines == 0 ? top_rows_default : fitting));
   }
-}
-
-std::size_t terminal_lines() {
-  winsize size{};
-  return ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 ? size.ws_row : 24;
 }
 
 }  // namespace
@@ -163,13 +166,14 @@ int run_top(const ReportOptions& options) {
                            .key = "total"};
   Result<ApiAnswer> answer = ask_any_admin("top", options.connection, request);
   if (!refreshes || !answer) {
-    return print_answer("top", options, answer, [&options](const Json& json) { print_top(options, json, 0); });
+    return print_answer("top", options, answer,
+                        [&options](const Json& json) { print_top(options, json, /*is_frame=*/false); });
   }
   // Between two frames the terminal is in its usual state, so any signal may end the command.
   while (true) {
     (void)write_stdout("\x1b[H\x1b[J\x1b[?7l");  // Home, erase, and do not wrap lines.
     if (answer) {
-      print_top(options, answer->json, terminal_lines());
+      print_top(options, answer->json, /*is_frame=*/true);
     }
     (void)write_stdout("\x1b[?7h");
     if (!answer) {

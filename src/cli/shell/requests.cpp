@@ -30,6 +30,11 @@ zk::Watcher watcher_for(ShellSession& session, const Call& call, WatchKind kind)
   return wants_watch ? session.watcher(call.operands[0], kind) : zk::Watcher();
 }
 
+// zkCli has only -R, but rm and cp teach -r.
+bool is_recursive(const Call& call) {
+  return call.has("R") || call.has("r");
+}
+
 void print_stat_if_asked(const Call& call, const zk::Stat& stat) {
   if (call.has("s")) {
     print_line(znodes::stat_text(stat), Lines::keep);
@@ -42,7 +47,7 @@ void print_bracketed(std::vector<std::string>& names) {
 }
 
 zk::Result<void> shell_ls(ShellSession& session, const Call& call) {
-  if (call.has("R")) {
+  if (is_recursive(call)) {
     return znodes::walk(session.client(), call.operands[0], {}, [&](const znodes::Visited& node) -> zk::Result<void> {
       print_line(node.path);
       if (node.denied) {
@@ -172,8 +177,8 @@ zk::Result<void> shell_set_acl(ShellSession& session, const Call& call) {
   if (!version || !acl) {
     return refusal(acl ? "" : acl.error().message);
   }
-  const auto stat = call.has("R") ? znodes::set_subtree_acl(session.client(), call.operands[0], *acl, *version)
-                                  : session.client().set_acl(call.operands[0], *acl, *version);
+  const auto stat = is_recursive(call) ? znodes::set_subtree_acl(session.client(), call.operands[0], *acl, *version)
+                                       : session.client().set_acl(call.operands[0], *acl, *version);
   if (stat) {
     print_stat_if_asked(call, *stat);
   }
@@ -322,12 +327,12 @@ constexpr auto request_table = std::to_array<RequestCommand>({
     {"getAllChildrenNumber", "path", "", 1, 1, shell_count_descendants},
     {"getEphemerals", "[path]", "", 0, 1, shell_get_ephemerals},
     {"listquota", "path", "", 1, 1, list_quota},
-    {"ls", "[-s] [-w] [-R] path", "s w R", 1, 2, shell_ls},
+    {"ls", "[-s] [-w] [-R] path", "s w R r", 1, 2, shell_ls},
     {"reconfig", "[-s] [-v version] -file path | -members list | [-add list] [-remove list]",
      "s v: file: members: add: remove:", 0, 0, shell_reconfig},
     {"removewatches", "path [-c|-d|-a] [-l]", "c d a l", 1, 1, shell_removewatches},
     {"set", "[-s] [-v version] [-b] path data", "s v: b", 2, 2, shell_set},
-    {"setAcl", "[-s] [-v version] [-R] path acl", "s v: R", 2, 2, shell_set_acl},
+    {"setAcl", "[-s] [-v version] [-R] path acl", "s v: R r", 2, 2, shell_set_acl},
     {"setquota", "-n|-b|-N|-B val path", "n: b: N: B:", 1, 1, set_quota},
     {"stat", "[-w] path", "w", 1, 2, shell_stat},
     {"sync", "path", "", 1, 1, shell_sync},

@@ -9,8 +9,11 @@
 #include <utility>
 
 #include "base/text.hpp"
+#include "cli/connect/outage.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
+#include "cli/manual/catalog.hpp"
+#include "cli/manual/suggestions.hpp"
 #include "cli/shell/input.hpp"
 #include "cli/shell/requests.hpp"
 #include "cli/shell/zkcli_options.hpp"
@@ -39,6 +42,24 @@ std::map<std::string_view, std::string_view> usage_table() {
     usages.emplace(command.name, command.usage);
   }
   return usages;
+}
+
+std::string command_not_found(const std::string& word) {
+  Words names;
+  for (const auto& usage : usage_table()) {
+    names.emplace_back(usage.first);
+  }
+  const auto is_word = [&word](const manual::CatalogEntry& entry) { return entry.name() == word; };
+  const auto has_word = [&is_word](const manual::CatalogGroup& group) {
+    return std::ranges::any_of(group.entries, is_word);
+  };
+  // A command of quorate is no slip of the finger, but it may have a synonym here.
+  const bool is_outside = std::ranges::any_of(manual::command_catalog(), has_word);
+  const std::string meant = manual::suggest_shell_command(word, is_outside ? Words() : names);
+  const std::string advice = !meant.empty() ? fmt::format("Did you mean {}? ", meant)
+                             : is_outside   ? fmt::format("Run quorate {} outside the shell. ", word)
+                                            : "";
+  return fmt::format("Command not found: {}. {}Type help for the list", excerpt(word), advice);
 }
 
 // Runs lines, and has the commands that concern the shell itself.
@@ -146,7 +167,7 @@ class Interpreter {
     const auto usages = usage_table();
     const auto usage = usages.find(name);
     if (usage == usages.end()) {
-      return refusal(fmt::format("Command not found: {}. Type help for the list", excerpt(name)));
+      return refusal(command_not_found(name));
     }
     const auto commands = request_commands();
     const auto request = std::ranges::find(commands, usage->first, &RequestCommand::name);
@@ -176,7 +197,7 @@ class Interpreter {
     }
     zk::Result<void> result = command.run(session_, *call);
     if (!result) {
-      return refusal(error_sentence(result.error(), path));
+      return refusal(error_sentence(with_outage(result.error(), session_.options()), path));
     }
     return result;
   }
@@ -184,6 +205,11 @@ class Interpreter {
   zk::Result<void> run_own(const CommandLine& words) {
     const std::string& name = words[0].text;
     const std::string argument = words.size() > 1 ? words[1].text : "";
+    if (name == "history" && words.size() > 1) {
+      return refusal(
+          "history lists the commands of this shell, as in zkCli. For the changes of znodes, run quorate history [-r] "
+          "PATH outside the shell");
+    }
     if (words.size() > (name == "connect" || name == "printwatches" ? 2U : 1U)) {
       return refusal();
     }

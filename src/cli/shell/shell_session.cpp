@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/connect/outage.hpp"
 #include "cli/connect/terminal.hpp"
 
 namespace quorate::cli::shell {
@@ -58,7 +59,7 @@ zk::Result<void> ShellSession::open(const std::string& servers) {
   close();
   zk::Options options = options_;
   options.servers = servers.empty() ? options_.servers : servers;
-  zk::Result<zk::Client> client = zk::Client::connect(options);
+  zk::Result<zk::Client> client = connect_client(options);
   if (!client) {
     return std::unexpected(client.error());
   }

@@ -25,6 +25,7 @@ class ShellSession {
   void close();
   [[nodiscard]] bool is_open() const { return client_.has_value(); }
   [[nodiscard]] zk::Client& client() { return *client_; }
+  [[nodiscard]] const zk::Options& options() const { return options_; }
   // Such as "localhost:2181(CONNECTED)".
   [[nodiscard]] std::string describe() const;
 

@@ -39,12 +39,12 @@ class TerminalInput final : public Input {
     (void)std::setlocale(LC_CTYPE, "C.UTF-8");  // Paths are UTF-8, and in the C locale libedit would drop their bytes.
     editor_ = el_init("quorate", stdin, stdout, stderr);
     HistEvent event{};
-    history(history_, &event, H_SETSIZE, history_entries_max);
-    history(history_, &event, H_SETUNIQUE, 1);
-    history(history_, &event, H_LOAD, history_file_.c_str());
+    ::history(history_, &event, H_SETSIZE, history_entries_max);
+    ::history(history_, &event, H_SETUNIQUE, 1);
+    ::history(history_, &event, H_LOAD, history_file_.c_str());
     el_set(editor_, EL_CLIENTDATA, this);
     el_set(editor_, EL_EDITOR, "emacs");
-    el_set(editor_, EL_HIST, history, history_);
+    el_set(editor_, EL_HIST, ::history, history_);
     el_set(editor_, EL_PROMPT, +[](EditLine* editor) { return of(editor).prompt_.data(); });
     el_set(editor_, EL_GETCFN, +[](EditLine* editor, wchar_t* key) { return of(editor).read_key(*key); });
     el_set(
@@ -106,9 +106,9 @@ class TerminalInput final : public Input {
       return;
     }
     HistEvent event{};
-    history(history_, &event, H_ENTER, line.c_str());
+    ::history(history_, &event, H_ENTER, line.c_str());
     if (!history_file_.empty()) {
-      history(history_, &event, H_SAVE, history_file_.c_str());  // libedit makes the file private to its owner.
+      ::history(history_, &event, H_SAVE, history_file_.c_str());  // libedit makes the file private to its owner.
     }
   }
 

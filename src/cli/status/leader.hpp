@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/connect/four_letter_word.hpp"
 #include "client/load/channel.hpp"
 
 namespace quorate::cli {
@@ -15,11 +16,6 @@ struct Leader {
   client::Destination server;
   std::optional<std::uint64_t> number;  // None: its whitelist does not let `conf` tell.
 };
-
-// The answer to a four-letter word; empty: none within a second, or three with TLS. If TLS is why, `tls_failure` gets
-// the reason.
-[[nodiscard]] std::string ask_word(const client::Destination& server, const std::string& word,
-                                   std::string* tls_failure = nullptr);
 
 // None: it does not answer, or its whitelist does not let `conf` tell.
 [[nodiscard]] std::optional<std::uint64_t> ask_number(const client::Destination& server);

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/json_writer.hpp"
+#include "cli/connect/outage.hpp"
 #include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
@@ -115,7 +116,7 @@ int run_connected(std::string_view name, Arguments& arguments, const Run& comman
   if (result) {
     result = flush_stdout();
   }
-  return result ? 0 : report_failure(name, result.error());
+  return result ? 0 : report_failure(name, with_outage(result.error(), target->client_options()));
 }
 
 }  // namespace

@@ -1,0 +1,99 @@
+#include "cli/reports/screen.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+#include <utility>
+
+#include "base/text.hpp"
+#include "cli/connect/terminal.hpp"
+
+namespace quorate::cli::reports {
+namespace {
+
+constexpr std::string_view left_out_mark = "...";
+constexpr std::size_t cell_columns_min = 8;
+
+// Widths are counted in bytes, which no character has fewer of than columns. This moves back to a character's start.
+std::size_t character_start(std::string_view text, std::size_t at) {
+  while (at > 0 && at < text.size() && (static_cast<unsigned char>(text[at]) & 0xC0U) == 0x80U) {
+    --at;
+  }
+  return at;
+}
+
+// A name is told by both of its ends, and what follows a name matters less than the name.
+std::string shortened_to(std::string_view text, std::size_t width) {
+  if (text.size() <= width) {
+    return std::string(text);
+  }
+  const std::size_t room = width - left_out_mark.size();
+  const std::string_view name = text.substr(0, text.find(" ("));
+  if (name.size() <= room || name.contains(' ')) {
+    return fmt::format("{}{}", text.substr(0, character_start(text, room)), left_out_mark);
+  }
+  if (name.size() <= width) {
+    return std::string(name);
+  }
+  const std::size_t tail = character_start(name, name.size() - (room / 2));
+  const std::size_t head = character_start(name, room - std::min(room, name.size() - tail));
+  return fmt::format("{}{}{}", name.substr(0, head), left_out_mark, name.substr(tail));
+}
+
+}  // namespace
+
+Screen::Screen(Overflow overflow) : overflow_(overflow) {
+  if (winsize size{}; ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 && size.ws_col > 0) {
+    columns_ = std::max<std::size_t>(size.ws_col, 2 * cell_columns_min);
+    lines_ = size.ws_row;
+  }
+}
+
+// A wrapped word stays whole if any line can hold it, so that it can be copied and searched for.
+void Screen::print_after(std::string start, std::string_view text) const {
+  const std::string escaped = escape_controls(text);
+  const std::size_t indent = std::min(start.size(), columns_ - cell_columns_min);
+  if (overflow_ == Overflow::shortened) {
+    print_line(start + shortened_to(escaped, columns_ - indent));
+    return;
+  }
+  std::string line = std::move(start);
+  std::string_view gap;
+  for (std::string_view rest = escaped; !rest.empty(); gap = " ") {
+    std::string_view word = take_field(rest, ' ');
+    while (line.size() + gap.size() + word.size() > columns_) {
+      if (!line.empty()) {
+        print_line(line.substr(0, line.find_last_not_of(' ') + 1));
+      }
+      const std::size_t fitting = character_start(word, std::min(word.size(), columns_));
+      gap = "";
+      line = fitting == word.size() ? std::string(std::min(indent, columns_ - fitting), ' ')
+                                    : std::string(word.substr(0, fitting));
+      word.remove_prefix(fitting == word.size() ? 0 : fitting);
+    }
+    line.append(gap).append(word);
+  }
+  print_line(line);
+}
+
+void Screen::print_table(std::vector<std::vector<std::string>> rows) const {
+  std::vector<std::size_t> widths(rows.front().size() - 1);
+  for (std::vector<std::string>& row : rows) {
+    for (std::size_t column = 0; column < widths.size(); ++column) {
+      row[column] = row[column].empty()
+                        ? "-"
+                        : shortened_to(escape_controls(row[column]), std::max(columns_ / 4, cell_columns_min));
+      widths[column] = std::max(widths[column], row[column].size());
+    }
+  }
+  for (const std::vector<std::string>& row : rows) {
+    std::string start;
+    for (std::size_t column = 0; column < widths.size(); ++column) {
+      start += fmt::format("{:>{}} ", row[column], widths[column]);
+    }
+    print_after(start + " ", row.back().empty() ? "-" : row.back());
+  }
+}
+
+}  // namespace quorate::cli::reports
