@@ -5,11 +5,12 @@
 set(address_sample history top console_api console_cluster monitoring tls live_layouts)
 set(address_tests ${address_sample}
   commands everyday command_input connecting subtrees undo wrappers backups backup_restore doctor why migration import_files up rescue
-  admin_http console_subtrees logins certificate_rules peer_security history_faults journal live_migration client applications reconfig)
+  admin_http console_subtrees logins certificate_rules peer_security history_faults journal live_migration client applications reconfig
+  feed_waiters)
 set(thread_sample client golden_loops console_api console_cluster leader_dies sasl history)
 set(thread_tests ${thread_sample}
   commands wrappers backup_restore admin_http console_subtrees logins monitoring caps top tls peer_security links
-  history_faults journal live_migration live_layouts applications reconfig names)
+  history_faults journal live_migration live_layouts applications reconfig names feed_waiters)
 string(REGEX MATCH "^[a-z]+" sanitizer "${QUORATE_SANITIZE} ")
 
 function(quorate_process_test name label timeout)
@@ -97,6 +98,8 @@ quorate_process_test(chart chart 300)
 quorate_process_test(service service 240)
 quorate_process_test(admin_http admin_http 400)
 quorate_process_test(console_api console_api 240)
+quorate_process_test(openapi openapi 240)
+quorate_process_test(feed_waiters feed_waiters 400)
 quorate_process_test(logins logins 400)
 quorate_process_test(console_cluster console_cluster 400)
 quorate_process_test(console_subtrees console_subtrees 240)

@@ -90,20 +90,22 @@ def pages(server):
         check(f"node_modules/{name.split('/')[0]}/*" in packaged, f"the package lacks the license of {name}")
 
 
-def documented_parameters():
-    """The parameters of each route that the manual lists in a table, by method and route."""
-    manual = (servers.ROOT / "docs/http-api.md").read_text()
-    rows = re.findall(r"^\| `(GET|POST) ([a-z/]+)`[^|]*\|([^|]*)\|", manual, re.MULTILINE)
-    return {(method, route): re.findall(r"`(\w+)`", re.sub(r"\(.*?\)", "", cell)) for method, route, cell in rows}
+def described_parameters(api):
+    """The parameters of each route of the OpenAPI description, by method and route."""
+    routes = {}
+    for path, item in api.get("openapi.json")["paths"].items():
+        for method, operation in item.items():
+            routes[method.upper(), path.removeprefix("/api/v1/")] = (
+                [each["name"] for each in operation["parameters"]] if method == "get"
+                else list(operation["requestBody"]["content"]["application/json"]["schema"]["properties"]))
+    return routes
 
 
 def parameters(server, client):
     api = root(server)
-    routes = documented_parameters()
-    check(len(routes) > 20, f"the manual's routes: {routes}")
-    routes.update({("GET", route): [] for route in ("cluster", "leader/changes", "doctor", "locks", "traffic",
-                                                    "migration")})
-    routes.update({("POST", "leader/transfer"): ["server"], ("POST", "subtree/move"): ["to", "dry_run"]})
+    routes = described_parameters(api)
+    manual = (servers.ROOT / "docs/http-api.md").read_text()
+    same([each for each in routes if "`{} {}`".format(*each) not in manual], [], "routes that the manual lacks")
     for (method, route), names in routes.items():
         answers = [api.get(route, surplus=1)] if method == "GET" else [
             api.post(route, surplus=None), api.send("POST", f"{route}?surplus=1", "{}")]

@@ -140,15 +140,52 @@ def withholds(site, settings, refused, admitted):
         same(json.loads(ask(server, "/api/v1/login")[1])["may_read"], not refused, "may_read")
 
 
+def basic(secret):
+    return {"Authorization": "Basic " + base64.b64encode(secret.encode()).decode()}
+
+
+def curl_logins(site):
+    with site.server(site.sasl) as server:
+        client = fill(site, server)
+
+        def curl(secret, target, *more):
+            done = subprocess.run(["curl", "-s", "--noproxy", "*", "-w", "%{http_code}", "-u", secret, *more,
+                                   f"http://127.0.0.1:{server.admin_port}{target}"], capture_output=True, text=True)
+            return int(done.stdout[-3:]), json.loads(done.stdout[:-3])
+
+        for secret, wanted in (("super:secret", ["digest", True]), ("ann:pw", ["digest", False]),
+                               ("bob:pw", ["sasl", False]), ("proxy:pw", ["world", False])):
+            same([curl(secret, "/api/v1/login")[1][key] for key in ("scheme", "super")], wanted, secret)
+        change = ("/api/v1/znode/create", "-d", '{"path": "/by-curl"}')
+        as_json = ("-H", "Content-Type: application/json")
+        for secret, more, error in (("ann:pw", (), "CrossSite"), ("proxy:pw", as_json, "LoginRequired"),
+                                    ("ann:pw", (*as_json, "-H", "Host: other.example"), "UnknownHost"),
+                                    ("ann:pw", (*as_json, "-A", "Mozilla/5.0"), "LoginRequired"),
+                                    *((f"{user}:wrong", as_json, "AuthFailed") for user in ("super", "ann", "bob"))):
+            same(curl(secret, *change, *more)[1]["error"], error, f"{secret} with {more}")
+        same(curl("ann:pw", *change, *as_json), (200, {"path": "/by-curl"}), "a change")
+        same([curl(secret, "/commands/srst", *more)[0] for secret, *more in (
+            ["super:secret"], ["ann:pw"], ["super:secret", "-A", "Mozilla/5.0"])], [200, 403, 401], "an admin command")
+
+        def guess(number):
+            target, user = (("/commands/srst", "super"), ("/api/v1/login", "ann"), ("/api/v1/login", "bob"))[number % 3]
+            return ask(server, target, basic(f"{user}:guess{number}"), source="127.0.0.2")[0]
+
+        began = time.monotonic()
+        same({guess(number) for number in range(21)}, {401, 403}, "the answers to wrong passwords")
+        check_waited(began, 21, 10)
+        client.close()
+
+
 def login_rules(site):
     nobody, made_up, bob, ann, root = ((each, None) for each in ({}, MADE_UP, BOB, ANN, web.SUPER))
-    basic = ({"Authorization": "Basic " + base64.b64encode(b"bob:pw").decode()}, None)
+    proxy, basic_bob, basic_ann = ((basic(each), None) for each in ("proxy:pw", "bob:pw", "ann:pw"))
     user, peer = (X509, site.user), (X509, site.peer)
     enforce, tls_only = {"enforce.auth.enabled": "true"}, {**site.tls, "clientPort": "0"}
     return {
-        "no rule": ({}, [], [nobody, basic]),
+        "no rule": ({}, [], [nobody, proxy, basic_bob, basic_ann]),
         "sessionRequireClientSASLAuth": ({"sessionRequireClientSASLAuth": "true"},
-                                         [nobody, basic, made_up, ann, root], [bob]),
+                                         [nobody, proxy, basic_ann, made_up, ann, root], [bob, basic_bob]),
         "requireClientAuthScheme": ({"requireClientAuthScheme": "sasl"}, [nobody, ann], [bob]),
         "enforced digest": ({**enforce, "enforce.auth.schemes": "digest"}, [nobody, made_up, bob], [ann, root]),
         "enforced x509": ({**site.tls, **enforce, "enforce.auth.schemes": "x509"}, [nobody, ann, peer], [user]),
@@ -156,7 +193,7 @@ def login_rules(site):
         "a TLS-only port without client certificates": ({**tls_only, "ssl.clientAuth": "want"}, [], [nobody]),
         "a TLS-only port and SASL": ({**tls_only, "sessionRequireClientSASLAuth": "true"},
                                      [nobody, bob, user, (BOB, site.peer)], [(BOB, site.user)]),
-        "a TLS port and a plain one on loopback": (site.tls, [nobody, basic], [user, root, bob]),
+        "a TLS port and a plain one on loopback": (site.tls, [nobody, proxy], [user, root, bob, basic_ann]),
         "a TLS port and a plain one on localhost": ({**site.tls, "clientPortAddress": "localhost"}, [nobody], [user]),
     }
 
@@ -326,6 +363,7 @@ def main():
             report.run(f"who sees znodes: {name}", withholds, site, *rule)
         report.run("a certificate that the client port refuses is no login", refused_certificates, site)
         report.run("a browser under a foreign name sees no paths", foreign_hosts, site)
+        report.run("curl -u", curl_logins, site)
         for loops in ("0", "2"):
             report.run(f"digest guesses wait, with clientLoops={loops}", digest_guesses, site, loops)
         report.run("SASL guesses wait", sasl_guesses, site)

@@ -45,7 +45,7 @@ void Connection::enter(Phase phase, std::int64_t timeout_ms) {
 
 std::pair<int, MonoTime> Connection::worth() const {
   const bool is_answering = phase_ == Phase::writing || phase_ == Phase::awaiting_piece;
-  return {is_answering ? 2 : static_cast<int>(phase_ == Phase::handling), entered_};
+  return {is_answering ? 2 : static_cast<int>(phase_ == Phase::handling && !*has_hung_up_), entered_};
 }
 
 void Connection::drop(std::string_view reason) {
@@ -55,6 +55,7 @@ void Connection::drop(std::string_view reason) {
   // Where the end of the connection marks the end of the body, only a reset shows that it is incomplete.
   body_stream_ ? stream_.abort() : stream_.close();
   phase_ = Phase::closed;
+  note_hangup();
 }
 
 void Connection::advance(MonoTime now) {
@@ -121,10 +122,10 @@ bool Connection::shake_hands() {
   return false;
 }
 
-// On a TLS port a connection counts towards the request rate only now, so that failed handshakes do not use it up.
+// On a TLS port a connection counts towards the rate only now, so that failed handshakes do not use it up.
 bool Connection::begin_reading() {
-  if (!owner_.admits(*this)) {
-    drop("more than " + std::to_string(limits_.requests_per_second) + " requests a second");
+  if (const std::optional<std::string> refusal = owner_.refusal(peer_host_, Rate::connections)) {
+    drop(*refusal);
     return false;
   }
   phase_ = Phase::reading;
@@ -151,12 +152,15 @@ bool Connection::read_request() {
     enter(Phase::reading, limits_.request_ms);
   }
   RequestParser& parser = parser_ ? *parser_ : parser_.emplace(limits_);
-  switch (parser.parse(input_)) {
+  request_bytes_ += input_.size();
+  const RequestParser::Progress progress = parser.parse(input_);
+  request_bytes_ -= input_.size();
+  switch (progress) {
     case RequestParser::Progress::complete:
       hand_over(parser);
       return true;
     case RequestParser::Progress::refused:
-      refuse(parser.refusal().status, parser.refusal().reason);
+      refuse(parser.refusal().status, std::string(parser.refusal().reason));  // The parser ends there.
       return true;
     case RequestParser::Progress::incomplete:
       break;
@@ -174,8 +178,9 @@ void Connection::hand_over(RequestParser& parser) {
   uses_chunks_ = parser.understands_chunks();
   wants_body_ = request.method != "HEAD";
   parser_.reset();
-  if (!owner_.admits(*this)) {
-    refuse(429, "more than " + std::to_string(limits_.requests_per_second) + " requests a second");
+  const Rate rate = port_.is_long_poll && port_.is_long_poll(request) ? Rate::long_polls : Rate::requests;
+  if (const std::optional<std::string> refusal = owner_.refusal(peer_host_, rate)) {
+    refuse(429, *refusal);
     return;
   }
   request.peer_host = peer_host_;
@@ -189,6 +194,7 @@ void Connection::hand_over(RequestParser& parser) {
 void Connection::refuse(int status, const std::string& reason) {
   owner_.complain(peer_host_, reason);
   keeps_alive_ = false;
+  parser_.reset();
   begin_response(text_response(status, reason + "\n"));
 }
 
@@ -201,6 +207,7 @@ void Connection::respond(Response response, MonoTime now) {
 }
 
 void Connection::begin_response(Response response) {
+  request_bytes_ = 0;
   const bool may_have_body = response.status != 204 && response.status != 304;
   body_bytes_left_ = response.stream ? response.stream_bytes : response.body.size();
   uses_chunks_ = uses_chunks_ && !body_bytes_left_;

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -22,13 +24,16 @@ namespace quorate::net::http {
 // and only then looks at the next request. Every phase has a deadline.
 class Connection {
  public:
+  // The rates of Limits.
+  enum class Rate : std::uint8_t { connections, requests, long_polls };
+
   // What a connection needs of its service. Responses and pieces come back through respond() and add_piece() in a later
   // turn, never during these calls.
   class Owner {
    public:
     virtual ~Owner() = default;
-    // False: the client has exceeded its request rate.
-    virtual bool admits(const Connection& connection) = 0;
+    // Counts one for the client's address. If that exceeds the rate, it returns the reason to refuse it.
+    virtual std::optional<std::string> refusal(const std::string& peer_host, Rate rate) = 0;
     virtual tls::HandshakeLimit& handshake_limit() = 0;
     virtual Responder responder_for(const Connection& connection) = 0;
     virtual BodySink sink_for(const Connection& connection) = 0;
@@ -47,6 +52,8 @@ class Connection {
   void time_out(MonoTime now);
   // Closes at once. A reason is reported to the owner.
   void drop(std::string_view reason = {});
+  // The client will send nothing more.
+  void note_hangup() { *has_hung_up_ = true; }
 
   [[nodiscard]] std::uint64_t id() const { return id_; }
   [[nodiscard]] const std::string& peer_host() const { return peer_host_; }
@@ -54,6 +61,9 @@ class Connection {
   // The handshake limit has put it off: advance() is due at HandshakeLimit::next_turn().
   [[nodiscard]] bool is_waiting() const { return phase_ == Phase::handshaking && ticket_.is_waiting; }
   [[nodiscard]] MonoTime deadline() const { return deadline_; }
+  [[nodiscard]] std::shared_ptr<const std::atomic<bool>> has_hung_up() const { return has_hung_up_; }
+  // The memory of the request that is being read or handled, or of the response that the client has yet to take.
+  [[nodiscard]] std::size_t held_bytes() const { return request_bytes_ + input_.size() + output_.size(); }
   // When connections are scarce, the one with the lowest value is closed: no request before one in progress, then the
   // longest in its phase.
   [[nodiscard]] std::pair<int, MonoTime> worth() const;
@@ -109,6 +119,8 @@ class Connection {
   std::function<void(BodySink)> body_stream_;
   std::optional<std::uint64_t> body_bytes_left_;
   std::size_t discarded_bytes_ = 0;
+  std::size_t request_bytes_ = 0;  // What the parser has taken of the present request.
+  const std::shared_ptr<std::atomic<bool>> has_hung_up_ = std::make_shared<std::atomic<bool>>(false);
 };
 
 }  // namespace quorate::net::http

@@ -140,7 +140,8 @@ struct Responder::State {
   std::atomic<bool> is_used{false};
 };
 
-Responder::Responder(Receiver receiver) : state_(std::make_shared<State>(std::move(receiver))) {}
+Responder::Responder(Receiver receiver, std::shared_ptr<const std::atomic<bool>> has_hung_up)
+    : state_(std::make_shared<State>(std::move(receiver))), has_hung_up_(std::move(has_hung_up)) {}
 
 void Responder::send(Response response) const {
   if (!state_->is_used.exchange(true)) {

@@ -2,6 +2,7 @@
 
 // HTTP requests and responses as handlers see them, and the handles through which a handler answers.
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -79,13 +80,17 @@ class Responder {
  public:
   // Called exactly once, on the thread that answers.
   using Receiver = std::function<void(Response)>;
-  explicit Responder(Receiver receiver);
+  // `has_hung_up` is set by the connection.
+  explicit Responder(Receiver receiver, std::shared_ptr<const std::atomic<bool>> has_hung_up = nullptr);
 
   void send(Response response) const;
+  // The client has closed at least its sending side, so it probably no longer waits for the answer.
+  [[nodiscard]] bool has_hung_up() const { return has_hung_up_ && *has_hung_up_; }
 
  private:
   struct State;
   std::shared_ptr<State> state_;
+  std::shared_ptr<const std::atomic<bool>> has_hung_up_;
 };
 
 // Runs on the service's thread and must not block. `request` is valid only during the call.

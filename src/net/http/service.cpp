@@ -1,9 +1,11 @@
 #include "net/http/service.hpp"
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <map>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -22,15 +24,34 @@ namespace {
 constexpr std::uint64_t first_connection_id = 1U << 16;
 constexpr std::size_t accepts_a_turn = 8;
 constexpr std::int64_t accept_pause_ms = 100;
+constexpr std::size_t large_message_bytes = 64U << 10;
 
 }  // namespace
+
+// A budget of each client address. Twice the rate may come in a burst.
+class AddressRate {
+ public:
+  AddressRate(std::int64_t per_second, const char* what)
+      : tokens_(1'000'000 / per_second, 2 * per_second),
+        refusal_("more than " + std::to_string(per_second) + " " + what + " a second") {}
+
+  std::optional<std::string> refusal(const std::string& host, MonoTime now) {
+    return tokens_.take_token(host, now) ? std::nullopt : std::optional(refusal_);
+  }
+
+ private:
+  RateLimiter tokens_;
+  std::string refusal_;
+};
 
 class Service::Engine final : public Connection::Owner {
  public:
   Engine(const Limits& limits, Complaint complaint)
       : limits_(limits),
         complaint_(std::move(complaint)),
-        rates_(1'000'000 / limits.requests_per_second, 2 * limits.requests_per_second) {
+        rates_{AddressRate(limits.long_polls_per_second(), "connections"),
+               AddressRate(limits.requests_per_second, "requests"),
+               AddressRate(limits.long_polls_per_second(), "waiting requests")} {
     ensure(poller_.add(tasks_->waker().number(), Interest::input_level, Tag{0}).has_value(), "a new poller has room");
   }
 
@@ -63,10 +84,14 @@ class Service::Engine final : public Connection::Owner {
     connections_.clear();
   }
 
-  bool admits(const Connection& connection) override { return rates_.take_token(connection.peer_host(), now_); }
+  [[nodiscard]] const Limits& limits() const { return limits_; }
+
+  std::optional<std::string> refusal(const std::string& peer_host, Connection::Rate rate) override {
+    return rates_.at(std::to_underlying(rate)).refusal(peer_host, now_);
+  }
   tls::HandshakeLimit& handshake_limit() override { return handshakes_; }
   Responder responder_for(const Connection& connection) override {
-    return Responder(deliver_to(connection, &Connection::respond));
+    return Responder(deliver_to(connection, &Connection::respond), connection.has_hung_up());
   }
   BodySink sink_for(const Connection& connection) override {
     return BodySink(deliver_to(connection, &Connection::add_piece));
@@ -130,6 +155,9 @@ class Service::Engine final : public Connection::Owner {
     } else if (id < first_connection_id) {
       accept(ports_[id - 1], report.tag);
     } else if (const auto found = connections_.find(id); found != connections_.end()) {
+      if (report.hangup) {
+        found->second.note_hangup();
+      }
       found->second.advance(now_);
       if (report.broken) {
         found->second.drop();
@@ -157,20 +185,21 @@ class Service::Engine final : public Connection::Owner {
     const std::string host = accepted.peer.host();
     forget_closed();
     // On a TLS port the connection is counted after its handshake, unless it pushes another one out.
-    const bool is_counted = !port.tls_context || connections_.size() >= limits_.connections_max;
-    if (is_counted && !rates_.take_token(host, now_)) {
-      complain(host, "more than " + std::to_string(limits_.requests_per_second) + " requests a second");
+    const std::size_t connections_max = limits_.connections_max + limits_.long_polls_max;
+    const bool is_counted = !port.tls_context || connections_.size() >= connections_max;
+    if (const auto refused = is_counted ? refusal(host, Connection::Rate::connections) : std::nullopt) {
+      complain(host, *refused);
       return;
     }
     const std::uint64_t id = next_id_++;
     if (!poller_.add(accepted.stream.number(), Interest::input_or_output, Tag{id})) {
       return;
     }
-    if (connections_.size() >= limits_.connections_max) {
+    if (connections_.size() >= connections_max) {
       // Refusing the new one would let idle clients lock a liveness probe out.
       const auto least =
           std::ranges::min_element(connections_, {}, [](const auto& each) { return each.second.worth(); });
-      least->second.drop("more than " + std::to_string(limits_.connections_max) + " connections are open");
+      least->second.drop("more than " + std::to_string(connections_max) + " connections are open");
       connections_.erase(least);
     }
     connections_.try_emplace(id, id, std::move(accepted.stream), host, port, limits_, *this, now_);
@@ -190,11 +219,31 @@ class Service::Engine final : public Connection::Owner {
       }
     }
     forget_closed();
+    bound_memory();
+  }
+
+  // Most connections must be as cheap as a long poll is.
+  void bound_memory() {
+    std::size_t bytes = 0;
+    std::vector<Connection*> large;
+    for (auto& [id, connection] : connections_) {
+      bytes += connection.held_bytes();
+      if (connection.held_bytes() >= large_message_bytes) {
+        large.push_back(&connection);
+      }
+    }
+    while (bytes > limits_.held_bytes_max && large.size() > limits_.connections_max) {
+      const auto least = std::ranges::min_element(large, {}, &Connection::worth);
+      bytes -= (*least)->held_bytes();
+      (*least)->drop("requests and responses take more than " + std::to_string(limits_.held_bytes_max) + " bytes");
+      connections_.erase((*least)->id());
+      large.erase(least);
+    }
   }
 
   const Limits limits_;
   Complaint complaint_;
-  RateLimiter rates_;
+  std::array<AddressRate, 3> rates_;  // By Connection::Rate.
   tls::HandshakeLimit handshakes_{25};
   MonoTime next_turn_{};
   Poller poller_;
@@ -218,6 +267,10 @@ Result<void> Service::serve(Listener listener, Port port) {
 
 void Service::after(std::int64_t delay_ms, Task task) {
   engine_->after(delay_ms, std::move(task));
+}
+
+const Limits& Service::limits() const {
+  return engine_->limits();
 }
 
 void Service::run() {

@@ -29,6 +29,8 @@ class Service {
   Result<void> serve(Listener listener, Port port);
   void after(std::int64_t delay_ms, Task task);
 
+  [[nodiscard]] const Limits& limits() const;
+
   // Returns after stop(), with all connections closed.
   void run();
 

@@ -191,6 +191,20 @@ TEST_F(HttpService, a_new_connection_replaces_the_longest_idle_one) {
   EXPECT_THAT(newer.send("GET /echo/ HTTP/1.0\r\n\r\n").read(), StartsWith("HTTP/1.1 200"));
 }
 
+TEST_F(HttpService, only_a_few_connections_may_hold_large_requests) {
+  start({.request_ms = 60'000, .connections_max = 1, .long_polls_max = 8, .held_bytes_max = 150'000});
+  const std::string head = "POST /body HTTP/1.0\r\nContent-Length: 100001\r\n\r\n" + std::string(100'000, 'x');
+  RawHttpClient idle(address_);
+  RawHttpClient older(address_);
+  older.send(head);
+  EXPECT_THAT(exchange("GET /echo/ HTTP/1.0\r\n\r\n"), StartsWith("HTTP/1.1 200"));
+  RawHttpClient newer(address_);
+  newer.send(head);
+  EXPECT_THAT(older.read(), Not(HasSubstr("<timeout>")));
+  EXPECT_THAT(newer.send("y").read(), EndsWith("xy]"));
+  EXPECT_THAT(idle.send("GET /echo/ HTTP/1.0\r\n\r\n").read(), StartsWith("HTTP/1.1 200"));
+}
+
 TEST_F(HttpService, a_flood_of_requests_gets_429) {
   start({.request_ms = 60'000, .requests_per_second = 1});
   std::string flood;

@@ -19,6 +19,7 @@ void add_all_routes(AdminRouter& router) {
     add_znode_changes(api);
     add_subtree_routes(api);
     add_lock_routes(api);
+    add_feed_route(api);
     add_history_routes(api);
     add_migration_route(api);
   }

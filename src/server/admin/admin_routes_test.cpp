@@ -22,7 +22,7 @@ TEST(AdminRoutes, every_route_is_classified_by_what_it_shows) {
     }
   };
   list(Access::anyone, "", "/ /assets/* /api/v1/* /api/v1/login /api/v1/logout /metrics /livez /readyz /startupz");
-  list(Access::anyone, "", "/login/sasl");
+  list(Access::anyone, "", "/login/sasl /api/v1/openapi.json");
   list(Access::anyone, "/commands/",
        "configuration conf config connections cons degradation dirs environment env envi get_trace_mask gtmk hash "
        "initial_configuration icfg is_read_only isro last_snapshot lsnp leader lead monitor mntr observers obsr ruok "

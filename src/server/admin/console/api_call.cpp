@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <utility>
 
-#include "server/admin/console/api_parameters.hpp"
+#include "server/admin/api/api_parameters.hpp"
 #include "tree/common/path.hpp"
 
 namespace quorate::server {
@@ -53,24 +53,12 @@ std::optional<std::string_view> ApiCall::parameter(std::string_view name) const 
   return found == exchange_->parameters.end() ? std::nullopt : std::optional<std::string_view>(found->value);
 }
 
-std::optional<std::int64_t> ApiCall::integer(std::string_view name, std::int64_t min, std::int64_t max,
-                                             std::optional<std::int64_t> fallback) const {
-  const std::optional<std::string_view> text = parameter(name);
-  const std::optional<std::int64_t> number = text ? parse_api_integer(*text) : fallback;
-  if (!number || *number < min || *number > max) {
-    fail(400, "BadArguments", fmt::format("{} must be an integer from {} to {}.", name, min, max));
-    return std::nullopt;
-  }
-  return number;
+std::int64_t ApiCall::integer(std::string_view name, std::int64_t absent) const {
+  return parameter(name).and_then(parse_api_integer).value_or(absent);
 }
 
-std::optional<bool> ApiCall::flag(std::string_view name) const {
-  const std::string_view text = parameter(name).value_or("false");
-  if (text != "true" && text != "false") {
-    fail(400, "BadArguments", fmt::format("{} must be true or false.", name));
-    return std::nullopt;
-  }
-  return text == "true";
+bool ApiCall::has_hung_up() const {
+  return exchange_->responder.has_hung_up();
 }
 
 std::optional<std::string> ApiCall::path(std::string_view name) const {

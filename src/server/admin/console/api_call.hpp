@@ -28,12 +28,14 @@ class ApiCall {
   [[nodiscard]] const Caller& caller() const { return *caller_; }
   [[nodiscard]] std::optional<std::string_view> parameter(std::string_view name) const;
 
-  // These three answer with status 400 and return nullopt if the parameter is malformed, or missing without a fallback.
-  // An integer is decimal, or 0x and up to 16 hexadecimal digits as hex_id() writes them.
-  [[nodiscard]] std::optional<std::int64_t> integer(std::string_view name, std::int64_t min, std::int64_t max,
-                                                    std::optional<std::int64_t> fallback = std::nullopt) const;
-  [[nodiscard]] std::optional<bool> flag(std::string_view name) const;  // Missing: false.
+  // The route's table has checked these two, and has filled in its defaults. `absent` is for a parameter without one.
+  [[nodiscard]] std::int64_t integer(std::string_view name, std::int64_t absent = 0) const;
+  [[nodiscard]] bool flag(std::string_view name) const { return parameter(name) == "true"; }
+  // It answers with status 400 and returns nullopt if the parameter is missing or no path.
   [[nodiscard]] std::optional<std::string> path(std::string_view name = "path") const;
+
+  // See net::http::Responder.
+  [[nodiscard]] bool has_hung_up() const;
 
   void reply(JsonWriter& json) const;
   // `json` is a complete document.

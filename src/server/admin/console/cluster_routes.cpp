@@ -13,6 +13,7 @@
 #include "formats/feature_level.hpp"
 #include "net/clock.hpp"
 #include "node/state/clock_keeper.hpp"
+#include "replica/front/caps/cap_table.hpp"
 #include "replica/front/connections/traffic_sample.hpp"
 #include "server/admin/cluster/cluster_desk.hpp"
 #include "server/admin/console/console_api.hpp"
@@ -71,70 +72,73 @@ void reply_from_survey(ConsoleApi& api, const ApiCall& call, const admin::Inquir
   });
 }
 
-std::optional<std::size_t> count_parameter(const ApiCall& call, std::string_view name, std::int64_t min,
-                                           std::size_t max, std::int64_t fallback) {
-  return call.integer(name, min, static_cast<std::int64_t>(max), fallback).transform([](std::int64_t count) {
-    return static_cast<std::size_t>(count);
-  });
+std::size_t count_parameter(const ApiCall& call, std::string_view name) {
+  return static_cast<std::size_t>(call.integer(name));
 }
 
-std::optional<SessionId> session_parameter(const ApiCall& call, std::string_view name) {
-  return call.integer(name, INT64_MIN, INT64_MAX).transform([](std::int64_t id) { return SessionId{id}; });
-}
-
-std::optional<NodeId> server_parameter(const ApiCall& call) {
-  return call.integer("server", 0, INT64_MAX).transform([](std::int64_t id) {
-    return node_id(static_cast<std::uint64_t>(id));
-  });
+NodeId server_parameter(const ApiCall& call) {
+  return node_id(static_cast<std::uint64_t>(call.integer("server")));
 }
 
 void get_cluster(ConsoleApi& api, const ApiCall& call) {
-  if (const auto seconds = count_parameter(call, "seconds", 0, admin::LoadHistory::seconds_max, 1)) {
-    reply_from_survey(api, call, {.wants_member = true, .load_seconds = *seconds},
-                      [](const admin::Survey& survey, const admin::Viewer&) { return admin::cluster_json(survey); });
-  }
+  reply_from_survey(api, call, {.wants_member = true, .load_seconds = count_parameter(call, "seconds")},
+                    [](const admin::Survey& survey, const admin::Viewer&) { return admin::cluster_json(survey); });
 }
 
 void get_leader_changes(ConsoleApi& api, const ApiCall& call) {
-  if (const auto limit = count_parameter(call, "limit", 1, admin::LeaderHistory::changes_max, 20)) {
-    reply_from_survey(api, call, {.wants_member = true},
-                      [count = *limit](const admin::Survey& survey, const admin::Viewer&) {
-                        return admin::leader_changes_json(survey, count);
-                      });
-  }
+  reply_from_survey(api, call, {.wants_member = true},
+                    [count = count_parameter(call, "limit")](const admin::Survey& survey, const admin::Viewer&) {
+                      return admin::leader_changes_json(survey, count);
+                    });
 }
 
-std::optional<admin::TrafficOrder> order_parameter(const ApiCall& call) {
+admin::TrafficOrder order_parameter(const ApiCall& call) {
   constexpr auto names = std::to_array<std::string_view>({"requests", "bytes", "sessions", "cost"});
-  const auto* found = std::ranges::find(names, call.parameter("sort").value_or("requests"));
-  if (found == names.end()) {
-    call.fail(400, "BadArguments", "The parameter sort must be requests, bytes, sessions or cost.");
-    return std::nullopt;
+  return static_cast<admin::TrafficOrder>(std::ranges::find(names, call.parameter("sort").value_or("requests")) -
+                                          names.begin());
+}
+
+// The caps in force, for a caller who could list them with a client.
+void write_caps(JsonWriter& json, const Caller& caller, const tree::Tree& tree) {
+  const auto members = tree.find(tree::members_path);
+  if (!members || !caller.may(tree, members->acl, tree::permission::read)) {
+    json.field("caps", nullptr);
+    return;
   }
-  return static_cast<admin::TrafficOrder>(found - names.begin());
+  const auto rate = [](std::uint64_t number) { return number > 0 ? std::optional(number) : std::nullopt; };
+  replica::CapTable table(tree);
+  table.load();
+  json.key("caps").begin_array();
+  for (const replica::CapTable::Entry& entry : table.caps()) {
+    const replica::Cap& cap = entry.cap;
+    json.begin_object();
+    json.field("scope", replica::cap_scope_names.at(std::to_underlying(cap.scope))).field("target", cap.target);
+    json.field("requests", rate(cap.rates.requests)).field("bytes", rate(cap.rates.bytes));
+    json.field("sessions", rate(cap.rates.sessions)).end();
+  }
+  json.end();
 }
 
 void get_traffic(ConsoleApi& api, const ApiCall& call) {
-  const auto limit = count_parameter(call, "limit", 1, 100, 20);
-  const auto depth = count_parameter(call, "depth", 0, 100, 0);
-  const auto order = order_parameter(call);
-  if (limit && depth && order) {
-    reply_from_survey(api, call, {.wants_traffic = true, .path_depth = *depth, .traffic_order = *order},
-                      [count = *limit, by = *order](const admin::Survey& survey, const admin::Viewer& viewer) {
-                        return admin::traffic_json(survey, replica::TrafficSample::window_ms, count, by, viewer);
-                      });
-  }
+  api.on_loop(call, [call](LoopView& loop) {
+    const admin::TrafficOrder order = order_parameter(call);
+    with_survey(loop, call,
+                {.wants_traffic = true, .path_depth = count_parameter(call, "depth"), .traffic_order = order},
+                [call, order, &replica = loop.replica](const admin::Survey& survey, const admin::Viewer& viewer) {
+                  JsonWriter json = admin::traffic_json(survey, replica::TrafficSample::window_ms,
+                                                        count_parameter(call, "limit"), order, viewer);
+                  write_caps(json, call.caller(), replica.tree());
+                  call.reply(json);
+                });
+  });
 }
 
 void get_ended_sessions(ConsoleApi& api, const ApiCall& call) {
-  const auto limit = count_parameter(call, "limit", 1, 100, 50);
-  const std::optional<bool> with_closed = call.flag("closed");
-  if (limit && with_closed) {
-    reply_from_survey(api, call, {.ended = *limit, .with_closed = *with_closed},
-                      [count = *limit](const admin::Survey& survey, const admin::Viewer& viewer) {
-                        return admin::ended_sessions_json(survey, count, viewer);
-                      });
-  }
+  const std::size_t limit = count_parameter(call, "limit");
+  reply_from_survey(api, call, {.ended = limit, .with_closed = call.flag("closed")},
+                    [limit](const admin::Survey& survey, const admin::Viewer& viewer) {
+                      return admin::ended_sessions_json(survey, limit, viewer);
+                    });
 }
 
 admin::LiveSession live_session(const tree::Tree& tree, const tree::Session& session) {
@@ -165,13 +169,9 @@ admin::SessionPage session_page(const tree::Tree& tree, std::optional<SessionId>
 }
 
 void get_sessions(ConsoleApi& api, const ApiCall& call) {
-  const auto limit = count_parameter(call, "limit", 1, admin::report_rows_max, 100);
-  const std::optional<SessionId> after = call.parameter("after") ? session_parameter(call, "after") : std::nullopt;
-  const std::optional<NodeId> server = call.parameter("server") ? server_parameter(call) : std::nullopt;
-  if (!limit || (call.parameter("after") && !after) || (call.parameter("server") && !server)) {
-    return;
-  }
-  api.on_loop(call, [call, after, server, count = *limit](LoopView& loop) {
+  const auto after = call.parameter("after") ? std::optional(SessionId{call.integer("after")}) : std::nullopt;
+  const auto server = call.parameter("server") ? std::optional(server_parameter(call)) : std::nullopt;
+  api.on_loop(call, [call, after, server, count = count_parameter(call, "limit")](LoopView& loop) {
     admin::SessionPage found = session_page(loop.replica.tree(), after, server, count);
     admin::Inquiry inquiry{.sessions = std::vector<SessionId>(found.sessions.size())};
     std::ranges::transform(found.sessions, inquiry.sessions.begin(), &admin::LiveSession::id);
@@ -206,14 +206,12 @@ void describe_session(const ApiCall& call, const tree::Tree& tree, SessionId id,
 }
 
 void get_session(ConsoleApi& api, const ApiCall& call) {
-  if (const std::optional<SessionId> wanted = session_parameter(call, "id")) {
-    api.on_loop(call, [call, id = *wanted](LoopView& loop) {
-      with_survey(loop, call, {.sessions = {id}, .wants_details = true},
-                  [call, id, &replica = loop.replica](const admin::Survey& survey, const admin::Viewer& viewer) {
-                    describe_session(call, replica.tree(), id, survey, viewer);
-                  });
-    });
-  }
+  api.on_loop(call, [call, id = SessionId{call.integer("id")}](LoopView& loop) {
+    with_survey(loop, call, {.sessions = {id}, .wants_details = true},
+                [call, id, &replica = loop.replica](const admin::Survey& survey, const admin::Viewer& viewer) {
+                  describe_session(call, replica.tree(), id, survey, viewer);
+                });
+  });
 }
 
 // A change in progress. Its outcome is both the answer and a line of the audit log.
@@ -413,44 +411,39 @@ void post_time_correction(ConsoleApi& api, const ApiCall& call) {
 }
 
 void post_session_end(ConsoleApi& api, const ApiCall& call) {
-  if (const std::optional<SessionId> wanted = session_parameter(call, "id")) {
-    api.on_loop(call, [&api, call, id = *wanted](LoopView& loop) {
-      const OperatorChange change{.api = api, .call = call, .operation = "endSession:" + hex_id(raw(id))};
-      if (change.may_begin(loop)) {
-        end_session(loop, change, id);
-      }
-    });
-  }
+  api.on_loop(call, [&api, call, id = SessionId{call.integer("id")}](LoopView& loop) {
+    const OperatorChange change{.api = api, .call = call, .operation = "endSession:" + hex_id(raw(id))};
+    if (change.may_begin(loop)) {
+      end_session(loop, change, id);
+    }
+  });
 }
 
 void post_transfer(ConsoleApi& api, const ApiCall& call) {
-  if (const std::optional<NodeId> wanted = server_parameter(call)) {
-    api.on_loop(call, [&api, call, successor = *wanted](LoopView& loop) {
-      const OperatorChange change{
-          .api = api, .call = call, .operation = fmt::format("transferLeadership:{}", raw(successor))};
-      if (change.may_begin(loop)) {
-        transfer_leadership(loop, change, successor);
-      }
-    });
-  }
+  api.on_loop(call, [&api, call, successor = server_parameter(call)](LoopView& loop) {
+    const OperatorChange change{
+        .api = api, .call = call, .operation = fmt::format("transferLeadership:{}", raw(successor))};
+    if (change.may_begin(loop)) {
+      transfer_leadership(loop, change, successor);
+    }
+  });
 }
 
 }  // namespace
 
 void add_cluster_routes(ConsoleApi& api) {
-  using P = ApiParameter;
   const auto with_api = [&api](void (*handler)(ConsoleApi&, const ApiCall&)) {
     return [&api, handler](const ApiCall& call) { handler(api, call); };
   };
-  api.add_read("cluster", {P::integer("seconds")}, with_api(get_cluster), Access::clients);
-  api.add_read("leader/changes", {P::integer("limit")}, with_api(get_leader_changes), Access::clients);
-  api.add_change("leader/transfer", {P::integer("server")}, with_api(post_transfer));
-  api.add_read("sessions", {P::integer("limit"), P::integer("server"), P::integer("after")}, with_api(get_sessions));
-  api.add_read("sessions/ended", {P::integer("limit"), P::flag("closed")}, with_api(get_ended_sessions));
-  api.add_read("session", {P::integer("id")}, with_api(get_session));
-  api.add_change("session/end", {P::integer("id")}, with_api(post_session_end));
-  api.add_change("time/correct", {}, with_api(post_time_correction));
-  api.add_read("traffic", {P::integer("limit"), P::text("sort"), P::integer("depth")}, with_api(get_traffic));
+  api.add("cluster", with_api(get_cluster));
+  api.add("leader/changes", with_api(get_leader_changes));
+  api.add("leader/transfer", with_api(post_transfer));
+  api.add("sessions", with_api(get_sessions));
+  api.add("sessions/ended", with_api(get_ended_sessions));
+  api.add("session", with_api(get_session));
+  api.add("session/end", with_api(post_session_end));
+  api.add("time/correct", with_api(post_time_correction));
+  api.add("traffic", with_api(get_traffic));
 }
 
 }  // namespace quorate::server

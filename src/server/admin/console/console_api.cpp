@@ -3,13 +3,17 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <memory>
+#include <span>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "net/clock.hpp"
+#include "server/admin/api/openapi.hpp"
 #include "server/admin/console/capped_read.hpp"
 #include "server/admin/http/identities.hpp"
 #include "server/process/audit_log.hpp"
 #include "server/process/logging.hpp"
+#include "server/process/version.hpp"
 #include "tree/common/path.hpp"
 #include "web/site.hpp"
 
@@ -20,21 +24,11 @@ using net::http::Responder;
 
 namespace {
 
-constexpr std::string_view api_prefix = "/api/v1/";
 constexpr std::string_view unknown_host_message =
     "The console does not answer to this host name. Use an IP address, or add the name to admin.consoleHosts.";
 
 void refuse_call(const ApiCall& call, const HttpRefusal& refusal) {
   call.fail(refusal.status, refusal.code, refusal.message);
-}
-
-// Of the routes login and logout.
-ApiParameters login_parameters(std::string_view name, bool is_post) {
-  using P = ApiParameter;
-  if (name != "login" || !is_post) {
-    return {};
-  }
-  return {P::text("scheme"), P::text("user").not_with("scheme=x509"), P::text("password").not_with("scheme=x509")};
 }
 
 }  // namespace
@@ -52,19 +46,18 @@ ConsoleApi& ConsoleApi::install(AdminRouter& router) {
   for (const char* name : {"login", "logout"}) {
     router.note_route(fmt::format("{}{}", api_prefix, name), Access::anyone);
   }
+  api->add("openapi.json", [](const ApiCall& call) {
+    static const std::string document = openapi_document(version());
+    call.reply(document);
+  });
   return *api;
 }
 
-void ConsoleApi::add_read(const std::string& name, ApiParameters parameters, Handler handler, Access access) {
-  routes_[name] = {
-      .is_change = false, .access = access, .parameters = std::move(parameters), .handler = std::move(handler)};
-  router_.note_route(fmt::format("{}{}", api_prefix, name), access);
-}
-
-void ConsoleApi::add_change(const std::string& name, ApiParameters parameters, Handler handler) {
-  routes_[name] = {
-      .is_change = true, .access = Access::znodes, .parameters = std::move(parameters), .handler = std::move(handler)};
-  router_.note_route(fmt::format("{}{}", api_prefix, name), Access::znodes);
+void ConsoleApi::add(std::string_view name, Handler handler) {
+  const ApiRoute* const route = find_api_route(name, /*prefers_post=*/false);
+  ensure(route != nullptr, "every route is in the table");
+  handlers_[route->name] = std::move(handler);
+  router_.note_route(fmt::format("{}{}", api_prefix, name), route->access);
 }
 
 void ConsoleApi::serve_page(const Request& request, const Responder& responder) const {
@@ -79,25 +72,24 @@ void ConsoleApi::serve_page(const Request& request, const Responder& responder) 
 void ConsoleApi::dispatch(const Request& request, const Responder& responder) {
   const std::string name = request.path.substr(api_prefix.size());
   const bool is_post = request.method == "POST";
-  const auto route = routes_.find(name);
-  const bool is_known = route != routes_.end() || name == "login" || name == "logout";
-  const bool needs_post = route != routes_.end() ? route->second.is_change : name == "logout" || is_post;
+  const ApiRoute* const route = find_api_route(name, is_post);
+  const auto handler = handlers_.find(name);
   Result<std::vector<net::http::Field>> parameters =
-      read_parameters(request, route != routes_.end() ? route->second.parameters : login_parameters(name, is_post));
+      read_parameters(request, route != nullptr ? std::span(route->parameters) : std::span<const ApiParameter>());
   const std::string fault = parameters ? "" : parameters.error().message;
   const ApiCall call(std::move(parameters).value_or(std::vector<net::http::Field>()), {.ip = request.peer_host},
                      responder);
   if (!router_.has_known_host(request)) {
     call.fail(403, "UnknownHost", unknown_host_message);
-  } else if (!is_known) {
+  } else if (route == nullptr) {
     call.fail(404, "NotFound", "There is no such API route.");
-  } else if (is_post != needs_post) {
-    call.fail(405, "MethodNotAllowed", needs_post ? "Use POST." : "Use GET.");
+  } else if (is_post != route->is_post) {
+    call.fail(405, "MethodNotAllowed", route->is_post ? "Use POST." : "Use GET.");
   } else if (is_post && !web::is_same_origin_json(request)) {
     call.fail(403, "CrossSite", "A change needs Content-Type: application/json, and cannot come from another origin.");
-  } else if (route != routes_.end()) {
+  } else if (handler != handlers_.end()) {
     identify(request, call,
-             [this, route, fault](const ApiCall& known) { run(route->first, route->second, known, fault); });
+             [this, route, handler, fault](const ApiCall& known) { run(*route, handler->second, known, fault); });
   } else if (!fault.empty()) {
     call.fail(400, "BadArguments", fault);
   } else if (name == "logout") {
@@ -132,35 +124,36 @@ Authenticator::Receiver ConsoleApi::with_caller(const ApiCall& call, const Handl
   };
 }
 
-void ConsoleApi::run(const std::string& name, const Route& route, const ApiCall& call, const std::string& fault) {
+void ConsoleApi::run(const ApiRoute& route, const Handler& handler, const ApiCall& call, const std::string& fault) {
   const Caller& caller = call.caller();
   const std::optional<HttpRefusal> refusal = router_.login_rules().refusal(route.access, caller);
-  if (!refusal && (caller.identity || !route.is_change)) {
-    fault.empty() ? run_within_caps(name, route, call) : call.fail(400, "BadArguments", fault);
+  if (!refusal && (caller.identity || !route.is_post)) {
+    fault.empty() ? run_within_caps(route, handler, call) : call.fail(400, "BadArguments", fault);
     return;
   }
-  if (route.is_change) {
-    audit(caller, name, false);
+  if (route.is_post) {
+    audit(caller, route.name, false);
   }
   refuse_call(call, refusal.value_or(HttpRefusal{401, "LoginRequired", "Log in to make changes."}));
 }
 
 // Every read with a path is charged, and so is a dry run. A change pays in its session, like any client. The routes
 // about the cluster stay free, because an operator needs them to find out what a cap is doing.
-void ConsoleApi::run_within_caps(const std::string& name, const Route& route, const ApiCall& call) {
+void ConsoleApi::run_within_caps(const ApiRoute& route, const Handler& handler, const ApiCall& call) {
+  const std::string_view name = route.name;
   const auto takes = [&route](std::string_view parameter) {
     return std::ranges::count(route.parameters, parameter, &ApiParameter::name) > 0;
   };
   const std::string_view path = call.parameter("path").value_or("/");
-  if (!takes("path") || !tree::is_valid_path(path) || (route.is_change && call.parameter("dry_run") != "true")) {
-    route.handler(call);
+  if (!takes("path") || !tree::is_valid_path(path) || (route.is_post && call.parameter("dry_run") != "true")) {
+    handler(call);
     return;
   }
   const bool reads_one_znode = name == "znode" || name == "children" || name == "acl";
   CappedRead::Read read{.path = std::string(path),
                         .is_recursive = takes("recursive") ? call.parameter("recursive") == "true" : !reads_one_znode,
                         .request_bytes = name.size() + path.size()};
-  std::make_shared<CappedRead>(router_, call, std::move(read), route.handler, capped_calls_)->start();
+  std::make_shared<CappedRead>(router_, call, std::move(read), handler, capped_calls_)->start();
 }
 
 void ConsoleApi::log_in(const Request& request, const ApiCall& call) {

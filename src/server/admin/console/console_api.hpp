@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "server/admin/api/route_table.hpp"
 #include "server/admin/console/api_call.hpp"
-#include "server/admin/console/api_parameters.hpp"
 #include "server/admin/http/admin_router.hpp"
 
 namespace quorate::server {
@@ -22,12 +22,9 @@ class ConsoleApi {
   // The router owns the result.
   static ConsoleApi& install(AdminRouter& router);
 
-  // Both refuse a request that has anything but `parameters`.
-  // GET /api/v1/NAME. Access::clients is for a route that shows no znode path or data.
-  void add_read(const std::string& name, ApiParameters parameters, Handler handler, Access access = Access::znodes);
-  // POST /api/v1/NAME with a flat JSON object. The caller is logged in; what the login may do is the handler's to
-  // check.
-  void add_change(const std::string& name, ApiParameters parameters, Handler handler);
+  // Serves a route of api_routes(), and refuses a request whose parameters do not fit that table. The caller of a POST
+  // is logged in; what the login may do is the handler's to check.
+  void add(std::string_view name, Handler handler);
 
   // These two may be called from any thread. They answer with status 503 if the main loop cannot take the work.
   void on_loop(const ApiCall& call, std::function<void(LoopView&)> task);
@@ -40,13 +37,6 @@ class ConsoleApi {
   [[nodiscard]] AdminRouter& router() { return router_; }
 
  private:
-  struct Route {
-    bool is_change = false;
-    Access access = Access::znodes;
-    ApiParameters parameters;
-    Handler handler;
-  };
-
   explicit ConsoleApi(AdminRouter& router) : router_(router) {}
   void serve_page(const net::http::Request& request, const net::http::Responder& responder) const;
   void dispatch(const net::http::Request& request, const net::http::Responder& responder);
@@ -54,14 +44,14 @@ class ConsoleApi {
   void identify(const net::http::Request& request, const ApiCall& call, const Handler& then);
   [[nodiscard]] Authenticator::Receiver with_caller(const ApiCall& call, const Handler& then) const;
   // `fault` says what is wrong with the parameters. A caller who may not use the route is told that first.
-  void run(const std::string& name, const Route& route, const ApiCall& call, const std::string& fault);
-  void run_within_caps(const std::string& name, const Route& route, const ApiCall& call);
+  void run(const ApiRoute& route, const Handler& handler, const ApiCall& call, const std::string& fault);
+  void run_within_caps(const ApiRoute& route, const Handler& handler, const ApiCall& call);
   void log_in(const net::http::Request& request, const ApiCall& call);
   void describe_login(const ApiCall& call, std::string_view token = {}) const;
 
   AdminRouter& router_;
   std::shared_ptr<void> capped_calls_ = std::make_shared<char>();  // Each that waits for a cap holds a copy.
-  std::map<std::string, Route, std::less<>> routes_;  // Last: a handler may own a thread that uses the rest.
+  std::map<std::string_view, Handler> handlers_;  // Last: a handler may own a thread that uses the rest.
 };
 
 // ---- The groups of routes, each in a file of its own.
@@ -78,7 +68,9 @@ void add_znode_changes(ConsoleApi& api);
 void add_subtree_routes(ConsoleApi& api);
 // GET locks.
 void add_lock_routes(ConsoleApi& api);
-// GET changes, history and undo/plan, and POST undo.
+// GET changes.
+void add_feed_route(ConsoleApi& api);
+// GET history and undo/plan, and POST undo.
 void add_history_routes(ConsoleApi& api);
 // GET migration.
 void add_migration_route(ConsoleApi& api);

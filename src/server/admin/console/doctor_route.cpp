@@ -60,7 +60,7 @@ class SizeWalk final : public TreeWalk {
 }  // namespace
 
 void add_doctor_route(ConsoleApi& api) {
-  api.add_read("doctor", {}, [&api](const ApiCall& call) {
+  api.add("doctor", [&api](const ApiCall& call) {
     api.in_slices(call, [&api, call, walk = std::make_shared<SizeWalk>(call.caller())](LoopView& loop, MonoTime until) {
       if (SliceTimer timer(until); walk->advance(loop.replica.tree(), timer)) {
         return true;

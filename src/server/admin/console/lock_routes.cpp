@@ -50,16 +50,13 @@ void write_locks(const ApiCall& call, LockSurvey& survey, WallTime now, bool may
 }  // namespace
 
 void add_lock_routes(ConsoleApi& api) {
-  using P = ApiParameter;
-  const ApiParameters locks_parameters{P::text("path"), P::flag("exact"), P::integer("limit")};
-  api.add_read("locks", locks_parameters, [&api](const ApiCall& call) {
-    const std::optional<std::string> path = call.parameter("path") ? call.path() : "/";
-    const std::optional<std::int64_t> limit = call.integer("limit", 1, 1000, 10);
-    const std::optional<bool> is_exact = call.flag("exact");
-    if (!path || !limit || !is_exact) {
+  api.add("locks", [&api](const ApiCall& call) {
+    const std::optional<std::string> path = call.path();
+    if (!path) {
       return;
     }
-    const auto survey = std::make_shared<LockSurvey>(*path, call.caller(), static_cast<std::size_t>(*limit), *is_exact);
+    const auto limit = static_cast<std::size_t>(call.integer("limit"));
+    const auto survey = std::make_shared<LockSurvey>(*path, call.caller(), limit, call.flag("exact"));
     api.in_slices(call, [&api, call, survey](LoopView& loop, MonoTime until) {
       SliceTimer timer(until);
       if (survey->advance(loop.replica.tree(), timer)) {

@@ -247,7 +247,7 @@ void add_migration_route(ConsoleApi& api) {
       call.reply(json);
     });
   };
-  api.add_read("migration", {}, handle, Access::clients);
+  api.add("migration", handle);
 }
 
 }  // namespace quorate::server

@@ -29,13 +29,13 @@ class SubtreeQueue {
   void add(const ApiCall& call, std::string_view operation, const std::string& to,
            std::function<bool(SubtreeCall&)> work) {
     const std::optional<std::string> path = call.path();
-    const std::optional<std::int64_t> czxid = call.integer("czxid", -1, INT64_MAX, -1);
-    const std::optional<bool> no_acl = call.flag("no_acl");
-    const std::optional<bool> is_dry_run = call.flag("dry_run");
-    if (!path || !czxid || !no_acl || !is_dry_run) {
+    if (!path) {
       return;
     }
-    const SubtreeCall::Wanted wanted{.path = *path, .czxid = *czxid, .with_acls = !*no_acl, .is_dry_run = *is_dry_run};
+    const SubtreeCall::Wanted wanted{.path = *path,
+                                     .czxid = call.integer("czxid", -1),
+                                     .with_acls = !call.flag("no_acl"),
+                                     .is_dry_run = call.flag("dry_run")};
     calls_.add(call, [this, call, operation, to, wanted, run = std::move(work)](MonoTime too_late) {
       SubtreeCall subtree(api_, call, wanted);
       const bool is_done = subtree.open(too_late) && run(subtree);
@@ -47,10 +47,8 @@ class SubtreeQueue {
   }
 
   void add_export(const ApiCall& call) {
-    const std::optional<std::string> path = call.path();
-    const std::optional<bool> no_acl = call.flag("no_acl");
-    if (path && no_acl) {
-      calls_.add(call, [this, call, root = *path, with_acls = !*no_acl](MonoTime too_late) {
+    if (const std::optional<std::string> path = call.path()) {
+      calls_.add(call, [this, call, root = *path, with_acls = !call.flag("no_acl")](MonoTime too_late) {
         net::monotonic_now() < too_late ? export_subtree(api_, call, root, with_acls)
                                         : call.fail(503, "Unavailable", "The server is busy. Try again.");
       });
@@ -135,50 +133,35 @@ void queue_copy(SubtreeQueue& queue, const ApiCall& call, bool is_move) {
 }
 
 void queue_acl(SubtreeQueue& queue, const ApiCall& call) {
-  const std::optional<zk::Acl> acl = acl_parameter(call);
-  const std::optional<std::int64_t> version = call.integer("version", INT32_MIN, INT32_MAX);
-  const std::optional<bool> is_recursive = call.flag("recursive");
-  if (acl && version && is_recursive) {
+  if (const std::optional<zk::Acl> acl = acl_parameter(call)) {
     queue.add(call, "setAcl", "",
-              [entries = *acl, aversion = static_cast<std::int32_t>(*version),
-               is_deep = *is_recursive](SubtreeCall& subtree) { return subtree.set_acl(entries, aversion, is_deep); });
+              [entries = *acl, aversion = static_cast<std::int32_t>(call.integer("version")),
+               is_deep = call.flag("recursive")](SubtreeCall& subtree) {
+                return subtree.set_acl(entries, aversion, is_deep);
+              });
   }
 }
 
 }  // namespace
 
 void add_subtree_routes(ConsoleApi& api) {
-  using P = ApiParameter;
   const auto queue = std::make_shared<SubtreeQueue>(api);
-  api.add_read("subtree/export", {P::text("path"), P::flag("no_acl")},
-               [queue](const ApiCall& call) { queue->add_export(call); });
-  const ApiParameters import_parameters{P::text("path"), P::text("dump"), P::flag("overwrite"), P::flag("no_acl"),
-                                        P::flag("dry_run")};
-  api.add_change("subtree/import", import_parameters, [queue](const ApiCall& call) {
-    if (const std::optional<bool> flag = call.flag("overwrite")) {
-      queue->add(call, "import", "", [call, overwrites = *flag](SubtreeCall& subtree) {
-        return subtree.import_dump(call.parameter("dump").value_or(""), overwrites);
-      });
-    }
+  api.add("subtree/export", [queue](const ApiCall& call) { queue->add_export(call); });
+  api.add("subtree/import", [queue](const ApiCall& call) {
+    queue->add(call, "import", "", [call](SubtreeCall& subtree) {
+      return subtree.import_dump(call.parameter("dump").value_or(""), call.flag("overwrite"));
+    });
   });
-  const ApiParameters copy_parameters{P::text("path"), P::text("to"), P::integer("czxid"), P::flag("no_acl"),
-                                      P::flag("dry_run")};
-  api.add_change("subtree/copy", copy_parameters,
-                 [queue](const ApiCall& call) { queue_copy(*queue, call, /*is_move=*/false); });
-  api.add_change("subtree/move", copy_parameters,
-                 [queue](const ApiCall& call) { queue_copy(*queue, call, /*is_move=*/true); });
-  api.add_change("znode/acl",
-                 {P::text("path"), P::text("acl"), P::integer("version"), P::integer("czxid"), P::flag("recursive"),
-                  P::flag("dry_run")},
-                 [queue](const ApiCall& call) { queue_acl(*queue, call); });
-  api.add_read("acl", {P::text("path")}, [&api](const ApiCall& call) {
+  api.add("subtree/copy", [queue](const ApiCall& call) { queue_copy(*queue, call, /*is_move=*/false); });
+  api.add("subtree/move", [queue](const ApiCall& call) { queue_copy(*queue, call, /*is_move=*/true); });
+  api.add("znode/acl", [queue](const ApiCall& call) { queue_acl(*queue, call); });
+  api.add("acl", [&api](const ApiCall& call) {
     if (const std::optional<std::string> path = call.path()) {
       api.on_loop(call, [call, wanted = *path](LoopView& loop) { show_whole_acl(call, wanted, loop.replica.tree()); });
     }
   });
-  api.add_change("acl/digest", {P::text("user"), P::text("password")},
-                 [&api](const ApiCall& call) { hash_password(call, api.router().config()); });
-  api.add_change("acl/preview", {P::text("acl")}, [](const ApiCall& call) {
+  api.add("acl/digest", [&api](const ApiCall& call) { hash_password(call, api.router().config()); });
+  api.add("acl/preview", [](const ApiCall& call) {
     if (const std::optional<zk::Acl> acl = acl_parameter(call)) {
       JsonWriter json;
       write_permissions(json, "granted", granted_by(*acl, call.caller()));

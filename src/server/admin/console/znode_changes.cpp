@@ -1,7 +1,4 @@
-#include <algorithm>
-#include <array>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <memory>
 #include <utility>
 
@@ -22,11 +19,8 @@ class ChangeQueue {
 
   void add(const ApiCall& call, std::string_view operation, const std::string& path,
            std::function<void(ZnodeWriter&)> change) {
-    const std::optional<std::int64_t> czxid = call.integer("czxid", -1, INT64_MAX, -1);
-    if (!czxid) {
-      return;
-    }
-    calls_.add(call, [this, call, operation, path, seen = *czxid, run = std::move(change)](MonoTime too_late) {
+    calls_.add(call, [this, call, operation, path, seen = call.integer("czxid", -1),
+                      run = std::move(change)](MonoTime too_late) {
       const Caller& caller = call.caller();
       const std::string key =
           fmt::format("{} {} {} {} {}", operation, caller.ip, caller.identity ? caller.identity->scheme : "",
@@ -49,8 +43,7 @@ class ChangeQueue {
   CallQueue calls_{"console"};            // Last: its tasks use the rest.
 };
 
-// Like ApiCall's own, these two refuse the call if they return nullopt.
-
+// It refuses the call if it returns nullopt.
 std::optional<std::string> data_parameter(const ApiCall& call, bool is_required) {
   const std::optional<std::string_view> text = call.parameter("data");
   const std::optional<std::string_view> hex = call.parameter("data_hex");
@@ -65,71 +58,48 @@ std::optional<std::string> data_parameter(const ApiCall& call, bool is_required)
   return data;
 }
 
-// The position of the parameter's value among `choices`, of which the first is the default.
-std::optional<std::size_t> choice_parameter(const ApiCall& call, std::string_view name,
-                                            const std::array<std::string_view, 3>& choices) {
-  const auto* const found = std::ranges::find(choices, call.parameter(name).value_or(choices.front()));
-  if (found == choices.end()) {
-    call.fail(400, "BadArguments", fmt::format("{} must be one of: {}.", name, fmt::join(choices, ", ")));
-    return std::nullopt;
-  }
-  return static_cast<std::size_t>(found - choices.begin());
-}
-
 void queue_create(ChangeQueue& queue, const ApiCall& call) {
-  constexpr std::array modes{zk::CreateMode::persistent, zk::CreateMode::persistent_sequential,
-                             zk::CreateMode::container};
-  constexpr std::array acls{ZnodeWriter::NewAcl::parent, ZnodeWriter::NewAcl::open, ZnodeWriter::NewAcl::creator};
   const std::optional<std::string> path = call.path();
   const std::optional<std::string> data = data_parameter(call, false);
-  const std::optional<std::size_t> mode = choice_parameter(call, "mode", {"persistent", "sequential", "container"});
-  const std::optional<std::size_t> acl = choice_parameter(call, "acl", {"parent", "open", "creator"});
-  if (path && data && mode && acl) {
-    queue.add(call, "create", *path, [bytes = *data, how = modes[*mode], access = acls[*acl]](ZnodeWriter& writer) {
-      writer.create(bytes, how, access);
-    });
+  const zk::CreateMode mode = call.parameter("mode") == "sequential"  ? zk::CreateMode::persistent_sequential
+                              : call.parameter("mode") == "container" ? zk::CreateMode::container
+                                                                      : zk::CreateMode::persistent;
+  const ZnodeWriter::NewAcl acl = call.parameter("acl") == "open"      ? ZnodeWriter::NewAcl::open
+                                  : call.parameter("acl") == "creator" ? ZnodeWriter::NewAcl::creator
+                                                                       : ZnodeWriter::NewAcl::parent;
+  if (path && data) {
+    queue.add(call, "create", *path,
+              [bytes = *data, mode, acl](ZnodeWriter& writer) { writer.create(bytes, mode, acl); });
   }
 }
 
 void queue_set(ChangeQueue& queue, const ApiCall& call) {
   const std::optional<std::string> path = call.path();
   const std::optional<std::string> data = data_parameter(call, true);
-  const std::optional<std::int64_t> version = call.integer("version", INT32_MIN, INT32_MAX);
-  if (path && data && version) {
-    queue.add(call, "setData", *path, [bytes = *data, expected = static_cast<std::int32_t>(*version)](auto& writer) {
-      writer.set_data(bytes, expected);
-    });
+  const auto version = static_cast<std::int32_t>(call.integer("version"));
+  if (path && data) {
+    queue.add(call, "setData", *path, [bytes = *data, version](auto& writer) { writer.set_data(bytes, version); });
   }
 }
 
 void queue_delete(ChangeQueue& queue, const ApiCall& call) {
   const std::optional<std::string> path = call.path();
-  const std::optional<std::int64_t> version = call.integer("version", INT32_MIN, INT32_MAX);
-  const std::optional<std::int64_t> descendants = call.integer("descendants", 0, UINT32_MAX, 0);
+  const auto version = static_cast<std::int32_t>(call.integer("version"));
   if (path && tree::is_protected(*path)) {
     call.fail(400, "BadArguments", fmt::format("{} belongs to the server and cannot be deleted.", *path));
-  } else if (path && version && descendants) {
+  } else if (path) {
     queue.add(call, "delete", *path,
-              [expected = static_cast<std::int32_t>(*version), most = *descendants](auto& writer) {
-                writer.remove(expected, most);
-              });
+              [version, most = call.integer("descendants")](auto& writer) { writer.remove(version, most); });
   }
 }
 
 }  // namespace
 
 void add_znode_changes(ConsoleApi& api) {
-  using P = ApiParameter;
   const auto queue = std::make_shared<ChangeQueue>(api);
-  api.add_change("znode/create",
-                 {P::text("path"), P::text("data"), P::text("data_hex"), P::text("mode"), P::text("acl")},
-                 [queue](const ApiCall& call) { queue_create(*queue, call); });
-  api.add_change("znode/set",
-                 {P::text("path"), P::text("data"), P::text("data_hex"), P::integer("version"), P::integer("czxid")},
-                 [queue](const ApiCall& call) { queue_set(*queue, call); });
-  api.add_change("znode/delete",
-                 {P::text("path"), P::integer("version"), P::integer("czxid"), P::integer("descendants")},
-                 [queue](const ApiCall& call) { queue_delete(*queue, call); });
+  api.add("znode/create", [queue](const ApiCall& call) { queue_create(*queue, call); });
+  api.add("znode/set", [queue](const ApiCall& call) { queue_set(*queue, call); });
+  api.add("znode/delete", [queue](const ApiCall& call) { queue_delete(*queue, call); });
 }
 
 }  // namespace quorate::server

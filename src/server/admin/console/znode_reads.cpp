@@ -14,8 +14,6 @@ namespace {
 
 constexpr std::size_t shown_data_bytes_max = 1U << 20;
 constexpr std::size_t search_text_bytes_max = 256;
-constexpr std::int64_t rows_max = 1000;
-constexpr std::int64_t rows_default = 100;
 
 std::string_view kind_of(const tree::Stat& stat, const tree::Expiry& expiry) {
   if (stat.ephemeral_owner != 0) {
@@ -118,33 +116,26 @@ void walk_then_answer(ConsoleApi& api, const ApiCall& call, const std::shared_pt
 }  // namespace
 
 void add_znode_reads(ConsoleApi& api) {
-  using P = ApiParameter;
-  api.add_read("znode", {P::text("path")}, [&api](const ApiCall& call) {
+  api.add("znode", [&api](const ApiCall& call) {
     if (const std::optional<std::string> path = call.path()) {
       api.on_loop(call, [&api, call, wanted = *path](LoopView& loop) { show_znode(api, call, wanted, loop); });
     }
   });
-  const ApiParameters children_parameters{P::text("path"), P::text("after"), P::integer("limit")};
-  api.add_read("children", children_parameters, [&api](const ApiCall& call) {
-    const std::optional<std::string> path = call.path();
-    const std::optional<std::int64_t> limit = call.integer("limit", 1, rows_max, rows_default);
-    if (path && limit) {
+  api.add("children", [&api](const ApiCall& call) {
+    if (const std::optional<std::string> path = call.path()) {
       const std::string after(call.parameter("after").value_or(""));
-      const auto page = std::make_shared<ChildPage>(*path, call.caller(), after, static_cast<std::size_t>(*limit));
-      walk_then_answer(api, call, page, write_children);
+      const auto limit = static_cast<std::size_t>(call.integer("limit"));
+      walk_then_answer(api, call, std::make_shared<ChildPage>(*path, call.caller(), after, limit), write_children);
     }
   });
-  const ApiParameters search_parameters{P::text("path"), P::text("text"), P::flag("data"), P::integer("limit")};
-  api.add_read("search", search_parameters, [&api](const ApiCall& call) {
+  api.add("search", [&api](const ApiCall& call) {
     const std::optional<std::string> path = call.path();
-    const std::optional<std::int64_t> limit = call.integer("limit", 1, rows_max, rows_default);
-    const std::optional<bool> in_data = call.flag("data");
     const std::string text(call.parameter("text").value_or(""));
     if (text.empty() || text.size() > search_text_bytes_max) {
       call.fail(400, "BadArguments", "The text to search for must have 1 to 256 bytes.");
-    } else if (path && limit && in_data) {
-      const auto search =
-          std::make_shared<TreeSearch>(*path, call.caller(), text, *in_data, static_cast<std::size_t>(*limit));
+    } else if (path) {
+      const auto limit = static_cast<std::size_t>(call.integer("limit"));
+      const auto search = std::make_shared<TreeSearch>(*path, call.caller(), text, call.flag("data"), limit);
       walk_then_answer(api, call, search, write_matches);
     }
   });

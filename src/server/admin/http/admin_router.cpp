@@ -99,7 +99,7 @@ bool AdminRouter::has_known_host(const Request& request) const {
 
 void AdminRouter::run_for_super_user(const AdminCommand& command, const Request& request, const Responder& responder) {
   const std::string scheme = authorization_of(request).first;
-  const bool is_password = scheme == "digest" || scheme == "sasl";
+  const bool is_password = scheme == "digest" || scheme == "sasl" || basic_secret_of(request);
   if (is_password && !authenticator_.has_room(request)) {
     refuse(command.names.front(), request, responder, 429, "Too many failed authentication attempts");
     return;

@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "admin/four_letter_words.hpp"
@@ -40,6 +41,7 @@ struct AdminCommand {
 class AdminRouter {
  public:
   using StatusReceiver = std::function<void(const admin::Snapshot&)>;
+  using RequestTest = std::function<bool(const net::http::Request&)>;
 
   AdminRouter(const ConfigReading& reading, net::http::Service& service, LoopLink& loop);
   AdminRouter(const AdminRouter&) = delete;
@@ -52,6 +54,9 @@ class AdminRouter {
   void add_to_all_ports(const std::string& path, const net::http::Handler& handler);
   // Lists a route that a handler of add_open() dispatches and guards itself.
   void note_route(const std::string& path, Access access) { routes_[path] = access; }
+  // Says which requests to the admin port may wait for an event; see net::http::Port.
+  void set_long_polls(RequestTest is_long_poll) { is_long_poll_ = std::move(is_long_poll); }
+  [[nodiscard]] const RequestTest& long_polls() const { return is_long_poll_; }
   // Every route, command and alias, by its path.
   [[nodiscard]] const std::map<std::string, Access>& routes() const { return routes_; }
 
@@ -96,6 +101,7 @@ class AdminRouter {
   net::http::Router metrics_routes_;
   std::map<std::string_view, AdminCommand> commands_;  // Under each of their names.
   std::map<std::string, Access> routes_;
+  RequestTest is_long_poll_;
 };
 
 // ---- The groups of routes, each in a file of its own.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "net/clock.hpp"
+#include "net/descriptor.hpp"
 #include "net/listener.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/process_facts.hpp"
@@ -14,7 +15,7 @@ namespace quorate::server {
 
 namespace {
 
-constexpr int http_backlog = 128;
+constexpr int http_backlog = 2048;  // All followers of the change feed may connect at once.
 constexpr std::int64_t http_retry_ms = 1000;
 constexpr std::int64_t http_warning_interval_ms = 600'000;
 constexpr std::int64_t http_name_poll_ms = 20;
@@ -47,7 +48,8 @@ Result<std::vector<net::Listener>> open_http_listeners(const std::vector<net::Ad
 
 AdminServer::AdminServer(ConfigReading reading)
     : reading_(std::move(reading)),
-      service_({.idle_ms = reading_.config.admin.idle_ms},
+      service_({.idle_ms = reading_.config.admin.idle_ms,
+                .long_polls_max = net::http::long_polls_for(net::raise_descriptor_limit())},
                [this](std::string_view peer_host, std::string_view reason) { complain(peer_host, reason); }),
       router_(reading_, service_, link_),
       next_warnings_(reading_.config.admin.ports.size()) {}
@@ -136,6 +138,7 @@ Result<void> AdminServer::listen(const HttpPortConfig& config, const std::vector
     port.also_plaintext = config.security == HttpPortConfig::Security::both;
   }
   if (config.has_commands) {
+    port.is_long_poll = router_.long_polls();
     note_admin_port(listeners->front().address().port());
   }
   for (net::Listener& listener : *listeners) {

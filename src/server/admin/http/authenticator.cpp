@@ -3,9 +3,12 @@
 #include <optional>
 
 #include "base/text.hpp"
+#include "dump/base64.hpp"
 #include "net/clock.hpp"
 #include "net/http/limits.hpp"
 #include "server/admin/http/identities.hpp"
+#include "server/config/auth_config.hpp"
+#include "web/site.hpp"
 
 namespace quorate::server {
 
@@ -14,6 +17,8 @@ namespace {
 constexpr HttpRefusal wrong_login{
     401, "AuthFailed",
     "Wrong user or password. A digest user must be the super user, or be named in the ACL of a znode."};
+
+constexpr HttpRefusal too_many_logins{429, "TooManyAttempts", "Too many logins have failed. Wait a few seconds."};
 
 std::size_t held_bytes(const net::http::Request& request) {
   return net::http::Limits{}.header_bytes_max + request.body.size();
@@ -27,10 +32,18 @@ std::pair<std::string, std::string_view> authorization_of(const net::http::Reque
   return {lower(header.substr(0, space)), space == std::string_view::npos ? "" : header.substr(space + 1)};
 }
 
+std::optional<std::string> basic_secret_of(const net::http::Request& request) {
+  const auto [scheme, encoded] = authorization_of(request);
+  std::optional<std::string> secret =
+      scheme == "basic" && !web::is_from_browser(request) ? dump::from_base64(trimmed(encoded)) : std::nullopt;
+  return secret && secret->contains(':') ? secret : std::nullopt;
+}
+
 void Authenticator::identify(const net::http::Request& request, const Receiver& then) {
   const auto [scheme, secret] = authorization_of(request);
-  // A proxy in front of the port may have a login of its own, whose header it passes on.
-  if (scheme.empty() || scheme == "basic") {
+  if (const std::optional<std::string> basic = basic_secret_of(request)) {
+    verify_basic(request, *basic, then);
+  } else if (scheme.empty() || scheme == "basic") {
     then(Caller{.ip = request.peer_host});
   } else if (scheme != "bearer") {
     verify(request, scheme, secret, then);
@@ -43,11 +56,35 @@ void Authenticator::identify(const net::http::Request& request, const Receiver& 
   }
 }
 
+// Basic names no scheme, so the password chooses between SASL and digest, as one attempt. A proxy in front of the port
+// may have a login of its own, whose header it passes on. So a user whom the cluster does not know is anonymous, unless
+// the server requires a login.
+void Authenticator::verify_basic(const net::http::Request& request, const std::string& secret, const Receiver& then) {
+  const Caller anonymous{.ip = request.peer_host};
+  const std::string user = secret.substr(0, secret.find(':'));
+  const bool is_ours = config_.super_digest.starts_with(user + ":") ||
+                       (config_.sasl && config_.sasl->server.passwords.contains(user)) ||
+                       rules_.refusal(Access::znodes, anonymous);
+  const auto sasl = claimed_identity(config_, "sasl", secret, "");
+  const auto digest = claimed_identity(config_, "digest", secret, "");
+  if (!sasl && !digest && !is_ours) {
+    then(anonymous);
+    return;
+  }
+  const bool is_sasl = sasl && (sasl->is_super || !digest || !digest->is_super);
+  verify(request, is_sasl ? "sasl" : "digest", secret, is_ours ? UnknownUser::refused : UnknownUser::anonymous, then);
+}
+
 void Authenticator::verify(const net::http::Request& request, std::string_view scheme, std::string_view secret,
                            const Receiver& then) {
+  verify(request, scheme, secret, UnknownUser::refused, then);
+}
+
+void Authenticator::verify(const net::http::Request& request, std::string_view scheme, std::string_view secret,
+                           UnknownUser unknown, const Receiver& then) {
   const bool is_password = scheme == "digest" || scheme == "sasl";
   if (is_password && !has_room(request)) {
-    then(std::unexpected(HttpRefusal{429, "TooManyAttempts", "Too many logins have failed. Wait a few seconds."}));
+    then(std::unexpected(too_many_logins));
     return;
   }
   if (const auto refusal = scheme == "x509" ? rules_.refusal_of_certificate(request) : std::nullopt) {
@@ -61,7 +98,7 @@ void Authenticator::verify(const net::http::Request& request, std::string_view s
   if (!is_password) {
     then(outcome);
   } else if (caller.identity && scheme == "digest" && !caller.is_super()) {
-    verify_by_acls(caller, held_bytes(request), then);
+    verify_by_acls(caller, held_bytes(request), unknown, then);
   } else {
     in_turn(request, !outcome, [then, outcome] { then(outcome); });
   }
@@ -69,31 +106,33 @@ void Authenticator::verify(const net::http::Request& request, std::string_view s
 
 // ZooKeeper accepts any digest password. Here it must be one that the cluster knows, or anyone who reaches the admin
 // port, which is often opened for monitoring alone, could make up a login.
-void Authenticator::verify_by_acls(const Caller& caller, std::size_t bytes, const Receiver& then) {
-  // An attempt that cannot be checked counts as a failure, because it shows that the password is not the super user's.
-  const auto refuse = [this, ip = caller.ip, bytes, then](const HttpRefusal& refusal) {
-    wait_until(passwords_.turn(ip, true, net::monotonic_now()), bytes,
-               [then, refusal] { then(std::unexpected(refusal)); });
-  };
+void Authenticator::verify_by_acls(const Caller& caller, std::size_t bytes, UnknownUser unknown, const Receiver& then) {
+  using Match = DigestLookups::Match;
   const std::string id = caller.identity.value_or(replica::VerifiedIdentity{}).id;
-  // A guesser can put its guesses into an ACL, so further passwords of one user count even if they are accepted.
-  const auto accept = [this, caller, id, bytes, then] {
-    wait_until(passwords_.digest_turn(caller.ip, id, net::monotonic_now()), bytes, [then, caller] { then(caller); });
-  };
-  scans_.start(
-      [this, id, accept, refuse, next = 0U](LoopView& loop, MonoTime until) mutable {
-        const std::optional<bool> is_named = find_in_acls(loop.replica.tree().acls(), {"digest", id}, next, until);
-        if (is_named) {
-          service_.post([accept, refuse, is_accepted = *is_named] { is_accepted ? accept() : refuse(wrong_login); });
-        }
-        return !is_named.has_value();
-      },
-      refuse);
+  lookups_.find(id, [this, caller, id, bytes, unknown, then](const DigestLookups::Outcome& found) {
+    const MonoTime now = net::monotonic_now();
+    if (!has_room(caller.ip, bytes)) {  // Other attempts have failed during the lookup.
+      then(std::unexpected(too_many_logins));
+    } else if (found && *found == Match::named) {
+      // A guesser can put its guesses into an ACL, so further passwords of one user count even if they are accepted.
+      wait_until(passwords_.digest_turn(caller.ip, id, now), bytes, [then, caller] { then(caller); });
+    } else if (found && *found == Match::unknown_user && unknown == UnknownUser::anonymous) {
+      then(Caller{.ip = caller.ip});
+    } else {
+      // An attempt that cannot be checked is a failure too, because it shows that the password is not the super user's.
+      wait_until(passwords_.turn(caller.ip, true, now), bytes,
+                 [then, refusal = found ? wrong_login : found.error()] { then(std::unexpected(refusal)); });
+    }
+  });
 }
 
 bool Authenticator::has_room(const net::http::Request& request) {
-  const bool may_wait = waiting_bytes_ + held_bytes(request) <= waiting_bytes_max;
-  return passwords_.has_room(request.peer_host, net::monotonic_now(), may_wait ? wait_ms_max : 0);
+  return has_room(request.peer_host, held_bytes(request));
+}
+
+bool Authenticator::has_room(const std::string& address, std::size_t bytes) {
+  const bool may_wait = waiting_bytes_ + bytes <= waiting_bytes_max;
+  return passwords_.has_room(address, net::monotonic_now(), may_wait ? wait_ms_max : 0);
 }
 
 void Authenticator::in_turn(const net::http::Request& request, bool is_failure, std::function<void()> then) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "net/http/message.hpp"
 #include "net/http/service.hpp"
 #include "server/admin/http/caller.hpp"
+#include "server/admin/http/digest_lookups.hpp"
 #include "server/admin/http/login_rules.hpp"
 #include "server/admin/http/login_table.hpp"
 #include "server/admin/http/loop_scans.hpp"
@@ -22,6 +24,10 @@ namespace quorate::server {
 
 // The scheme of the Authorization header in lower case, and what follows it.
 [[nodiscard]] std::pair<std::string, std::string_view> authorization_of(const net::http::Request& request);
+
+// The "user:password" of HTTP Basic. nullopt also for a browser, which sends by itself what it has once sent to a proxy
+// in front of the port, even for a foreign page.
+[[nodiscard]] std::optional<std::string> basic_secret_of(const net::http::Request& request);
 
 // Finds out who sent a request to the admin port, and makes the password attempts of an address that has failed too
 // often wait for their turn. Certificates and tokens never wait. HTTP thread only.
@@ -37,7 +43,7 @@ class Authenticator {
   static constexpr std::size_t waiting_bytes_max = 64U << 20;  // Of the requests that wait, from all addresses.
 
   Authenticator(const Config& config, net::http::Service& service, LoopScans& scans, const LoginRules& rules)
-      : config_(config), service_(service), scans_(scans), rules_(rules) {}
+      : config_(config), service_(service), lookups_(service, scans), rules_(rules) {}
 
   // By the Authorization header. Without one, the caller is anonymous.
   void identify(const net::http::Request& request, const Receiver& then);
@@ -51,12 +57,19 @@ class Authenticator {
   void in_turn(const net::http::Request& request, bool is_failure, std::function<void()> then);
 
  private:
-  void verify_by_acls(const Caller& caller, std::size_t bytes, const Receiver& then);
+  // What becomes of a digest login whose user no ACL names.
+  enum class UnknownUser : std::uint8_t { refused, anonymous };
+
+  void verify_basic(const net::http::Request& request, const std::string& secret, const Receiver& then);
+  void verify(const net::http::Request& request, std::string_view scheme, std::string_view secret, UnknownUser unknown,
+              const Receiver& then);
+  void verify_by_acls(const Caller& caller, std::size_t bytes, UnknownUser unknown, const Receiver& then);
+  [[nodiscard]] bool has_room(const std::string& address, std::size_t bytes);
   void wait_until(MonoTime turn, std::size_t bytes, std::function<void()> then);
 
   const Config& config_;
   net::http::Service& service_;
-  LoopScans& scans_;
+  DigestLookups lookups_;
   const LoginRules& rules_;
   LoginTable logins_;
   PasswordLimiter passwords_{failures_budget};

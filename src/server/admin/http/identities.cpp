@@ -4,7 +4,6 @@
 #include <openssl/crypto.h>
 
 #include "base/utf8.hpp"
-#include "net/clock.hpp"
 #include "replica/front/auth/digest.hpp"
 #include "server/admin/http/authenticator.hpp"
 #include "server/admin/http/sasl_login.hpp"
@@ -78,8 +77,9 @@ SuperUserCheck check_super_user(const Config& config, const net::http::Request& 
   }
   const auto [scheme, secret] = authorization_of(request);
   std::optional<replica::VerifiedIdentity> identity;
-  if (scheme == "digest" && config.digest_enabled && !secret.empty()) {
-    identity = digest_identity(config, secret);
+  const std::string password = scheme == "digest" ? std::string(secret) : basic_secret_of(request).value_or("");
+  if (config.digest_enabled && !password.empty()) {
+    identity = digest_identity(config, password);
     identity->id = identity->id.substr(0, identity->id.find(':'));
   } else {
     identity = scheme == "x509" ? x509_identity(config, request.client_subject) : ticket_holder(scheme, secret);
@@ -89,20 +89,6 @@ SuperUserCheck check_super_user(const Config& config, const net::http::Request& 
   }
   return identity && identity->is_super ? SuperUserCheck{.error = {}, .user = identity->id}
                                         : SuperUserCheck{.status = 403, .error = "Not authorized"};
-}
-
-std::optional<bool> find_in_acls(const tree::AclTable& acls, const tree::Identity& identity, std::uint32_t& next,
-                                 MonoTime until) {
-  while (next < acls.id_end()) {
-    const tree::AclId id{next++};
-    if (acls.contains(id) && std::ranges::count(acls.entries(id), identity, &tree::AclEntry::identity) > 0) {
-      return true;
-    }
-    if (net::monotonic_now() >= until) {
-      return std::nullopt;
-    }
-  }
-  return false;
 }
 
 }  // namespace quorate::server

@@ -2,7 +2,6 @@
 
 // Which ZooKeeper identities can log in on the admin port.
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,7 +17,7 @@ namespace quorate::server {
 [[nodiscard]] std::vector<std::string_view> login_schemes(const Config& config);
 
 // The identity that `secret` ("user:password") or the subject of a verified certificate stands for; nullopt: none.
-// Every digest secret stands for one, so a digest identity other than the super user's still needs find_in_acls().
+// Every digest secret stands for one, so a digest identity other than the super user's still needs DigestLookups.
 [[nodiscard]] std::optional<replica::VerifiedIdentity> claimed_identity(const Config& config, std::string_view scheme,
                                                                         std::string_view secret,
                                                                         const std::string& subject);
@@ -31,10 +30,5 @@ struct SuperUserCheck {
 // Whether the header "Authorization" of `request` proves that it comes from the super user. Unlike in ZooKeeper, the
 // ACL of the root grants nothing here, because it is usually open.
 [[nodiscard]] SuperUserCheck check_super_user(const Config& config, const net::http::Request& request);
-
-// Looks for an ACL that names `identity`, from the id `next` on and until the clock passes `until`. nullopt: call
-// again.
-[[nodiscard]] std::optional<bool> find_in_acls(const tree::AclTable& acls, const tree::Identity& identity,
-                                               std::uint32_t& next, MonoTime until);
 
 }  // namespace quorate::server

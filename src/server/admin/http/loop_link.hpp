@@ -56,7 +56,8 @@ struct LoopView {
 class LoopLink {
  public:
   using LoopTask = std::move_only_function<void(LoopView&)>;
-  static constexpr std::size_t tasks_max = 1024;  // Waiting for a loop that is stalled.
+  // Waiting for a loop that is stalled. Each connection to the admin port may have one or two.
+  static constexpr std::size_t tasks_max = 4096;
 
   // Runs `task` at the start of a turn. False: no loop runs, or too many tasks wait; the task is destroyed. It is also
   // destroyed without running if the loop ends first.

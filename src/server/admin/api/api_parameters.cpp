@@ -1,7 +1,8 @@
-#include "server/admin/console/api_parameters.hpp"
+#include "server/admin/api/api_parameters.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -102,17 +103,31 @@ Result<std::vector<GivenParameter>> given_parameters(const net::http::Request& r
 
 // What the value should have been, or empty if it is fine. A value counts by its text, whatever its JSON type. Null
 // means absent, but a script whose dry_run is null by mistake must not get the real thing.
-std::string_view expected_instead(ApiParameter::Kind kind, const GivenParameter& given) {
+std::string expected_instead(const ApiParameter& declared, const GivenParameter& given) {
   if (given.form == GivenForm::null && given.name != "dry_run") {
     return "";
   }
-  if (kind == ApiParameter::Kind::flag) {
+  if (declared.kind == ApiParameter::Kind::flag) {
     return given.value == "true" || given.value == "false" ? "" : "true or false";
   }
-  if (kind == ApiParameter::Kind::integer) {
-    return parse_api_integer(given.value) ? "" : "an integer";
+  if (declared.kind == ApiParameter::Kind::integer) {
+    const std::optional<std::int64_t> number = parse_api_integer(given.value);
+    if (!number) {
+      return "an integer";
+    }
+    const bool is_in_range = *number >= declared.min && *number <= declared.max;
+    return is_in_range ? "" : fmt::format("an integer from {} to {}", declared.min, declared.max);
+  }
+  const std::vector<std::string_view> choices = split_nonempty(declared.choices, ' ');
+  if (!choices.empty() && std::ranges::count(choices, given.value) == 0) {
+    return fmt::format("one of: {}", fmt::join(choices, ", "));
   }
   return given.form == GivenForm::nested ? "a string" : "";
+}
+
+bool is_given(std::string_view name, std::span<const GivenParameter> given) {
+  const auto found = std::ranges::find(given, name, &GivenParameter::name);
+  return found != given.end() && found->form != GivenForm::null;
 }
 
 // `condition` is "NAME" or "NAME=VALUE".
@@ -139,12 +154,15 @@ std::string first_parameter_fault(std::span<const GivenParameter> given, std::sp
     if (std::ranges::count(given.first(at), each.name, &GivenParameter::name) > 0) {
       return fmt::format("The parameter {} is given more than once.", name);
     }
-    const std::string_view expected = parameter == declared.end() ? "" : expected_instead(parameter->kind, each);
+    const std::string expected = parameter == declared.end() ? "" : expected_instead(*parameter, each);
     if (!expected.empty()) {
       return fmt::format("The parameter {} must be {}.", name, expected);
     }
   }
   for (const ApiParameter& each : declared) {
+    if (each.is_required && each.kind != ApiParameter::Kind::text && !is_given(each.name, given)) {
+      return fmt::format("The parameter '{}' is missing.", each.name);
+    }
     if (!is_in_effect(each.name, given, declared)) {
       continue;
     }
@@ -159,6 +177,38 @@ std::string first_parameter_fault(std::span<const GivenParameter> given, std::sp
 }
 
 }  // namespace
+
+ApiParameter ApiParameter::text(std::string_view name, std::string_view about) {
+  return {.name = name, .about = about};
+}
+
+ApiParameter ApiParameter::choice(std::string_view name, std::string_view choices, std::string_view about) {
+  return {.name = name, .about = about, .choices = choices, .fallback = choices.substr(0, choices.find(' '))};
+}
+
+ApiParameter ApiParameter::integer(std::string_view name, std::int64_t min, std::int64_t max, std::string_view about) {
+  return {.name = name, .about = about, .kind = Kind::integer, .min = min, .max = max};
+}
+
+ApiParameter ApiParameter::id(std::string_view name, std::int64_t min, std::int64_t max, std::string_view about) {
+  return {.name = name, .about = about, .kind = Kind::integer, .is_id = true, .min = min, .max = max};
+}
+
+ApiParameter ApiParameter::flag(std::string_view name, std::string_view about) {
+  return {.name = name, .about = about, .kind = Kind::flag, .fallback = "false", .neutral = "false"};
+}
+
+ApiParameter ApiParameter::required() const {
+  ApiParameter changed = *this;
+  changed.is_required = true;
+  return changed;
+}
+
+ApiParameter ApiParameter::by_default(std::string_view value) const {
+  ApiParameter changed = *this;
+  changed.fallback = value;
+  return changed;
+}
 
 ApiParameter ApiParameter::only_with(std::string_view other) const {
   ApiParameter changed = *this;
@@ -189,6 +239,11 @@ Result<std::vector<net::http::Field>> read_parameters(const net::http::Request& 
     }
     return failure(ErrorCode::invalid, fmt::format("{} {} {} takes {}.", fault, request.method, request.path,
                                                    names.empty() ? "no parameters" : names));
+  }
+  for (const ApiParameter& each : declared) {
+    if (!each.fallback.empty() && !is_given(each.name, *given)) {
+      given->push_back({.name = std::string(each.name), .value = std::string(each.fallback)});
+    }
   }
   std::vector<net::http::Field> fields;
   for (GivenParameter& each : *given) {

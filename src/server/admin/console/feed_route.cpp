@@ -1,0 +1,150 @@
+// GET changes: the change feed over HTTP.
+
+#include <cstddef>
+#include <fmt/format.h>
+#include <memory>
+#include <utility>
+
+#include "base/text.hpp"
+#include "net/clock.hpp"
+#include "server/admin/console/console_api.hpp"
+#include "server/admin/console/feed_waiters.hpp"
+#include "server/admin/console/history_json.hpp"
+
+namespace quorate::server {
+namespace {
+
+// One request. It asks again until it has a change or its wait is over (H-604).
+class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
+ public:
+  // `place` is null for a call that does not wait.
+  ChangesCall(ConsoleApi& api, FeedWaiters& waiters, ApiCall call, wire::ChangesRequest request,
+              FeedWaiters::Token place)
+      : api_(api),
+        waiters_(waiters),
+        call_(std::move(call)),
+        request_(std::move(request)),
+        until_(after_ms(net::monotonic_now(), call_.integer("wait_ms"))),
+        place_(std::move(place)) {}
+
+  void ask() {
+    if (!place_) {
+      ask_now();
+      return;
+    }
+    waiters_.in_turn([self = shared_from_this()](FeedWaiters::Token turn) {
+      self->turn_ = std::move(turn);
+      self->ask_now();
+    });
+  }
+
+ private:
+  using PageState = zk::ChangePage::State;
+
+  void ask_now() {
+    ask_for_changes(api_, call_, request_, [self = shared_from_this()](zk::ChangePage page) {
+      // Encoding takes milliseconds, which the main loop does not have.
+      self->api_.router().service().post([self, found = std::move(page)] { self->on_page(found); });
+    });
+  }
+
+  void on_page(const zk::ChangePage& page) {
+    waiters_.end_turn(std::move(turn_));
+    if (call_.parameter("cluster").value_or(page.cluster_id) != page.cluster_id) {
+      call_.fail(410, "HistoryGap", "The position belongs to another cluster. This one may have been restored.");
+      return;
+    }
+    is_incomplete_ = is_incomplete_ || page.is_incomplete;
+    now_ms_ = page.time ? std::optional(page.time->now_ms) : now_ms_;
+    if (!page.changes.empty() || page.state == PageState::not_kept || net::monotonic_now() >= until_) {
+      answer(page);
+    } else if (page.state == PageState::more) {
+      ask_from(page.next);
+    } else {
+      waiters_.sleep({.path = request_.path,
+                      .is_recursive = request_.query.recursive,
+                      .cluster_id = page.cluster_id,
+                      .from = page.next,
+                      .until = until_,
+                      .has_hung_up = [call = call_] { return call.has_hung_up(); },
+                      .wake = [self = shared_from_this()](zk::Position from) { self->ask_from(from); }});
+    }
+  }
+
+  void ask_from(zk::Position from) {
+    request_.query.from = from;
+    ask();
+  }
+
+  void answer(const zk::ChangePage& page) {
+    place_.reset();  // The client's next request may arrive before this object is gone.
+    JsonWriter json(JsonStyle::compact);
+    json.field("cluster", page.cluster_id);
+    json.field("state", page.state == PageState::more     ? "more"
+                        : page.state == PageState::at_end ? "at_end"
+                                                          : "not_kept");
+    json.field("next_zxid", hex_id(page.next.zxid)).field("next_ordinal", page.next.ordinal);
+    json.field("incomplete", is_incomplete_);
+    json.field("oldest_zxid", hex_id(page.oldest_zxid)).field("oldest_time_ms", page.oldest_time_ms);
+    if (now_ms_) {
+      json.field("now_ms", *now_ms_);
+    }
+    json.key("changes").begin_array();
+    for (const zk::Change& change : page.changes) {
+      json.begin_object();
+      write_change(json, change, SIZE_MAX);
+      json.end();
+    }
+    call_.reply(json);
+  }
+
+  ConsoleApi& api_;
+  FeedWaiters& waiters_;
+  const ApiCall call_;
+  wire::ChangesRequest request_;
+  const MonoTime until_;
+  FeedWaiters::Token place_;
+  FeedWaiters::Token turn_;
+  std::optional<std::int64_t> now_ms_;  // The cluster's time when a search by time began.
+  bool is_incomplete_ = false;
+};
+
+void start_changes_call(ConsoleApi& api, FeedWaiters& waiters, const ApiCall& call) {
+  const std::optional<std::string> path = call.path();
+  if (!path) {
+    return;
+  }
+  const bool waits = call.integer("wait_ms") > 0;
+  FeedWaiters::Token place = waits ? waiters.take_place() : nullptr;
+  if (waits && !place) {
+    call.fail(503, "Busy",
+              fmt::format("{} requests are waiting for changes already. Ask another server, or leave out wait_ms.{}",
+                          waiters.places(),
+                          waiters.places() < net::http::long_polls_for(SIZE_MAX)
+                              ? " A server with a higher ulimit -n holds more."
+                              : ""));
+    return;
+  }
+  const zk::Position from{.zxid = call.integer("zxid", -1),
+                          .ordinal = static_cast<std::int32_t>(call.integer("ordinal"))};
+  wire::ChangesRequest request{.path = *path,
+                               .query = {.recursive = call.flag("recursive"),
+                                         .backwards = call.flag("backwards"),
+                                         .with_data = call.flag("data"),
+                                         .from = from.zxid < 0 ? std::nullopt : std::optional(from),
+                                         .time_ms = call.integer("time_ms", zk::end_of_history),
+                                         .max_bytes = static_cast<std::int32_t>(call.integer("max_bytes"))}};
+  std::make_shared<ChangesCall>(api, waiters, call, std::move(request), std::move(place))->ask();
+}
+
+}  // namespace
+
+void add_feed_route(ConsoleApi& api) {
+  const auto waiters = std::make_shared<FeedWaiters>(api.router().service(), api.router().loop());
+  api.add("changes", [&api, waiters](const ApiCall& call) { start_changes_call(api, *waiters, call); });
+  api.router().set_long_polls([path = fmt::format("{}changes", api_prefix)](const net::http::Request& request) {
+    return request.path == path && request.parameter("wait_ms").and_then(parse_api_integer) > 0;
+  });
+}
+
+}  // namespace quorate::server
