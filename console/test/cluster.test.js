@@ -100,6 +100,31 @@ test("large replies and short sessions are shown by address and identity", async
   await page.close();
 });
 
+test("caps are listed with their rates, and the tiles name bytes as bytes", async () => {
+  const page = await open(browser, `${cluster.url(1)}/#/traffic`, { viewport: { width: 1280, height: 720 } });
+  await page.getByText("There are no caps.").waitFor();
+  for (const tile of await page.locator(".figure").filter({ hasText: /\d (B|[KM]iB|bytes?)$/ }).all()) assert.match(await tile.textContent(), /^Bytes (in|out) per second/);
+  await page.getByText("Bytes in per second").waitFor();
+  const limit = (...words) => cluster.run("limit", ...words, "--data-dir", cluster.directory);
+  const targets = [["--subtree", "/<b>reports"], ["--identity", "digest:batch"], ["--address", "10.8.0.0/16"]];
+  await limit("set", ...targets[0], "--requests", 1);
+  await limit("set", ...targets[1], "--requests", 500, "--bytes", "10M");
+  await limit("set", ...targets[2], "--sessions", 20);
+  await rowOf(page, "Caps", "digest:batch").filter({ hasText: /identity500\s*10(\.0)? MiB.*Not reached/ }).waitFor();
+  await until("the cap to delay a client", async () => {
+    await Promise.allSettled([1, 2, 3].map(() => cluster.api("znode?path=/<b>reports")));
+    return rowOf(page, "Caps", "/<b>reports").getByText("Delaying clients").isVisible();
+  });
+  await screenshot(page, "caps");
+  await page.setViewportSize({ width: 375, height: 900 });
+  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 375);
+  await screenshot(page, "caps-phone");
+  for (const target of targets) await limit("remove", ...target);
+  await page.getByText("There are no caps.").waitFor();
+  assert.deepEqual(page.problems, []);
+  await page.close();
+});
+
 test("leadership is transferred, and the change is explained", async () => {
   const [, follower] = await roles();
   const page = await open(browser, cluster.url(follower));

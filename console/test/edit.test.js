@@ -95,6 +95,33 @@ test("Escape asks before it discards a draft, however often it is pressed", asyn
   assert.equal((await read("/draft")).data, "old");
 });
 
+test("Format JSON changes only white space, can be undone, and leaves an invalid value alone", async () => {
+  const dense = '{"id":12345678901234567890,"id":1.0,"text":"a, {b}: \\"c\\"","hosts":["db1"],"none":{}}';
+  await create("/dense", `${dense}\n`);
+  await visit("/dense");
+  await button("Edit").click();
+  await button("Format JSON").click();
+  await field().getByText('"db1"', { exact: true }).waitFor();
+  await inBothThemes("format");
+  await field().press("ControlOrMeta+z");
+  assert.equal(await field().textContent(), dense);
+  await button("Format JSON").click();
+  await button("Review changes").click();
+  await button("Save over version 0").click();
+  await page.getByText("Saved /dense as version 1.").waitFor();
+  const lines = ["{", '  "id": 12345678901234567890,', '  "id": 1.0,', '  "text": "a, {b}: \\"c\\"",', '  "hosts": [', '    "db1"', "  ],", '  "none": {}', "}", ""];
+  assert.equal((await read("/dense")).data, lines.join("\n"));
+
+  await create("/broken", '{"a":1,}');
+  await visit("/broken");
+  await button("Edit").click();
+  await button("Format JSON").click();
+  await dialog().getByText("The value is not valid JSON").waitFor();
+  assert.equal(await field().textContent(), '{"a":1,}');
+  await button("Cancel").click();
+  await dialog().waitFor({ state: "detached" });
+});
+
 for (const [syntax, valid, invalid] of [
   ["JSON", '{\n  "pool": 8,\n  "hosts": ["db1", "db2"],\n  "tls": true\n}', '{\n  "pool": 8,\n  "hosts": ["db1" "db2"],\n  "tls": true\n}'],
   ["YAML", "# The pool.\npool: 8\nhosts:\n  - db1\n", "# The pool.\npool: 8\npool: 9\nhosts:\n  - db1\n"],

@@ -1,6 +1,6 @@
 // A text field with line numbers, highlighting, search and undo: CodeMirror.
 
-import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
+import { defaultKeymap, history, historyKeymap, isolateHistory } from "@codemirror/commands";
 import { json } from "@codemirror/lang-json";
 import { xml } from "@codemirror/lang-xml";
 import { yaml } from "@codemirror/lang-yaml";
@@ -56,10 +56,12 @@ interface CodeProps {
   syntax: string;
   rows: number;
   problem?: Problem;
+  /** Each new object replaces the text, as one step that the user can undo. */
+  replacement?: { text: string };
   onChange: (text: string) => void;
 }
 
-export function CodeField({ label, text, syntax, rows, problem, onChange }: CodeProps): JSX.Element {
+export function CodeField({ label, text, syntax, rows, problem, replacement, onChange }: CodeProps): JSX.Element {
   const host = useRef<HTMLDivElement>(null);
   const view = useRef<EditorView>();
   const report = useRef(onChange);
@@ -89,6 +91,13 @@ export function CodeField({ label, text, syntax, rows, problem, onChange }: Code
     const from = Math.min(problem?.at ?? 0, state.doc.length);
     view.current?.dispatch(setDiagnostics(state, problem ? [{ from, to: Math.min(from + 1, state.doc.length), severity: "error", message: problem.message }] : []));
   }, [problem]);
-  // `text` is read only once. To replace it, render the field with another key.
+  const applied = useRef(replacement);
+  useLayoutEffect(() => {
+    if (!replacement || replacement === applied.current) return;
+    applied.current = replacement;
+    view.current?.dispatch({ changes: { from: 0, to: view.current.state.doc.length, insert: replacement.text }, annotations: isolateHistory.of("full") });
+    view.current?.focus();
+  }, [replacement]);
+  // `text` is read only once.
   return <div ref={host} class="code" style={{ height: `min(${rows * 19 + 10}px, 46vh)` }} />;
 }

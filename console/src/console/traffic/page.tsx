@@ -27,7 +27,18 @@ type GroupRow = Counts & { operations: OperationRow[] };
 /** A client that a cap has delayed. The target is null if the login may not see it. */
 type Hold = Client & { scope: string; target: string | null; kind: string; server: string; session: string | null };
 
+/** The rates are for one second and one server, and null if they are not capped. */
+interface Cap {
+  scope: string;
+  target: string;
+  requests: number | null;
+  bytes: number | null;
+  sessions: number | null;
+}
+
 interface Traffic extends Surveyed {
+  /** Null if the login may not see them. */
+  caps: Cap[] | null;
   held: Hold[];
   window_ms: number;
   samples: number;
@@ -134,8 +145,8 @@ function Totals({ traffic }: { traffic: Traffic }): JSX.Element {
     <dl class="figures">
       <Figure label="Reads per second">{compact(total.reads / seconds)}</Figure>
       <Figure label="Writes per second">{compact(total.writes / seconds)}</Figure>
-      <Figure label="Requests, per second">{bytes(Math.round(total.request_bytes / seconds))}</Figure>
-      <Figure label="Replies, per second">{bytes(Math.round(total.reply_bytes / seconds))}</Figure>
+      <Figure label="Bytes in per second">{bytes(Math.round(total.request_bytes / seconds))}</Figure>
+      <Figure label="Bytes out per second">{bytes(Math.round(total.reply_bytes / seconds))}</Figure>
       <Figure label="New sessions per second">{compact(total.new_sessions / seconds)}</Figure>
       <Figure label={`Samples in ${seconds} s`}>{count(traffic.samples)}</Figure>
     </dl>
@@ -183,10 +194,50 @@ function Holds({ held }: { held: Hold[] }): JSX.Element {
   );
 }
 
+const capTarget = ({ scope, target }: Cap): JSX.Element =>
+  scope === "subtree" ? (
+    <a class="mono wraps" href={link("data", { path: target })}>
+      {target}
+    </a>
+  ) : (
+    <bdi class="mono wraps">{target}</bdi>
+  );
+
+function CapState({ cap, held }: { cap: Cap; held: Hold[] }): JSX.Element {
+  const holds = held.filter(({ scope }) => scope === cap.scope);
+  if (holds.some(({ target }) => target === cap.target)) return <span class="badge warn">Delaying clients</span>;
+  if (holds.some(({ target }) => target === null)) return <span class="muted" title="Only the super user sees which cap delays a client.">hidden</span>;
+  return <span class="muted">Not reached</span>;
+}
+
+function Caps({ caps, held }: Traffic): JSX.Element {
+  const columns: Column<Cap>[] = [
+    { title: "Target", class: "whole", cell: capTarget },
+    { title: "Scope", cell: (cap) => cap.scope },
+    { title: "Requests/s", class: "number", cell: (cap) => (cap.requests === null ? NONE : count(cap.requests)) },
+    { title: "Bytes/s", class: "number", cell: (cap) => (cap.bytes === null ? NONE : bytes(cap.bytes)) },
+    { title: "New sessions/s", class: "number", cell: (cap) => (cap.sessions === null ? NONE : count(cap.sessions)) },
+    { title: "Last 10 s", cell: (cap) => <CapState cap={cap} held={held} /> },
+  ];
+  return (
+    <section class="card" aria-label="Caps">
+      <h2>Caps on each server</h2>
+      {caps === null && <p class="empty">This login may not read the caps.</p>}
+      {caps?.length === 0 && (
+        <p class="empty">
+          There are no caps. <span class="mono">quorate limit set</span> caps an identity, an address range or a subtree.
+        </p>
+      )}
+      {caps !== null && caps.length > 0 && <FoldingTable label="Caps" columns={columns} rows={caps} id={(cap) => String(caps.indexOf(cap))} />}
+    </section>
+  );
+}
+
 export function TrafficPage(): JSX.Element {
   const [depth, setDepth] = useState(0);
   const [order, setOrder] = useState<Order>("cost");
   const { data: traffic, error } = usePoll<Traffic>("traffic", { depth, sort: order, limit: 10 }, 2000);
+  const hasCaps = Boolean(traffic?.caps?.length);
   return (
     <div class="stack">
       <div class="row">
@@ -207,8 +258,10 @@ export function TrafficPage(): JSX.Element {
       {traffic && (
         <div class={error ? "stack stale" : "stack"}>
           <Totals traffic={traffic} />
+          {hasCaps && <Caps {...traffic} />}
           {traffic.held.length > 0 && <Holds held={traffic.held} />}
           <Rankings traffic={traffic} order={order} />
+          {!hasCaps && <Caps {...traffic} />}
         </div>
       )}
     </div>
