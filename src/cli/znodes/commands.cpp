@@ -6,11 +6,13 @@
 #include <new>
 #include <quorate/counter.hpp>
 #include <quorate/registry.hpp>
+#include <quorate/subtree.hpp>
 #include <unistd.h>
 #include <utility>
 #include <vector>
 
 #include "base/json_writer.hpp"
+#include "cli/connect/outage.hpp"
 #include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/connect/text.hpp"
@@ -114,7 +116,7 @@ int run_connected(std::string_view name, Arguments& arguments, const Run& comman
   if (result) {
     result = flush_stdout();
   }
-  return result ? 0 : report_failure(name, result.error());
+  return result ? 0 : report_failure(name, with_outage(result.error(), target->client_options()));
 }
 
 }  // namespace
@@ -167,13 +169,9 @@ zk::Result<void> run_create(zk::Client& client, const Arguments& arguments) {
   }
   const zk::CreateOptions how{
       .mode = create_mode(arguments), .acl = *acl, .ttl = zk::Duration(arguments.ttl_ms.value_or(0))};
-  zk::Result<zk::Created> created = client.create(arguments.path, *data, how);
-  if (!created && created.error().code == zk::Code::no_node && arguments.parents) {
-    if (zk::Result<void> parents = create_parents(client, arguments.path); !parents) {
-      return parents;
-    }
-    created = client.create(arguments.path, *data, how);
-  }
+  const zk::Result<zk::Created> created = arguments.parents
+                                              ? zk::create_with_parents(client, arguments.path, *data, how)
+                                              : client.create(arguments.path, *data, how);
   if (!created && created.error().code == zk::Code::no_node) {
     return std::unexpected(missing_parent_error(client, arguments.path, "-p creates missing parents"));
   }
