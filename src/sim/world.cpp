@@ -414,6 +414,11 @@ void World::judge_quiet() {
   run_while(walk_us, [this] { return nemesis_->leader() != nullptr && !disk_work().empty(); });
   // Who was asked last tells the others, and a heartbeat finds out what was lost.
   run_for(3 * plan_.knobs.timing.heartbeat_us + plan_.knobs.answer_max_us());
+  // A member that has just been admitted repeats the read with which it starts to serve, if the first one was refused.
+  const auto is_starting = [](const auto& server) {
+    return server->is_serving() && server->core().leader() != NodeId{} && !server->takes_clients();
+  };
+  run_while(2 * plan_.knobs.timing.election_us, [&] { return std::ranges::any_of(servers_, is_starting); });
   if (nemesis_->leader() == nullptr) {
     judges_.violate("I-403", "with everything well the leader is gone");
     return;
