@@ -129,11 +129,12 @@ def comparison(generator):
         file = os.path.join(folder, "figures.json")
         command = [servers.ROOT / "bench/compare", "--only", "Quorate", "--quorate", generator.binary, "--servers", "3", "--rounds", "1"]
         command += ["--seconds", "0.1", "--warmup", "0.1", "--znodes", "20000", "--folder", os.path.join(folder, "data"), "--json", file]
-        command += [f"--part={part}" for part in parts]
+        command += [f"--part={part}" for part in (*parts, "watches")]
         done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
         same(done.returncode, 0, f"the exit code of bench/compare:\n{done.stdout}{done.stderr}")
         with open(file) as text:
             measured = json.load(text)
+    check(measured["watches"]["Quorate"][0] > 0, "watchers at all three servers were notified")
     for part, figures in parts.items():
         same(len(measured[part]), figures, f"figures of {part}")
         for what, values in measured[part].items():

@@ -306,13 +306,19 @@ Result<void> Bench::run_load() {
 }
 
 Result<void> Bench::run_watches() {
+  const std::string path = options_.layout.root + "/watched";
+  // Another server may not have the znode yet. It has once it answers for a session that was opened afterwards.
+  load::Fleet creator = make_fleet();
+  if (Result<void> connected = connect(creator, 1); !connected) {
+    return connected;
+  }
+  if (Result<void> made = create_paths(creator, load::with_ancestors(path), in_ms(drain_ms_max)); !made) {
+    return made;
+  }
+  creator.close(in_ms(drain_ms_max));
   load::Fleet fleet = make_fleet();
   if (Result<void> connected = connect(fleet, options_.watches); !connected) {
     return connected;
-  }
-  const std::string path = options_.layout.root + "/watched";
-  if (Result<void> made = create_paths(fleet, load::with_ancestors(path), in_ms(drain_ms_max)); !made) {
-    return made;
   }
   load::WatchLoad watch_load(fleet, path);
   progress_.show(fmt::format("{} watchers for {} seconds", options_.watches, options_.seconds));
