@@ -122,7 +122,8 @@ def run_model(model: Model, tool: systems.Tool, running: list[systems.System], o
         for system in running:
             stack.enter_context(modelled(system, model, tool.file.parent))
             start_warm(tool, system, options)
-        return run_rounds(tool, running, model.title, LOADS, options, say)
+        results = run_rounds(tool, running, model.title, LOADS, options, say)
+    return results
 
 
 def secure(system: systems.System, store: pathlib.Path) -> None:
