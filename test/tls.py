@@ -150,6 +150,8 @@ def bad_certificates_are_refused(site):
     plain = socket.create_connection(("127.0.0.1", port), timeout=60)
     plain.sendall(b"ruok")
     is_closed(plain)
+    # A client has its alert before the thread that sent it has counted the failure.
+    waiting.until(lambda: figure(site.server, "unsuccessful_handshake") - before >= 4, 30, "four handshakes fail")
     same(figure(site.server, "unsuccessful_handshake") - before, 4, "failed handshakes")
     logged(site.server, "certificate has expired")
     same(site.word(port, "ruok", site.alice), "imok", "the answer to a good certificate")
