@@ -25,6 +25,7 @@ using Unlock = Tagged<"unlock", About>;
 using Read = Tagged<"read", About>;
 struct Counted : About {
   std::uint64_t counter = 0;
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): a message is described through its own type.
   void describe(Fields& fields) const {
     About::describe(fields);
     fields.add("counter", counter);
