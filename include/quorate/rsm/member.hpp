@@ -111,7 +111,7 @@ class MemberBase {
 
  protected:
   explicit MemberBase(std::shared_ptr<Runner> runner);
-  static Result<std::shared_ptr<Runner>> start(Options options, Factory make);
+  static Result<std::shared_ptr<Runner>> start(const Options& options, Factory make);
   Result<void> read_state(const std::function<void(const StateMachine&)>& reader, Timeout timeout);
   Result<void> read_state_async(Callback<const StateMachine*> done, Timeout timeout);
 
@@ -125,8 +125,8 @@ class Member : public MemberBase {
   // Opens the port and the directory, loads the newest snapshot, and starts the member. It does not wait for the other
   // members, unless only they can replace a damaged directory; then it waits for up to 30 s.
   // Errors: `invalid`, `unusable` and `damaged`; `failed` if the state machine's constructor throws.
-  [[nodiscard]] static Result<Member> open(Options options) {
-    Result<std::shared_ptr<Runner>> runner = start(std::move(options), make_empty<Machine>);
+  [[nodiscard]] static Result<Member> open(const Options& options) {
+    Result<std::shared_ptr<Runner>> runner = start(options, make_empty<Machine>);
     if (!runner) {
       return std::unexpected(std::move(runner.error()));
     }

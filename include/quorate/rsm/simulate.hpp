@@ -59,10 +59,10 @@ struct Subject {
 // It stops at the first failure, and prints Report::message to standard error. It takes at least a second, because it
 // applies the first run's log once more at the end. Call it on one thread at a time.
 template <std::derived_from<StateMachine> Machine>
-[[nodiscard]] Report simulate(Seeds seeds, std::function<std::string(Random&)> next_command,
-                              std::function<bool(const Machine&)> invariant = {},
-                              std::function<std::string(const Machine&)> observe = {}) {
-  Subject subject{.make = make_empty<Machine>, .next_command = std::move(next_command)};
+[[nodiscard]] Report simulate(Seeds seeds, const std::function<std::string(Random&)>& next_command,
+                              const std::function<bool(const Machine&)>& invariant = {},
+                              const std::function<std::string(const Machine&)>& observe = {}) {
+  Subject subject{.make = make_empty<Machine>, .next_command = next_command};
   if (invariant) {
     subject.invariant = [&](const StateMachine& state) { return invariant(static_cast<const Machine&>(state)); };
   }

@@ -48,7 +48,7 @@ MemberBase::~MemberBase() {
   }
 }
 
-Result<std::shared_ptr<Runner>> MemberBase::start(Options options, Factory make) {
+Result<std::shared_ptr<Runner>> MemberBase::start(const Options& options, Factory make) {
   Result<Settings> settings = settings_of(options);
   return settings ? Runner::start(std::move(*settings), make) : std::unexpected(std::move(settings.error()));
 }

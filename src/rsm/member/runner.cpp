@@ -34,7 +34,7 @@ void block_signals() {
 }  // namespace
 
 Result<std::shared_ptr<Runner>> Runner::start(Settings settings, Factory make) {
-  const auto runner = std::make_shared<Runner>(std::move(settings), make);
+  auto runner = std::make_shared<Runner>(std::move(settings), make);
   std::future<Result<void>> opening = runner->opening_->get_future();
   try {
     runner->thread_ = std::thread([runner] { runner->run(); });

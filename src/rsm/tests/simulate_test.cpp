@@ -47,8 +47,8 @@ std::string next_queue(Random& random) {
 }
 
 template <class Machine>
-std::string failure_of(Seeds seeds = {}, std::function<bool(const Machine&)> invariant = {},
-                       std::function<std::string(const Machine&)> observe = {}) {
+std::string failure_of(Seeds seeds = {}, const std::function<bool(const Machine&)>& invariant = {},
+                       const std::function<std::string(const Machine&)>& observe = {}) {
   const Report report = simulate<Machine>(seeds, next_queue, invariant, observe);
   EXPECT_FALSE(report.passed);
   EXPECT_THAT(report.message, ::testing::StartsWith("seed " + std::to_string(report.seed) + " failed"));
