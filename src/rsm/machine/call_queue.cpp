@@ -1,7 +1,6 @@
 #include "rsm/machine/call_queue.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 namespace quorate::rsm {
@@ -39,11 +38,14 @@ void CallQueue::expire(MonoTime now, const char* reason) {
     if (std::ranges::all_of(calls_, is_early)) {
       return;
     }
-    const auto late = std::ranges::stable_partition(calls_, is_early);
-    std::ranges::move(late, std::back_inserter(expired));
-    calls_.erase(late.begin(), late.end());
-    for (const Call& call : expired) {
-      bytes_ -= call.bytes.size();
+    // Clang does not compile the std::stable_partition of libstdc++ 12 without a warning.
+    for (Call& call : std::exchange(calls_, {})) {
+      if (is_early(call)) {
+        calls_.push_back(std::move(call));
+      } else {
+        bytes_ -= call.bytes.size();
+        expired.push_back(std::move(call));
+      }
     }
   }
   for (Call& call : expired) {
