@@ -107,6 +107,8 @@ def take_terminal():
     import fcntl
 
     fcntl.ioctl(0, termios.TIOCSCTTY, 0)
+    for number in (signal.SIGINT, signal.SIGQUIT):  # A script that runs the tests with & has them ignored.
+        signal.signal(number, signal.SIG_DFL)
 
 
 def runs(pid):

@@ -217,10 +217,11 @@ class Quorate(Server):
 
     def __init__(self, binary, settings=None, directory=None, keep=False):
         super().__init__(settings, directory, keep)
-        self.binary = os.path.abspath(binary)  # The server runs in a directory of its own.
+        self.binary = os.path.abspath(binary)
 
     def command(self):
-        return [str(self.binary), "serve", "--config", str(self.config_path)]
+        # The server runs in a directory of its own, and tests exchange `binary` for that of another release.
+        return [os.path.abspath(self.binary), "serve", "--config", str(self.config_path)]
 
 
 class ZooKeeper(Server):
