@@ -42,7 +42,7 @@ def contender_czxid(client, program, lock, holder):
     return client.exists(path).body[0].czxid
 
 
-def run_program(options, language):
+def follows_through_a_failover(options, language):
     members = cluster.Cluster(options)
     for member in members:
         web.with_admin(member)
@@ -81,6 +81,25 @@ def run_program(options, language):
         program.line("deleted", SECONDS)
         same(program.lines(), [*expected, "deleted /app/n0"], "what it prints")
 
+        same(client.create("/app/private", acl=[(protocol.ALL, "ip", "192.0.2.1")]).error, 0, "a hidden create")
+        same(client.create("/app/public").error, 0, "a create that ends the request's wait")
+        check("changes are missing" in program.ends_with(1, SECONDS).errors.read_text(), program.said())
+
+
+def stops_at_another_cluster(options, language):
+    first, second = (cluster.Cluster(options, 1, {"standaloneEnabled": "false"}) for _ in range(2))
+    own, foreign = (web.with_admin(members.members[1]) for members in (first, second))
+    with cluster.running(first), cluster.running(second), Programs(hosts="") as programs:
+        client = protocol.opened(own.port, timeout=40000)
+        for path in ("/app", "/app/config", "/app/config/db"):
+            same(client.create(path, b"db1").error, 0, f"create {path}")
+        ports = {2181: own.port, 2182: own.port, 2183: own.port}
+        ports.update({8080: own.admin_port, 8081: foreign.admin_port, 8082: own.admin_port})
+        program = start_program(programs, manual.page("languages.md", ports), language)
+        program.line("fence", SECONDS)
+        same(client.set("/app/config/db", b"db2").error, 0, "a write")
+        check("belongs to another cluster" in program.ends_with(1, SECONDS).errors.read_text(), program.said())
+
 
 def main():
     parser = servers.arguments(__doc__)
@@ -88,7 +107,8 @@ def main():
     options = parser.parse_args()
     report = cases.Report(options.only)
     for language in options.languages:
-        report.run(language, run_program, options, language)
+        for case in (follows_through_a_failover, stops_at_another_cluster):
+            report.run(f"{language} {case.__name__.replace('_', ' ')}", case, options, language)
     report.finish()
 
 
