@@ -174,6 +174,7 @@ Changes
   next_zxid           hex
   next_ordinal        integer        Not 0 if the answer ends within a transaction.
   incomplete          boolean        An ACL or history.exclude hides a change or a value.
+  stale               boolean        The server has no leader or is catching up, so others may have later changes.
   oldest_zxid         hex
   oldest_time_ms      integer
   now_ms?             integer        Of a request without zxid: the cluster's time, from which to count an age.

@@ -82,7 +82,7 @@ void ConsoleApi::dispatch(const Request& request, const Responder& responder) {
   if (!router_.has_known_host(request)) {
     call.fail(403, "UnknownHost", unknown_host_message);
   } else if (route == nullptr) {
-    call.fail(404, "NotFound", "There is no such API route.");
+    call.fail(404, "NotFound", "There is no such API route. /api/v1/openapi.json describes all routes.");
   } else if (is_post != route->is_post) {
     call.fail(405, "MethodNotAllowed", route->is_post ? "Use POST." : "Use GET.");
   } else if (is_post && !web::is_same_origin_json(request)) {

@@ -42,13 +42,14 @@ class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
   using PageState = zk::ChangePage::State;
 
   void ask_now() {
-    ask_for_changes(api_, call_, request_, [self = shared_from_this()](zk::ChangePage page) {
+    ask_for_changes(api_, call_, request_, [self = shared_from_this()](zk::ChangePage page, bool was_stale) {
       // Encoding takes milliseconds, which the main loop does not have.
-      self->api_.router().service().post([self, found = std::move(page)] { self->on_page(found); });
+      self->api_.router().service().post(
+          [self, found = std::move(page), was_stale] { self->on_page(found, was_stale); });
     });
   }
 
-  void on_page(const zk::ChangePage& page) {
+  void on_page(const zk::ChangePage& page, bool is_stale) {
     waiters_.end_turn(std::move(turn_));
     if (call_.parameter("cluster").value_or(page.cluster_id) != page.cluster_id) {
       call_.fail(410, "HistoryGap", "The position belongs to another cluster. This one may have been restored.");
@@ -57,7 +58,7 @@ class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
     is_incomplete_ = is_incomplete_ || page.is_incomplete;
     now_ms_ = page.time ? std::optional(page.time->now_ms) : now_ms_;
     if (!page.changes.empty() || page.state == PageState::not_kept || net::monotonic_now() >= until_) {
-      answer(page);
+      answer(page, is_stale);
     } else if (page.state == PageState::more) {
       ask_from(page.next);
     } else {
@@ -76,7 +77,7 @@ class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
     ask();
   }
 
-  void answer(const zk::ChangePage& page) {
+  void answer(const zk::ChangePage& page, bool is_stale) {
     place_.reset();  // The client's next request may arrive before this object is gone.
     JsonWriter json(JsonStyle::compact);
     json.field("cluster", page.cluster_id);
@@ -84,7 +85,7 @@ class ChangesCall : public std::enable_shared_from_this<ChangesCall> {
                         : page.state == PageState::at_end ? "at_end"
                                                           : "not_kept");
     json.field("next_zxid", hex_id(page.next.zxid)).field("next_ordinal", page.next.ordinal);
-    json.field("incomplete", is_incomplete_);
+    json.field("incomplete", is_incomplete_).field("stale", is_stale);
     json.field("oldest_zxid", hex_id(page.oldest_zxid)).field("oldest_time_ms", page.oldest_time_ms);
     if (now_ms_) {
       json.field("now_ms", *now_ms_);

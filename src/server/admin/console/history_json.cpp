@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <future>
 #include <memory>
 #include <string>
@@ -70,14 +71,14 @@ void write_differences(JsonWriter& json, std::string_view before, std::string_vi
 }  // namespace
 
 void ask_for_changes(ConsoleApi& api, const ApiCall& call, const wire::ChangesRequest& request,
-                     std::move_only_function<void(zk::ChangePage)> then) {
+                     std::move_only_function<void(zk::ChangePage, bool was_stale)> then) {
   replica::HistoryRequest asked{.body = wire::encode_changes_request(request.path, request.query)};
   for (const auto& [scheme, id] : call.caller().credentials()) {
     asked.logins.push_back({.scheme = std::string(scheme), .id = std::string(id)});
   }
-  HistoryService::Receiver receive = [call, then = std::move(then)](HistoryService::Outcome page) mutable {
+  auto receive = [call, then = std::move(then)](bool was_stale, HistoryService::Outcome page) mutable {
     if (page) {
-      then(std::move(*page));
+      then(std::move(*page), was_stale);
     } else if (page.error() == tree::Status::unimplemented) {
       call.fail(501, "HistoryOff", "This server keeps no history, because history.enabled is false.");
     } else {
@@ -85,7 +86,7 @@ void ask_for_changes(ConsoleApi& api, const ApiCall& call, const wire::ChangesRe
     }
   };
   if (!api.router().loop().post([asked = std::move(asked), receive = std::move(receive)](LoopView& loop) mutable {
-        loop.history.ask(std::move(asked), std::move(receive));
+        loop.history.ask(std::move(asked), std::bind_front(std::move(receive), is_stale(loop)));
       })) {
     call.fail(LoopScans::no_loop.status, LoopScans::no_loop.code, LoopScans::no_loop.message);
   }
@@ -96,7 +97,7 @@ std::optional<zk::ChangePage> await_changes(ConsoleApi& api, const ApiCall& call
   std::promise<void> promise;
   const std::future<void> ended = promise.get_future();
   const auto page = std::make_shared<std::optional<zk::ChangePage>>();
-  ask_for_changes(api, call, request, [page, done = std::move(promise)](zk::ChangePage found) mutable {
+  ask_for_changes(api, call, request, [page, done = std::move(promise)](zk::ChangePage found, bool) mutable {
     *page = std::move(found);
     done.set_value();
   });

@@ -14,9 +14,10 @@
 namespace quorate::server {
 
 // Asks for a page as the call's caller, from any thread. `then` runs on the main loop. It is destroyed without having
-// run if the call has been refused instead, or if the loop ends.
+// run if the call has been refused instead, or if the loop ends. `was_stale`: the server had no leader or was catching
+// up when it was asked.
 void ask_for_changes(ConsoleApi& api, const ApiCall& call, const wire::ChangesRequest& request,
-                     std::move_only_function<void(zk::ChangePage)> then);
+                     std::move_only_function<void(zk::ChangePage, bool was_stale)> then);
 // The same for a worker thread, which waits. nullopt: the call has been refused.
 [[nodiscard]] std::optional<zk::ChangePage> await_changes(ConsoleApi& api, const ApiCall& call,
                                                           const wire::ChangesRequest& request);
