@@ -143,7 +143,7 @@ class Commands:
         same(self.run("create", "-s", "/one/"), b"/one/0000000000\n", "a sequential znode")
         check(self.json("create", "-e", "/one/e")["stat"]["ephemeral_owner"], "the znode is not ephemeral")
         same(self.json("ls", "/one"), ["0000000000"], "what is left after create -e")
-        self.fails("NotEmpty", "rm", "/one")
+        self.fails("-r deletes the subtree (NotEmpty)", "rm", "/one")
         self.run("create", "-c", "/one/container")
         same(self.json("set", "/one", "x")["stat"]["version"], 8, "set --json")
 

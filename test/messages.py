@@ -93,6 +93,7 @@ def suggestions(options):
         "members frobnicate": "The commands are: ", "--server a:1 ls": "Options go after the command",
         "get /a --endpoints=a:1": "'--server'", "ls --prefix /a": "'--recursive'", "get -s /a": "'quorate stat'",
         "ls --recusive /a": "'--recursive'", "limit list --sever a:1": "'--server'", "\x1b[2J": r"'\x1b[2J'",
+        "kill 2": "'quorate up kill'", "leader": "'quorate status'",
     }.items():
         done = subprocess.run([options.quorate, *line.split()], capture_output=True, text=True, timeout=100)
         check(done.returncode == 2 and wanted in done.stderr, f"{line}: exit {done.returncode}: {done.stderr}")

@@ -96,7 +96,8 @@ void add_top(CLI::App& app, int& exit_code) {
   const auto options = std::make_shared<ReportOptions>();
   command
       ->add_option("--by", options->groups,
-                   "The lists to show: address, identity, operation, path, session. Default: the first four")
+                   "The lists to show, separated by commas: address, identity, operation, path, session. "
+                   "Default: the first four")
       ->type_name("LISTS")
       ->delimiter(',')
       ->allow_extra_args(false)

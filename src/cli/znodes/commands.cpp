@@ -197,6 +197,9 @@ zk::Result<void> run_rm(zk::Client& client, const Arguments& arguments) {
     const ProgressLine progress("rm");
     removed = remove_subtree(client, arguments.path, arguments.version, subtree::pipeline_depth);
   } else if (zk::Result<void> result = client.remove(arguments.path, arguments.version); !result) {
+    if (result.error().code == zk::Code::not_empty) {
+      result.error().message += "; -r deletes the subtree";
+    }
     return result;
   }
   if (removed && arguments.json) {
