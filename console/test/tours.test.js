@@ -131,6 +131,7 @@ describe("the tours", () => {
     await choose("Tours", "reads");
     await choose("Chapter", { label: "3 of 4: Leases" });
     await click("Back");
+    assert.equal(await page.getByLabel("Tours").inputValue(), "reads");
     assert.equal(new URL(page.url()).hash, `#tour=reads&chapter=2&step=${chapters.get("raft tour-read-index").length}`);
     await assertKept();
     await page.locator('.node[aria-label^="Node 3:"]').press("Enter");

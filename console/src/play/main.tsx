@@ -70,16 +70,16 @@ function Playground(): JSX.Element {
   // Rendering a select again would close its open list in some browsers.
   const toolbar = useMemo(() => <Toolbar player={player} load={load} open={open} />, [trace, error]);
   const tours = useMemo(() => (
-    <select aria-label="Tours" value="" onChange={({ currentTarget }) => { startTour(currentTarget.value); currentTarget.value = ""; }}>
+    <select aria-label="Tours" value={stop?.tour.id ?? ""} onChange={({ currentTarget }) => startTour(currentTarget.value)}>
       <option value="" disabled>More tours</option>
       {TOURS.map(({ id, title }) => <option key={id} value={id}>Tour of {title}</option>)}
     </select>
-  ), []);
+  ), [stop?.tour]);
   return (
     <>
       <Header title="playground" assets="assets">{toolbar}</Header>
       <nav class="figures" aria-label="Figures">
-        <button class="primary" onClick={() => startTour("raft")}>Tour of Raft</button>
+        <button class={stop ? undefined : "primary"} onClick={() => startTour("raft")}>Tour of Raft</button>
         {tours}
         {FIGURES.map(({ label, ...figure }) => (
           <button key={label} aria-pressed={run?.protocol === figure.protocol && run.scenario === figure.scenario} onClick={() => load(figure)}>{label}</button>
