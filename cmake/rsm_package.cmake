@@ -32,7 +32,8 @@ install(EXPORT QuorateRsmTargets NAMESPACE Quorate:: DESTINATION ${package_folde
 install(FILES cmake/QuorateRsmConfig.cmake ${CMAKE_BINARY_DIR}/QuorateRsmConfigVersion.cmake
   DESTINATION ${package_folder} COMPONENT rsm)
 
-# The program of bench/library.
-add_executable(rsm_rate EXCLUDE_FROM_ALL bench/rsm_rate.cpp)
-target_link_libraries(rsm_rate PRIVATE quorate_rsm_package quorate_flags)
-add_dependencies(benchmarks rsm_rate)
+if(BUILD_TESTING)  # The program of bench/library. The image is built without that folder.
+  add_executable(rsm_rate EXCLUDE_FROM_ALL bench/rsm_rate.cpp)
+  target_link_libraries(rsm_rate PRIVATE quorate_rsm_package quorate_flags)
+  add_dependencies(benchmarks rsm_rate)
+endif()

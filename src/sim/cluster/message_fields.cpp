@@ -67,8 +67,8 @@ std::string raft_message_fields(const raft::Message& message) {
 
 std::vector<std::string_view> raft_message_types() {
   std::vector<std::string_view> types = {"pre-vote", "pre-vote-reply", "commit"};
-  const auto* const for_repair = std::ranges::find(plain_raft_types, "log-report");  // The lab's disks take no damage.
-  types.insert(types.end(), plain_raft_types.begin(), for_repair);
+  // The types from this one on are for repairs, and the lab's disks take no damage.
+  types.insert(types.end(), plain_raft_types.begin(), std::ranges::find(plain_raft_types, "log-report"));
   return types;
 }
 
