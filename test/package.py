@@ -194,6 +194,9 @@ def can_overlay(home):
 def install_from_clone(home):
     clone, prefix = home / "clone", home / "a prefix"
     run("git", "clone", "--quiet", "--depth", "1", TOP.as_uri(), clone)
+    for name in (clone / ".dockerignore").read_text().splitlines():  # The image is built without these folders.
+        if name.isalpha() and (clone / name).is_dir():
+            shutil.rmtree(clone / name)
     # Only to keep the test short: with the release tree's flags and depth, the compiler cache that ./check fills in CI
     # has nearly every object.
     tree = "build/plain"
