@@ -72,7 +72,7 @@ function Playground(): JSX.Element {
   const tours = useMemo(() => (
     <select aria-label="Tours" value={stop?.tour.id ?? ""} onChange={({ currentTarget }) => startTour(currentTarget.value)}>
       <option value="" disabled>More tours</option>
-      {TOURS.map(({ id, title }) => <option key={id} value={id}>Tour of {title}</option>)}
+      {TOURS.map(({ id, title }) => <option key={id} value={id}>{title}</option>)}
     </select>
   ), [stop?.tour]);
   return (

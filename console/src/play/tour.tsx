@@ -25,7 +25,7 @@ export function fromTourLink(fragment: string): Visit {
     if (!/^[1-9]\d{0,8}$/.test(number)) throw new Error(`The link is damaged: its ${key} is not a number from 1 up.`);
     return Number(number) - 1;
   });
-  if (chapter >= tour.chapters.length) throw new Error(`The tour of ${tour.title} has no chapter ${chapter + 1}. Its last is ${tour.chapters.length}.`);
+  if (chapter >= tour.chapters.length) throw new Error(`The tour "${tour.title}" has no chapter ${chapter + 1}. Its last is ${tour.chapters.length}.`);
   return { tour, chapter, step, actions: fromLink(fragment).run.actions, isResumed: query.has("step") };
 }
 

@@ -27,10 +27,10 @@ export const TOURS: Tour[] = [
       chapter("raft", "your-turn", "Logs", true),
     ],
   },
-  { id: "membership", title: "a membership change", chapters: [chapter("raft", "learners", "Logs"), chapter("raft", "joint", "Logs")] },
+  { id: "membership", title: "Membership", chapters: [chapter("raft", "learners", "Logs"), chapter("raft", "joint", "Logs")] },
   {
     id: "reads",
-    title: "ReadIndex and leases",
+    title: "ReadIndex, leases",
     chapters: [chapter("raft", "stale-read", "Logs"), chapter("raft", "read-index", "Messages"), chapter("raft", "lease", "Roles"), chapter("raft", "stopped-clock", "Logs")],
   },
   {
@@ -41,10 +41,10 @@ export const TOURS: Tour[] = [
   { id: "zab", title: "Zab", chapters: [chapter("zab", "election", "Roles"), chapter("zab", "broadcast", "Logs"), chapter("zab", "recovery", "Logs")] },
   { id: "zookeeper", title: "ZooKeeper", chapters: [chapter("zookeeper", "sessions", "Znodes"), chapter("zookeeper", "lock", "Znodes")] },
   { id: "redlock", title: "RedLock", chapters: ["majority", "pause", "clock", "fence"].map((name) => chapter("redlock", name, "Messages")) },
-  { id: "gossip", title: "gossip", chapters: [chapter("gossip", "rumour", "Membership"), chapter("gossip", "failure", "Membership")] },
+  { id: "gossip", title: "Gossip", chapters: [chapter("gossip", "rumour", "Membership"), chapter("gossip", "failure", "Membership")] },
   {
     id: "transactions",
-    title: "transactions, CAP and BASE",
+    title: "Transactions, CAP",
     chapters: [
       chapter("2pc", "commit", "Messages"),
       chapter("2pc", "blocked", "Messages"),
