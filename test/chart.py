@@ -202,10 +202,12 @@ def release_files(helm):
 
         done = build("v0.0.1")
         check(done.returncode == 2 and version in done.stderr and not output.exists(), f"another tag: {done}")
+        output.mkdir()
+        (output / "libquorate-rsm-dev_1_amd64.deb").write_text("from the part package")
         done = build(f"v{version}")
         same(done.returncode, 0, f"exit code: {done.stderr}")
         sums = subprocess.run(["sha256sum", "-c", "SHA256SUMS"], cwd=output, capture_output=True, text=True, check=True)
-        same(sums.stdout, f"quorate-{version}.tgz: OK\n", "the checksums")
+        same(sums.stdout, f"libquorate-rsm-dev_1_amd64.deb: OK\nquorate-{version}.tgz: OK\n", "the checksums")
         section = (servers.ROOT / "CHANGELOG.md").read_text().split(f"\n## {version}")[1].split("\n## ")[0]
         same((output / "NOTES.md").read_text().strip(), section.partition("\n")[2].strip(), "the notes")
 

@@ -70,6 +70,6 @@ jobs:
           path: build/dist
           merge-multiple: true
       - run: packaging/build-release --tag "$TAG" notes checksums
-      - run: gh release create "$TAG" --draft --verify-tag --title "Quorate ${TAG#v}" --notes-file build/dist/NOTES.md build/dist/quorate* build/dist/SHA256SUMS
+      - run: gh release create "$TAG" --draft --verify-tag --title "Quorate ${TAG#v}" --notes-file build/dist/NOTES.md build/dist/*quorate* build/dist/SHA256SUMS
         env:
           GH_TOKEN: ${{ github.token }}
