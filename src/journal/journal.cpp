@@ -8,6 +8,7 @@
 
 #include "base/checksum.hpp"
 #include "base/text.hpp"
+#include "storage/disk_error.hpp"
 #include "storage/whole_file.hpp"
 
 namespace quorate::journal {
@@ -36,6 +37,15 @@ std::uint64_t stored_bytes(const JournalHeader& header) {
 
 std::string data_directory_of(const JournalConfig& config) {
   return config.directory.substr(0, std::max<std::size_t>(config.directory.rfind('/'), 1));
+}
+
+// The bytes were not read, so they may be intact.
+bool is_read_failure(const Error& error) {
+  return storage::is_environmental(error) || storage::is_unreadable(error);
+}
+
+Result<std::uint64_t> size_of_opened(const Result<std::unique_ptr<storage::File>>& file) {
+  return file ? storage::try_twice([&file] { return (*file)->size(); }) : std::unexpected(file.error());
 }
 
 }  // namespace
@@ -76,11 +86,18 @@ Result<std::vector<std::string>> Journal::list_files() {
   return names;
 }
 
+Result<std::unique_ptr<storage::File>> Journal::open_file(const std::string& name) {
+  return storage::try_twice([&] { return disk_.open(path_of(name), storage::Disk::Open::existing); });
+}
+
 // Fails unless a whole block of this cluster stands at `offset` in a file of `size` bytes.
 Result<JournalHeader> Journal::read_header(storage::File& file, std::uint64_t offset, std::uint64_t size) const {
   std::array<char, JournalHeader::bytes> bytes{};
-  const Result<std::size_t> read = file.read(offset, bytes);
-  Result<JournalHeader> header = wire::decode_journal_header(ByteView(bytes.data(), read.value_or(0)));
+  const Result<std::size_t> read = storage::try_twice([&] { return file.read(offset, bytes); });
+  if (!read) {
+    return std::unexpected(read.error());
+  }
+  Result<JournalHeader> header = wire::decode_journal_header(ByteView(bytes.data(), *read));
   if (header && (offset + stored_bytes(*header) > size || header->cluster_high != config_.cluster_high ||
                  header->cluster_low != config_.cluster_low)) {
     return failure(ErrorCode::corrupt, "a journal block is cut short, or is another cluster's");
@@ -88,19 +105,23 @@ Result<JournalHeader> Journal::read_header(storage::File& file, std::uint64_t of
   return header;
 }
 
-bool Journal::read_body(storage::File& file, const JournalHeader& header, std::uint64_t offset) {
+Result<void> Journal::read_body(storage::File& file, const JournalHeader& header, std::uint64_t offset) {
   if (buffer_.size() < header.body_bytes) {
     buffer_.resize(header.body_bytes);
   }
   const std::span<char> body(buffer_.data(), header.body_bytes);
-  return file.read(offset + JournalHeader::bytes, body).value_or(0) == body.size() &&
-         checksum(ByteView(body.data(), body.size())) == header.body_checksum;
+  const Result<std::size_t> read = storage::try_twice([&] { return file.read(offset + JournalHeader::bytes, body); });
+  if (!read) {
+    return std::unexpected(read.error());
+  }
+  const bool is_intact = *read == body.size() && checksum(ByteView(body.data(), body.size())) == header.body_checksum;
+  return is_intact ? Result<void>() : failure(ErrorCode::corrupt, "a journal block fails its checksum");
 }
 
 // ---- Starting.
 
 Result<std::optional<JournalSpan>> Journal::recover(std::int64_t log_end) {
-  const Result<std::vector<std::string>> names = list_files();
+  const Result<std::vector<std::string>> names = storage::try_twice([this] { return list_files(); });
   if (!names) {
     return std::unexpected(names.error());
   }
@@ -119,8 +140,8 @@ Result<std::optional<JournalSpan>> Journal::recover(std::int64_t log_end) {
 }
 
 Result<std::optional<JournalSpan>> Journal::recover_file(const std::string& name, std::int64_t log_end) {
-  Result<std::unique_ptr<storage::File>> file = disk_.open(path_of(name), storage::Disk::Open::existing);
-  const Result<std::uint64_t> size = file ? (*file)->size() : std::unexpected(file.error());
+  Result<std::unique_ptr<storage::File>> file = open_file(name);
+  const Result<std::uint64_t> size = size_of_opened(file);
   if (!size) {
     return std::unexpected(size.error());
   }
@@ -131,7 +152,11 @@ Result<std::optional<JournalSpan>> Journal::recover_file(const std::string& name
     if (!header && header.error().code == ErrorCode::unsupported && offset == 0) {
       return end;  // A newer release has written it, and may want it back.
     }
-    if (!header || header->span.last > log_end || !read_body(**file, *header, offset)) {
+    const Result<void> read = header ? read_body(**file, *header, offset) : std::unexpected(header.error());
+    if (!read && is_read_failure(read.error())) {
+      return std::unexpected(read.error());
+    }
+    if (!read || header->span.last > log_end) {
       break;
     }
     offset += stored_bytes(*header);
@@ -144,6 +169,7 @@ Result<std::optional<JournalSpan>> Journal::recover_file(const std::string& name
       recovered_exclusions_.assign(excluded.begin(), excluded.end());
     }
   }
+  bytes_cut_ += *size - whole_bytes;
   // What an earlier process has left unsynced is relied on from now on.
   Result<void> done = end && whole_bytes < *size ? (*file)->truncate(whole_bytes) : Result<void>();
   done = !done ? done : end ? (*file)->sync() : disk_.remove(path_of(name));
@@ -154,7 +180,8 @@ Result<std::optional<JournalSpan>> Journal::recover_file(const std::string& name
 }
 
 history::FinalAcls Journal::load_index(std::int64_t now, history::FinalAclsConfig acls_config) {
-  for (const std::string& name : list_files().value_or(std::vector<std::string>())) {
+  for (const std::string& name :
+       storage::try_twice([this] { return list_files(); }).value_or(std::vector<std::string>())) {
     index_file(name, now);
   }
   history::FinalAcls acls(acls_config);
@@ -172,11 +199,14 @@ history::FinalAcls Journal::load_index(std::int64_t now, history::FinalAclsConfi
 
 // A file is read up to its first bad header. Looking for a later one could take a client's data for it.
 void Journal::index_file(const std::string& name, std::int64_t now) {
-  const Result<std::unique_ptr<storage::File>> file = disk_.open(path_of(name), storage::Disk::Open::existing);
-  const std::uint64_t size = file ? (*file)->size().value_or(0) : 0;
-  Result<JournalHeader> header = file ? read_header(**file, 0, size) : std::unexpected(file.error());
+  const Result<std::unique_ptr<storage::File>> file = open_file(name);
+  const Result<std::uint64_t> measured = size_of_opened(file);
+  const std::uint64_t size = measured.value_or(0);
+  Result<JournalHeader> header = measured ? read_header(**file, 0, size) : std::unexpected(measured.error());
   if (!header || !is_own(name)) {
-    other_files_.push_back({.name = name, .bytes = size, .last_time = now});
+    // The age of an own file that cannot be read is unknown, so it expires with the next one.
+    const bool may_be_intact = !header && is_own(name) && is_read_failure(header.error());
+    other_files_.push_back({.name = name, .bytes = size, .last_time = may_be_intact ? INT64_MAX - 1 : now});
     return;
   }
   files_.push_back({.name = name, .bytes = size});
@@ -390,6 +420,11 @@ Result<void> Journal::remove_oldest_file() {
     return removed;
   }
   blocks_.erase(blocks_.begin(), blocks_.begin() + static_cast<std::ptrdiff_t>(files_.front().blocks));
+  for (JournalFile& other : other_files_) {
+    if (is_own(other.name) && other.name < files_.front().name) {
+      other.last_time = std::min(other.last_time, files_.front().last_time);
+    }
+  }
   files_.pop_front();
   gaps_.reset();
   if (!files_.empty() || !end_) {
@@ -464,7 +499,7 @@ Result<void> Journal::cut_oldest_file(std::size_t blocks) {
 std::optional<ByteView> Journal::body_of(std::size_t block) {
   Stored& stored = blocks_[block];
   if (!reading_ || read_file_ != stored.file) {
-    reading_ = disk_.open(path_of(stored.file->name), storage::Disk::Open::existing).value_or(nullptr);
+    reading_ = open_file(stored.file->name).value_or(nullptr);
     read_file_ = stored.file;
   }
   const bool is_damaged = !reading_ || !read_body(*reading_, stored.header, stored.offset);

@@ -57,8 +57,13 @@ class Journal final : private history::BlockSource {
   // For a server, before it applies an entry. Cuts off a torn tail, an entry that lacks its last parts, and the blocks
   // beyond `log_end`, which is the last zxid of the log: a log that has lost entries gives their zxids to others.
   // Returns the span of the last block, if any. It reads only the newest file. After an error the journal must not be
-  // used.
+  // used, and nothing was cut because of it.
   Result<std::optional<wire::JournalSpan>> recover(std::int64_t log_end);
+  // The `log_end` of a log that is being repaired. It gets back the same entries, of which the journal may be the last
+  // copy.
+  static constexpr std::int64_t keep_all = INT64_MAX;
+  // How much recover() has cut off.
+  [[nodiscard]] std::uint64_t bytes_cut() const { return bytes_cut_; }
   // Reads the headers of all blocks, and changes nothing. It precedes all calls below.
   history::FinalAcls load_index(std::int64_t now, history::FinalAclsConfig acls_config = {});
   // The exclusions under which the block that recover() has returned was written.
@@ -109,9 +114,10 @@ class Journal final : private history::BlockSource {
   [[nodiscard]] std::string name_for(std::int64_t first) const;
   [[nodiscard]] bool is_own(const std::string& name) const;
   [[nodiscard]] Result<std::vector<std::string>> list_files();
+  Result<std::unique_ptr<storage::File>> open_file(const std::string& name);
   [[nodiscard]] Result<wire::JournalHeader> read_header(storage::File& file, std::uint64_t offset,
                                                         std::uint64_t size) const;
-  [[nodiscard]] bool read_body(storage::File& file, const wire::JournalHeader& header, std::uint64_t offset);
+  Result<void> read_body(storage::File& file, const wire::JournalHeader& header, std::uint64_t offset);
   Result<std::optional<wire::JournalSpan>> recover_file(const std::string& name, std::int64_t log_end);
   void index_file(const std::string& name, std::int64_t now);
   void add_to_index(const wire::JournalHeader& header, std::uint64_t offset);
@@ -142,6 +148,7 @@ class Journal final : private history::BlockSource {
   std::string buffer_;
   std::vector<std::string> recovered_exclusions_;
   std::int64_t failed_through_ = 0;
+  std::uint64_t bytes_cut_ = 0;
   std::optional<JournalSummary> gaps_;  // Only the figures about gaps. Empty if they have to be counted again.
 };
 

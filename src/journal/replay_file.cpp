@@ -39,13 +39,12 @@ std::optional<history::StoredReplayRules> decode_replay_rules(ByteView bytes) {
 
 std::optional<history::StoredReplayRules> read_replay_rules(storage::Disk& disk, const std::string& directory) {
   const std::string path = directory + "/" + replay_file_name;
-  if (!disk.exists(path).value_or(true)) {
+  const std::optional<std::string> bytes =
+      storage::read_small_file(disk, path, replay_file_bytes_max).value_or(std::string());
+  if (!bytes) {
     return std::nullopt;
   }
-  std::string bytes(replay_file_bytes_max, '\0');
-  const Result<std::unique_ptr<storage::File>> file = disk.open(path, storage::Disk::Open::existing);
-  bytes.resize(file ? (*file)->read(0, bytes).value_or(0) : 0);
-  return decode_replay_rules(bytes).value_or(history::StoredReplayRules{.rules = {.is_off = true}});
+  return decode_replay_rules(*bytes).value_or(history::StoredReplayRules{.rules = {.is_off = true}});
 }
 
 Result<void> write_replay_rules(storage::Disk& disk, const std::string& directory,

@@ -13,6 +13,7 @@
 #include "base/ensure.hpp"
 #include "formats/disk/log_format.hpp"
 #include "storage/data_directory.hpp"
+#include "storage/disk_error.hpp"
 #include "storage/flush_job.hpp"
 #include "storage/founding_file.hpp"
 #include "storage/segment.hpp"
@@ -31,17 +32,17 @@ struct Move {
   bool may_be_lost = false;
 };
 
-bool can_be_read(Disk& disk, const std::string& path) {
+bool has_bad_blocks(Disk& disk, const std::string& path) {
   const auto file = disk.open(path, Disk::Open::existing);
   const auto bytes = file ? (*file)->size() : std::unexpected(file.error());
   std::string part(std::size_t{1} << 20U, '\0');
   for (std::uint64_t at = 0; bytes && at < *bytes; at += part.size()) {
     part.resize(std::min<std::uint64_t>(part.size(), *bytes - at));
-    if (!(*file)->read(at, part)) {
-      return false;
+    if (const auto got = (*file)->read(at, part); !got) {
+      return is_unreadable(got.error());
     }
   }
-  return bytes.has_value();
+  return !bytes && is_unreadable(bytes.error());
 }
 
 // Durable when it returns. At no time does neither directory name a file that can be read.
@@ -52,7 +53,7 @@ Result<void> carry_out(Disk& disk, const Move& move) {
   for (const std::string& name : move.names) {
     const std::string from = move.from + "/" + name;
     auto moved = move_file(disk, from, move.to + "/" + name);
-    if (!moved && move.may_be_lost && !can_be_read(disk, from)) {
+    if (!moved && move.may_be_lost && is_unreadable(moved.error()) && has_bad_blocks(disk, from)) {
       moved = disk.remove(from);
     }
     if (!moved) {
@@ -98,19 +99,22 @@ Result<DataDirectory> DataDirectory::open_nameless(const formats::ContentFormat&
     return std::unexpected(names.error());
   }
   for (const std::string& name : *names) {
-    std::string block(formats::log_block_bytes, '\0');
-    const auto file = disk.open((directory->log_directory() + "/").append(name), Disk::Open::existing);
-    if (!file || !(*file)->read(0, block)) {
-      continue;
+    const auto block = read_small_file(disk, (directory->log_directory() + "/").append(name), formats::log_block_bytes);
+    if (!block && !is_damage(block.error())) {
+      return std::unexpected(block.error());
     }
-    const auto header = formats::decode_segment_header(block);
+    const auto header = formats::decode_segment_header(block.value_or(std::nullopt).value_or(std::string()));
     if (header && header->cluster != 0) {
       directory->slot_.identity = {
           .cluster_high = header->cluster, .node = node, .incarnation_high = header->incarnation, .starts = 1};
       return directory;
     }
   }
-  if (const auto founding = read_founding(*directory); founding && *founding && (*founding)->cluster) {
+  const auto founding = read_founding(*directory);
+  if (!founding && is_environmental(founding.error())) {
+    return std::unexpected(founding.error());
+  }
+  if (founding && *founding && (*founding)->cluster) {
     directory->slot_.identity = {
         .cluster_high = (*founding)->cluster->id.high, .node = node, .incarnation_high = 1, .starts = 1};
     return directory;
@@ -140,10 +144,8 @@ Result<void> DataDirectory::remove_former_aside(const Paths& aside) {
     }
   }
   for (const std::string& file : {aside.data + "/founding", identity}) {
-    if (const auto exists = disk_->exists(file); exists && *exists) {
-      if (auto removed = disk_->remove(file); !removed) {
-        return removed;
-      }
+    if (auto removed = disk_->remove(file); !removed && removed.error().code != ErrorCode::not_found) {
+      return removed;
     }
   }
   return disk_->sync_directory(aside.data);

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
+#include "storage/disk_error.hpp"
 #include "storage/flush_job.hpp"
 #include "storage/whole_file.hpp"
 
@@ -131,8 +133,8 @@ Result<DataDirectory> DataDirectory::inspect(const formats::ContentFormat& forma
     nameless.format_ = &format;
     nameless.disk_ = &disk;
     nameless.paths_ = Paths{.data = paths.data, .log = paths.log.empty() ? paths.data : paths.log};
-    if (const auto occupied = nameless.holds_data(); occupied && *occupied) {
-      return nameless.lacks_identity();
+    if (const auto occupied = nameless.holds_data(); !occupied || *occupied) {
+      return occupied ? nameless.lacks_identity() : std::unexpected(occupied.error());
     }
     return failure(ErrorCode::not_found,
                    fmt::format("{} is not a Quorate data directory: it has no file \"identity\"", paths.data));
@@ -162,7 +164,7 @@ Result<std::vector<std::string>> DataDirectory::names_in(const std::string& dire
 Result<void> DataDirectory::still_holds(const std::string& path, File* open) const {
   const auto is_there = open != nullptr ? open->is_at(path) : disk_->exists(path);
   if (!is_there) {
-    return failure(ErrorCode::io, is_there.error().message);
+    return failure(is_environmental(is_there.error()) ? ErrorCode::busy : ErrorCode::io, is_there.error().message);
   }
   if (!*is_there) {
     return failure(
@@ -171,6 +173,15 @@ Result<void> DataDirectory::still_holds(const std::string& path, File* open) con
                     path));
   }
   return {};
+}
+
+// Either file alone may have been deleted or replaced.
+Result<void> DataDirectory::check_in_place() const {
+  if (lock_ == nullptr || lock_->is_at(paths_.data + "/quorate.lock").value_or(false)) {
+    return {};
+  }
+  const std::scoped_lock held(*writing_);
+  return still_holds(identity_path(), identity_file_.get());
 }
 
 Result<bool> DataDirectory::holds_data() {
@@ -269,9 +280,15 @@ Result<void> DataDirectory::load() {
   }
   std::optional<IdentitySlot> newest;
   std::size_t valid = 0;
+  std::string read_error;
   for (std::size_t offset = 0; offset < 2 * slot_bytes; offset += slot_bytes) {
     std::string bytes(slot_bytes, '\0');
-    if (const auto got = (*file)->read(offset, bytes); !got || *got < slot_bytes) {
+    const Result<std::size_t> got = try_twice([&] { return (*file)->read(offset, bytes); });
+    if (!got && !is_unreadable(got.error())) {
+      return std::unexpected(got.error());
+    }
+    read_error = got ? read_error : got.error().message;
+    if (!got || *got < slot_bytes) {
       continue;  // A bad sector takes one copy, and the other one is there for that (F-304).
     }
     const auto slot = decode_slot(bytes, identity_path());
@@ -284,6 +301,12 @@ Result<void> DataDirectory::load() {
         newest = **slot;
       }
     }
+  }
+  if (!newest && !read_error.empty()) {
+    return failure(ErrorCode::corrupt,
+                   fmt::format("{} is damaged or unreadable ({}). If the error passes, start again; otherwise restore "
+                               "the whole directory from one backup, or move it away",
+                               identity_path(), read_error));
   }
   if (!newest) {
     return failure(ErrorCode::corrupt,
@@ -303,7 +326,9 @@ Result<void> DataDirectory::load() {
 
 // F-706: what no copy takes along. The directory counts too, for a backup of hard links has the very file.
 std::uint64_t DataDirectory::birth() const {
-  return disk_->birth_of(identity_path()) + disk_->birth_of(paths_.data);
+  const std::uint64_t file = disk_->birth_of(identity_path());
+  const std::uint64_t folder = disk_->birth_of(paths_.data);
+  return file == 0 || folder == 0 ? 0 : file + folder;
 }
 
 Result<void> DataDirectory::begin_start(std::uint64_t starts_seen, std::uint64_t clock) {
@@ -393,6 +418,7 @@ Result<void> DataDirectory::record_loss(const StoredLoss& loss, const raft::Hard
   return record([&] {
     slot_.mark = slot_.mark.value_or(LogMark{});
     slot_.mark->hard_state = hard_state;
+    slot_.mark->is_current = true;  // The loss covers whatever followed it.
     slot_.loss = loss;
   });
 }
@@ -407,6 +433,21 @@ Result<void> DataDirectory::record_complete() {
 std::optional<StoredLoss> DataDirectory::loss() const {
   const std::scoped_lock held(*writing_);
   return slot_.loss;
+}
+
+Result<std::uint64_t> DataDirectory::accepted_before() const {
+  constexpr std::string_view prefix = "accept-loss-";
+  const Result<std::vector<std::string>> names = disk_->list(salvage_directory());
+  if (!names) {
+    return names.error().code == ErrorCode::not_found ? Result<std::uint64_t>(0U) : std::unexpected(names.error());
+  }
+  std::uint64_t before = 0;
+  for (const std::string_view name : *names) {
+    if (name.starts_with(prefix)) {
+      before = std::max(before, parse_number<std::uint64_t>(name.substr(prefix.size())).value_or(0));
+    }
+  }
+  return before;
 }
 
 std::optional<LogMark> DataDirectory::mark() const {
@@ -437,6 +478,9 @@ Result<void> DataDirectory::advance_mark(const LogMark& mark) {
 }
 
 Result<std::optional<std::string>> DataDirectory::scrub_identity() {
+  if (const Result<void> placed = check_in_place(); !placed) {
+    return std::unexpected(placed.error());
+  }
   const std::scoped_lock held(*writing_);
   std::optional<std::string> fault;
   if (!identity_file_->is_at(identity_path()).value_or(true)) {
@@ -444,7 +488,11 @@ Result<std::optional<std::string>> DataDirectory::scrub_identity() {
   }
   for (std::uint64_t number = slot_.number - 1; number <= slot_.number && !fault; ++number) {
     std::string bytes(slot_bytes, '\0');
-    const Result<std::size_t> got = identity_file_->read_uncached((number % 2) * slot_bytes, bytes);
+    const Result<std::size_t> got =
+        try_twice([&] { return identity_file_->read_uncached((number % 2) * slot_bytes, bytes); });
+    if (!got && !is_unreadable(got.error())) {
+      return std::unexpected(got.error());
+    }
     const auto slot = decode_slot(ByteView(bytes).substr(0, got.value_or(0)), identity_path());
     if (!slot || !*slot || (*slot)->number + 1 < number) {
       fault = got ? "one of its two copies fails its checksum or is out of date" : got.error().message;

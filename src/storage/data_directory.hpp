@@ -79,6 +79,7 @@ class DataDirectory {
   [[nodiscard]] std::string log_directory() const { return paths_.log + "/log"; }
   // Keeps the segments that a start has cut out of the log.
   [[nodiscard]] std::string salvage_directory() const { return paths_.log + "/salvage"; }
+  [[nodiscard]] std::string salvaged_snapshot_directory() const { return paths_.data + "/salvage"; }
   [[nodiscard]] std::string snapshot_directory() const { return paths_.data + "/snapshots"; }
 
   // The newest segment that was ever durable here; 0: the log was never begun. A log that ends earlier has lost its
@@ -90,6 +91,8 @@ class DataDirectory {
   // An error that is final (F-309): this file of it, which this server has open, is not there any more.
   // `open`: what this server knows it by, which another file may have taken the place of.
   [[nodiscard]] Result<void> still_holds(const std::string& path, File* open = nullptr) const;
+  // The same error if dataDir as a whole is another directory by now, whose files must not be replaced.
+  [[nodiscard]] Result<void> check_in_place() const;
   // Durable when it returns. Called by whoever makes the segment, one thread at a time.
   Result<void> record_newest_segment(std::uint64_t sequence);
 
@@ -102,6 +105,12 @@ class DataDirectory {
   // The log is complete again, which ends both kinds of doubt.
   Result<void> record_complete();
   [[nodiscard]] std::optional<StoredLoss> loss() const;
+  // The segments before this number belong to a loss that an operator has accepted. 0: there is none.
+  [[nodiscard]] Result<std::uint64_t> accepted_before() const;
+  // whether every flush has to write the mark. That holds while a loss is recorded, and after the other call.
+  [[nodiscard]] bool needs_current_mark() const { return may_be_mounted_over_ || loss().has_value(); }
+  // The log has begun again in an empty dataLogDir, which a late volume may hide at any time. Call it during the start.
+  void expect_late_mount() { may_be_mounted_over_ = true; }
 
   // It is missing if an earlier release ran here last. Any thread may call these four.
   [[nodiscard]] std::optional<LogMark> mark() const;
@@ -152,6 +161,7 @@ class DataDirectory {
   bool is_new_ = false;
   bool is_copy_ = false;
   bool has_begun_start_ = false;
+  bool may_be_mounted_over_ = false;
 };
 
 }  // namespace quorate::storage

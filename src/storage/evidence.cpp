@@ -1,6 +1,7 @@
 #include "storage/evidence.hpp"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -89,6 +90,10 @@ Remains examine(SegmentReader& segment, std::uint64_t offset, std::uint64_t gene
   }
   const std::size_t bytes = formats::record_header_bytes + claim->payload_bytes;
   const ByteView whole = segment.view(offset, formats::record_bytes(claim->payload_bytes));
+  if (!segment.read_error().empty() &&
+      whole.substr(0, formats::record_bytes(claim->payload_bytes)).contains(std::string(sector_bytes, '\xFF'))) {
+    return Remains::damage;  // A block of it is unreadable, and its blank sectors may be a client's zeros.
+  }
   const auto [from, to] = first_bad_batch(Blob::copy(whole.substr(0, bytes)));
   for (std::size_t sector = from / sector_bytes * sector_bytes; sector < to && from < to; sector += sector_bytes) {
     if (is_blank(whole.substr(sector, sector_bytes))) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "storage/disk_error.hpp"
 #include "storage/install.hpp"
 #include "storage/snapshots.hpp"
 
@@ -121,18 +122,19 @@ Result<void> Wal::Flush::Job::append() {
 }
 
 // a term, a vote or a configuration counts only once it is also durable apart from the log. Other writes cost
-// no second flush.
+// no second flush, except during a repair.
 Result<void> Wal::Flush::Job::record_mark() {
   LogMark mark = staged.mark;
   mark.hard_state = writer.hard_state;
   mark.configuration = staged.configuration.value_or(mark.configuration);
-  const bool is_urgent = mark != staged.mark || kind == Kind::install;
+  mark.is_current = mark.is_current && directory->needs_current_mark();
+  const bool is_urgent = mark != staged.mark || kind == Kind::install || (mark.is_current && !staged.payload.empty());
   if (is_urgent || !staged.payload.empty()) {
     mark.end = log_position(writer.sequence, writer.offset);
     mark.generation = writer.generation;
   }
   if (is_urgent && force_sync) {
-    if (auto recorded = directory->record_mark(mark, false); !recorded) {
+    if (auto recorded = directory->record_mark(mark, staged.mark.is_current); !recorded) {
       return recorded;
     }
   }
@@ -142,6 +144,9 @@ Result<void> Wal::Flush::Job::record_mark() {
 
 // A file for a segment that holds this much.
 Result<void> Wal::Flush::Job::take_spare(std::uint64_t bytes) {
+  if (auto placed = directory->check_in_place(); !placed) {
+    return placed;
+  }
   if (spare) {
     const auto is_there = directory->disk().exists(spare->path);
     if (!is_there) {
@@ -233,7 +238,8 @@ Result<void> Wal::Flush::Job::install() {
   writer = std::move(*begun);
   spare_used = true;
   staged.mark.last = point;
-  if (auto recorded = record_mark(); !recorded && (recorded.error().code != ErrorCode::no_space || staged.hard_state)) {
+  if (auto recorded = record_mark();
+      !recorded && (recorded.error().code != ErrorCode::no_space || staged.hard_state || staged.mark.is_current)) {
     return failure(ErrorCode::io, recorded.error().message);
   }
   return finish_install(*directory, point.index);
@@ -245,6 +251,9 @@ std::uint64_t Wal::Flush::Job::free_beside_snapshot() const {
 }
 
 Result<void> Wal::Flush::Job::housekeep() {
+  if (auto placed = directory->check_in_place(); !placed) {
+    return placed;
+  }
   snapshot_room = room_for_snapshot(*directory);
   auto done = recycle();
   if (done && promoted) {
@@ -263,11 +272,12 @@ Result<void> Wal::Flush::Job::recycle() {
   std::vector<Spare> emptied;
   Result<void> done = let_go(emptied);
   for (Spare& each : emptied) {
-    if (done || done.error().code == ErrorCode::no_space) {
-      const Result<void> cleared = clear_spare(*directory, each);
-      done = cleared ? done : cleared;
+    done = done ? clear_spare(*directory, each) : done;
+    if (done) {
+      made.push_back(std::move(each));
+    } else {
+      (void)directory->disk().remove(each.path);  // If it stays, the next start clears it.
     }
-    made.push_back(std::move(each));
   }
   return done;
 }
@@ -291,14 +301,12 @@ Result<void> Wal::Flush::Job::let_go(std::vector<Spare>& emptied) {
     } else {
       gone = disk.remove(path);
     }
-    if (!gone && gone.error().code == ErrorCode::no_space) {
-      return gone;  // On a copy-on-write file system even this takes space.
-    }
     if (gone || gone.error().code == ErrorCode::not_found) {  // Somebody tidied up: it was not needed.
       gone = disk.sync_directory(directory->log_directory());
     }
     if (!gone) {
-      return failure(ErrorCode::io, gone.error().message);
+      // On a copy-on-write file system even a removal takes space.
+      return is_environmental(gone.error()) ? gone : failure(ErrorCode::io, gone.error().message);
     }
     released.erase(released.begin());
   }
@@ -312,7 +320,7 @@ Result<void> Wal::Flush::Job::promote() {
   if (!renamed && renamed.error().code == ErrorCode::not_found) {
     return failure(ErrorCode::no_space, fmt::format("{} is gone: a new log segment must be created", ready.path));
   }
-  if (!renamed && renamed.error().code == ErrorCode::no_space) {
+  if (!renamed && is_environmental(renamed.error())) {
     promoted = ready;
     return renamed;
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "formats/disk/founding_record.hpp"
+#include "storage/disk_error.hpp"
 #include "storage/whole_file.hpp"
 
 namespace quorate::storage {
@@ -30,9 +31,9 @@ Result<std::optional<paxos::FoundingState>> read_record(const DataDirectory& dir
   }
   std::string bytes(
       std::min<std::uint64_t>((*file)->size().value_or(UINT64_MAX), formats::founding_record_bytes_max + 1), '\0');
-  const auto got = (*file)->read_uncached(0, bytes);
+  const auto got = try_twice([&] { return (*file)->read_uncached(0, bytes); });
   if (!got) {
-    return failure(got.error().code == ErrorCode::io ? ErrorCode::corrupt : got.error().code,
+    return failure(is_unreadable(got.error()) ? ErrorCode::corrupt : got.error().code,
                    fmt::format("{}: {}", path, got.error().message));
   }
   bytes.resize(*got);
@@ -64,6 +65,10 @@ Result<std::optional<paxos::FoundingState>> read_founding(const DataDirectory& d
     return record;
   }
   Result<std::optional<paxos::FoundingState>> copy = read_record(directory, copy_name);
+  // Without either record, a member would count as a server that began alone.
+  if (!copy && (is_environmental(copy.error()) || (record && directory.identity().cluster_high != 0))) {
+    return copy;
+  }
   const bool is_nameless = directory.identity().incarnation_high == 0 && directory.identity().incarnation_low == 0;
   return is_of_member(copy, directory.identity()) || (is_nameless && copy && *copy) ? std::move(copy)
                                                                                     : std::move(record);
@@ -73,15 +78,20 @@ Result<void> write_founding(const DataDirectory& directory, const paxos::Foundin
   return write_record(directory, record_name, state);
 }
 
-Result<std::optional<std::string>> scrub_founding(const DataDirectory& directory, const paxos::FoundingState& state) {
+Result<std::optional<std::string>> scrub_founding(const DataDirectory& directory, const paxos::FoundingState& state,
+                                                  bool had_copy) {
   std::optional<std::string> fault;
   for (const char* const name : {record_name, copy_name}) {
     const Result<std::optional<paxos::FoundingState>> read = read_record(directory, name);
     if (is_of_member(read, directory.identity())) {
       continue;
     }
-    if (!read || name == record_name) {
-      fault = read ? directory.founding_path() + " is gone, or is another cluster's" : read.error().message;
+    if (!read && is_environmental(read.error())) {
+      return std::unexpected(read.error());
+    }
+    if (!read || name == record_name || had_copy) {
+      fault = read ? fmt::format("{}/{} is gone, or is another cluster's", directory.paths().data, name)
+                   : read.error().message;
     }
     if (const Result<void> written = write_record(directory, name, state); !written) {
       return std::unexpected(written.error());

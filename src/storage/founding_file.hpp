@@ -20,6 +20,8 @@ Result<void> write_founding(const DataDirectory& directory, const paxos::Foundin
 
 // For a member, whose record never changes: makes sure that it stands in two files, reading both past the page cache.
 // Returns the damage that it has repaired; a missing copy is none. Errors: as write_founding().
-Result<std::optional<std::string>> scrub_founding(const DataDirectory& directory, const paxos::FoundingState& state);
+// A missing copy counts as a fault only if `had_copy`.
+Result<std::optional<std::string>> scrub_founding(const DataDirectory& directory, const paxos::FoundingState& state,
+                                                  bool had_copy = false);
 
 }  // namespace quorate::storage

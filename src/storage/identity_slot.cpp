@@ -27,13 +27,42 @@ constexpr std::size_t slot_mark_bytes = 15 * sizeof(std::uint64_t);
 constexpr std::uint64_t flag_final = 1;
 constexpr std::uint64_t flag_loss = 2;
 constexpr std::uint64_t flag_doubt = 4;  // The older field is set for a loss too, so that earlier releases see it.
+constexpr std::uint64_t flag_current = 8;
+constexpr std::uint64_t flag_unread = 16;
+constexpr std::size_t unread_at = mark_at + slot_mark_bytes;
+
+void encode_unread(std::string& out, const UnreadEnd& unread, std::uint64_t slot_checksum) {
+  formats::Packer packer{out};
+  for (const std::uint64_t number : {unread.segment, unread.mark.end, unread.mark.generation}) {
+    packer.write_fixed64(number);
+  }
+  for (const raft::LogId id : {unread.mark.last, unread.other_ceiling}) {
+    packer.write_fixed64(raw(id.term));
+    packer.write_fixed64(raw(id.index));
+  }
+  packer.write_fixed64(checksum(ByteView(out).substr(unread_at), slot_checksum));
+}
+
+bool decode_unread(ByteView bytes, std::uint64_t slot_checksum, UnreadEnd& unread) {
+  formats::Unpacker unpacker{bytes};
+  for (std::uint64_t* const number : {&unread.segment, &unread.mark.end, &unread.mark.generation}) {
+    *number = unpacker.read_fixed64();
+  }
+  for (raft::LogId* const id : {&unread.mark.last, &unread.other_ceiling}) {
+    id->term = Term{unpacker.read_fixed64()};
+    id->index = Index{unpacker.read_fixed64()};
+  }
+  const ByteView covered = bytes.substr(0, unpacker.position());
+  return unpacker.read_fixed64() == checksum(covered, slot_checksum);
+}
 
 void encode_mark(std::string& out, const IdentitySlot& slot, std::uint64_t slot_checksum) {
   const LogMark& mark = *slot.mark;
   const StoredLoss loss = slot.loss.value_or(StoredLoss{});
   formats::Packer packer{out};
   packer.write_fixed64((mark.is_final ? flag_final : 0) | (slot.loss ? flag_loss : 0) |
-                       (slot.is_in_doubt ? flag_doubt : 0));
+                       (slot.is_in_doubt ? flag_doubt : 0) | (mark.is_current ? flag_current : 0) |
+                       (loss.unread ? flag_unread : 0));
   packer.write_fixed64(raw(mark.hard_state.term));
   packer.write_fixed64(encoded(mark.hard_state.vote));
   for (const std::uint64_t number : {mark.end, mark.generation, loss.first_segment}) {
@@ -45,11 +74,14 @@ void encode_mark(std::string& out, const IdentitySlot& slot, std::uint64_t slot_
   }
   packer.write_fixed64(checksum(ByteView(out).substr(mark_at), slot_checksum));
   ensure(out.size() == mark_at + slot_mark_bytes, "the mark's fields have fixed widths");
+  if (loss.unread) {
+    encode_unread(out, *loss.unread, slot_checksum);
+  }
 }
 
 // False if the bytes are damaged. An earlier release leaves zeros there.
 bool decode_mark(ByteView bytes, std::uint64_t slot_checksum, IdentitySlot& slot) {
-  if (bytes.find_first_not_of('\0') == ByteView::npos) {
+  if (bytes.substr(0, slot_mark_bytes).find_first_not_of('\0') == ByteView::npos) {
     return true;
   }
   formats::Unpacker unpacker{bytes};
@@ -66,6 +98,11 @@ bool decode_mark(ByteView bytes, std::uint64_t slot_checksum, IdentitySlot& slot
     id->index = Index{unpacker.read_fixed64()};
   }
   mark.is_final = (flags & flag_final) != 0;
+  mark.is_current = (flags & flag_current) != 0;
+  if ((flags & flag_unread) != 0 &&
+      !decode_unread(bytes.substr(slot_mark_bytes), slot_checksum, loss.unread.emplace())) {
+    return false;
+  }
   slot.mark = mark;
   slot.loss = (flags & flag_loss) != 0 ? std::optional(loss) : std::nullopt;
   slot.is_in_doubt = (flags & flag_doubt) != 0;
@@ -142,7 +179,7 @@ Result<std::optional<IdentitySlot>> decode_slot(ByteView bytes, const std::strin
                    fmt::format("{} has format version {}, but this release supports up to {}: use a newer quorate",
                                path, version, extended_slot_version));
   }
-  return decode_mark(bytes.substr(mark_at, slot_mark_bytes), stored, slot) ? std::optional(slot) : std::nullopt;
+  return decode_mark(bytes.substr(mark_at), stored, slot) ? std::optional(slot) : std::nullopt;
 }
 
 raft::HardState later_of(const raft::HardState& a, const raft::HardState& b) {

@@ -36,15 +36,26 @@ struct LogMark {
   std::uint64_t generation = 0;  // Of that segment.
   raft::LogId last{};            // The log's last entry there.
   bool is_final = false;         // The server stopped cleanly, so nothing follows.
+  bool is_current = false;       // Every flush writes the mark, so nothing that follows was acknowledged.
 
   friend bool operator==(const LogMark&, const LogMark&) = default;
+};
+
+// The end of a log that a start could not read. With this a later start can judge it again.
+struct UnreadEnd {
+  std::uint64_t segment = 0;    // The log's newest one. 0: there is nothing to judge again.
+  LogMark mark{};               // Of that time. Only `end`, `generation` and `last` are stored.
+  raft::LogId other_ceiling{};  // The highest one of the other cuts in this repair.
+
+  friend bool operator==(const UnreadEnd&, const UnreadEnd&) = default;
 };
 
 // A start has cut damage out of the log, which is not complete again yet.
 struct StoredLoss {
   raft::LogId ceiling{};  // These two as in raft::Loss.
   raft::LogId configuration{};
-  std::uint64_t first_segment = 0;  // Of the new log. Earlier ones belong in the folder `salvage`.
+  std::uint64_t first_segment = 0;    // Of the new log. Earlier ones belong in the folder `salvage`.
+  std::optional<UnreadEnd> unread{};  // Empty if release 0.3.0 has recorded the loss.
 
   friend bool operator==(const StoredLoss&, const StoredLoss&) = default;
 };

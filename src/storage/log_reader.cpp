@@ -30,6 +30,10 @@ Result<SegmentFile> LogReader::open_segment(std::uint64_t sequence) {
   }
   found.bytes = reader->bytes();
   const auto header = formats::decode_segment_header(reader->view(0, formats::log_block_bytes));
+  if (!reader->access()) {
+    return std::unexpected(reader->access().error());
+  }
+  contents_.has_unreadable = contents_.has_unreadable || !reader->read_error().empty();
   if (!header && header.error().code == ErrorCode::unsupported) {
     return failure(ErrorCode::unsupported, fmt::format("{}: {}", found.path, header.error().message));
   }
@@ -337,11 +341,12 @@ Result<void> LogReader::read_segment(std::size_t at, std::size_t end) {
     const std::optional<formats::DecodedRecord> record = reader->record(offset_, segment.header->generation);
     if (!record || record->header.chain != chain_) {
       if (at + 1 < end && (follower == nullptr || begins_anew(*follower))) {
-        return {};  // Where this one ends is unknown, for the next one does not say it: that is reported, if it
-                    // matters.
+        // Where this one ends is unknown, for the next one does not say it: that is reported, if it matters.
+        return reader->access();
       }
       judge(segment, *reader, at + 1 == end);
-      return {};
+      contents_.has_unreadable = contents_.has_unreadable || !reader->read_error().empty();
+      return reader->access();
     }
     const std::uint64_t position = log_position(segment.sequence, offset_);
     const Index last_before = last_;
@@ -482,6 +487,9 @@ Result<void> LogReader::look_behind() {
       return std::unexpected(reader.error());
     }
     const Evidence evidence = search(*reader, formats::log_block_bytes, segment.header->generation);
+    if (!reader->access()) {
+      return reader->access();
+    }
     contents_.last_seen = std::max(contents_.last_seen, evidence.last_index);
     contents_.had_peers = contents_.had_peers || evidence.has_peers;
     term_behind_ = std::max(term_behind_, evidence.term);

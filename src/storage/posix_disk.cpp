@@ -20,20 +20,15 @@
 #include <unistd.h>
 #include <utility>
 
+#include "storage/disk_error.hpp"
+
 namespace quorate::storage {
 namespace {
 
 std::unexpected<Error> system_failure(std::string_view what, const std::string& path) {
   const int error = errno;
-  ErrorCode code = ErrorCode::io;
-  if (error == ENOSPC || error == EDQUOT || error == EFBIG) {
-    code = ErrorCode::no_space;
-  } else if (error == ENOENT) {
-    code = ErrorCode::not_found;
-  } else if (error == EEXIST) {
-    code = ErrorCode::invalid;
-  }
-  return failure(code, fmt::format("cannot {} {}: {}", what, path, std::generic_category().message(error)));
+  return failure(code_of_errno(error),
+                 fmt::format("cannot {} {}: {}", what, path, std::generic_category().message(error)));
 }
 
 class Descriptor {
@@ -277,7 +272,8 @@ Result<void> sync_name_of(const std::string& path) {
   const std::string parent = parent_of(path);
   const Descriptor descriptor{::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (descriptor.value() < 0) {
-    return {};  // Where this user may not read, no start of this user has made anything.
+    // Where this user may not read, no start of this user has made anything.
+    return errno == EACCES || errno == EPERM ? Result<void>{} : system_failure("open directory", parent);
   }
   // Nor on a read-only file system, or on one whose directories know no sync.
   if (::fsync(descriptor.value()) != 0 && errno != EROFS && errno != EINVAL) {
@@ -388,7 +384,7 @@ Result<bool> PosixDisk::exists(const std::string& path) {
 
 bool PosixDisk::is_shared(const std::string& path) {
   struct stat status{};
-  return ::lstat(path.c_str(), &status) == 0 && status.st_nlink > 1;
+  return ::lstat(path.c_str(), &status) == 0 ? status.st_nlink > 1 : errno != ENOENT && errno != ENOTDIR;
 }
 
 // Where the file system keeps no such time copies are not noticed: inode numbers are soon another file's, or change
@@ -461,9 +457,12 @@ bool is_same_directory(const std::string& one, const std::string& other) {
 }
 
 Result<std::unique_ptr<File>> PosixDisk::lock(const std::string& path) {
+  const auto failed = [](const Error& error) {  // Here `busy` means that another process has the lock.
+    return failure(error.code == ErrorCode::busy ? ErrorCode::io : error.code, error.message);
+  };
   auto descriptor = open_lock(path);
   if (!descriptor) {
-    return std::unexpected(descriptor.error());
+    return failed(descriptor.error());
   }
   const auto busy = [&path] {
     return failure(
@@ -473,7 +472,7 @@ Result<std::unique_ptr<File>> PosixDisk::lock(const std::string& path) {
   };
   // An open file description holds it: a second open in this very process is refused too, and a crash releases it.
   if (::flock(descriptor->value(), LOCK_EX | LOCK_NB) != 0) {
-    return errno == EWOULDBLOCK ? busy() : system_failure("lock", path);
+    return errno == EWOULDBLOCK ? busy() : failed(system_failure("lock", path).error());
   }
   if (is_directory(*descriptor)) {
     return std::make_unique<PosixFile>(std::move(*descriptor), path);

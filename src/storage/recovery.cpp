@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/ensure.hpp"
+#include "storage/disk_error.hpp"
 #include "storage/install.hpp"
 #include "storage/log_reader.hpp"
 
@@ -95,9 +96,20 @@ std::uint64_t starts_in(const formats::SnapshotHeader& header, const Identity& i
   return starts;
 }
 
-// What keeps a snapshot from being used, but not the start: the older one and the log may have everything.
-bool is_damage(const Error& error) {
-  return error.code == ErrorCode::corrupt || error.code == ErrorCode::invalid || error.code == ErrorCode::io;
+bool is_salvaged(const DataDirectory& directory, const SnapshotFile& file) {
+  return file.path.starts_with(directory.salvaged_snapshot_directory() + "/");
+}
+
+// what an unfinished repair has set aside counts again if it verifies, unless its loss was accepted.
+Result<std::vector<SnapshotFile>> list_revivable(DataDirectory& directory) {
+  if (!directory.loss()) {
+    return std::vector<SnapshotFile>{};
+  }
+  const Result<std::uint64_t> accepted = directory.accepted_before();
+  if (!accepted) {
+    return std::unexpected(accepted.error());
+  }
+  return *accepted == 0 ? list_salvaged_snapshots(directory) : std::vector<SnapshotFile>{};
 }
 
 // All that could be loaded, newest first; of the same index the installed one stands before the finished one.
@@ -110,7 +122,40 @@ Result<std::vector<SnapshotFile>> list_loadable(DataDirectory& directory) {
   std::vector<SnapshotFile> files;
   std::ranges::merge(*installs, *finished, std::back_inserter(files), std::ranges::greater{}, &SnapshotFile::index,
                      &SnapshotFile::index);
-  return files;
+  const auto salvaged = list_revivable(directory);
+  if (!salvaged) {
+    return std::unexpected(salvaged.error());
+  }
+  std::vector<SnapshotFile> all;
+  std::ranges::merge(files, *salvaged, std::back_inserter(all), std::ranges::greater{}, &SnapshotFile::index,
+                     &SnapshotFile::index);
+  return all;
+}
+
+// Notes why a snapshot has not loaded. An error if no other one may be tried.
+Result<void> pass_over(const DataDirectory& directory, const SnapshotFile& file, const Error& error,
+                       Recovery& recovery) {
+  if (is_environmental(error)) {
+    recovery.obstacle = error;
+    return {};
+  }
+  if (!is_damage(error)) {
+    return std::unexpected(error);
+  }
+  recovery.has_unreadable = recovery.has_unreadable || is_unreadable(error);
+  if (!is_salvaged(directory, file)) {
+    recovery.damage.push_back(
+        Damage{.kind = Damage::Kind::bad_snapshot,
+               // A restored directory has no log yet that could show a gap.
+               .stops_start = directory.newest_segment() == 0 && !recovery.snapshot,
+               .file = file.path,
+               .offset = 0,
+               .index = file.index,
+               .explanation = fmt::format(
+                   "the snapshot {} ({}); an older one and the log after it are used in its place, if there is one",
+                   is_unreadable(error) ? "cannot be read" : "is corrupt", error.message)});
+  }
+  return {};
 }
 
 // Newest valid snapshot; if damaged or not readable, the older one.
@@ -136,6 +181,9 @@ Result<void> load_newest(DataDirectory& directory, const std::vector<SnapshotFil
   recovery.is_incomplete = directory.loss().has_value();
   bool delivered = false;
   for (const SnapshotFile& file : files) {
+    if (recovery.snapshot && is_salvaged(directory, file)) {
+      continue;
+    }
     if (recovery.snapshot && !options.everything) {
       if (auto own = look_at_spare(directory, file); !own) {
         return own;
@@ -143,20 +191,14 @@ Result<void> load_newest(DataDirectory& directory, const std::vector<SnapshotFil
       continue;
     }
     auto header = load_snapshot(directory, file, watched, executor);
-    if (!header && !is_damage(header.error())) {
-      return std::unexpected(header.error());
+    if (header && is_salvaged(directory, file) && is_foreign(*header, directory.identity())) {
+      header = failure(ErrorCode::invalid, "it belongs to another cluster");
     }
     if (!header) {
       delivered = delivered || !recovery.snapshot;
-      recovery.damage.push_back(
-          Damage{.kind = Damage::Kind::bad_snapshot,
-                 .stops_start = false,
-                 .file = file.path,
-                 .offset = 0,
-                 .index = file.index,
-                 .explanation = fmt::format(
-                     "the snapshot {} ({}); an older one and the log after it are used in its place, if there is one",
-                     header.error().code == ErrorCode::io ? "cannot be read" : "is corrupt", header.error().message)});
+      if (auto noted = pass_over(directory, file, header.error(), recovery); !noted) {
+        return noted;
+      }
       continue;
     }
     if (auto own = refuse_foreign(directory, file, *header); !own) {
@@ -167,6 +209,7 @@ Result<void> load_newest(DataDirectory& directory, const std::vector<SnapshotFil
       recovery.log.recovered.time = time;
       recovery.feature_level = header->feature_level;
       recovery.snapshot = file;
+      recovery.is_snapshot_salvaged = is_salvaged(directory, file);
       recovery.header = std::move(*header);
     }
   }
@@ -177,7 +220,7 @@ Result<void> load_newest(DataDirectory& directory, const std::vector<SnapshotFil
 }
 
 bool is_installing(const DataDirectory& directory, const SnapshotFile& file) {
-  return file.path != snapshot_path(directory, file.index);
+  return file.path == install_path(directory, file.index);
 }
 
 // Where the state will stand if the newest snapshot loads. Nothing: its beginning tells already that it will not.
@@ -256,6 +299,11 @@ Result<Recovery> recover(DataDirectory& directory, const formats::SnapshotSink& 
   recovery.starts = std::max(recovery.starts, recovery.log.starts);
   recovery.feature_level = std::max(recovery.feature_level, recovery.log.feature_level);
   recovery.damage.insert(recovery.damage.end(), recovery.log.damage.begin(), recovery.log.damage.end());
+  recovery.has_unreadable = recovery.has_unreadable || recovery.log.has_unreadable;
+  if (recovery.obstacle &&
+      (options.everything || !recovery.snapshot || !recovery.may_start() || recovery.is_incomplete)) {
+    return std::unexpected(*recovery.obstacle);
+  }
   return recovery;
 }
 

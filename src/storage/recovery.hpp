@@ -59,6 +59,7 @@ struct LogContents {
   std::vector<std::uint64_t> cut_off;
   std::uint64_t first_segment = 0;  // Reading began there; 0: no segment reaches the snapshot.
   std::optional<LogMark> mark;      // Unless the log is newer than the identity file.
+  bool has_unreadable = false;      // The device did not return some block, which may pass.
 };
 
 struct RecoverOptions {
@@ -79,6 +80,10 @@ struct Recovery {
   std::uint32_t feature_level = 0;  // The highest one that snapshot or log name.
 
   bool is_incomplete = false;  // An earlier start has cut damage out of the log, and its repair is not over.
+  bool is_snapshot_salvaged = false;  // That start has moved `snapshot` to the folder `salvage`, and it verifies now.
+  bool has_unreadable = false;        // As in LogContents, for the snapshots too.
+  // Why a newer snapshot could not be opened. The older one and the log give the same state.
+  std::optional<Error> obstacle;
 
   // False: damage may have cost acknowledged entries, so the log cannot be continued as it is.
   [[nodiscard]] bool may_start() const;
@@ -89,7 +94,7 @@ struct Recovery {
 
 // Reads without changing anything, the log beside the snapshot where the executor has threads;
 // DataDirectory::begin_start(recovery.starts) is the first write, and then Wal::open(recovery.log.position). Errors are
-// what kept it from reading: io, invalid (a snapshot of another
+// what kept it from reading: those of the environment, io, invalid (a snapshot of another
 // cluster or server), unsupported (R-121: anything in a header, an entry or an item that a newer version wrote). What
 // it found wrong is in `damage`; entries that are handed out can be carried out (formats::ContentFormat).
 Result<Recovery> recover(DataDirectory& directory, const formats::SnapshotSink& sink, const Executor& executor,

@@ -7,6 +7,7 @@
 
 #include "base/ensure.hpp"
 #include "base/text.hpp"
+#include "storage/disk_error.hpp"
 
 namespace quorate::storage {
 namespace {
@@ -104,6 +105,9 @@ Result<void> sync_newest_segment(const DataDirectory& directory) {
 Result<void> prewrite(DataDirectory& directory, const std::string& path, std::uint64_t bytes) {
   Disk& disk = directory.disk();
   const std::string temporary = path + ".tmp";
+  if (disk.exists(temporary).value_or(false)) {
+    (void)disk.remove(temporary);  // A failed attempt could not remove it. If it stays, the next call says so.
+  }
   auto file = disk.open(temporary, Disk::Open::create_new);
   if (!file) {
     return std::unexpected(file.error());
@@ -121,7 +125,11 @@ Result<void> prewrite(DataDirectory& directory, const std::string& path, std::ui
     (void)disk.remove(temporary);
     return made;
   }
-  return disk.sync_directory(directory.log_directory());
+  made = disk.sync_directory(directory.log_directory());
+  if (!made && is_environmental(made.error())) {
+    (void)disk.remove(path);  // The next attempt makes another one.
+  }
+  return made;
 }
 
 Result<void> lengthen(DataDirectory& directory, const Spare& spare, std::uint64_t bytes) {
@@ -151,7 +159,7 @@ Result<void> clear_spare(DataDirectory& directory, const Spare& spare) {
     done = done ? write_zeros(**file, 0, beginning.size()) : done;
   }
   (*file)->forget_contents();
-  return done || done.error().code == ErrorCode::no_space ? Result<void>{} : done;
+  return done;
 }
 
 void SegmentWriter::lay(std::string& buffer, ByteView payload, std::optional<raft::LogId> follows) {

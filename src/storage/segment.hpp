@@ -58,8 +58,8 @@ Result<void> sync_newest_segment(const DataDirectory& directory);
 Result<void> prewrite(DataDirectory& directory, const std::string& path, std::uint64_t bytes);
 // Adds so many zeros to such a file, durably. no_space leaves it as it was.
 Result<void> lengthen(DataDirectory& directory, const Spare& spare, std::uint64_t bytes);
-// Overwrites a spare with zeros, durably, unless it is blank. Its beginning tells, because that is cleared last. A
-// copy-on-write file system without space leaves it as it is.
+// Overwrites a spare with zeros, durably, unless it is blank. Its beginning tells, because that is cleared last. After
+// an error it must not become a segment, because its old records would look like damage after a crash.
 Result<void> clear_spare(DataDirectory& directory, const Spare& spare);
 
 // The open end of the log: where the next record goes and what it must say.

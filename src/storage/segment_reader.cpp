@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <span>
 
+#include "storage/disk_error.hpp"
+
 namespace quorate::storage {
 
 Result<SegmentReader> SegmentReader::open(Disk& disk, std::string path, std::size_t chunk_bytes, bool is_uncached) {
@@ -58,6 +60,9 @@ std::size_t SegmentReader::read(std::uint64_t offset, std::span<char> into) {
     }
     if (!got) {
       std::ranges::fill(into.subspan(at, bytes), '\xFF');
+      if (!is_unreadable(got.error())) {
+        access_ = std::unexpected(got.error());
+      }
       if (read_error_.empty()) {
         read_error_ = fmt::format("the block at offset {} cannot be read: {}", offset + at, got.error().message);
       }

@@ -36,6 +36,8 @@ class SegmentReader {
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }  // Of the file, when it was opened.
   // The error of the first block that could not be read; empty if there was none.
   [[nodiscard]] const std::string& read_error() const { return read_error_; }
+  // An error if the environment has refused a read. Nothing may then be concluded from what was read.
+  [[nodiscard]] const Result<void>& access() const { return access_; }
   // Whether the file still has its name.
   [[nodiscard]] bool is_in_place() const { return file_->is_at(path_).value_or(true); }
 
@@ -54,6 +56,7 @@ class SegmentReader {
   std::unique_ptr<File> file_;
   bool is_uncached_;
   std::string read_error_;
+  Result<void> access_;
   std::uint64_t bytes_;
   std::size_t chunk_bytes_;
   std::string buffer_;

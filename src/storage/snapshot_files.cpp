@@ -5,6 +5,7 @@
 #include "base/ensure.hpp"
 #include "base/text.hpp"
 #include "storage/backup_file.hpp"
+#include "storage/disk_error.hpp"
 #include "storage/install.hpp"
 #include "storage/posix_disk.hpp"
 #include "storage/snapshots.hpp"
@@ -104,7 +105,9 @@ Result<std::string> SnapshotReader::read(std::uint64_t offset, std::size_t bytes
   Result<std::size_t> got = std::size_t{0};
   // libstdc++ 12 hands the callback the grown capacity, not the size that was asked for.
   into.resize_and_overwrite(bytes, [&](char* data, std::size_t /*size*/) {
-    got = is_uncached_ ? handle_->read_uncached(offset, {data, bytes}) : handle_->read(offset, {data, bytes});
+    got = try_twice([&] {
+      return is_uncached_ ? handle_->read_uncached(offset, {data, bytes}) : handle_->read(offset, {data, bytes});
+    });
     return got ? *got : std::size_t{0};
   });
   if (!got) {
@@ -277,8 +280,9 @@ Result<formats::SnapshotHeader> load_opened(Result<SnapshotReader> reader, const
   return reader->header();
 }
 
-Result<std::vector<SnapshotFile>> list_files(DataDirectory& directory, std::string_view suffix) {
-  const auto names = directory.names_in(directory.snapshot_directory());
+Result<std::vector<SnapshotFile>> list_files(DataDirectory& directory, const std::string& folder,
+                                             std::string_view suffix) {
+  const auto names = directory.names_in(folder);
   if (!names) {
     return std::unexpected(names.error());
   }
@@ -288,7 +292,7 @@ Result<std::vector<SnapshotFile>> list_files(DataDirectory& directory, std::stri
     if (!index) {
       continue;
     }
-    const std::string path = directory.snapshot_directory() + "/" + name;
+    const std::string path = fmt::format("{}/{}", folder, name);
     // One that cannot even be opened is listed too: what is wrong with it is for its reader to say, who then takes an
     // older one.
     const auto handle = directory.disk().open(path, Disk::Open::existing);
@@ -310,7 +314,18 @@ std::uint64_t bytes_of(const std::vector<SnapshotFile>& snapshots) {
 }
 
 Result<std::vector<SnapshotFile>> list_snapshots(DataDirectory& directory) {
-  return list_files(directory, snapshot_suffix);
+  return list_files(directory, directory.snapshot_directory(), snapshot_suffix);
+}
+
+Result<std::vector<SnapshotFile>> list_salvaged_snapshots(DataDirectory& directory) {
+  auto files = list_files(directory, directory.salvaged_snapshot_directory(), snapshot_suffix);
+  const auto installs = list_files(directory, directory.salvaged_snapshot_directory(), install_suffix);
+  if (!files || !installs) {
+    return files ? installs : files;
+  }
+  files->insert(files->end(), installs->begin(), installs->end());
+  std::ranges::sort(*files, std::ranges::greater{}, &SnapshotFile::index);
+  return files;
 }
 
 std::string snapshot_path(const DataDirectory& directory, Index index) {
@@ -322,7 +337,7 @@ std::string install_path(const DataDirectory& directory, Index index) {
 }
 
 Result<std::vector<SnapshotFile>> list_installs(DataDirectory& directory) {
-  return list_files(directory, install_suffix);
+  return list_files(directory, directory.snapshot_directory(), install_suffix);
 }
 
 Result<void> finish_install(DataDirectory& directory, Index index) {
@@ -432,7 +447,7 @@ SnapshotKeeper::Trust SnapshotKeeper::judge(const SnapshotFile& file) {
   const auto loaded = load_snapshot(*directory_, file, {}, {});
   if (loaded) {
     trust = Trust::good;
-  } else if (loaded.error().code == ErrorCode::corrupt || loaded.error().code == ErrorCode::invalid) {
+  } else if (is_damage(loaded.error()) && !is_unreadable(loaded.error())) {
     trust = Trust::bad;
   }
   return trust;  // Unknown: it could not be read now.
@@ -499,7 +514,7 @@ Result<Purged> SnapshotKeeper::purge(std::size_t retain) {
   if (!surplus.empty()) {
     if (auto synced = directory_->disk().sync_directory(directory_->snapshot_directory()); !synced) {
       // Somebody may have removed the directory. The disk is not to blame then, and the next snapshot makes it again.
-      failed_sync_ = failed_sync_ || synced.error().code != ErrorCode::not_found;
+      failed_sync_ = failed_sync_ || (synced.error().code != ErrorCode::not_found && !is_environmental(synced.error()));
       return std::unexpected(synced.error());
     }
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "storage/disk_error.hpp"
 #include "storage/install.hpp"
 #include "storage/segment.hpp"
 #include "storage/snapshots.hpp"
@@ -96,6 +97,9 @@ Result<void> SnapshotWriter::State::begin() {
   if (auto held = directory->still_holds(directory->identity_path()); !held) {
     return held;
   }
+  if (auto placed = directory->check_in_place(); !placed) {
+    return placed;
+  }
   // An attempt of this very process that failed may have left its file; if it cannot go, the next one cannot be made.
   if (const auto left = disk.exists(temporary); left && *left) {
     (void)disk.remove(temporary);
@@ -146,6 +150,7 @@ Result<void> SnapshotWriter::State::finish() {
       return synced;
     }
   }
+  const bool replaces_one = directory->disk().exists(path).value_or(true);
   if (auto renamed = directory->disk().rename(temporary, path); !renamed) {
     return was_removed(renamed.error()) ? removed(temporary) : renamed;
   }
@@ -153,7 +158,10 @@ Result<void> SnapshotWriter::State::finish() {
   if (auto synced = directory->disk().sync_directory(directory->snapshot_directory()); !synced) {
     // Its name may never reach the disk, so nobody may find the file and let go of the log for its sake; if the
     // name is on the disk after all, the file behind it is whole.
-    (void)directory->disk().remove(path);
+    // But the log may have been released for the one that it has replaced.
+    if (!replaces_one && directory->disk().remove(path) && is_environmental(synced.error())) {
+      return synced;
+    }
     return was_removed(synced.error()) ? removed(path) : failure(ErrorCode::io, synced.error().message);
   }
   finished = true;

@@ -32,6 +32,8 @@ struct SnapshotFile {
 
 // The files that bear a snapshot's name, newest first. Whether they are whole is for load or verify to say.
 Result<std::vector<SnapshotFile>> list_snapshots(DataDirectory& directory);
+// The same for those that a start has moved to the folder `salvage`.
+Result<std::vector<SnapshotFile>> list_salvaged_snapshots(DataDirectory& directory);
 [[nodiscard]] std::uint64_t bytes_of(const std::vector<SnapshotFile>& snapshots);
 
 // Reads the whole file and delivers its blocks; an error (corrupt: a block, the footer, the digest, or the sink's own)
@@ -81,9 +83,9 @@ class SnapshotWriter {
   [[nodiscard]] bool has_work() const;
   // One block, or the finish (footer, sync, rename, sync of the directory). Called by one thread at a time, which may
   // be another than the one that adds. False when everything is on disk under its name. After an error the snapshot is
-  // lost, nothing of it is left on the disk, and the writer is to be destroyed. After no_space or refused,
-  // which means that no file could be made, the server goes on; any other error is a failed write or sync, and final
-  //
+  // lost, nothing of it is left on the disk, and the writer is to be destroyed. After an error of the environment
+  // or refused, which means that no file could be made, the server goes on; any other error is a failed write
+  // or sync, and final.
   Result<bool> work();
 
  private:

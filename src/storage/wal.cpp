@@ -7,6 +7,7 @@
 #include "base/ensure.hpp"
 #include "formats/disk/log_format.hpp"
 #include "formats/entry/batch.hpp"
+#include "storage/disk_error.hpp"
 #include "storage/wal_state.hpp"
 
 namespace quorate::storage {
@@ -171,7 +172,8 @@ Result<void> Wal::Flush::run(std::function<void()> on_sync) {
 raft::PersistToken Wal::finish(Flush&& flush) {
   ensure(flush.job_ != nullptr, "a flush is finished once");
   std::unique_ptr<Flush::Job> job = std::move(flush.job_);
-  if (job->error && job->error->code != ErrorCode::no_space) {
+  if (job->error && job->error->code != ErrorCode::no_space &&
+      !(job->kind == Flush::Job::Kind::housekeeping && is_environmental(*job->error))) {
     state_->dead = true;
   }
   switch (job->kind) {
@@ -394,7 +396,7 @@ void Wal::State::finish_housekeeping(Flush::Job& job) {
   }
   growth_max = job.growth_max;
   // One that was recycled serves as well as the one that found no space.
-  spare_failed = lacks_files() && (spare_failed || job.error.has_value());
+  spare_failed = lacks_files() && (spare_failed || (job.error && job.error->code == ErrorCode::no_space));
   // Less room than a spare takes may be enough for what waits.
   blocked = false;
 }

@@ -151,7 +151,8 @@ class Wal {
   // Housekeeping: segments that were released go, and a spare segment is prewritten so that rolling over never waits.
   // Its run() is slow, so it belongs to a background thread, not to the one that flushes; a flush may be under way
   // meanwhile. nullopt: nothing to do, or one is under way. Its no_space is the disk-full signal, its success
-  // clears it; while low_on_space() it is worth asking about once a second.
+  // clears it; while low_on_space() it is worth asking about once a second. So it is after another error of the
+  // environment.
   [[nodiscard]] std::optional<Flush> take_spare_job();
 
   // How far the log is durable, for DataDirectory::advance_mark(). Empty with forceSync=no.

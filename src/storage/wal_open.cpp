@@ -32,11 +32,14 @@ Result<void> Wal::State::adopt_spares() {
       continue;
     }
     const std::string path = directory->log_directory() + "/" + name;
+    const auto drop = [&] {
+      lost_reserve = lost_reserve || name == reserve_name;
+      return disk.remove(path);
+    };
     if (disk.is_shared(path)) {
-      if (auto removed = disk.remove(path); !removed) {
+      if (auto removed = drop(); !removed) {
         return removed;
       }
-      lost_reserve = lost_reserve || name == reserve_name;
       continue;
     }
     auto file = disk.open(path, Disk::Open::existing);
@@ -48,9 +51,10 @@ Result<void> Wal::State::adopt_spares() {
       return std::unexpected(bytes.error());
     }
     if (auto cleared = clear_spare(*directory, Spare{path, *bytes}); !cleared) {
-      return cleared;
-    }
-    if (name == reserve_name) {
+      if (cleared.error().code != ErrorCode::no_space || !drop()) {
+        return cleared;
+      }
+    } else if (name == reserve_name) {
       reserve = Spare{path, *bytes};
     } else {
       spares.push_back(Spare{path, *bytes});
@@ -217,7 +221,8 @@ Result<void> Wal::State::record_first_mark(const Position& position) {
                        .configuration = position.configuration,
                        .end = log_position(writer.sequence, writer.offset - marker_bytes),
                        .generation = writer.generation,
-                       .last = {.term = position.last_term, .index = position.last_index}});
+                       .last = {.term = position.last_term, .index = position.last_index},
+                       .is_current = config.force_sync && directory->needs_current_mark()});
   return directory->record_mark(flushed.mark, true);
 }
 

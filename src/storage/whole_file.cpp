@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "storage/disk_error.hpp"
+
 namespace quorate::storage {
 namespace {
 
@@ -51,15 +53,25 @@ Result<std::unique_ptr<File>> write_whole_file(Disk& disk, const std::string& di
     return std::unexpected(renamed.error());
   }
   if (auto synced = disk.sync_directory(directory); !synced) {
-    return std::unexpected(synced.error());
+    return failure(ErrorCode::io, synced.error().message);  // Either file may have the name after a crash.
   }
   return file;
 }
 
-bool holds_text(Disk& disk, const std::string& path, const std::string& text) {
-  const auto file = disk.open(path, Disk::Open::existing);
-  std::string bytes(text.size() + 1, '\0');
-  return file && bytes.substr(0, (*file)->read(0, bytes).value_or(0)) == text;
+Result<std::optional<std::string>> read_small_file(Disk& disk, const std::string& path, std::size_t bytes_max) {
+  return try_twice([&]() -> Result<std::optional<std::string>> {
+    const auto file = disk.open(path, Disk::Open::existing);
+    if (!file && file.error().code == ErrorCode::not_found) {
+      return std::nullopt;
+    }
+    std::string bytes(bytes_max, '\0');
+    const Result<std::size_t> got = file ? (*file)->read(0, bytes) : std::unexpected(file.error());
+    if (!got) {
+      return std::unexpected(got.error());
+    }
+    bytes.resize(*got);
+    return bytes;
+  });
 }
 
 Result<void> copy_file(Disk& disk, const std::string& from, const std::string& to) {
@@ -80,8 +92,10 @@ Result<void> copy_file(Disk& disk, const std::string& from, const std::string& t
 }
 
 Result<void> move_file(Disk& disk, const std::string& from, const std::string& to) {
-  if (disk.rename(from, to)) {
-    return {};
+  // A rename that reports an error may have taken effect, and then `to` is the only copy.
+  if (auto renamed = disk.rename(from, to);
+      renamed || is_environmental(renamed.error()) || !disk.exists(from).value_or(false)) {
+    return renamed;
   }
   if (const auto begun = disk.exists(to); begun && *begun) {
     (void)disk.remove(to);  // A crash has cut a copy short.

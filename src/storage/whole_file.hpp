@@ -2,7 +2,9 @@
 
 // A small file that is written as a whole: after a crash the old one stands there or the new one.
 
+#include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/bytes.hpp"
@@ -11,12 +13,13 @@
 
 namespace quorate::storage {
 
-// Durable, name and all, when it returns; the new file stays open. Any error is final, but for no_space.
+// Durable, name and all, when it returns; the new file stays open. After an error of the environment the old file is in
+// place. Any other error is final.
 Result<std::unique_ptr<File>> write_whole_file(Disk& disk, const std::string& directory, const std::string& name,
                                                ByteView bytes);
 
-// Whether the file can be read, and holds exactly this text.
-[[nodiscard]] bool holds_text(Disk& disk, const std::string& path, const std::string& text);
+// The file's first `bytes_max` bytes; empty if there is no such file.
+Result<std::optional<std::string>> read_small_file(Disk& disk, const std::string& path, std::size_t bytes_max);
 
 // To a new file, whose name is not durable yet. An error leaves none behind.
 Result<void> copy_file(Disk& disk, const std::string& from, const std::string& to);

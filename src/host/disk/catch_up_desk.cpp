@@ -5,6 +5,8 @@
 #include <memory>
 #include <utility>
 
+#include "storage/disk_error.hpp"
+
 namespace quorate::host {
 
 namespace {
@@ -133,7 +135,7 @@ void CatchUpDesk::write_snapshot(raft::SnapshotWrite&& part) {
 void CatchUpDesk::wrote(const raft::SnapshotId& id, const Result<std::uint64_t>& stored) {
   if (stored) {
     tools_.node.core().snapshot_stored(id, *stored);
-  } else if (stored.error().code == ErrorCode::invalid || stored.error().code == ErrorCode::no_space) {
+  } else if (stored.error().code == ErrorCode::invalid || storage::is_environmental(stored.error())) {
     if (!refusal_ || refusal_->id != id) {  // The parts that were queued behind a failed one fail too.
       put_off(id, stored.error(), false);
     }

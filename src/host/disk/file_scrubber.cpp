@@ -37,6 +37,7 @@ FileScrubber::Slice FileScrubber::read_slice(bool is_first) {
   }
   slice.bytes = scan_->step(options_.scrub_bytes_a_second, slice.found);
   slice.is_last = scan_->is_done();
+  slice.obstacle = slice.obstacle ? slice.obstacle : scan_->obstacle();
   return slice;
 }
 
@@ -47,20 +48,32 @@ void FileScrubber::scrub_small_files(Slice& slice) {
       slice.rewritten.push_back(**fault);
     } else if (!fault && fault.error().code == ErrorCode::io) {
       slice.failure = fault.error();
+    } else if (!fault) {
+      slice.obstacle = fault.error();
     }
   };
   note(directory.scrub_identity());
+  if (slice.failure || slice.obstacle) {
+    return;  // The directory may be another one.
+  }
   if (!founding_) {
     founding_ = storage::read_founding(directory).value_or(std::nullopt);
   }
   if (founding_ && founding_->cluster) {
-    note(storage::scrub_founding(directory, *founding_));
+    note(storage::scrub_founding(directory, *founding_, has_founding_copy_));
+    has_founding_copy_ = has_founding_copy_ || !slice.obstacle;
   }
 }
 
 void FileScrubber::take(const Slice& slice) {
   is_reading_ = false;
   failed_ = slice.failure;
+  if (failed_) {
+    return;
+  }
+  if (slice.obstacle && !std::exchange(is_hindered_, true) && !was_hindered_) {
+    options_.logger.warning("scrubbing cannot check a file now, and will try again: " + slice.obstacle->message);
+  }
   stats_.file_bytes += slice.bytes;
   for (const std::string& fault : slice.rewritten) {
     options_.logger.error(
@@ -76,7 +89,8 @@ void FileScrubber::take(const Slice& slice) {
   next_slice_ = after_ms(now, std::max<std::int64_t>(extra_seconds, 0) * 1000);
   if (slice.is_last) {
     scan_.reset();
-    ++stats_.file_passes;
+    was_hindered_ = std::exchange(is_hindered_, false);
+    stats_.file_passes += was_hindered_ ? 0U : 1U;
     next_slice_ = after_us(now, std::max(options_.scrub_pause_ms * 1000, pause_a_pass * elapsed_us(pass_began_, now)));
   }
 }

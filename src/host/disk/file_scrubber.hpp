@@ -40,6 +40,7 @@ class FileScrubber {
     std::uint64_t bytes = 0;
     std::vector<storage::BadFile> found;
     std::vector<std::string> rewritten;  // What was wrong with small files.
+    std::optional<Error> obstacle;       // Why a file could not be checked.
     std::optional<Error> failure;
     bool is_last = false;
   };
@@ -63,6 +64,9 @@ class FileScrubber {
   RepairStats& stats_;
   std::optional<storage::FileScan> scan_;         // The worker's while a slice is being read.
   std::optional<paxos::FoundingState> founding_;  // The worker's.
+  bool has_founding_copy_ = false;                // The scrubbing thread has seen or written it.
+  bool is_hindered_ = false;                      // This pass has skipped a file,
+  bool was_hindered_ = false;                     // and so has the one before.
   bool is_reading_ = false;
   MonoTime pass_began_{};
   MonoTime next_slice_{};

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/ensure.hpp"
+#include "storage/disk_error.hpp"
 
 namespace quorate::host {
 
@@ -138,17 +139,19 @@ void LogWriter::take_back(storage::Wal::Flush&& flush, const Outcome& outcome) {
                     outcome.took_us / 1000));
   }
   judge_space(outcome.result);
-  if (!disk_full_) {
-    keep_house();  // On a full disk tick() asks, once a second.
+  if (!disk_full_ && !is_put_off_) {
+    keep_house();  // Otherwise tick() asks, once a second.
   }
 }
 
 void LogWriter::keep_house() {
   std::optional<storage::Wal::Flush> job = wal_.take_spare_job();
   if (!job) {
+    is_put_off_ = is_put_off_ && is_keeping_house_;
     judge_space({});  // Nothing is missing any more, perhaps.
     return;
   }
+  is_keeping_house_ = true;
   environment_.run_on(DiskThread::segments, [this, job = std::move(*job)]() mutable {
     Result<void> result = job.run();
     environment_.run_on_loop(
@@ -158,9 +161,14 @@ void LogWriter::keep_house() {
 
 void LogWriter::kept_house(storage::Wal::Flush&& job, const Result<void>& result) {
   (void)wal_.finish(std::move(job));
-  if (!result && result.error().code != ErrorCode::no_space) {
+  is_keeping_house_ = false;
+  if (!result && !storage::is_environmental(result.error())) {
     failed_ = result.error();
     return;
+  }
+  const bool was_put_off = std::exchange(is_put_off_, !result && !wal_.low_on_space());
+  if (is_put_off_ && !was_put_off) {
+    options_.logger.warning("cannot prepare or release log segments; retrying every second: " + result.error().message);
   }
   judge_space(result);
   if (result) {
@@ -201,7 +209,7 @@ void LogWriter::close_segment() {
 }
 
 void LogWriter::tick() {
-  if (disk_full_ && !failed_) {
+  if ((disk_full_ || is_put_off_) && !failed_) {
     keep_house();
   }
   if (is_full_told_ && !disk_full_ && ++ticks_with_space_ == ticks_until_told) {

@@ -87,6 +87,8 @@ class LogWriter {
   MonoTime quick_since_{};                    // When a flush in the loop is allowed again.
   raft::PersistToken durable_{};
   bool has_synced_ = false;  // Since take_durable().
+  bool is_keeping_house_ = false;
+  bool is_put_off_ = false;  // The environment has refused the latest housekeeping.
   bool disk_full_ = false;
   bool may_wait_ = true;       // As it was said last.
   bool is_full_told_ = false;  // To whoever reads the server's log.

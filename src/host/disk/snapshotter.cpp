@@ -7,6 +7,7 @@
 
 #include "base/ensure.hpp"
 #include "formats/disk/snapshot_format.hpp"
+#include "storage/disk_error.hpp"
 
 namespace quorate::host {
 
@@ -25,7 +26,7 @@ constexpr std::int64_t wait_full_ms_max = 20'000;  // Room may come at any time,
 
 // A failed write or sync, unlike a lack of space or of permission.
 bool is_final(const Error& error) {
-  return error.code != ErrorCode::no_space && error.code != ErrorCode::refused;
+  return !storage::is_environmental(error) && error.code != ErrorCode::refused;
 }
 
 }  // namespace

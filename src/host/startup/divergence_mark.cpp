@@ -21,10 +21,12 @@ struct Note {
   std::optional<std::uint64_t> number;
 };
 
-Note read_note(storage::Disk& disk, const std::string& path, std::string_view word) {
-  std::string text(note_bytes_max, '\0');
-  const auto file = disk.open(path, storage::Disk::Open::existing);
-  text.resize(file ? (*file)->read(0, text).value_or(0) : 0);
+Result<Note> read_note(storage::Disk& disk, const std::string& path, std::string_view word) {
+  const Result<std::optional<std::string>> read = storage::read_small_file(disk, path, note_bytes_max);
+  if (!read || !*read) {
+    return read ? failure(ErrorCode::not_found, path + " does not exist") : std::unexpected(read.error());
+  }
+  const std::string& text = **read;
   Note note{.reason = text.substr(0, text.find('\n')), .number = std::nullopt};
   const std::string start = fmt::format("{}\n{} ", note.reason, word);
   if (std::uint64_t number = 0;
@@ -67,8 +69,13 @@ Result<Remedy> mark_diverged(const storage::DataDirectory& directory, const node
 
 std::optional<std::string> find_divergence(storage::Disk& disk, const std::string& directory) {
   const std::string path = mark_path(directory);
-  if (!disk.exists(path).value_or(false) || read_note(disk, path, "resync").number) {
-    return std::nullopt;
+  if (!disk.exists(path).value_or(false)) {
+    return std::nullopt;  // After an error, clear_divergence() stops the start.
+  }
+  if (const Result<Note> note = read_note(disk, path, "resync"); !note || note->number) {
+    return note ? std::nullopt
+                : std::optional("this server's state has diverged, and the details cannot be read: " +
+                                note.error().message);
   }
   return fmt::format(
       "this server's state has diverged from the cluster's (details in {}). Start it with an empty data directory. If "
@@ -77,15 +84,19 @@ std::optional<std::string> find_divergence(storage::Disk& disk, const std::strin
 }
 
 bool wants_resync(const storage::DataDirectory& directory) {
-  return read_note(directory.disk(), mark_path(directory.paths().data), "resync").number ==
+  return read_note(directory.disk(), mark_path(directory.paths().data), "resync").value_or(Note{}).number ==
          directory.identity().incarnation_high;
 }
 
 Result<void> clear_divergence(const storage::DataDirectory& directory) {
   storage::Disk& disk = directory.disk();
   const std::string path = mark_path(directory.paths().data);
-  if (!disk.exists(path).value_or(false)) {
-    return {};
+  const Result<Note> note = read_note(disk, path, "resync");
+  if (!note) {
+    return note.error().code == ErrorCode::not_found ? Result<void>{} : std::unexpected(note.error());
+  }
+  if (!note->number || note->number == directory.identity().incarnation_high) {
+    return failure(ErrorCode::busy, path + " could not be read a moment ago; start this server again");
   }
   const Result<void> removed = disk.remove(path);
   return removed ? disk.sync_directory(directory.paths().data) : removed;
@@ -93,7 +104,8 @@ Result<void> clear_divergence(const storage::DataDirectory& directory) {
 
 // A clock that was set back does not make a healing recent for longer.
 std::optional<std::string> find_recent_healing(const storage::DataDirectory& directory, WallTime now) {
-  const Note note = read_note(directory.disk(), fmt::format("{}/{}", directory.paths().data, healing_name), "time");
+  const Note note =
+      read_note(directory.disk(), fmt::format("{}/{}", directory.paths().data, healing_name), "time").value_or(Note{});
   const auto time = static_cast<std::uint64_t>(raw(now));
   const bool is_recent = note.number && std::max(time, *note.number) - std::min(time, *note.number) < day_ms;
   return is_recent ? std::optional(note.reason) : std::nullopt;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "host/startup/divergence_mark.hpp"
+#include "storage/damage/salvage.hpp"
 #include "storage/founding_file.hpp"
 
 namespace quorate::host {
@@ -27,17 +28,55 @@ KnownSnapshots known_snapshots(storage::DataDirectory& directory, const storage:
   return snapshots;
 }
 
+// the cause of an earlier start's diagnosis may have passed.
+Result<void> take_back_diagnosis(const Logger& logger, storage::DataDirectory& directory,
+                                 std::optional<storage::LogCut>& cut, storage::Recovery& recovery) {
+  if (recovery.is_snapshot_salvaged) {
+    logger.warning(
+        fmt::format("{}, which an earlier start could not load, is intact and is used again", recovery.snapshot->path));
+    if (Result<void> returned = storage::return_snapshot(directory, recovery); !returned) {
+      return returned;
+    }
+  }
+  const Result<bool> is_revised = directory.loss() ? storage::revise_loss(directory, cut, recovery) : false;
+  if (is_revised.value_or(false)) {
+    logger.warning(fmt::format("the end of the log, which an earlier start could not read, is intact: it is entry {}",
+                               raw((cut ? cut->loss : *directory.loss()).ceiling.index)));
+  }
+  return is_revised ? Result<void>{} : std::unexpected(is_revised.error());
+}
+
+// A new disk cannot be told from a mount point whose volume is late. That volume would hide the new log.
+Result<void> prepare_for_late_mount(const Logger& logger, storage::DataDirectory& directory) {
+  const auto old = storage::list_old_segments(directory, *directory.loss());
+  if (old && old->empty() && directory.paths().log != directory.paths().data) {
+    directory.expect_late_mount();
+    logger.warning(
+        fmt::format("{} held no log. If its volume is not mounted, mount it and restart this server. If the disk is "
+                    "new, restart this server after the repair: until then each write takes two more flushes",
+                    directory.paths().log));
+  }
+  return old ? Result<void>{} : std::unexpected(old.error());
+}
+
 }  // namespace
 
-std::optional<storage::LogCut> plan_repair(const storage::DataDirectory& directory, const storage::Recovery& recovery,
-                                           bool has_others) {
-  return recovery.may_start() || !has_others ? std::nullopt
-                                             : storage::plan_cut(directory, recovery).value_or(std::nullopt);
+Result<std::optional<storage::LogCut>> plan_repair(const storage::DataDirectory& directory,
+                                                   const storage::Recovery& recovery, bool has_others) {
+  return recovery.may_start() || !has_others ? std::optional<storage::LogCut>()
+                                             : storage::plan_cut(directory, recovery);
 }
 
 Result<std::unique_ptr<storage::Wal>> open_log(const StartOptions& options, storage::DataDirectory& directory,
-                                               const std::optional<storage::LogCut>& cut, storage::Recovery& recovery) {
+                                               std::optional<storage::LogCut> cut, storage::Recovery& recovery) {
   raft::Recovered& log = recovery.log.recovered;
+  if (directory.has_lost_slot() && directory.newest_segment() != 0) {
+    options.logger.warning(fmt::format("one of the two copies in {} was damaged or half written, and is written again",
+                                       directory.identity_path()));
+  }
+  if (const Result<void> taken = take_back_diagnosis(options.logger, directory, cut, recovery); !taken) {
+    return std::unexpected(taken.error());
+  }
   if (cut) {
     if (const Result<void> begun = storage::begin_cut(directory, *cut, recovery); !begun) {
       return std::unexpected(begun.error());
@@ -55,6 +94,9 @@ Result<std::unique_ptr<storage::Wal>> open_log(const StartOptions& options, stor
   }
   Result<std::unique_ptr<storage::Wal>> wal = storage::Wal::open(directory, options.wal, recovery.log.position);
   if (wal && directory.loss()) {
+    if (const Result<void> prepared = prepare_for_late_mount(options.logger, directory); !prepared) {
+      return std::unexpected(prepared.error());
+    }
     Result<raft::Loss> loss = storage::finish_cut(directory, recovery);
     if (!loss) {
       return std::unexpected(loss.error());
@@ -64,14 +106,17 @@ Result<std::unique_ptr<storage::Wal>> open_log(const StartOptions& options, stor
   return wal;
 }
 
-void mend_founding(const Logger& logger, const storage::DataDirectory& directory, RepairStats& stats) {
+void mend_founding(const Logger& logger, const storage::DataDirectory& directory, bool has_run, RepairStats& stats) {
   const std::optional<paxos::FoundingState> state = storage::read_founding(directory).value_or(std::nullopt);
   if (!state || !state->cluster) {
     return;
   }
-  if (const std::optional<std::string> fault = storage::scrub_founding(directory, *state).value_or(std::nullopt)) {
-    logger.error("the start found a damaged file, and has written it again; check the disk. " + *fault);
-    stats.note_repaired(*fault);
+  const Result<std::optional<std::string>> fault = storage::scrub_founding(directory, *state, has_run);
+  if (!fault) {
+    logger.warning("cannot check the bootstrap record, and will try again: " + fault.error().message);
+  } else if (*fault) {
+    logger.error("the start found a damaged file, and has written it again; check the disk. " + **fault);
+    stats.note_repaired(**fault);
   }
 }
 

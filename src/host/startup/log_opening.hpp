@@ -13,18 +13,19 @@
 namespace quorate::host {
 
 // Empty if the recovery may start as it is, or cannot be repaired. `has_others`: the server is not standalone.
-[[nodiscard]] std::optional<storage::LogCut> plan_repair(const storage::DataDirectory& directory,
-                                                         const storage::Recovery& recovery, bool has_others);
+[[nodiscard]] Result<std::optional<storage::LogCut>> plan_repair(const storage::DataDirectory& directory,
+                                                                 const storage::Recovery& recovery, bool has_others);
 
 // Opens the log after the cut, if there is one. A loss of this or an earlier start goes into `recovery`. The start
 // has begun. Errors: the disk's.
 [[nodiscard]] Result<std::unique_ptr<storage::Wal>> open_log(const StartOptions& options,
                                                              storage::DataDirectory& directory,
-                                                             const std::optional<storage::LogCut>& cut,
+                                                             std::optional<storage::LogCut> cut,
                                                              storage::Recovery& recovery);
 
 // Makes sure that a member's bootstrap record stands in two files before it serves. The scrubber repeats what fails.
-void mend_founding(const Logger& logger, const storage::DataDirectory& directory, RepairStats& stats);
+// `has_run`: an earlier start should have left both.
+void mend_founding(const Logger& logger, const storage::DataDirectory& directory, bool has_run, RepairStats& stats);
 
 // What the running server has to know of the damage and the snapshots, after open_log().
 [[nodiscard]] StartFindings find_at_start(storage::DataDirectory& directory, const storage::Recovery& recovery,

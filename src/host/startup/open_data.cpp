@@ -42,6 +42,9 @@ Started<std::unique_ptr<storage::DataDirectory>> open_directory(const StartOptio
 }
 
 void report_damage(const StartOptions& options, const storage::Recovery& recovery) {
+  if (recovery.obstacle) {
+    options.logger.warning("an older snapshot and the log after it are used: " + recovery.obstacle->message);
+  }
   for (const storage::Damage& damage : recovery.damage) {
     const std::string line = storage::describe(damage);
     const bool is_loud = damage.stops_start || damage.kind == storage::Damage::Kind::bad_snapshot;
@@ -156,6 +159,9 @@ std::optional<StartFailure> refuse(const StartOptions& options, const storage::D
   if (is_damaged) {
     std::string message = fmt::format("the data in {} is damaged (see above), and acknowledged writes may be missing",
                                       options.paths.data);
+    if (recovery.has_unreadable) {
+      message += ". Nothing was changed, so start again if the read errors pass";
+    }
     if (options.cluster.is_alone()) {
       message += "; restore a backup, or see what would be lost with: " + options.verify_command;
     }
@@ -170,6 +176,16 @@ std::optional<StartFailure> refuse(const StartOptions& options, const storage::D
     return start_failure_of(*role);
   }
   return std::nullopt;
+}
+
+// a promise was given to others, if at all: to those that the log knows, or that this server was listed with.
+void settle_doubt(const StartOptions& options, const storage::DataDirectory& directory, const Voters& voters,
+                  storage::LogContents& log) {
+  const bool has_others = !voters.others.empty() || lists_others(options);
+  // With a slot of the identity file, a crash may have taken the only other trace of the last vote.
+  const bool may_lack_vote = directory.has_lost_slot() && log.mark && !log.mark->is_final;
+  log.recovered.may_lack_last = (log.recovered.may_lack_last || may_lack_vote) && has_others;
+  log.position.may_lack_last = log.position.may_lack_last || (may_lack_vote && has_others);
 }
 
 // Takes `directory` once nothing can go wrong any more.
@@ -189,15 +205,14 @@ Started<OpenedData> read_back(const StartOptions& options, std::unique_ptr<stora
     return failed(recovery.error());
   }
   const Voters voters = find_voters(*directory, *cluster, *recovery);
-  // a promise was given to others, if at all: to those that the log knows, or that this server was listed with.
-  const bool has_others = !voters.others.empty() || lists_others(options);
-  // With a slot of the identity file, a crash may have taken the only other trace of the last vote.
-  const bool may_lack_vote = directory->has_lost_slot() && recovery->log.mark && !recovery->log.mark->is_final;
-  recovery->log.recovered.may_lack_last = (recovery->log.recovered.may_lack_last || may_lack_vote) && has_others;
-  recovery->log.position.may_lack_last = recovery->log.position.may_lack_last || (may_lack_vote && has_others);
+  settle_doubt(options, *directory, voters, recovery->log);
   // The damage may have hidden the configuration that names the others.
   const bool has_peers = !options.cluster.is_alone();
-  const std::optional<storage::LogCut> cut = plan_repair(*directory, *recovery, has_peers);
+  const Result<std::optional<storage::LogCut>> planned = plan_repair(*directory, *recovery, has_peers);
+  if (!planned) {
+    return failed(planned.error());
+  }
+  const std::optional<storage::LogCut>& cut = *planned;
   const bool is_incomplete = directory->loss() ? !has_peers && !storage::is_accepted(*directory, *directory->loss())
                                                : !recovery->snapshot && environment.needs_snapshot(*directory);
   if (std::optional<StartFailure> refusal =
@@ -235,7 +250,8 @@ Started<OpenedData> read_back(const StartOptions& options, std::unique_ptr<stora
                     .cluster = std::move(*cluster),
                     .findings = find_at_start(*directory, *recovery, environment.wall_time()),
                     .is_sole_voter = voters.is_self_alone()};
-  mend_founding(options.logger, *directory, opened.findings.repairs);
+  const bool has_run = recovery->log.mark && raw(recovery->log.mark->last.index) != 0;
+  mend_founding(options.logger, *directory, has_run, opened.findings.repairs);
   opened.stored.is_forming = *awaits_voters;
   opened.directory = std::move(directory);
   return opened;
@@ -245,6 +261,11 @@ Started<OpenedData> read_back(const StartOptions& options, std::unique_ptr<stora
 // failure: they cannot, and nothing was changed.
 Started<OpenedData> begin_anew(const StartOptions& options, const StartFailure& damage,
                                std::unique_ptr<storage::DataDirectory> directory, StartEnvironment& environment) {
+  const auto is_visible = [&] {
+    const std::optional<StartFailure> refusal = predict_refusal(options, directory->disk(), true, {});
+    return refusal && refusal->kind == damaged;
+  };
+  const bool was_visible = damage.kind == damaged && is_visible();
   options.logger.error(damage.message);
   options.logger.warning("checking whether the other servers have a leader from which this server can resync");
   const bool has_diverged = damage.kind == diverged;
@@ -257,6 +278,11 @@ Started<OpenedData> begin_anew(const StartOptions& options, const StartFailure& 
                          fmt::format("cannot resync: no listed server reports a leader. Nothing was changed. Start a "
                                      "majority of the servers and then this one, or see what would be lost with: {}",
                                      options.verify_command));
+  }
+  if (was_visible && !is_visible()) {  // a read error has passed, or a volume was mounted, during the wait.
+    return start_failure(unusable,
+                         fmt::format("the data in {} can be read again. Nothing was changed; start this server again",
+                                     options.paths.data));
   }
   Result<void> begun = directory->begin_anew(environment.fresh_identity());
   if (begun = begun ? clear_divergence(*directory) : begun; !begun) {
@@ -321,7 +347,11 @@ std::optional<StartFailure> predict_refusal(const StartOptions& options, storage
   if (!recovery) {
     return start_failure_of(recovery.error());
   }
-  if (!recovery->may_start() && !plan_repair(directory, *recovery, !options.cluster.is_alone())) {
+  const Result<std::optional<storage::LogCut>> cut = plan_repair(directory, *recovery, !options.cluster.is_alone());
+  if (!cut) {
+    return start_failure_of(cut.error());
+  }
+  if (!recovery->may_start() && !*cut) {
     return StartFailure{.kind = damaged,
                         .message = fmt::format("the data in {} is damaged; for details run {}", options.paths.data,
                                                options.verify_command)};
@@ -343,6 +373,7 @@ Started<OpenedData> open_data(const StartOptions& options, storage::Disk& disk, 
         return begin_anew(options, failure, std::make_unique<storage::DataDirectory>(std::move(*nameless)),
                           environment);
       }
+      return failed(nameless.error());
     }
     return std::unexpected(failure);
   }

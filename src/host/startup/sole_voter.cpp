@@ -27,9 +27,12 @@ Result<bool> must_await_voters(const StartOptions& options, const storage::DataD
   storage::Disk& disk = directory.disk();
   const std::string& data = directory.paths().data;
   const std::string path = data + "/" + found_without_name;
-  const bool is_marked = disk.exists(path).value_or(false);
-  const bool is_remembered =
-      is_marked && !awaited.empty() && !directory.is_copy() && storage::holds_text(disk, path, awaited);
+  const Result<std::optional<std::string>> mark = storage::read_small_file(disk, path, awaited.size() + 1);
+  if (!mark) {
+    return std::unexpected(mark.error());
+  }
+  const bool is_marked = mark->has_value();
+  const bool is_remembered = !awaited.empty() && !directory.is_copy() && *mark == awaited;
   if (is_remembered || (!awaited.empty() && options.cluster.is_told_to_found)) {
     options.logger.warning(
         fmt::format("because of --found, this server serves without waiting for server {}. Start those with empty data "

@@ -10,6 +10,7 @@
 #include "host/peers/rejoin_stage.hpp"
 #include "host/threads/true_random.hpp"
 #include "net/clock.hpp"
+#include "storage/disk_error.hpp"
 #include "storage/whole_file.hpp"
 
 namespace quorate::rsm {
@@ -44,11 +45,7 @@ std::string claim_of(std::string_view application) {
   return fmt::format("{}\n{:016x}\n", application, checksum(application));
 }
 
-bool holds_other_claim(storage::Disk& disk, const std::string& path) {
-  constexpr std::size_t claim_bytes_max = 512;
-  const auto file = disk.open(path, storage::Disk::Open::existing);
-  std::string text(claim_bytes_max, '\0');
-  text.resize(file ? (*file)->read(0, text).value_or(0) : 0);
+bool is_claim(const std::string& text) {
   const std::size_t tail_bytes = claim_of("").size();
   return text.size() > tail_bytes && text == claim_of(text.substr(0, text.size() - tail_bytes));
 }
@@ -69,10 +66,16 @@ quorate::Result<bool> claim_directory(const Settings& settings, storage::Disk& d
     return std::unexpected(names.error());
   }
   const std::string path = directory + "/" + application_file;
-  if (storage::holds_text(disk, path, claim_of(settings.application))) {
+  constexpr std::size_t claim_bytes_max = 512;
+  const auto read = storage::read_small_file(disk, path, claim_bytes_max);
+  if (!read && !storage::is_damage(read.error())) {
+    return std::unexpected(read.error());
+  }
+  const std::string claim = read.value_or(std::nullopt).value_or(std::string());
+  if (claim == claim_of(settings.application)) {
     return true;
   }
-  if (holds_other_claim(disk, path)) {
+  if (is_claim(claim)) {
     return failure(ErrorCode::refused, fmt::format("{} does not name the application \"{}\"; choose another directory",
                                                    path, settings.application));
   }
@@ -194,6 +197,10 @@ Result<OpenedMember> open_member(const Settings& settings, Factory make, storage
   if (const quorate::Result<void> written = *claimed ? quorate::Result<void>() : write_claim(settings, disk);
       !written) {
     return error(Code::unusable, written.error().message);
+  }
+  if (!*claimed) {
+    settings.start.logger.error(fmt::format("{}/{} was damaged or missing, and is written again; check the disk",
+                                            settings.start.paths.data, application_file));
   }
   opened.data = std::move(*data);
   return opened;

@@ -18,6 +18,9 @@ HistoryFiles::HistoryFiles(storage::Disk& disk, journal::JournalConfig config, s
   if (!end) {
     log_warning("the history journal is not used until the next start; fix or delete its directory: " +
                 end.error().message);
+  } else if (journal_.bytes_cut() > 0) {
+    log_warning("cut " + std::to_string(journal_.bytes_cut()) +
+                " bytes off the end of the history journal, which were half written, damaged or ahead of the log");
   }
 }
 

@@ -6,6 +6,7 @@
 #include "base/text.hpp"
 #include "history/disclosure.hpp"
 #include "history/times.hpp"
+#include "host/startup/divergence_mark.hpp"
 #include "host/threads/true_random.hpp"
 #include "journal/replay_file.hpp"
 #include "net/clock.hpp"
@@ -35,8 +36,13 @@ std::unique_ptr<HistoryFiles> open_history_files(const HistoryConfig& config, st
   if (!config.is_enabled && !directory.disk().exists(journal.directory).value_or(false)) {
     return nullptr;
   }
-  const Zxid log_end = replica.zxid_of(replica.core().log().last().index);
-  return std::make_unique<HistoryFiles>(directory.disk(), journal, raw(log_end), inbox);
+  const Index last = replica.core().log().last().index;
+  // A server that has diverged may have recorded wrong values.
+  const bool is_resyncing =
+      raw(last) == 0 && storage::has_set_aside(directory) && !host::find_recent_healing(directory, net::wall_now());
+  const bool keeps_all = replica.core().repair().is_active() || is_resyncing;
+  return std::make_unique<HistoryFiles>(directory.disk(), journal,
+                                        keeps_all ? journal::Journal::keep_all : raw(replica.zxid_of(last)), inbox);
 }
 
 history::RecorderConfig recorder_config_of(const Config& config) {
@@ -177,7 +183,8 @@ void HistoryService::hand_over() {
   files_->set_time(oldest_kept() + config_.age_ms_max);
   files_->write(recorder_.take_blocks());
   const tree::TimeCorrections& corrections = replica_.tree().corrections();
-  if (config_.is_enabled && std::exchange(corrections_stored_, corrections.all().size()) != corrections.all().size()) {
+  if (config_.is_enabled && !replica_.core().repair().is_active() &&
+      std::exchange(corrections_stored_, corrections.all().size()) != corrections.all().size()) {
     files_->store_corrections(corrections);
   }
 }

@@ -50,7 +50,7 @@ std::vector<NodeId> voter_ids(const Config& config) {
 
 // Provisioning tools create an empty version-2. One that cannot be listed may hold anything.
 bool holds_zookeepers_data(storage::Disk& disk, const std::string& directory) {
-  if (!disk.exists(directory).value_or(false)) {
+  if (!disk.exists(directory).value_or(true)) {
     return false;
   }
   const Result<std::vector<std::string>> names = disk.list(directory);

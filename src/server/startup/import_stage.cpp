@@ -110,7 +110,7 @@ Started<void> finish_import(const Config& config, storage::Disk& disk, std::vect
       return import_failed(imported.error());
     }
   }
-  if (!disk.exists(config.data_directory + "/" + migrate::record_name).value_or(false)) {
+  if (!disk.exists(config.data_directory + "/" + migrate::record_name).value_or(true)) {
     return {};
   }
   auto record = migrate::read_record(disk, config.data_directory);

@@ -24,7 +24,7 @@ DamageGuard::Forecast DamageGuard::forecast(const Server& server, Disk& disk) {
   if (!recovery) {
     return {.keeps_identity = false};
   }
-  const std::optional<storage::LogCut> cut = host::plan_repair(**peeked, *recovery, true);
+  const std::optional<storage::LogCut> cut = host::plan_repair(**peeked, *recovery, true).value_or(std::nullopt);
   const raft::LogId reach =
       cut ? cut->loss.ceiling
           : std::max(raft::LogId{recovery->log.position.last_term, recovery->log.position.last_index},

@@ -29,10 +29,11 @@ JournalHost::JournalHost(HistoryStage& stage, Prng prng) : stage_(stage), prng_(
 void JournalHost::start(replica::Replica& replica, const formats::StreamId& process) {
   replica_ = &replica;
   const std::int64_t log_end = raw(replica.zxid_of(replica.core().log().last().index));
-  const Result<std::optional<wire::JournalSpan>> stored = journal_.emplace(disk_, journal_config_).recover(log_end);
+  const std::int64_t kept = replica.core().repair().is_active() ? journal::Journal::keep_all : log_end;
+  const Result<std::optional<wire::JournalSpan>> stored = journal_.emplace(disk_, journal_config_).recover(kept);
   const std::int64_t reached = stored && *stored ? (*stored)->last : 0;
   // Nothing is left if all that was synced has been erased or has expired, and the log has lost what followed it.
-  if (stored && !is_damaged_ && reached < durable_ && std::max(durable_, oldest_block_end_) <= log_end) {
+  if (stored && !is_damaged_ && reached < durable_ && std::max(durable_, oldest_block_end_) <= kept) {
     stage_.around.judges.violate(
         "H-302", fmt::format("a journal was synced up to zxid {}, and ends at {} after a restart", durable_, reached));
   }

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "storage/disk_error.hpp"
 #include "storage/install.hpp"
 
 namespace quorate::storage {
@@ -32,6 +33,9 @@ void FileScan::list(std::vector<BadFile>& found) {
                      .fault = snapshot_path(directory_, newest_snapshot_) + ": the file is gone",
                      .is_gone = true});
   }
+  if (!files) {
+    obstacle_ = files.error();
+  }
   snapshots_ = std::move(files).value_or(std::vector<SnapshotFile>{});
 }
 
@@ -47,11 +51,9 @@ std::uint64_t FileScan::step_snapshot(std::vector<BadFile>& found) {
   if (bytes && *bytes > 0) {
     return *bytes;
   }
-  // A file that cannot be opened for a lack of descriptors is not damaged.
-  const bool is_damage =
-      !bytes && (bytes.error().code == ErrorCode::corrupt ||
-                 (bytes.error().code == ErrorCode::io && bytes.error().message.starts_with(file.path)));
-  if (is_damage && directory_.disk().exists(file.path).value_or(false)) {
+  if (!bytes && is_environmental(bytes.error())) {
+    obstacle_ = bytes.error();
+  } else if (!bytes && is_damage(bytes.error()) && directory_.disk().exists(file.path).value_or(false)) {
     found.push_back({.snapshot = file.index, .fault = bytes.error().message});
   }
   snapshot_ = nullptr;
@@ -64,10 +66,13 @@ Result<FileScan::OpenSegment> FileScan::open_segment(std::uint64_t sequence, std
   Result<SegmentReader> reader = SegmentReader::open(directory_.disk(), path, chunk_bytes, true);
   if (!reader) {
     const bool is_gone = reader.error().code == ErrorCode::not_found;
-    return failure(is_gone ? ErrorCode::corrupt : ErrorCode::busy, path + ": the file is gone");
+    return is_gone ? failure(ErrorCode::corrupt, path + ": the file is gone") : std::unexpected(reader.error());
   }
   const Result<formats::SegmentHeader> header =
       formats::decode_segment_header(reader->view(0, formats::log_block_bytes));
+  if (!reader->access()) {
+    return std::unexpected(reader->access().error());
+  }
   if (!header || header->sequence != sequence || header->incarnation != directory_.identity().incarnation_high) {
     return failure(ErrorCode::corrupt, path + ": the header is damaged");
   }
@@ -84,8 +89,10 @@ std::uint64_t FileScan::step_segment(std::vector<BadFile>& found) {
     Result<OpenSegment> opened =
         open_segment(sequence_, is_open ? std::min<std::uint64_t>(read_bytes, log_.end) : read_bytes);
     if (!opened) {
-      if (opened.error().code == ErrorCode::corrupt) {
+      if (is_damage(opened.error())) {
         found.push_back({.segment = sequence_, .fault = opened.error().message});
+      } else {
+        obstacle_ = opened.error();
       }
       ++sequence_;
       return formats::log_block_bytes;
@@ -104,7 +111,9 @@ std::uint64_t FileScan::step_segment(std::vector<BadFile>& found) {
       segment.offset += record->bytes;
       return record->bytes;
     }
-    if ((is_open || segment.last_chain) && segment.reader.is_in_place()) {
+    if (!segment.reader.access()) {
+      obstacle_ = segment.reader.access().error();
+    } else if ((is_open || segment.last_chain) && segment.reader.is_in_place()) {
       const std::string& error = segment.reader.read_error();
       found.push_back({.segment = sequence_,
                        .fault = fmt::format("{} at offset {}: {}", segment.reader.path(), segment.offset,

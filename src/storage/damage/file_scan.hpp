@@ -18,7 +18,7 @@ namespace quorate::storage {
 struct BadFile {
   std::uint64_t segment = 0;  // Its number; 0 for a snapshot.
   Index snapshot{};
-  std::string fault;  // It begins with the path.
+  std::string fault;  // It names the path.
   bool is_gone = false;
 };
 
@@ -31,6 +31,8 @@ class FileScan {
   // Reads about `bytes_max` more, and returns how many bytes that were.
   std::uint64_t step(std::uint64_t bytes_max, std::vector<BadFile>& found);
   [[nodiscard]] bool is_done() const { return snapshots_ && snapshots_->empty() && sequence_ > log_.last; }
+  // The latest error of the environment that made it skip a file.
+  [[nodiscard]] const std::optional<Error>& obstacle() const { return obstacle_; }
 
  private:
   struct OpenSegment {
@@ -53,6 +55,7 @@ class FileScan {
   SnapshotScan snapshot_;
   std::uint64_t sequence_;
   std::optional<OpenSegment> segment_;
+  std::optional<Error> obstacle_;
 };
 
 }  // namespace quorate::storage

@@ -4,11 +4,14 @@
 #include <fmt/format.h>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/limits.hpp"
 #include "formats/entry/batch.hpp"
+#include "storage/damage/loss_review.hpp"
 #include "storage/damage/salvage.hpp"
+#include "storage/install.hpp"
 #include "storage/whole_file.hpp"
 
 namespace quorate::storage {
@@ -21,17 +24,29 @@ std::string acceptance_name(const StoredLoss& loss) {
   return fmt::format("accept-loss-{}", loss.first_segment);
 }
 
-// The log's last entry before the damage struck, if that is certain. After a crash it is certain only if the end of the
-// newest segment is as a crash leaves it.
-std::optional<raft::LogId> find_last(const std::optional<LogMark>& mark, const Salvage::End& end,
-                                     std::uint64_t sequence) {
-  if (mark && mark->is_final) {
-    return mark->last;
+// What a later start needs to make the ceiling exact. It has room for one unknown end.
+std::optional<UnreadEnd> note_unread(const std::optional<StoredLoss>& earlier, const std::optional<LogMark>& mark,
+                                     std::uint64_t newest, raft::LogId ceiling) {
+  const bool is_exact = ceiling.index != raft::unknown_index;
+  if (!earlier || earlier->ceiling.index != raft::unknown_index) {
+    return is_exact || !mark ? UnreadEnd{}
+                             : UnreadEnd{.segment = newest,
+                                         .mark = {.end = mark->end, .generation = mark->generation, .last = mark->last},
+                                         .other_ceiling = earlier ? earlier->ceiling : raft::LogId{}};
   }
-  if (!end.is_whole || end.has_zeroed_mark || (mark && end.remains == Remains::damage)) {
-    return std::nullopt;
-  }
-  return mark && mark->end >= log_position(sequence, end.offset) ? mark->last : end.last;
+  return earlier->unread.transform([&](UnreadEnd unread) {
+    unread.other_ceiling = std::max(unread.other_ceiling, ceiling);
+    return is_exact ? unread : UnreadEnd{};
+  });
+}
+
+// The snapshot may contradict a log that is known to be out of date, because those entries may have been replaced.
+bool has_two_histories(const Recovery& recovery) {
+  const auto has = [&recovery](Damage::Kind kind) {
+    return std::ranges::count(recovery.log.damage, kind, &Damage::kind) > 0;
+  };
+  return has(Damage::Kind::other_history) && !recovery.is_incomplete && !has(Damage::Kind::missing_segment) &&
+         !recovery.log.has_unreadable;
 }
 
 std::vector<std::string> encode_records(std::span<const raft::Entry> entries) {
@@ -45,10 +60,6 @@ std::vector<std::string> encode_records(std::span<const raft::Entry> entries) {
     entries = entries.subspan(length);
   }
   return payloads;
-}
-
-std::string snapshot_folder(const DataDirectory& directory) {
-  return directory.paths().data + "/salvage";
 }
 
 // What an earlier repair has kept makes room, so that a failing disk does not fill up with copies.
@@ -88,7 +99,7 @@ Result<std::optional<LogCut>> plan_cut(const DataDirectory& directory, const Rec
   for (const raft::Entry& entry : log.recovered.entries) {
     bytes += formats::batch_header_bytes + formats::batch_entry_overhead_max + entry.command.size();
   }
-  if (bytes > rewritten_bytes_max || std::ranges::count(log.damage, Damage::Kind::other_history, &Damage::kind) > 0) {
+  if (bytes > rewritten_bytes_max || has_two_histories(recovery)) {
     return std::nullopt;
   }
   const Result<std::vector<std::uint64_t>> sequences = list_segments(directory, directory.log_directory());
@@ -97,12 +108,15 @@ Result<std::optional<LogCut>> plan_cut(const DataDirectory& directory, const Rec
   }
   const std::uint64_t newest = std::max(directory.newest_segment(), sequences->empty() ? 0 : sequences->back());
   Salvage salvage(directory, log.mark, raft::unknown_index);
+  Result<void> read;
   for (const std::uint64_t sequence : *sequences) {
-    if (sequence >= log.first_segment && sequence < newest) {
-      salvage.read(directory.log_directory(), sequence);
+    if (read && sequence >= log.first_segment && sequence < newest) {
+      read = salvage.read(directory.log_directory(), sequence);
     }
   }
-  salvage.read(directory.log_directory(), newest);
+  if (read = read ? salvage.read(directory.log_directory(), newest) : read; !read) {
+    return std::unexpected(read.error());
+  }
   const std::optional<raft::LogId> last = find_last(log.mark, salvage.end(), newest);
   // Without a mark of this release, only a valid record that a blank block follows shows where the log ended.
   const bool knows_vote = log.mark ? last || !directory.has_lost_slot()
@@ -119,6 +133,7 @@ Result<std::optional<LogCut>> plan_cut(const DataDirectory& directory, const Rec
   const Term term = cut.hard_state.term;
   cut.loss.ceiling = last.value_or(term == Term{} ? raft::LogId{} : raft::LogId{term, raft::unknown_index});
   cut.loss.configuration = log.mark && !directory.has_lost_slot() ? log.mark->configuration : cut.loss.ceiling;
+  cut.loss.unread = note_unread(directory.loss(), log.mark, newest, cut.loss.ceiling);
   if (const std::optional<StoredLoss> earlier = directory.loss()) {
     cut.loss.ceiling = std::max(cut.loss.ceiling, earlier->ceiling);
     cut.loss.configuration = std::max(cut.loss.configuration, earlier->configuration);
@@ -126,12 +141,46 @@ Result<std::optional<LogCut>> plan_cut(const DataDirectory& directory, const Rec
   return cut;
 }
 
+Result<void> return_snapshot(DataDirectory& directory, Recovery& recovery) {
+  Disk& disk = directory.disk();
+  const std::string path = snapshot_path(directory, recovery.snapshot->index);
+  Result<void> done = move_file(disk, std::exchange(recovery.snapshot->path, path), path);
+  done = done ? disk.sync_directory(directory.snapshot_directory()) : done;
+  std::erase_if(recovery.damage, [&path](const Damage& damage) { return damage.file == path; });
+  return done ? disk.sync_directory(directory.salvaged_snapshot_directory()) : done;
+}
+
+Result<bool> revise_loss(DataDirectory& directory, std::optional<LogCut>& cut, Recovery& recovery) {
+  StoredLoss loss = cut ? cut->loss : *directory.loss();
+  const Result<std::optional<FoundEnd>> found = review_loss(directory, loss, recovery);
+  if (!found || !*found) {
+    return found ? Result<bool>(false) : std::unexpected(found.error());
+  }
+  Wal::Position& position = recovery.log.position;
+  // The new log may be ahead of its mark, and record_loss() needs a ceiling that covers both.
+  loss.ceiling = std::max((*found)->ceiling, raft::LogId{.term = position.last_term, .index = position.last_index});
+  loss.configuration = std::min(loss.configuration, loss.ceiling);
+  loss.unread = UnreadEnd{};
+  Result<void> done;
+  if ((*found)->may_lack_last) {
+    recovery.log.recovered.may_lack_last = position.may_lack_last = true;
+    done = directory.record_doubt(true);
+  }
+  if (cut) {
+    cut->loss = loss;
+  } else if (done) {
+    done = directory.record_loss(loss, position.hard_state);
+  }
+  return done ? Result<bool>(true) : std::unexpected(done.error());
+}
+
 Result<void> begin_cut(DataDirectory& directory, const LogCut& cut, Recovery& recovery) {
   Result<void> done;
   if (!directory.loss()) {
-    done = empty_folder(directory, snapshot_folder(directory));
+    done = empty_folder(directory, directory.salvaged_snapshot_directory());
     done = done ? empty_folder(directory, directory.salvage_directory()) : done;
   }
+  done = done && cut.has_torn_tail ? directory.record_doubt(true) : done;
   done = done ? directory.record_loss(cut.loss, cut.hard_state) : done;
   raft::Recovered& recovered = recovery.log.recovered;
   recovered.hard_state = cut.hard_state;
@@ -184,14 +233,16 @@ Result<raft::Loss> finish_cut(DataDirectory& directory, const Recovery& recovery
     }
   }
   Result<void> moved = move_into(directory.disk(), segments, directory.salvage_directory());
-  moved = moved ? move_into(directory.disk(), snapshots, snapshot_folder(directory)) : moved;
-  sequences = moved ? list_segments(directory, directory.salvage_directory()) : std::unexpected(moved.error());
-  if (!sequences) {
-    return std::unexpected(sequences.error());
+  moved = moved ? move_into(directory.disk(), snapshots, directory.salvaged_snapshot_directory()) : moved;
+  const auto old = moved ? list_old_segments(directory, loss) : std::unexpected(moved.error());
+  if (!old) {
+    return std::unexpected(old.error());
   }
   Salvage salvage(directory, recovery.log.mark, recovery.log.recovered.commit_hint);
-  for (const std::uint64_t sequence : *sequences) {
-    salvage.read(directory.salvage_directory(), sequence);
+  for (const OldSegment& segment : *old) {
+    if (const Result<void> read = salvage.read(segment.folder, segment.sequence); !read) {
+      return std::unexpected(read.error());
+    }
   }
   return raft::Loss{.ceiling = loss.ceiling, .configuration = loss.configuration, .salvage = salvage.take_runs()};
 }

@@ -22,6 +22,12 @@ struct LogCut {
 // lost a vote, its files are of two histories, or the log is too long to be rewritten.
 [[nodiscard]] Result<std::optional<LogCut>> plan_cut(const DataDirectory& directory, const Recovery& recovery);
 
+// These two take back what an earlier start has concluded. The start has begun, and the log is not open yet.
+// Moves the snapshot that was loaded from the folder `salvage` to its former place.
+Result<void> return_snapshot(DataDirectory& directory, Recovery& recovery);
+// Makes the ceiling of the recorded loss exact, in `cut` if there is one. False: it was, or the old files do not tell.
+Result<bool> revise_loss(DataDirectory& directory, std::optional<LogCut>& cut, Recovery& recovery);
+
 // Records the loss, and changes `recovery` so that Wal::open() writes the new log. The start has begun.
 Result<void> begin_cut(DataDirectory& directory, const LogCut& cut, Recovery& recovery);
 // At any other start that finds a loss: keeps Wal::open() from discarding segments that are still to be moved.

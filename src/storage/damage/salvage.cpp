@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "formats/entry/batch.hpp"
+#include "storage/disk_error.hpp"
 #include "storage/segment.hpp"
 
 namespace quorate::storage {
@@ -27,6 +28,27 @@ Result<std::vector<std::uint64_t>> list_segments(const DataDirectory& directory,
     }
   }
   return sequences;
+}
+
+Result<std::vector<OldSegment>> list_old_segments(const DataDirectory& directory, const StoredLoss& loss) {
+  const Result<std::uint64_t> accepted = directory.accepted_before();
+  if (!accepted) {
+    return std::unexpected(accepted.error());
+  }
+  std::vector<OldSegment> segments;
+  for (const std::string& folder : {directory.salvage_directory(), directory.log_directory()}) {
+    const Result<std::vector<std::uint64_t>> sequences = list_segments(directory, folder);
+    if (!sequences) {
+      return std::unexpected(sequences.error());
+    }
+    for (const std::uint64_t sequence : *sequences) {
+      if (sequence < loss.first_segment && (sequence >= *accepted || *accepted == loss.first_segment)) {
+        segments.insert(std::ranges::upper_bound(segments, sequence, {}, &OldSegment::sequence),
+                        {.sequence = sequence, .folder = folder});
+      }
+    }
+  }
+  return segments;
 }
 
 // Without its header, only the mark and the first record can name a segment's generation. At any later block a
@@ -53,33 +75,46 @@ std::optional<std::uint64_t> Salvage::find_generation(SegmentReader& segment, st
   return segment.record(formats::log_block_bytes, claimed) ? std::optional(claimed) : std::nullopt;
 }
 
-void Salvage::read(const std::string& folder, std::uint64_t sequence) {
+Result<void> Salvage::read(const std::string& folder, std::uint64_t sequence) {
   end_.is_whole = false;
   end_.offset = formats::log_block_bytes;
   auto segment = SegmentReader::open(directory_.disk(), folder + "/" + segment_name(sequence), salvage_chunk_bytes);
   const std::optional<std::uint64_t> generation = segment ? find_generation(*segment, sequence) : std::nullopt;
-  if (!generation) {
+  if (generation) {
+    read_records(*segment, sequence, *generation);
+  } else {
     end_ = End{};
-    return;
+    has_hole_ = true;
   }
-  const auto header = formats::decode_segment_header(segment->view(0, formats::log_block_bytes));
+  if (segment) {
+    return segment->access();
+  }
+  const bool counts_as_empty = segment.error().code == ErrorCode::not_found ||
+                               (is_damage(segment.error()) && folder == directory_.salvage_directory());
+  return counts_as_empty ? Result<void>{} : std::unexpected(segment.error());
+}
+
+void Salvage::read_records(SegmentReader& segment, std::uint64_t sequence, std::uint64_t generation) {
+  const auto header = formats::decode_segment_header(segment.view(0, formats::log_block_bytes));
   if (!header || header->chain != chain_) {
     end_.last.reset();
   }
-  for (std::uint64_t offset = end_.offset; offset + formats::log_block_bytes <= segment->bytes();) {
-    const std::optional<formats::DecodedRecord> record = segment->record(offset, *generation);
+  has_hole_ = has_hole_ || !header || (header->chain != chain_ && header->chain != 0 && chain_ != 0);
+  for (std::uint64_t offset = end_.offset; offset + formats::log_block_bytes <= segment.bytes();) {
+    const std::optional<formats::DecodedRecord> record = segment.record(offset, generation);
     offset += record ? record->bytes : formats::log_block_bytes;
     if (record) {
+      has_hole_ = has_hole_ || record->header.position != end_.offset;
       take(*record);
       end_.offset = offset;
     }
   }
   const std::uint64_t marked = mark_ && segment_of(mark_->end) == sequence ? offset_of(mark_->end) : 0;
   if (marked > end_.offset) {
-    const ByteView block = segment->view(marked - formats::log_block_bytes, formats::log_block_bytes);
+    const ByteView block = segment.view(marked - formats::log_block_bytes, formats::log_block_bytes);
     end_.has_zeroed_mark = block.substr(0, formats::log_block_bytes).find_first_not_of('\0') == ByteView::npos;
   }
-  end_.remains = examine(*segment, std::max(marked, end_.offset), *generation);
+  end_.remains = examine(segment, std::max(marked, end_.offset), generation);
 }
 
 void Salvage::take(const formats::DecodedRecord& record) {

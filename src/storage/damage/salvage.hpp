@@ -31,14 +31,18 @@ class Salvage {
   Salvage(const DataDirectory& directory, std::optional<LogMark> mark, Index after)
       : directory_(directory), mark_(mark), after_(after) {}
 
-  // A file that cannot be opened counts as empty.
-  void read(const std::string& folder, std::uint64_t sequence);
+  // A file that is missing counts as empty, and so does one in `salvage` that the device cannot open. Other errors are
+  // returned, except for those of single blocks.
+  Result<void> read(const std::string& folder, std::uint64_t sequence);
+  // Whether a record or a segment has not continued the one before it. A segment that restarts the log need not.
+  [[nodiscard]] bool has_hole() const { return has_hole_; }
   [[nodiscard]] const End& end() const { return end_; }
   [[nodiscard]] const raft::HardState& hard_state() const { return hard_state_; }  // The newest that any record has.
   [[nodiscard]] std::vector<raft::SalvagedRun> take_runs();
 
  private:
   [[nodiscard]] std::optional<std::uint64_t> find_generation(SegmentReader& segment, std::uint64_t sequence);
+  void read_records(SegmentReader& segment, std::uint64_t sequence, std::uint64_t generation);
   void take(const formats::DecodedRecord& record);
   void add(std::vector<raft::Entry>& batch, std::optional<raft::LogId> follows);
   void close_run();
@@ -54,10 +58,19 @@ class Salvage {
   std::uint64_t chain_ = 0;  // The checksum of the record before.
   raft::HardState hard_state_;
   End end_;
+  bool has_hole_ = false;
 };
 
 // The numbers of the segments in this folder, ascending.
 [[nodiscard]] Result<std::vector<std::uint64_t>> list_segments(const DataDirectory& directory,
                                                                const std::string& folder);
+
+struct OldSegment {
+  std::uint64_t sequence = 0;
+  std::string folder;
+};
+// The segments before the cut of this loss, ascending, whether or not they have been moved to `salvage` yet. Those of
+// an earlier loss that was accepted are left out.
+[[nodiscard]] Result<std::vector<OldSegment>> list_old_segments(const DataDirectory& directory, const StoredLoss& loss);
 
 }  // namespace quorate::storage

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "storage/damage/log_cut.hpp"
+#include "storage/damage/loss_review.hpp"
 #include "storage/flush_job.hpp"
 #include "storage/founding_file.hpp"
 
@@ -60,6 +62,13 @@ std::string describe_log(const Recovery& recovery, bool is_verbose) {
   return text.empty() ? text : text + "\n";
 }
 
+std::string describe_files(const DataDirectory& directory, const Recovery& recovery, bool is_verbose) {
+  const Identity& identity = directory.identity();
+  return fmt::format("data directory {}: server {}, cluster {:016x}{:016x}, start counter {}\n", directory.paths().data,
+                     raw(identity.node), identity.cluster_high, identity.cluster_low, identity.starts) +
+         describe_snapshots(recovery, is_verbose) + describe_log(recovery, is_verbose);
+}
+
 // The data that a server would load from an intact directory.
 std::string describe_contents(const Recovery& recovery) {
   const std::size_t count = recovery.log.recovered.entries.size();
@@ -78,6 +87,22 @@ std::string describe_loss(const Recovery& recovery) {
   return fmt::format("entries up to {} are intact; the number of later entries is unknown", raw(good));
 }
 
+// Whether the next start ends an unfinished repair with this directory's own files.
+Result<bool> completes_itself(const DataDirectory& directory, Recovery& recovery) {
+  const auto cut = recovery.may_start() ? std::optional<LogCut>() : plan_cut(directory, recovery);
+  if (!cut || (!*cut && !recovery.may_start())) {
+    return cut ? Result<bool>(false) : std::unexpected(cut.error());
+  }
+  const StoredLoss loss = *cut ? (*cut)->loss : *directory.loss();
+  const Result<std::optional<FoundEnd>> found = review_loss(directory, loss, recovery);
+  const Result<void> added = found ? add_salvaged_entries(directory, recovery) : std::unexpected(found.error());
+  if (!added) {
+    return std::unexpected(added.error());
+  }
+  const raft::LogId last{.term = recovery.log.position.last_term, .index = recovery.log.position.last_index};
+  return last >= (*found ? (*found)->ceiling : loss.ceiling);
+}
+
 }  // namespace
 
 Verdict judge(const Recovery& recovery) {
@@ -90,17 +115,18 @@ Verdict judge(const Recovery& recovery) {
 }
 
 std::string describe(const DataDirectory& directory, const Recovery& recovery, bool is_verbose) {
-  const Identity& identity = directory.identity();
-  std::string text =
-      fmt::format("data directory {}: server {}, cluster {:016x}{:016x}, start counter {}\n", directory.paths().data,
-                  raw(identity.node), identity.cluster_high, identity.cluster_low, identity.starts);
-  text += describe_snapshots(recovery, is_verbose) + describe_log(recovery, is_verbose);
+  std::string text = describe_files(directory, recovery, is_verbose);
   for (const Damage& damage : recovery.damage) {
     text += fmt::format("- {}\n", describe(damage));
   }
   if (recovery.is_incomplete) {
     text += fmt::format("- an earlier start has moved damaged segments to {}, and the log is not complete again yet\n",
                         directory.salvage_directory());
+  }
+  if (recovery.has_unreadable && judge(recovery) != Verdict::sound) {
+    text +=
+        "- the disk has reported read errors, and the files may be intact: if the errors can pass, check again before "
+        "you give up any data\n";
   }
   switch (judge(recovery)) {
     case Verdict::sound:
@@ -137,9 +163,20 @@ Result<VerifyReport> verify(const formats::ContentFormat& format, Disk& disk, co
   if (const auto founding = read_founding(*directory); !founding) {
     return std::unexpected(founding.error());
   }
-  const auto recovery = recover_everything(*directory, executor, sink);
+  auto recovery = recover_everything(*directory, executor, sink);
   if (!recovery) {
     return std::unexpected(recovery.error());
+  }
+  const Result<bool> is_whole = recovery->is_incomplete ? completes_itself(*directory, *recovery) : false;
+  if (!is_whole) {
+    return std::unexpected(is_whole.error());
+  }
+  if (*is_whole) {
+    return VerifyReport{Verdict::damaged_spares,
+                        describe_files(*directory, *recovery, is_verbose) +
+                            fmt::format("WARNING: a repair is unfinished, but nothing is lost: entries up to {} are "
+                                        "intact. Start the server to finish it\n",
+                                        raw(recovery->log.position.last_index))};
   }
   return VerifyReport{judge(*recovery), describe(*directory, *recovery, is_verbose)};
 }
