@@ -540,7 +540,8 @@ Result<LogContents> LogReader::read(bool everything) {
   if (hard_state_.term < newest_term) {
     hard_state_ = raft::HardState{.term = newest_term, .vote = NodeId{}};
   }
-  recovered.hard_state = contents_.mark ? later_of(hard_state_, contents_.mark->hard_state) : hard_state_;
+  // Of two votes in one term, the mark has the one that was cast. The other one is in a log that was hidden.
+  recovered.hard_state = contents_.mark ? later_of(contents_.mark->hard_state, hard_state_) : hard_state_;
   recovered.snapshot = snapshot_;
   recovered.commit_hint = std::clamp(hint_, snapshot_.index, last_);
   contents_.position.hard_state = recovered.hard_state;

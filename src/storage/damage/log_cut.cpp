@@ -40,13 +40,22 @@ std::optional<UnreadEnd> note_unread(const std::optional<StoredLoss>& earlier, c
   });
 }
 
-// The snapshot may contradict a log that is known to be out of date, because those entries may have been replaced.
+// The snapshot may contradict a log that lacks its end, because the missing records may have replaced those entries.
 bool has_two_histories(const Recovery& recovery) {
-  const auto has = [&recovery](Damage::Kind kind) {
-    return std::ranges::count(recovery.log.damage, kind, &Damage::kind) > 0;
-  };
-  return has(Damage::Kind::other_history) && !recovery.is_incomplete && !has(Damage::Kind::missing_segment) &&
-         !recovery.log.has_unreadable;
+  const auto first = std::ranges::find_if(recovery.log.damage, &Damage::stops_start);
+  return first != recovery.log.damage.end() && first->kind == Damage::Kind::other_history && !recovery.is_incomplete;
+}
+
+// The core takes no run that ends in a later term than its own. Such entries were never acknowledged.
+std::vector<raft::SalvagedRun> up_to_term(std::vector<raft::SalvagedRun> runs, Term term) {
+  for (raft::SalvagedRun& run : runs) {
+    const auto* const later = std::ranges::upper_bound(run.entries, term, {}, &raft::Entry::term);
+    if (later != run.entries.end()) {
+      run.entries = std::vector<raft::Entry>(run.entries.begin(), later);
+    }
+  }
+  std::erase_if(runs, [](const raft::SalvagedRun& run) { return run.entries.empty(); });
+  return runs;
 }
 
 std::vector<std::string> encode_records(std::span<const raft::Entry> entries) {
@@ -161,6 +170,9 @@ Result<bool> revise_loss(DataDirectory& directory, std::optional<LogCut>& cut, R
   loss.ceiling = std::max((*found)->ceiling, raft::LogId{.term = position.last_term, .index = position.last_index});
   loss.configuration = std::min(loss.configuration, loss.ceiling);
   loss.unread = UnreadEnd{};
+  // A crash may have come between the last flush and the mark of its term.
+  position.hard_state = later_of(position.hard_state, {.term = loss.ceiling.term, .vote = NodeId{}});
+  recovery.log.recovered.hard_state = position.hard_state;
   Result<void> done;
   if ((*found)->may_lack_last) {
     recovery.log.recovered.may_lack_last = position.may_lack_last = true;
@@ -168,6 +180,7 @@ Result<bool> revise_loss(DataDirectory& directory, std::optional<LogCut>& cut, R
   }
   if (cut) {
     cut->loss = loss;
+    cut->hard_state = later_of(cut->hard_state, position.hard_state);
   } else if (done) {
     done = directory.record_loss(loss, position.hard_state);
   }
@@ -244,7 +257,9 @@ Result<raft::Loss> finish_cut(DataDirectory& directory, const Recovery& recovery
       return std::unexpected(read.error());
     }
   }
-  return raft::Loss{.ceiling = loss.ceiling, .configuration = loss.configuration, .salvage = salvage.take_runs()};
+  return raft::Loss{.ceiling = loss.ceiling,
+                    .configuration = loss.configuration,
+                    .salvage = up_to_term(salvage.take_runs(), recovery.log.recovered.hard_state.term)};
 }
 
 Result<void> write_acceptance(const DataDirectory& directory, const StoredLoss& loss) {

@@ -114,6 +114,10 @@ void Salvage::read_records(SegmentReader& segment, std::uint64_t sequence, std::
     const ByteView block = segment.view(marked - formats::log_block_bytes, formats::log_block_bytes);
     end_.has_zeroed_mark = block.substr(0, formats::log_block_bytes).find_first_not_of('\0') == ByteView::npos;
   }
+  // Without the header, only a block behind the last record shows that the file was not cut short.
+  const bool knows_length = header && header->sequence == sequence;
+  end_.is_whole =
+      end_.is_whole && (knows_length || std::max(marked, end_.offset) + formats::log_block_bytes <= segment.bytes());
   end_.remains = examine(segment, std::max(marked, end_.offset), generation);
 }
 
