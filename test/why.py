@@ -213,10 +213,10 @@ def a_silent_client_is_to_blame(scene):
 FAULTS = {
     a_lost_quorum: "ruin relapse",
     a_partition_without_a_majority: "ring star bridge split loss vanish garble",
-    all_servers_restart: "power_all restore scatter",
+    all_servers_restart: "power_all restore scatter late_mount",
     its_server_is_killed_and_wiped: "kill power storm upgrade wipe rot unreadable misplace stale unlink copy put_back "
                                     "edit_files roll_empty relocate zeros flip",
-    its_servers_disk_fails: "bad_disk dead_disk read_only",
+    its_servers_disk_fails: "bad_disk dead_disk read_only bad_call bad_reads",
     its_server_is_cut_off: "isolate deaf flap half_open nameless slow_names moved",
     its_server_is_not_heard: "mute poor_road gaps",
     its_servers_link_is_slow: "delay tail lag thin narrow overtaken late_word late_mail long_road",

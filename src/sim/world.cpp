@@ -502,6 +502,7 @@ Report World::report() {
   count("clusters that damage has ended", is_ended_ ? 1 : 0);
   count("waits that only the operator could end", nemesis_->acceptances());
   count("elections", judges_.leaders());
+  count("single calls on a disk that failed", nemesis_->passing().failed_calls());
   count("logs cut back", judges_.truncations());
   count("last entries at one of two majorities", judges_.split_decisions());
   count("old entries on a quorum that nobody committed (Figure 8)", judges_.figures_8());

@@ -86,7 +86,10 @@ std::vector<const raft::Configuration*> Judges::open_configurations(const raft::
 // damage takes no term and no vote, and the server knows how far its log may have gone.
 void Judges::judge_loss(NodeId id, Server& server, const raft::Recovered& log) {
   const auto is_written = [&log](const Write& write) { return write.hard_state == log.hard_state; };
-  if (log.hard_state != server.hard_state && std::ranges::none_of(server.writes, is_written)) {
+  // A write that a crash interrupted may show only some starts later, when its file can be read again (F-313).
+  const bool is_later = log.hard_state.term > server.hard_state.term ||
+                        (log.hard_state.term == server.hard_state.term && server.hard_state.vote == NodeId{});
+  if (log.hard_state != server.hard_state && !is_later && std::ranges::none_of(server.writes, is_written)) {
     violate("R-124", fmt::format("after damage {} is in term {}, voting {}: it had promised term {}, voting {}",
                                  name(id), raw(log.hard_state.term), raw(log.hard_state.vote),
                                  raw(server.hard_state.term), raw(server.hard_state.vote)));

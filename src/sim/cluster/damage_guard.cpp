@@ -73,7 +73,7 @@ void DamageGuard::judge_forecast(const Server& server, const Forecast& start) co
 
 bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prng) {
   const bool has_forgetful = std::ranges::any_of(servers_, [](const auto& each) { return each->wear().is_copy; });
-  if (!server.has_joined() || has_forgetful || around_.judges.expects_loss()) {
+  if (!server.has_joined() || has_forgetful || has_passing_fault() || around_.judges.expects_loss()) {
     return false;
   }
   // The files of a running process have to stay the same objects, so the damage is tried on a copy.
@@ -86,7 +86,7 @@ bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prn
     return false;
   }
   const Wear::Faults before = wear.faults;
-  wear.faults.is_damaged = true;
+  wear.faults.is_damaged = wear.faults.has_lost_bytes = true;
   wear.faults.has_blank = before.has_blank || done.leaves_blank;
   wear.faults.has_damaged_identity =
       before.has_damaged_identity || !(done.path.ends_with(".log") || done.path.ends_with(".snapshot"));
@@ -102,6 +102,10 @@ bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prn
   if (!is_allowed) {
     wear.faults = before;
     return false;
+  }
+  if (start.has_salvage) {  // It may take the only trace of how far the log went before a fault that has passed.
+    Disk so_far = server.disk().durable_copy();
+    wear.reach = std::max(wear.reach, find_reach(server.format(), so_far, machine_paths));
   }
   (void)damage_file(server.disk(), earlier, how, same);
   wear.was_damaged = wear.is_in_doubt = wear.is_fresh = true;
@@ -120,6 +124,11 @@ bool DamageGuard::is_lost(const raft::Member& member) const {
          server.is_out() || (around_.knobs.scenario == Scenario::files && !supervisor_.is_listed(member.id));
 }
 
+// What a start makes of a disk cannot be foreseen then.
+bool DamageGuard::has_passing_fault() const {
+  return std::ranges::any_of(servers_, [](const auto& each) { return each->disk().passing().has_value(); });
+}
+
 bool DamageGuard::has_majority() const {
   return std::ranges::all_of(configurations(), [this](const raft::Configuration* configuration) {
     return holds_for_quorum(*configuration,
@@ -134,7 +143,8 @@ bool DamageGuard::may_lose(const Server& server) const {
     const auto* leader = each->is_serving() ? std::get_if<raft::Leader>(&each->core().role_state()) : nullptr;
     return leader != nullptr && leader->change;
   });
-  if (open.size() > 1 || raft::is_joint(*open.front()) || is_changing || workload_.changes_members()) {
+  if (open.size() > 1 || raft::is_joint(*open.front()) || is_changing || has_passing_fault() ||
+      workload_.changes_members()) {
     return false;
   }
   std::size_t voters = 0;
@@ -213,7 +223,8 @@ bool DamageGuard::needs_operator() const {
     };
     const auto is_unsure = [&](NodeId id) {
       const Server& server = *servers_[raw(id) - 1];
-      return is_gone(id) || (server.core().repair().is_active() && server.core().repair().ceiling() > longest);
+      return is_gone(id) || (server.core().repair().is_active() &&
+                             std::min(server.core().repair().ceiling(), server.wear().reach) > longest);
     };
     // The survey needs the answers of all voters, and a configuration that is known to be the last one.
     const bool can_survey = is_settled && std::ranges::none_of(configuration->members, is_gone, &raft::Member::id);

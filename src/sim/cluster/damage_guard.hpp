@@ -29,7 +29,8 @@ class DamageGuard {
   [[nodiscard]] bool has_copies(const Server* without = nullptr) const;
   [[nodiscard]] bool has_majority() const;
   // Whether the cluster has to wait for the operator, because too few voters can know that the longest log has all
-  // that they have acknowledged. All servers that can start are running.
+  // that they have acknowledged. All servers that can start are running. A server's doubt counts only
+  // as far as the true bytes of its disk justify it.
   [[nodiscard]] bool needs_operator() const;
 
  private:
@@ -48,6 +49,7 @@ class DamageGuard {
   [[nodiscard]] bool is_in_window(const Server& server, const Forecast& start) const;
   void judge_forecast(const Server& server, const Forecast& start) const;
   [[nodiscard]] bool has_sure_majority(const Server* without) const;
+  [[nodiscard]] bool has_passing_fault() const;
   [[nodiscard]] bool is_lost(const raft::Member& member) const;
   [[nodiscard]] std::vector<const raft::Configuration*> configurations() const;
 

@@ -14,7 +14,7 @@
 namespace quorate::sim {
 
 inline constexpr paxos::ClusterId simulated_cluster{.high = 7, .low = 8};
-inline const storage::Paths machine_paths{.data = "data", .log = "data"};
+inline const storage::Paths machine_paths{.data = "data", .log = "datalog"};
 
 // The cluster whose founders are the voters of `founding`.
 [[nodiscard]] paxos::Cluster cluster_of(const raft::Configuration& founding);

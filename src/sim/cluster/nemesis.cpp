@@ -455,6 +455,14 @@ bool Nemesis::strike_disk(const Fault& fault, Server& server) {
       return lose_some(fault, server, Damage::stale);
     case Fault::Kind::unlink:
       return lose_some(fault, server, prng_.chance(1, 2) ? Damage::file : Damage::length);
+    case Fault::Kind::bad_call:
+    case Fault::Kind::bad_reads:
+    case Fault::Kind::late_mount:
+      if (!passing_.begin(fault, prng_)) {
+        return false;
+      }
+      until(fault.for_us, [this] { passing_.end(); });
+      return true;
     case Fault::Kind::wipe:
       return lose_some(fault, server, std::nullopt);
     default:

@@ -11,6 +11,7 @@
 
 #include "base/prng.hpp"
 #include "sim/cluster/damage_guard.hpp"
+#include "sim/cluster/passing_faults.hpp"
 #include "sim/cluster/server.hpp"
 #include "sim/cluster/supervisor.hpp"
 #include "sim/cluster/workload.hpp"
@@ -36,6 +37,7 @@ class Nemesis {
   bool accept_loss();
   // How often an operator had to do that although nothing was lost.
   [[nodiscard]] std::uint64_t acceptances() const { return acceptances_; }
+  [[nodiscard]] const PassingFaults& passing() const { return passing_; }
   // Most disks have forgotten what was committed (F-706): nothing is as it should be any more, but for R-907.
   [[nodiscard]] bool has_relapsed() const { return has_relapsed_; }
   // Who leads the highest term, if anybody does.
@@ -112,6 +114,7 @@ class Nemesis {
   Prng prng_;
   Supervisor supervisor_;
   DamageGuard guard_{around_, servers_, workload_, supervisor_};
+  PassingFaults passing_{around_, servers_, guard_, [this](Server& server) { halt(server, start_us); }};
   MachineSet relocated_;  // An operator has asked for their second hosts.
   bool is_healed_ = false;
   bool is_at_rest_ = false;

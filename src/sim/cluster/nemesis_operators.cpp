@@ -330,6 +330,7 @@ void Nemesis::harass(Server& server) {
 
 void Nemesis::heal() {
   is_healed_ = true;
+  passing_.end();
   supervisor_.finish();
   around_.network.mend_all();
   around_.network.weather() = Weather{};

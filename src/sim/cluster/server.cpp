@@ -186,6 +186,7 @@ void Server::become(std::uint64_t incarnation) {
   is_founder_ = false;
   is_out_ = false;
   wear_ = {};
+  disk_.set_passing(std::nullopt);
   startup_ = {};
   around_.judges.wiped(id_, incarnation_);
   conduct_ = Conduct(around_.judges);

@@ -116,6 +116,11 @@ class Server : private host::DiskEnvironment {
   // A leader has told this incarnation to set its data aside and rejoin.
   void recall() { recalled_ = incarnation_; }
   [[nodiscard]] bool is_recalled() const { return recalled_ == incarnation_; }
+  // A fault has passed for which a start may have refused, so somebody starts it again.
+  void try_again() {
+    is_out_ = needs_operator() && disk_.holds("data/diverged");
+    startup_.survey.reset();
+  }
   // Disk and clock are well from now on, and nothing more happens to them.
   void heal();
   [[nodiscard]] Wear& wear() { return wear_; }

@@ -13,6 +13,7 @@
 #include "sim/cluster/machine_start.hpp"
 #include "sim/cluster/place.hpp"
 #include "sim/cluster/server_process.hpp"
+#include "sim/damage/copies.hpp"
 
 namespace quorate::sim {
 
@@ -109,6 +110,11 @@ void Server::start() {
   ++counters_.starts;
   if (around_.knobs.forgets_everything) {
     disk_.replace();
+  }
+  if (wear_.faults.has_lost_bytes) {
+    Disk true_bytes = disk_;
+    true_bytes.set_passing(std::nullopt);
+    wear_.reach = std::max(wear_.reach, find_reach(format(), true_bytes, machine_paths));
   }
   tempt_fate();
   const std::string aside = set_aside_on(disk_);
@@ -318,6 +324,7 @@ void Server::begin_process(host::OpenedData data) {
   around_.network.begin_anew(id_);
   (void)around_.judges.recovered(id_, log, wear_.faults.is_damaged);
   counters_.cuts += log.loss ? 1U : 0U;
+  wear_.reach = log.loss ? wear_.reach : raft::LogId{};
   wear_.was_stopped_cleanly = wear_.has_wrong_digest = wear_.is_lost = false;
   wear_.marked.fill(Index{raw(log.snapshot.index) + log.entries.size()});
   const bool may_lack_last = log.may_lack_last;
@@ -520,7 +527,7 @@ void Server::judge_files() const {
   const std::size_t spares = std::max<std::size_t>(around_.knobs.recycled_segments, 1) + 1;
   around_.judges.judge_limit(id_, "snapshots", disk_.count("data/snapshots/"),
                              std::max(snapshots_kept + 4, process_->snapshots.files_at_start + 2));
-  around_.judges.judge_limit(id_, "spare segments", disk_.count("data/log/spare"), spares);
+  around_.judges.judge_limit(id_, "spare segments", disk_.count("datalog/log/spare"), spares);
 }
 
 void Server::tempt_fate() {

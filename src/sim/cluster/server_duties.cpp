@@ -90,10 +90,11 @@ void Server::watch_repair() {
   repair.scrubbed = stats.repaired;
   const bool is_whole =
       !core().is_in_doubt() && !process_->storage->directory().loss() && stats.found == stats.repaired;
-  if (!is_whole || std::exchange(wear_.is_fresh, false)) {
+  if (!is_whole || disk_.passing() || std::exchange(wear_.is_fresh, false)) {
     repair.passes = stats.file_passes;
   } else if (stats.file_passes >= repair.passes + 2) {
     wear_.faults = {};
+    wear_.reach = {};
     wear_.is_in_doubt = wear_.is_lost = wear_.is_lost && wear_.has_wrong_digest;
   }
   wear_.is_copy = wear_.is_copy && core().is_in_doubt();
@@ -127,7 +128,7 @@ bool Server::goes_back() {
   }
   disk_ = *wear_.earlier;
   disk_.restart();
-  wear_.faults.is_damaged = true;
+  wear_.faults.is_damaged = wear_.faults.has_lost_bytes = true;
   tell("rot", "the whole disk is as it was a while ago");
   return true;
 }

@@ -20,4 +20,7 @@ struct Copies {
 void add_copies(const formats::ContentFormat& format, Disk& disk, const storage::Paths& paths, bool with_salvage,
                 Copies& copies);
 
+// The highest entry that the disk's log may have held. It is beyond all entries if damage has hidden the log's end.
+[[nodiscard]] raft::LogId find_reach(const formats::ContentFormat& format, Disk& disk, const storage::Paths& paths);
+
 }  // namespace quorate::sim

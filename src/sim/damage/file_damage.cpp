@@ -18,7 +18,7 @@ std::uint64_t written_bytes(const std::string& contents) {
 // The newest segment comes last.
 std::vector<std::string> list_written_files(Disk& disk) {
   std::vector<std::string> files;
-  for (const char* const directory : {"data", "data/snapshots", "data/salvage", "data/log"}) {
+  for (const char* const directory : {"data", "data/snapshots", "data/salvage", "datalog/salvage", "datalog/log"}) {
     for (const std::string& name : disk.list(directory).value_or(std::vector<std::string>{})) {
       const std::string path = fmt::format("{}/{}", directory, name);
       const bool is_data =

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/ids.hpp"
+#include "raft/types.hpp"
 #include "sim/kernel/disk.hpp"
 
 namespace quorate::sim {
@@ -15,11 +16,14 @@ struct Wear {
   bool was_damaged = false;          // Once, so it may lack something that an earlier process acknowledged.
   // Of the damage that its files may still have.
   struct Faults {
-    bool is_damaged = false;
+    bool is_damaged = false;            // Or has seemed so.
+    bool has_lost_bytes = false;        // Unlike after a fault that passes.
     bool has_blank = false;             // It may look like a write that never happened.
     bool has_damaged_identity = false;  // Or bootstrap record.
   };
   Faults faults = {};
+  // How far its log may have gone, by the true bytes at the starts of its present repair. See find_reach().
+  raft::LogId reach = {};
   bool is_in_doubt = false;  // It may lack something that it has promised.
   bool is_lost = false;      // It will have to set its data aside.
   bool is_copy = false;      // It was put back, and has forgotten votes and entries (F-706).

@@ -1,9 +1,11 @@
 #include "sim/kernel/disk.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "storage/disk_error.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -28,13 +30,13 @@ std::unexpected<Error> void_error() {
 
 class Disk::OpenFile final : public storage::File {
  public:
-  OpenFile(Disk& disk, Content content, std::string locked)
-      : disk_(disk), epoch_(disk.epoch_), content_(content), locked_(std::move(locked)) {}
+  OpenFile(Disk& disk, Content content, std::string path, bool is_lock = false)
+      : disk_(disk), epoch_(disk.epoch_), content_(content), path_(std::move(path)), is_lock_(is_lock) {}
   OpenFile(const OpenFile&) = delete;
   OpenFile& operator=(const OpenFile&) = delete;
   ~OpenFile() override {
-    if (!locked_.empty() && epoch_ == disk_.epoch_) {
-      disk_.locks_.erase(locked_);
+    if (is_lock_ && epoch_ == disk_.epoch_) {
+      disk_.locks_.erase(path_);
     }
   }
 
@@ -42,6 +44,9 @@ class Disk::OpenFile final : public storage::File {
     const Bytes* bytes = disk_.find(epoch_, content_);
     if (bytes == nullptr) {
       return void_error();
+    }
+    if (const Result<void> called = disk_.begin_call(path_); !called) {
+      return std::unexpected(called.error());
     }
     if (offset >= bytes->cache.size()) {
       return std::size_t{0};
@@ -68,6 +73,9 @@ class Disk::OpenFile final : public storage::File {
     if (bytes == nullptr) {
       return void_error();
     }
+    if (const Result<void> called = disk_.begin_call(); !called) {
+      return std::unexpected(called.error());
+    }
     if (bytes->failing == Access::size) {
       return failure(ErrorCode::io, "an inode cannot be read");
     }
@@ -76,6 +84,9 @@ class Disk::OpenFile final : public storage::File {
   Result<bool> is_at(const std::string& path) override {
     if (disk_.find(epoch_, content_) == nullptr) {
       return void_error();
+    }
+    if (const Result<void> called = disk_.begin_call(); !called) {
+      return std::unexpected(called.error());
     }
     if (known_changes_ != disk_.changes_of_names_ || known_path_ != path) {  // Each flush asks.
       const auto found = disk_.names_.find(path);
@@ -99,7 +110,8 @@ class Disk::OpenFile final : public storage::File {
   Disk& disk_;
   std::uint64_t epoch_;
   Content content_;
-  std::string locked_;  // The path, if this file is a lock.
+  std::string path_;  // When it was opened.
+  bool is_lock_;
   // What is_at() found last, and how often names had changed then.
   std::uint64_t known_changes_ = UINT64_MAX;
   std::string known_path_;
@@ -292,8 +304,11 @@ Result<void> Disk::begin_operation(Operation operation) {
     crashed_ = true;
     return crash_takes_effect_ ? Result<void>{} : void_error();
   }
+  if (Result<void> called = begin_call(); !called) {
+    return called;
+  }
   if (is_read_only_) {
-    return failure(ErrorCode::io, "the simulated file system is read-only");
+    return failure(storage::code_of_errno(EROFS), "the simulated file system is read-only");
   }
   if (operations_ == fail_at_ || (is_failing_ && operation == Operation::sync)) {
     ++strikes_[std::to_underlying(operation)].failed;
@@ -406,8 +421,11 @@ Result<void> Disk::create(Operation operation, const std::string& path) {
 }
 
 Result<std::unique_ptr<storage::File>> Disk::open(const std::string& path, Open how) {
-  if (crashed_) {
-    return void_error();
+  if (const Result<void> called =
+          crashed_ ? void_error()
+                   : begin_call(passing_ && passing_->code != ErrorCode::io ? std::string_view(path) : "");
+      !called) {
+    return std::unexpected(called.error());
   }
   const auto found = names_.find(path);
   if (found != names_.end()) {
@@ -417,7 +435,7 @@ Result<std::unique_ptr<storage::File>> Disk::open(const std::string& path, Open 
     if (at(found->second).failing == Access::open) {
       return failure(ErrorCode::io, path + " cannot be opened");
     }
-    return std::make_unique<OpenFile>(*this, found->second, std::string{});
+    return std::make_unique<OpenFile>(*this, found->second, path);
   }
   if (how == Open::existing) {
     return failure(ErrorCode::not_found, path + " does not exist");
@@ -429,7 +447,7 @@ Result<std::unique_ptr<storage::File>> Disk::open(const std::string& path, Open 
   if (auto made = create(Operation::create, path); !made) {
     return std::unexpected(made.error());
   }
-  return std::make_unique<OpenFile>(*this, names_.at(path), std::string{});
+  return std::make_unique<OpenFile>(*this, names_.at(path), path);
 }
 
 Result<void> Disk::make_directory(const std::string& path) {
@@ -447,8 +465,8 @@ Result<void> Disk::make_directory(const std::string& path) {
 }
 
 Result<std::vector<std::string>> Disk::list(const std::string& directory) {
-  if (crashed_) {
-    return void_error();
+  if (const Result<void> called = crashed_ ? void_error() : begin_call(); !called) {
+    return std::unexpected(called.error());
   }
   if (!names_.contains(directory)) {
     return failure(ErrorCode::not_found, directory + " does not exist");
@@ -463,8 +481,8 @@ Result<std::vector<std::string>> Disk::list(const std::string& directory) {
 }
 
 Result<bool> Disk::exists(const std::string& path) {
-  if (crashed_) {
-    return void_error();
+  if (const Result<void> called = crashed_ ? void_error() : begin_call(); !called) {
+    return std::unexpected(called.error());
   }
   return path == "/" || names_.contains(path);
 }
@@ -509,7 +527,8 @@ Result<void> Disk::remove(const std::string& path) {
 Result<void> Disk::sync_directory(const std::string& path) {
   ++syncs_;
   if (auto begun = begin_operation(Operation::sync_directory); !begun) {
-    return begun.error().code == ErrorCode::not_found ? begun : final_error(begun.error());  // It has to be opened.
+    const bool is_of_opening = begun.error().code == ErrorCode::not_found || begun.error().code == ErrorCode::busy;
+    return is_of_opening ? begun : final_error(begun.error());
   }
   std::erase_if(changes_, [&](const NameChange& change) {
     const bool mine = (!change.from.empty() && parent_of(change.from) == path) ||
@@ -523,8 +542,8 @@ Result<void> Disk::sync_directory(const std::string& path) {
 }
 
 Result<std::uint64_t> Disk::free_bytes(const std::string& /*path*/) {
-  if (crashed_) {
-    return void_error();
+  if (const Result<void> called = crashed_ ? void_error() : begin_call(); !called) {
+    return std::unexpected(called.error());
   }
   return capacity_ - std::min(capacity_, used_bytes());
 }
@@ -537,7 +556,7 @@ Result<std::unique_ptr<storage::File>> Disk::lock(const std::string& path) {
     return made;
   }
   locks_.insert(path);
-  return std::make_unique<OpenFile>(*this, names_.at(path), path);
+  return std::make_unique<OpenFile>(*this, names_.at(path), path, true);
 }
 
 std::uint64_t Disk::used_bytes() const {

@@ -50,6 +50,18 @@ class Disk final : public storage::Disk {
   // From now on this file cannot be opened, or not asked for its size: damage of the file system (F-304). It exists.
   enum class Access : std::uint8_t { open, size };
   void fail(const std::string& path, Access access);
+  // Faults that pass without changing a byte (F-313). They outlast the process.
+  struct Passing {
+    ErrorCode code = ErrorCode::io;
+    std::uint64_t call = 0;  // The n-th call of any kind from now fails; 0: none.
+    // Files whose names end in one of these cannot be read, or for an error of the environment, not even opened.
+    std::vector<std::string> endings = {};
+  };
+  void set_passing(std::optional<Passing> passing) { passing_ = std::move(passing); }
+  [[nodiscard]] const std::optional<Passing>& passing() const { return passing_; }
+  // Two directories at the top trade their contents, as a volume and its mount point do. No process is running.
+  void exchange(const std::string& one, const std::string& other);
+  void erase_all(const std::string& directory);
   void set_capacity(std::uint64_t bytes) { capacity_ = bytes; }
   // A backup elsewhere on this disk has a hard link to this file, which exists.
   void back_up(const std::string& path) { backups_.push_back(names_.at(path)); }
@@ -131,6 +143,8 @@ class Disk final : public storage::Disk {
   };
   using Names = std::map<std::string, Content, std::less<>>;
 
+  // Every call begins with this. `path` is given for the calls that `endings` applies to.
+  Result<void> begin_call(std::string_view path = {});
   // An operation makes its change only if begin_operation() succeeds. It may still be the last one of its process: then
   // end_operation() fails.
   Result<void> begin_operation(Operation operation);
@@ -170,6 +184,7 @@ class Disk final : public storage::Disk {
   std::uint64_t fail_at_ = 0;
   ErrorCode fail_with_ = ErrorCode::io;
   bool crashed_ = false;
+  std::optional<Passing> passing_;
   StrikesByOperation strikes_{};
 };
 

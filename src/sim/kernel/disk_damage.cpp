@@ -1,6 +1,7 @@
 // What happens to a simulated disk behind everyone's back, and what is found on it.
 
 #include <algorithm>
+#include <fmt/format.h>
 
 #include "base/ensure.hpp"
 #include "sim/kernel/disk.hpp"
@@ -19,6 +20,7 @@ Disk Disk::durable_copy() const {
   copy.capacity_ = UINT64_MAX;
   copy.is_read_only_ = copy.is_failing_ = false;
   copy.fail_no_more();
+  copy.passing_.reset();
   return copy;
 }
 
@@ -36,6 +38,41 @@ void Disk::erase(const std::string& path) {
   std::erase_if(durable_names_, [content](const auto& name) { return name.second == content; });
   std::erase_if(changes_,
                 [content](const NameChange& change) { return !change.to.empty() && change.content == content; });
+}
+
+Result<void> Disk::begin_call(std::string_view path) {
+  if (!passing_) {
+    return {};
+  }
+  const bool is_due = passing_->call > 0 && --passing_->call == 0;
+  if (is_due ||
+      std::ranges::any_of(passing_->endings, [path](const std::string& end) { return path.ends_with(end); })) {
+    return failure(passing_->code, fmt::format("a passing error of the simulated disk {}", path));
+  }
+  return {};
+}
+
+void Disk::exchange(const std::string& one, const std::string& other) {
+  const auto traded = [&](const std::string& path) {
+    const std::string top = path.substr(0, path.find('/'));
+    return (top == one ? other : top == other ? one : top) + path.substr(top.size());
+  };
+  for (Names* names : {&names_, &durable_names_}) {
+    for (const auto& [path, content] : std::exchange(*names, {})) {
+      names->emplace(traded(path), content);
+    }
+  }
+  for (NameChange& change : changes_) {
+    change = {.from = traded(change.from), .to = traded(change.to), .content = change.content};
+  }
+}
+
+void Disk::erase_all(const std::string& directory) {
+  const auto is_inside = [&directory](const std::string& path) { return (path + "/").starts_with(directory + "/"); };
+  for (Names* names : {&names_, &durable_names_}) {
+    std::erase_if(*names, [&](const auto& name) { return is_inside(name.first); });
+  }
+  std::erase_if(changes_, [&](const NameChange& change) { return is_inside(change.from) || is_inside(change.to); });
 }
 
 void Disk::mend_sectors() {

@@ -207,6 +207,9 @@ constexpr std::array names{
     Name{Kind::misplace, "misplace"},
     Name{Kind::unlink, "unlink"},
     Name{Kind::wipe, "wipe"},
+    Name{Kind::bad_call, "bad_call"},
+    Name{Kind::bad_reads, "bad_reads"},
+    Name{Kind::late_mount, "late_mount"},
     Name{Kind::wall_jump, "wall_jump"},
     Name{Kind::drift, "drift"},
     Name{Kind::strobe, "strobe"},
@@ -427,6 +430,17 @@ void draw_clones(Plan& plan) {
   }
 }
 
+// F-313, likewise.
+void draw_passing_faults(Plan& plan) {
+  constexpr std::array rates{Rate{Kind::bad_call, 30 * second, 100 * ms, 3 * second, 0, 1200},
+                             Rate{Kind::bad_reads, 12 * second, 100 * ms, 6 * second, 0, 1},
+                             Rate{Kind::late_mount, 20 * second, 100 * ms, 6 * second, 0, 0}};
+  Prng prng(plan.seed * 2 + 37'000'000'001);
+  if (prng.chance(1, 3) && (plan.profile == "disks" || plan.profile == "rot" || plan.profile == "swarm")) {
+    draw_faults(rates, 1, prng, plan);
+  }
+}
+
 // A cluster that stands, by its profile.
 void draw_cluster(Prng& prng, Plan& plan) {
   const bool is_swarm = plan.profile == "swarm";
@@ -467,6 +481,7 @@ void draw_cluster(Prng& prng, Plan& plan) {
     }
   }
   draw_clones(plan);
+  draw_passing_faults(plan);
   draw_loops(plan.seed, plan.program == ProgramKind::replica, knobs);
   draw_first_term(plan.seed, knobs);
   if (plan.profile == "members" || plan.seed % 3 == 0) {

@@ -74,6 +74,9 @@ struct Fault {
     misplace,    // F-305: a block of them is where another one belongs.
     stale,       // F-305: a block is as it was `amount` us ago.
     unlink,      // F-707: one of them is gone, or cut short.
+    bad_call,    // F-313: on every disk, the call after the next `amount` / 4 fails.
+    bad_reads,   // F-313: some files of some servers cannot be read, for a while.
+    late_mount,  // F-313: some servers start before their log's volume is mounted.
     wipe,        // F-311: it comes back with an empty disk.
     relapse,     // F-706: all disks but that of `server` are as they were `amount` us ago. The end of a run.
     ruin,        // F-004: everybody is down, and the disks of those whose bits are set in `amount` are damaged.

@@ -6,6 +6,8 @@
 #include "history/testing/recorded.hpp"
 #include "journal/replay_file.hpp"
 #include "sim/kernel/disk.hpp"
+#include "sim/plan/passing_errors.hpp"
+#include "storage/disk_error.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -97,6 +99,34 @@ TEST_F(StorageJournal, large_blocks_end_at_a_page_border) {
   ASSERT_TRUE(append(21, 22) && journal->erase({.until = 22, .before_ms = 2000}) && journal->sync());
   EXPECT_EQ(open(), 22);
   EXPECT_EQ(from(2, 22).changes.size(), 21U);
+}
+
+//
+TEST_F(StorageJournal, no_failed_call_of_a_start_costs_history) {
+  open();
+  ASSERT_TRUE(append(1, 12) && journal->sync());
+  const auto start_with = [this](const Disk::Passing& fault) {
+    disk.set_passing(fault);
+    if (journal.emplace(disk, config).recover(12)) {
+      std::ignore = journal->load_index(-50'000);  // A server without its snapshot does not know the time yet.
+      std::ignore = journal->expire(12'000);
+    }
+    const bool has_failed = disk.passing()->call == 0;
+    disk.set_passing(std::nullopt);
+    EXPECT_EQ(open(), 12) << fault.call;
+    EXPECT_EQ(from(1, 12).changes.size(), 12U) << fault.call;
+    return has_failed;
+  };
+  for (const int number : passing_errnos) {
+    const ErrorCode code = storage::code_of_errno(number);
+    std::uint64_t call = 1;
+    while (start_with({.code = code, .call = call})) {
+      ++call;
+    }
+    EXPECT_GT(call, 20U);
+    start_with({.code = code, .endings = {".journal"}});
+    start_with({.code = code, .endings = {"1.journal"}});
+  }
 }
 
 TEST_F(StorageJournal, blocks_beyond_the_log_are_cut_off) {

@@ -1,0 +1,69 @@
+// Fails each single call on the disks of all members in turn, and restarts them without the fault. The
+// invariant checkers see to it that every acknowledged write is there. StorageJournal has the same test for the
+// history.
+
+#include <gtest/gtest.h>
+#include <set>
+
+#include "sim/plan/passing_errors.hpp"
+#include "sim/world.hpp"
+#include "storage/disk_error.hpp"
+
+namespace quorate::sim {
+namespace {
+
+// Three members with snapshots and a compacted log, which `cause` stops at once. Each then starts and scrubs its files.
+Plan plan_of_restart(std::uint64_t seed, Fault::Kind cause) {
+  Plan plan{.seed = seed, .profile = "disks", .knobs = {}, .servers = 3, .safety_us = 1'500'000, .faults = {}};
+  plan.knobs.shorten_logs();
+  plan.knobs.timing.heartbeat_us = 50'000;
+  plan.knobs.timing.election_us = 200'000;
+  plan.knobs.tick_us = 25'000;
+  plan.knobs.weak_clients = 0;
+  plan.faults = {{.kind = cause, .at_us = 900'000},
+                 {.kind = Fault::Kind::bad_call, .at_us = 900'001, .for_us = 500'000, .amount = 1'000'000}};
+  return plan;
+}
+
+void fail_each_call(Plan plan) {
+  std::set<ErrorCode> tried;  // EACCES and EMFILE have the same one.
+  for (std::size_t error = 0; error < passing_errnos.size(); ++error) {
+    if (!tried.insert(storage::code_of_errno(passing_errnos.at(error))).second) {
+      continue;
+    }
+    std::size_t call = 0;
+    for (bool has_failed = true; has_failed; ++call) {
+      SCOPED_TRACE(::testing::Message() << "errno " << passing_errnos.at(error) << ", call " << call);
+      plan.faults.back().amount = static_cast<std::int64_t>(call * passing_errnos.size() + error);
+      const Report report = run(plan);
+      ASSERT_FALSE(report.violation) << report.violation->invariant << " " << report.violation->words;
+      ASSERT_EQ(report.goals.at("waits that only the operator could end"), 0U);
+      ASSERT_EQ(report.goals.at("starts that set the data aside"), 0U);
+      has_failed = report.goals.at("single calls on a disk that failed") > 0;
+    }
+    EXPECT_GT(call, 100U);
+    ::testing::Test::RecordProperty("calls", static_cast<int>(call));
+  }
+}
+
+TEST(FailedCalls, cost_nothing_in_a_start_and_a_scrub) {
+  const Plan plan = plan_of_restart(1, Fault::Kind::power_all);
+  ASSERT_GE(run(plan).goals.at("snapshots taken"), 6U);
+  fail_each_call(plan);
+}
+
+TEST(FailedCalls, cost_nothing_in_a_repair) {
+  for (std::uint64_t seed = 1; seed < 500; ++seed) {
+    const Plan plan = plan_of_restart(seed, Fault::Kind::scatter);
+    const auto goals = run(plan).goals;
+    if (goals.at("starts that cut damage out of the log") >= 3 &&
+        goals.at("repairs that ended without a leader") >= 2 && goals.at("snapshots installed") > 0 &&
+        goals.at("fault bad_call") > 0 && goals.at("waits that only the operator could end") == 0) {
+      return fail_each_call(plan);
+    }
+  }
+  FAIL() << "no seed has damaged all three logs";
+}
+
+}  // namespace
+}  // namespace quorate::sim

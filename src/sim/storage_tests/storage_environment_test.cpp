@@ -1,0 +1,120 @@
+// An error of the environment is neither damage nor ignored, and a diagnosis can be taken back.
+
+#include <cerrno>
+#include <gtest/gtest.h>
+
+#include "sim/testing/storage_life.hpp"
+#include "storage/damage/file_scan.hpp"
+#include "storage/damage/log_cut.hpp"
+#include "storage/damage/verify.hpp"
+#include "storage/disk_error.hpp"
+
+namespace quorate::sim {
+namespace {
+
+constexpr storage::WalConfig recycling_segments{.segment_bytes = 32U << 10, .recycled_segments_max = 2};
+
+// Two snapshots, which make the first segments needless.
+bool fill_for_recycling(Life& life) {
+  bool is_well = life.start();
+  for (int write = 1; write <= 20; ++write) {
+    is_well = is_well && life.append(1, 3000) && life.keep_house() && (write < 19 || life.snapshot());
+  }
+  return is_well;
+}
+
+TEST(StorageEnvironment, a_crash_after_any_refused_call_of_the_recycling_is_no_damage) {
+  for (const int number : {ENOSPC, EMFILE}) {
+    std::uint64_t call = 1;
+    for (bool has_failed = true; has_failed; ++call) {
+      Disk disk;
+      Promises promises;
+      Life life{disk, promises, recycling_segments};
+      ASSERT_TRUE(fill_for_recycling(life));
+      life.wal().release(Index{19});
+      disk.set_passing(Disk::Passing{.code = storage::code_of_errno(number), .call = call});
+      const bool goes_on = life.keep_house() || storage::is_environmental(*life.error);  // Not after a failed sync.
+      has_failed = disk.passing()->call == 0;
+      disk.set_passing(std::nullopt);
+      for (int write = 0; goes_on && write < 20; ++write) {
+        ASSERT_TRUE(life.keep_house() && life.append(1, 100)) << call;
+        Disk crashed = disk.durable_copy();
+        const auto report = storage::verify(wire::content_format, crashed, test_paths, {});
+        ASSERT_EQ(report.value().verdict, storage::Verdict::sound) << call << report->text;
+      }
+    }
+    EXPECT_GT(call, 10U);
+  }
+}
+
+TEST(StorageEnvironment, only_read_errors_of_the_device_count_as_damage) {
+  for (const int number : {EIO, EACCES, EMFILE, ENOMEM, ENOSPC}) {
+    for (const char* const ending : {".log", ".snapshot"}) {
+      Disk disk;
+      Promises promises;
+      Life life{disk, promises, recycling_segments};
+      ASSERT_TRUE(fill_for_recycling(life));
+      disk.set_passing(Disk::Passing{.code = storage::code_of_errno(number), .endings = {ending}});
+      storage::FileScan scan(life.directory(), life.wal().extent(), promises.last());
+      std::vector<storage::BadFile> found;
+      scan.step(UINT64_MAX, found);
+      EXPECT_EQ(found.empty(), number != EIO) << number << ending;
+      EXPECT_EQ(scan.obstacle().has_value(), number != EIO) << number << ending;
+      disk.restart();
+      const auto report = storage::verify(wire::content_format, disk, test_paths, {});
+      EXPECT_TRUE(number == EIO ? report.value().text.contains("may be intact") : !report) << number << ending;
+    }
+  }
+}
+
+TEST(StorageEnvironment, an_unreadable_block_beside_a_clients_zeros_is_no_torn_write) {
+  Disk disk;
+  Promises promises;
+  Life life{disk, promises, recycling_segments};
+  ASSERT_TRUE(life.start() &&
+              life.append_entry(raft::EntryKind::command, encode_request(1, std::string(12'000, '\0')), WallTime{1}));
+  disk.restart();
+  disk.fail_reads("data/log/00000000000000000001.log", 2 * formats::log_block_bytes, 3 * formats::log_block_bytes);
+  EXPECT_EQ(storage::verify(wire::content_format, disk, test_paths, {}).value().verdict, storage::Verdict::stops_start);
+}
+
+TEST(StorageEnvironment, a_restored_directory_does_not_start_without_its_snapshot) {
+  Disk disk;
+  Promises promises;
+  Life life{disk, promises, recycling_segments};
+  ASSERT_TRUE(life.start() && life.append(3, 100) && life.snapshot() && life.directory().record_newest_segment(0));
+  disk.restart();
+  disk.erase_all("data/log");
+  disk.set_passing(Disk::Passing{.endings = {".snapshot"}});
+  EXPECT_EQ(storage::verify(wire::content_format, disk, test_paths, {}).value().verdict, storage::Verdict::stops_start);
+}
+
+storage::LogCut planned_cut(Disk& disk) {
+  disk.restart();
+  auto directory = storage::DataDirectory::inspect(wire::content_format, disk, test_paths).value();
+  return storage::plan_cut(directory, storage::recover(directory, {}, {}).value()).value().value();
+}
+
+// The log's vote was interrupted before it was cast. The server then voted in that term while the log was hidden.
+TEST(StorageEnvironment, a_log_that_returns_changes_no_vote) {
+  Disk disk;
+  Promises promises;
+  Life life{disk, promises, recycling_segments};
+  ASSERT_TRUE(life.start() && life.append(1, 100));
+  const raft::HardState cast{.term = promises.hard_state.term, .vote = NodeId{2}};
+  ASSERT_TRUE(life.directory().record_loss({.first_segment = 2}, cast) && life.directory().record_newest_segment(2));
+  EXPECT_EQ(planned_cut(disk).hard_state, cast);
+}
+
+TEST(StorageEnvironment, a_shortened_segment_without_its_header_shows_no_end) {
+  Disk disk;
+  Promises promises;
+  Life life{disk, promises, recycling_segments};
+  ASSERT_TRUE(life.start() && life.append(1, 100) && life.append(1, 100));
+  disk.cut_off("data/log/00000000000000000001.log", 2 * formats::log_block_bytes);
+  disk.corrupt("data/log/00000000000000000001.log", 64, 1);
+  EXPECT_EQ(planned_cut(disk).loss.ceiling.index, raft::unknown_index);
+}
+
+}  // namespace
+}  // namespace quorate::sim
