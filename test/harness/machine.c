@@ -1,6 +1,7 @@
 // A machine that lets its server down: preloaded into the server, it answers for the system.
 //
 // BAD_INODE, BAD_FROM: this file cannot be read any more from that offset on (F-304).
+// FAILING_FILES, FAILING_ERRNO: reads of the files whose paths contain this text fail with that error (F-313).
 // HANGS_ONLY: an order to hang concerns only the files whose paths contain this text.
 // MACHINE: a file with orders, which may change at any time: what becomes of a sync (F-306, F-308), by how many seconds
 // the wall clock is wrong (F-401), and in the midst of which change of the disk from now on the process is gone
@@ -97,8 +98,21 @@ static int is_bad(int file, off_t end) {
          end > strtoll(from, NULL, 10);
 }
 
+static int path_contains(int file, const char* text) {
+  char link[32];
+  char path[4096] = "";
+  snprintf(link, sizeof link, "/proc/self/fd/%d", file);
+  return readlink(link, path, sizeof path - 1) > 0 && strstr(path, text) != NULL;
+}
+
 ssize_t pread64(int file, void* into, size_t bytes, off_t offset) {
   note_call();
+  const char* failing = getenv("FAILING_FILES");
+  const char* error = getenv("FAILING_ERRNO");
+  if (failing != NULL && error != NULL && path_contains(file, failing)) {
+    errno = atoi(error);
+    return -1;
+  }
   if (is_bad(file, offset + (off_t)bytes)) {
     errno = EIO;
     return -1;
@@ -112,10 +126,7 @@ ssize_t pread(int file, void* into, size_t bytes, off_t offset) {
 
 static int may_hang(int file) {
   const char* only = getenv("HANGS_ONLY");
-  char link[32];
-  char path[4096] = "";
-  snprintf(link, sizeof link, "/proc/self/fd/%d", file);
-  return only == NULL || (readlink(link, path, sizeof path - 1) > 0 && strstr(path, only) != NULL);
+  return only == NULL || path_contains(file, only);
 }
 
 static int synced(long number, int file) {
