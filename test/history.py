@@ -198,7 +198,7 @@ def permissions(options):
             own = lines(at("history", "-R", "/p", "--json", "--auth", "owner:password"))
             same(sum(each["type"] == "created" and each["after"]["data"] == "secret" for each in own), 4,
                  "the owner's view")
-            at("undo", "/p", "--to", 1, "--yes", fails=True)
+            check("secret" not in at("undo", "/p", "--to", 1, fails=True).stdout, "a plan shows a secret")
             at.restart()
         check(all(b"excluded" not in file.read_bytes() for file in at.journal()), "an excluded value is in the journal")
 

@@ -82,6 +82,7 @@ def mistakes(at):
             ("a large move, from its old place", lambda: at("mv /large /moved"), "/large/n5"),
             ("a move of large values", lambda: at("mv /values /moved"), "/moved/n1"),
             ("a copy in several requests", lambda: at("cp -r /values /copy"), "/copy/n2"),
+            ("a single set", lambda: at("set /txn bad"), "/txn"),
             ("a transaction", lambda: at("txn", text=txn), "/txn/n0"),
             ("a recursive ACL", lambda: at("acl -R /acl world:anyone:ra"), "/acl/n3"),
             ("zkCli's deleteall", lambda: at("shell deleteall /acl"), "/acl"),
@@ -132,7 +133,8 @@ def a_plan_names_what_it_leaves_out(at):
     same([each["path"] for each in json.loads(at(f"undo /new --to {point} --json"))["left_out"]], ["/old"], "in JSON")
     check("only a part of a move of /old to /new" in at(f"undo /new --to {point} --yes"), "a script is warned")
     same((at.client.exists("/new").error, at.client.exists("/old").error), (-101, -101), "nothing outside its path")
-    at.apply(printed("to undo all of", plan))
+    check("deleted it at its new place" in at.shell(printed("to undo all of", plan) + " --yes", code=1), "a conflict")
+    at.apply(printed("to undo all of", plan) + " --force")
     same(at.state(), good, "the znodes after the whole was undone")
 
 
@@ -145,6 +147,67 @@ def a_later_change_is_a_conflict(at):
     same(at.client.get("/renamed/n1").body[0], b"newer", "the later value")
     at.apply(hint + " --force")
     same(at.client.get("/contested/n1").body[0], b"x", "the value after --force")
+
+
+def an_application_deletes_beside_its_other_work(at):
+    """Also with the commands that 0.2.0 and 0.3.0 have printed."""
+    at.fill("/app", 3)
+    at.fill("/app/orders", 4)
+    for number, older in enumerate((None, "--to {0}", "--to {0} --session {2} --action {1}")):
+        client = at.client
+        for child in range(4):
+            client.delete(f"/app/orders/n{child}")
+            client.set("/app", b"beat %d" % child)
+        client.delete(f"/app/n{number}")
+        client.delete("/app/orders")
+        hint = printed("to undo", at("history -R /app -n 1"))
+        zxids = re.findall(r"0x\w+", hint)
+        done = at(f"undo /app/orders {older.format(*zxids)} --yes") if older else at.shell(hint + " --yes")
+        check("5 to create" in done and "checked: 0 znodes within /app/orders differ" in done, done)
+        same((client.get("/app").body[0], client.exists(f"/app/n{number}").error), (b"beat 3", -101), "its other work")
+
+
+def conflicts_are_skipped(at):
+    at.fill("/jobs", 2)
+    at("mv /jobs /tasks")
+    at.client.delete("/tasks/n0")
+    hint = printed("to undo", at("history /jobs"))
+    check("--skip-conflicts" in at.shell(hint + " --yes", code=1), "the advice")
+    to, through, session = re.findall(r"0x\w+", hint)
+    api = Api(at.server, "digest super:secret")
+    target = {"path": "/jobs", "to": to, "through": through, "session": session, "moved_to": "/tasks"}
+    plan = api.get("undo/plan", **target)
+    refused(api.post("undo", **target, plan=plan["plan"]), 409, "Conflict")
+    done = json.loads(at.shell(printed("to apply this plan", at.shell(hint + " --skip-conflicts")) + " --json"))
+    same((done["checked"], done["differing"], done["differences"]), (True, 1, plan["differences"]), "the result")
+    same((at.client.children("/jobs").body[0], at.client.exists("/tasks").error), (["n1"], -101), "the znodes")
+    for bad in ("--only sets", "--moved-to x", "--moved-to /jobs/x", f"--through {to}", "--force --skip-conflicts"):
+        at(f"undo /jobs --to {to} {bad}", code=2)
+
+
+def what_can_be_restored_is_restored(options):
+    with alone(options, {"history.exclude": "/app/keys", "znode.container.checkIntervalMs": "50"}) as server:
+        at = Operator(options, server)
+        at.fill("/app", 1)
+        at.client.create("/app/keys", b"secret")
+        at("mv /app /moved")
+        done = at.shell(printed("to undo", at("history /app")) + " --yes")
+        check("history.exclude covers" in done and "or more" in done, done)
+        same([at.client.get(path).body[0] for path in ("/app/n0", "/moved/keys")], [b"x", b"secret"], "the values")
+
+        at.fill("/mixed", 1)
+        at.client.create("/mixed/hidden", acl=[digest_entry("bob:pw")])
+        at("rm -r /mixed --auth bob:pw")
+        check("partly done" in at.shell(printed("to undo", at("history /mixed")) + " --yes", code=1), "the result")
+        same(at.client.children("/mixed").body[0], ["n0"], "the children")
+
+        at("create -c /box --acl world:anyone:cdrw")
+        at("txn", text="create /box/a\ncreate /box/b\nrm /box/a")
+        at("rm /box/b")
+        waiting.until(lambda: at.client.exists("/box").error, 60, "the container is deleted")
+        done = at.shell(printed("to undo", at("history /box/b")) + " --yes")
+        check("ancestor /box" in done and "counters that need the admin permission" in done, done)
+        same(at.client.children("/box").body[0], ["b"], "the container's children")
 
 
 def the_console_undoes_only_the_action(at):
@@ -199,9 +262,11 @@ def main():
         for title, make, words in mistakes(at):
             report.run(title, a_mistake_is_undone, at, make, words)
         for case in (a_plan_is_applied_as_it_was_read, a_plan_names_what_it_leaves_out, a_later_change_is_a_conflict,
+                     an_application_deletes_beside_its_other_work, conflicts_are_skipped,
                      the_console_undoes_only_the_action, finished_locks_take_no_memory):
             report.run(case.__name__.replace("_", " "), case, at)
     report.run("a delete whose beginning is lost", a_delete_whose_beginning_is_lost, options)
+    report.run("what can be restored is restored", what_can_be_restored_is_restored, options)
     report.finish()
 
 

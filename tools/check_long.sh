@@ -17,6 +17,7 @@
 #   ./check --long sanitize        all unit tests, and the process tests of commands, admin port, TLS, history and migration, with ASan and UBSan
 #   ./check --long threads         every module with threads, and the process tests that use them, with ThreadSanitizer
 #   ./check --long crash           the storage's crash tests over many seeds
+#   ./check --long undo            the property test of undo over 20,000 seeds
 #   ./check --long mutants         every single-rule breakage of the core, against its tests and 1,000 simulated runs; it renews the table
 #   ./check --long headers         each header compiled alone, and each source file
 #   ./check --long analyze         clang-tidy over every module, with clang's static analyzer
@@ -25,7 +26,7 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-all_parts=(sim explore kill cluster soak differential systems migration containers kubernetes playground hostile fuzz sanitize threads crash mutants headers analyze upgrade bench)
+all_parts=(sim explore kill cluster soak differential systems migration containers kubernetes playground hostile fuzz sanitize threads crash undo mutants headers analyze upgrade bench)
 usage() { sed -n '2,23p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
 
 # Names are judged before anything is installed or built.
@@ -47,6 +48,7 @@ prepare() {  # part
   case $1 in
     kubernetes | threads | analyze) ;;
     explore) tools/build.sh release explore ;;
+    undo) tools/build.sh release history_test ;;
     crash) tools/build.sh release sim_test ;;
     sim) tools/build.sh release quorate quorate_canary rsm ;;
     fuzz | sanitize) tools/build.sh asan-ubsan all ;;
@@ -135,6 +137,7 @@ long_sanitize() {
   ctest --test-dir build/asan-ubsan --output-on-failure --no-tests=error -L process -j2
 }
 long_threads() { ./check threads && ctest --test-dir build/tsan --output-on-failure --no-tests=error -L process -LE sample -j2; }
+long_undo() { QUORATE_UNDO_SEEDS=20000 build/release/history_test --gtest_filter='UndoProperty.*'; }
 long_crash() { QUORATE_CRASH_SEEDS=3000 build/release/sim_test --gtest_filter='Storage*.many_lives*'; }
 long_mutants() { python3 tools/mutants.py --table test/mutants/README.md; }
 long_headers() { tools/check_headers.sh; }

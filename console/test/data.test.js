@@ -159,6 +159,26 @@ test("undoing a row of a move moves the subtree back, and leaves other znodes al
   await button("Details").click();
 });
 
+test("an undo with a conflict waits until that is skipped, and says what still differs", async () => {
+  await create("/jobs");
+  await create("/jobs/done", "pay 1");
+  await create("/jobs/open", "pay 2");
+  await client("mv", "/jobs", "/tasks");
+  await client("rm", "/tasks/done");
+  await visit("/tasks");
+  await button("History").click();
+  await button("Undo").click();
+  await page.getByRole("list", { name: "Plan" }).getByText("a client has deleted it at its new place").waitFor();
+  assert.ok(await button("Apply this plan").isDisabled());
+  await page.getByLabel("Skip the conflicts").check();
+  await screenshot(page, "undo-conflict");
+  await button("Apply this plan").click();
+  await page.getByText(/Took 4 znodes back to .* 1 znode differs/).waitFor();
+  assert.equal((await read("/jobs/open")).data, "pay 2");
+  await assert.rejects(read("/jobs/done"), /NoNode/);
+  await button("Details").click();
+});
+
 test("an edit that the ACL forbids is refused", async () => {
   await client("create", "--auth", "ann:secret", "--acl", "auth::r", "/readonly", "old");
   await button("Log out").click();

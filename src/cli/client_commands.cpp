@@ -217,12 +217,24 @@ void add_history_commands(CLI::App& app, int& exit_code) {
   undo.text("--to", &Arguments::to, "POINT", "A zxid, a time, or an age such as 10m")->required();
   undo.text("--session", &Arguments::session, "SESSION",
             "Undo only the changes of this session; the id is hexadecimal");
-  undo.text("--action", &Arguments::action, "ZXID", "Undo only the transaction or command that this zxid belongs to");
+  CLI::Option* through = undo.text("--through", &Arguments::through, "POINT", "Undo only the changes up to this point");
+  CLI::Option* only =
+      undo.text("--only", &Arguments::only, "KIND", "Undo only the changes of one kind: deletes or acls");
+  CLI::Option* moved_to = undo.text("--moved-to", &Arguments::moved_to, "PATH",
+                                    "Undo the deletes, and delete this subtree if it was made as an equal copy")
+                              ->excludes(only);
+  undo.text("--action", &Arguments::action, "ZXID", "Undo only the transaction or command that this zxid belongs to")
+      ->excludes(through)
+      ->excludes(only)
+      ->excludes(moved_to);
   undo.text("--plan", &Arguments::plan, "ID", "Refuse unless the plan is still the one that was shown with this id");
   undo.allow_large_requests();
   undo.allow_naming_the_cluster_twice();
   undo.flag("--yes", &Arguments::yes, "Apply the plan");
-  undo.flag("--force", &Arguments::force, "Overwrite what other sessions have changed since");
+  CLI::Option* force =
+      undo.flag("--force", &Arguments::force, "Overwrite later changes, and restore what was deleted later");
+  undo.flag("--skip-conflicts", &Arguments::skip_conflicts, "Leave the znodes that have a conflict, and undo the rest")
+      ->excludes(force);
 }
 
 void add_subtree_and_recipe_commands(CLI::App& app, int& exit_code) {

@@ -1,6 +1,7 @@
 #include "history/net_changes.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -9,7 +10,7 @@
 namespace quorate::history {
 namespace {
 
-std::size_t memory_of_image(const std::optional<zk::ZnodeImage>& image) {
+std::size_t memory_of_image(const zk::ZnodeImage* image) {
   std::size_t bytes = image ? image->data.size() : 0;
   for (std::size_t at = 0; image && at < image->acl.size(); ++at) {
     bytes += sizeof(zk::AclEntry) + image->acl[at].id.size();
@@ -23,40 +24,86 @@ std::size_t memory_of_node(const Pair& pair) {
   return allocation_bytes + sizeof(pair) + pair.first.size();
 }
 
-}  // namespace
-
-bool NetChanges::counts(const zk::Change& change) {
-  if (selection_.zxids) {
-    return std::ranges::binary_search(*selection_.zxids, change.position.zxid);
+std::size_t memory_of_images(const NetChange& net) {
+  std::size_t bytes = memory_of_image(address_of(net.before)) + memory_of_image(address_of(net.after));
+  for (const zk::ZnodeImage* image : {net.overwritten.get(), net.deleted.get()}) {
+    bytes += image == nullptr ? 0 : sizeof(*image) + memory_of_image(image);
   }
-  lacks_authors_ = lacks_authors_ || (selection_.session && change.cause == zk::ChangeCause::request && !change.author);
-  return !selection_.session || (change.author && change.author->session_id == *selection_.session);
+  return bytes;
 }
 
-void NetChanges::add(zk::Change change) {
+std::shared_ptr<const zk::ZnodeImage> take_image(std::optional<zk::ZnodeImage>& image) {
+  return image ? std::make_shared<const zk::ZnodeImage>(std::move(*image)) : nullptr;
+}
+
+// Others have made the znode `found` since the last change that counts. An undo must not take that back.
+void keep_others_writes(NetChange& net, const std::optional<zk::ZnodeImage>& found) {
+  const zk::ZnodeImage* left = net.left();
+  if (!differs(left, address_of(found))) {
+    return;
+  }
+  if (!net.before || left == nullptr || !found || has_other_kind(*left, *found)) {
+    net.before = found;
+    return;
+  }
+  if (has_other_data(*left, *found)) {
+    copy_data(*found, *net.before);
+  }
+  if (left->acl != found->acl) {
+    copy_acl(*found, *net.before);
+  }
+}
+
+void add_selected(NetChange& net, zk::Change& change) {
+  if (net.is_contested) {
+    keep_others_writes(net, change.before);
+  } else if (!net.is_selected) {
+    net.before = std::exchange(change.before, std::nullopt);
+    net.first_zxid = change.position.zxid;
+  }
+  net.is_selected = true;
+  net.is_contested = false;
+  net.last_zxid = change.position.zxid;
+  net.restored_zxid = 0;
+  net.overwritten.reset();
+  net.deleted = change.after || net.before ? nullptr : take_image(change.before);
+}
+
+void add_unselected(NetChange& net, zk::Change& change) {
+  if (!net.origin) {
+    net.origin = content_digest(address_of(net.is_selected ? net.before : change.before));
+  }
+  if (net.is_selected && !std::exchange(net.is_contested, true)) {
+    net.overwritten = take_image(net.after);
+  }
+  if (net.before && change.after && !has_other_data(*net.before, *change.after)) {
+    net.restored_zxid = change.position.zxid;
+  }
+  net.deleted = change.after ? nullptr : take_image(change.before);
+}
+
+}  // namespace
+
+void NetChanges::add(zk::Change change, Selected selected) {
   first_zxid_ = std::min(first_zxid_, change.position.zxid);
   if (change.type == zk::ChangeType::created) {
     count_child(change);
   }
-  const bool is_counted = counts(change);
-  const auto [found, is_new] = paths_.try_emplace(std::move(change.path), NetChange{.is_selected = false});
+  const auto [found, is_new] = paths_.try_emplace(std::move(change.path));
   NetChange& net = found->second;
   bytes_ += is_new ? memory_of_node(*found) : 0;
-  bytes_ -= memory_of_image(net.before) + memory_of_image(net.after);
+  bytes_ -= memory_of_images(net);
   net.highest_counter = std::max(
       {net.highest_counter, change.before ? change.before->counter : 0, change.after ? change.after->counter : 0});
-  if (!net.is_selected && (is_counted || !change.after)) {
-    net.before = std::move(change.before);
+  if (selected == Selected::no) {
+    add_unselected(net, change);
+  } else {
+    add_selected(net, change);
   }
-  net.is_contested = net.is_contested || (net.is_selected && !is_counted && change.cause == zk::ChangeCause::request);
-  if (is_counted) {
-    net.first_zxid = net.is_selected ? net.first_zxid : change.position.zxid;
-    net.last_zxid = change.position.zxid;
-    net.is_selected = true;
-    net.was_left_absent = !change.after;
-  }
+  net.is_uncertain = net.is_uncertain || selected == Selected::uncertain;
+  net.is_reaped = change.cause == zk::ChangeCause::cleanup;
   net.after = std::move(change.after);
-  bytes_ += memory_of_image(net.before) + memory_of_image(net.after);
+  bytes_ += memory_of_images(net);
   forget_if_idle(found);
 }
 
@@ -64,14 +111,16 @@ void NetChanges::add(zk::Change change) {
 void NetChanges::forget_if_idle(Paths::iterator path) {
   const NetChange& net = path->second;
   const auto next = std::next(path);
-  if (net.after || (net.before && net.is_selected) || (next != paths_.end() && is_within(next->first, path->first))) {
+  const bool may_be_a_copy = net.overwritten && !is_ephemeral_image(net.overwritten.get());
+  if (net.after || net.before || net.origin.value_or(0) != 0 || may_be_a_copy ||
+      (next != paths_.end() && is_within(next->first, path->first))) {
     return;
   }
   if (const auto counters = counters_.find(path->first); counters != counters_.end()) {
     bytes_ -= memory_of_node(*counters);
     counters_.erase(counters);
   }
-  bytes_ -= memory_of_node(*path) + memory_of_image(net.before);
+  bytes_ -= memory_of_node(*path) + memory_of_images(net);
   paths_.erase(path);
 }
 
@@ -119,10 +168,48 @@ bool has_other_kind(const zk::ZnodeImage& one, const zk::ZnodeImage& other) {
 }
 
 bool differs(const std::optional<zk::ZnodeImage>& one, const std::optional<zk::ZnodeImage>& other) {
-  if (!one || !other) {
-    return one.has_value() != other.has_value();
+  return differs(address_of(one), address_of(other));
+}
+
+bool differs(const zk::ZnodeImage* one, const zk::ZnodeImage* other) {
+  if (one == nullptr || other == nullptr) {
+    return one != other;
   }
   return has_other_data(*one, *other) || has_other_kind(*one, *other) || one->acl != other->acl;
+}
+
+std::uint64_t content_digest(const zk::ZnodeImage* image) {
+  if (image == nullptr) {
+    return 0;
+  }
+  const std::hash<std::string_view> hash;
+  std::uint64_t sum = hash(image->data);
+  const auto add = [&sum](auto number) {
+    sum = ((sum ^ (sum >> 29U)) * 0x9e3779b97f4a7c15U) + static_cast<std::uint64_t>(number);
+  };
+  add(image->has_data ? 0 : image->mzxid);
+  add(image->is_null);
+  add(image->kind);
+  add(image->ttl_ms);
+  add(image->ephemeral_owner);
+  for (const zk::AclEntry& entry : image->acl) {
+    add(entry.permissions);
+    add(hash(entry.scheme));
+    add(hash(entry.id));
+  }
+  return std::max<std::uint64_t>(sum, 1);
+}
+
+void copy_data(const zk::ZnodeImage& from, zk::ZnodeImage& to) {
+  to.data = from.data;
+  to.has_data = from.has_data;
+  to.is_null = from.is_null;
+  to.data_length = from.data_length;
+}
+
+void copy_acl(const zk::ZnodeImage& from, zk::ZnodeImage& to) {
+  to.acl = from.acl;
+  to.granted = from.granted;
 }
 
 bool has_hidden_hash(const zk::Acl& acl) {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <quorate/changes.hpp>
 #include <string>
@@ -21,20 +22,27 @@ struct NetChange {
   std::optional<zk::ZnodeImage> before{};  // Of the first change that counts.
   std::optional<zk::ZnodeImage> after{};   // Of the last change.
   std::int32_t highest_counter = 0;        // Of all znodes that have had the path.
-  // These matter if only some changes count. A path that none of them concerns is not selected, and `before` is its
-  // last znode that was deleted. It is contested if a request that does not count has changed it since.
-  bool is_selected = true;
-  bool is_contested = false;
-  bool was_left_absent = false;  // The last change that counts has deleted it.
-  std::int64_t first_zxid = 0;   // Of the changes that count.
+
+  // The rest matters if only some changes count (H-509). What others write between two of those goes into `before`.
+  bool is_selected = false;     // A change of this path counts.
+  bool is_uncertain = false;    // One of them may be another session's.
+  bool is_contested = false;    // The last change does not count, and an earlier one does.
+  bool is_reaped = false;       // The last change was the servers' delete of a container or a TTL znode.
+  std::int64_t first_zxid = 0;  // Of the changes that count.
   std::int64_t last_zxid = 0;
+  std::int64_t restored_zxid = 0;         // When a later change last left it with the data of `before`.
+  std::optional<std::uint64_t> origin{};  // The digest at the start of the range. Empty: it is that of `before`.
+  std::shared_ptr<const zk::ZnodeImage> overwritten{};  // If contested: left().
+  std::shared_ptr<const zk::ZnodeImage> deleted{};  // What the last change has deleted, unless `before` replaces it.
+
+  // The znode as the last change that counts has left it, or null.
+  [[nodiscard]] const zk::ZnodeImage* left() const {
+    return is_contested ? overwritten.get() : after ? &*after : nullptr;
+  }
 };
 
-// The changes that count. By default, all do.
-struct Selection {
-  std::optional<std::int64_t> session{};
-  std::optional<std::vector<std::int64_t>> zxids{};  // In ascending order. If set, it alone decides.
-};
+// Whether a change counts. One that is uncertain does.
+enum class Selected : std::uint8_t { no, uncertain, yes };
 
 // Reduces the changes of a range of zxids to their net effect (H-502, H-503), in memory that grows only with the paths
 // that have a znode at its start or its end.
@@ -42,16 +50,11 @@ class NetChanges {
  public:
   using Paths = std::map<std::string, NetChange, PathOrder>;
 
-  // `before` is the state before the first change of each path that counts.
-  explicit NetChanges(Selection selection = {}) : selection_(std::move(selection)) {}
-
-  // Oldest first, and without any left out.
-  void add(zk::Change change);
+  // The changes of each path come oldest first, and without any left out.
+  void add(zk::Change change, Selected selected = Selected::yes);
 
   [[nodiscard]] const Paths& paths() const { return paths_; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }  // Its memory, roughly.
-  // With a session: the author of a change was withheld, so it is not known whose it is.
-  [[nodiscard]] bool lacks_authors() const { return lacks_authors_; }
   // The first and the last counter of each znode that has got children. The first is unknown once it is in paths().
   struct Counters {
     std::optional<std::int32_t> before{};
@@ -63,20 +66,28 @@ class NetChanges {
   void rewind(Subtree& subtree) const;
 
  private:
-  [[nodiscard]] bool counts(const zk::Change& change);
   void count_child(const zk::Change& create);
   void forget_if_idle(Paths::iterator path);
 
-  Selection selection_;
   std::int64_t first_zxid_ = INT64_MAX;
   Paths paths_;
   std::map<std::string, Counters, PathOrder> counters_;
   std::size_t bytes_ = 0;
-  bool lacks_authors_ = false;
 };
 
 // Whether the two differ in what a client can write: existence, kind, data or ACL.
 [[nodiscard]] bool differs(const std::optional<zk::ZnodeImage>& one, const std::optional<zk::ZnodeImage>& other);
+[[nodiscard]] bool differs(const zk::ZnodeImage* one, const zk::ZnodeImage* other);
+// A hash of what differs() compares, for use within one process. It is 0 only for null.
+[[nodiscard]] std::uint64_t content_digest(const zk::ZnodeImage* image);
+[[nodiscard]] inline const zk::ZnodeImage* address_of(const std::optional<zk::ZnodeImage>& image) {
+  return image ? &*image : nullptr;
+}
+[[nodiscard]] inline bool is_ephemeral_image(const zk::ZnodeImage* image) {
+  return image != nullptr && image->kind == zk::ZnodeKind::ephemeral;
+}
+void copy_data(const zk::ZnodeImage& from, zk::ZnodeImage& to);
+void copy_acl(const zk::ZnodeImage& from, zk::ZnodeImage& to);
 [[nodiscard]] bool has_other_data(const zk::ZnodeImage& one, const zk::ZnodeImage& other);
 [[nodiscard]] bool has_other_kind(const zk::ZnodeImage& one, const zk::ZnodeImage& other);
 // Servers replace the hash of a digest id with an x for clients that lack the admin permission.

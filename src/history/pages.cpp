@@ -21,7 +21,7 @@ zk::Result<void> read_changes(const PageSource& pages, const std::string& path, 
         into.add(std::move(change));
       }
     }
-    if (page->is_incomplete || into.lacks_authors()) {
+    if (page->is_incomplete) {
       return zk::error(
           zk::Code::no_auth,
           path + ": some of the changes are hidden by an ACL or by history.exclude, so the result would be wrong");

@@ -1,5 +1,6 @@
 #include "history/runs.hpp"
 
+#include <algorithm>
 #include <string_view>
 
 #include "base/text.hpp"
@@ -11,6 +12,27 @@ namespace quorate::history {
 namespace {
 
 constexpr std::size_t run_backlog_bytes_max = 64U << 20;  // Of the lines that wait behind an open run.
+constexpr std::size_t open_runs_max = 64;                 // Of one session.
+
+bool is_of_ephemeral(const zk::Change& change) {
+  return (change.after ? change.after : change.before)->kind == zk::ZnodeKind::ephemeral;
+}
+
+bool is_below_top(const Run& run, const zk::Change& change) {
+  return run.top != "/" && change.path != run.top && is_within(change.path, run.top);
+}
+
+// A recursive delete that was cut short has deleted only some znodes below its top.
+bool may_widen(const Run& run, const zk::Change& change) {
+  if (change.position.zxid == run.newest.position.zxid) {
+    return true;
+  }
+  const bool is_whole = run.is_top_deleted && (run.count > 1 || run.newest.before->counter > 0);
+  const bool is_alike = change.author && change.cause == zk::ChangeCause::request &&
+                        is_of_ephemeral(change) == is_of_ephemeral(run.newest);
+  return !is_whole && (is_alike || change.position.zxid == run.first.zxid) && !is_within(run.top, change.path) &&
+         common_top(run.top, change.path).size() > run.fence;
+}
 
 }  // namespace
 
@@ -26,14 +48,13 @@ void RunGrouper::add(zk::Change change) {
   }
   const Key key = key_of(change);
   const bool is_delete = change.type == zk::ChangeType::deleted;
-  if (const auto open = open_.find(key); open != open_.end()) {
-    if (is_delete && join(*open->second, change)) {
-      return;
-    }
-    // Without an author, any client may have made the change, so it ends the run only within the same subtree.
-    if (is_delete || change.author || is_within(change.path, open->second->top)) {
-      close(*open->second);
-    }
+  const Run* owner = is_delete ? join(change) : nullptr;
+  pass(key, change, owner);
+  if (key.second && is_delete) {
+    pass({key.first, std::nullopt}, change, owner);  // No session would keep it out of the scope of such a run.
+  }
+  if (owner != nullptr) {
+    return;
   }
   bytes_ += wire::reply_bytes_of(change);
   Run run{.first = change.position,
@@ -44,48 +65,75 @@ void RunGrouper::add(zk::Change change) {
   run.newest = std::move(change);
   runs_.push_back(std::move(run));
   if (is_delete) {
-    open_[key] = &runs_.back();
-  }
-}
-
-bool Run::take_delete(std::string_view path, bool is_same_entry, bool may_widen) {
-  if (path == top) {
-    return false;
-  }
-  if (!is_within(path, top)) {
-    // A recursive delete that was cut short has deleted only some znodes below its top.
-    const std::string_view shared = common_top(top, path);
-    const bool is_whole = is_top_deleted && count > 1;
-    if (!is_same_entry && (is_whole || shared == "/" || !may_widen)) {
-      return false;
+    std::vector<Run*>& open = open_[key];
+    open.insert(open.begin(), &runs_.back());
+    if (open.size() > open_runs_max) {
+      close(*open.back());
     }
-    top.resize(shared.size());
-    is_top_deleted = false;
   }
-  ++count;
-  return true;
 }
 
-bool RunGrouper::join(Run& run, const zk::Change& change) {
-  if (run.first_time_ms - change.time_ms > run_pause_ms_max ||
-      !run.take_delete(change.path, change.position.zxid == run.first.zxid,
-                       change.author && change.cause == zk::ChangeCause::request)) {
-    return false;
+Run* RunGrouper::join(const zk::Change& change) {
+  const auto open = open_.find(key_of(change));
+  if (open == open_.end()) {
+    return nullptr;
   }
-  run.first = change.position;
-  run.first_time_ms = change.time_ms;
-  return true;
+  std::vector<Run*>& runs = open->second;
+  for (const auto fits : {is_below_top, may_widen}) {
+    const auto found = std::ranges::find_if(runs, [&](const Run* run) {
+      const bool is_lock = run->count > 1 && is_of_ephemeral(run->newest) && !is_of_ephemeral(change) &&
+                           change.position.zxid != run->first.zxid;
+      return run->first_time_ms - change.time_ms <= run_pause_ms_max && !is_lock && fits(*run, change);
+    });
+    if (found != runs.end()) {
+      std::rotate(runs.begin(), found, found + 1);
+      Run& run = *runs.front();
+      run.is_top_deleted = run.is_top_deleted && is_within(change.path, run.top);
+      run.top.resize(common_top(run.top, change.path).size());
+      run.first = change.position;
+      run.first_time_ms = change.time_ms;
+      ++run.count;
+      return &run;
+    }
+  }
+  return nullptr;
+}
+
+void RunGrouper::pass(const Key& key, const zk::Change& change, const Run* owner) {
+  const auto open = open_.find(key);
+  if (open == open_.end() || change.type == zk::ChangeType::counter_raised) {
+    return;
+  }
+  const bool alters_tree = (!change.before || !change.after) && !is_of_ephemeral(change);
+  std::vector<Run*> ended;
+  for (Run* run : open->second) {
+    if (run == owner) {
+      continue;
+    }
+    if (change.position.zxid == run->first.zxid || (alters_tree && overlaps(change.path, true, run->top))) {
+      ended.push_back(run);
+    } else if (alters_tree) {
+      run->fence = std::max(run->fence, common_top(run->top, change.path).size());
+    }
+  }
+  for (Run* run : ended) {
+    close(*run);
+  }
 }
 
 void RunGrouper::close(Run& run) {
   if (std::exchange(run.is_open, false)) {
-    open_.erase(key_of(run.newest));
+    const auto open = open_.find(key_of(run.newest));
+    std::erase(open->second, &run);
+    if (open->second.empty()) {
+      open_.erase(open);
+    }
   }
 }
 
 void RunGrouper::close_all() {
   while (!open_.empty()) {
-    close(*open_.begin()->second);
+    close(*open_.begin()->second.front());
   }
 }
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace quorate::history {
 
@@ -24,13 +25,13 @@ struct Run {
   std::string top{};  // All its znodes are at or below this path.
   bool is_top_deleted = false;
   bool is_open = false;  // Older deletes may still join it.
-
-  // Takes in an older delete if it can be part of the same recursive delete. With `may_widen`, that can be a sibling.
-  bool take_delete(std::string_view path, bool is_same_entry, bool may_widen);
+  // `top` has to stay longer than this, or it would come to include other writes of the session.
+  std::size_t fence = 1;
 };
 
 // Joins the deletes of one session that follow each other within a few seconds (H-501), because a recursive delete is
-// one transaction for each znode. Other sessions' changes in between do not interrupt a run.
+// one transaction for each znode. A run has all that its session has deleted within its top and its zxids, ephemeral
+// znodes aside. Other sessions' changes and the session's writes elsewhere do not interrupt it.
 class RunGrouper {
  public:
   // Newest first.
@@ -44,11 +45,14 @@ class RunGrouper {
   using Key = std::pair<zk::ChangeCause, std::optional<std::int64_t>>;  // The session is unknown if it is withheld.
 
   [[nodiscard]] static Key key_of(const zk::Change& change);
-  [[nodiscard]] static bool join(Run& run, const zk::Change& change);
+  // Returns the open run that has taken the delete, or null.
+  [[nodiscard]] Run* join(const zk::Change& change);
+  // Tells the open runs of `key` about a change that is not theirs.
+  void pass(const Key& key, const zk::Change& change, const Run* owner);
   void close(Run& run);
 
   std::deque<Run> runs_;
-  std::map<Key, Run*> open_;
+  std::map<Key, std::vector<Run*>> open_;  // The one that has grown last comes first.
   std::size_t bytes_ = 0;
 };
 

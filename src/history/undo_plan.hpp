@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string_view>
 #include <vector>
 
@@ -45,10 +46,13 @@ struct UndoPlan {
   std::vector<UndoAction> removals{};  // Children first.
   std::vector<UndoAction> writes{};    // Parents first, in PathOrder.
   std::vector<UndoNote> left_alone{};
-  // Znodes of the plan that other requests have changed since. The plan would overwrite that.
-  std::vector<std::string_view> conflicts{};
-  // A znode whose ACL would have to be written, and has a hash that the caller may not see. Empty if there is none.
-  std::string_view hidden_acl{};
+  std::vector<UndoNote> conflicts{};  // The plan leaves them out, unless it is forced.
+  UndoNote obstacle{};                // A conflict that is neither skipped nor forced. With one, nothing is written.
+  std::vector<std::string_view> ancestors{};  // Among the writes: reaped znodes that return for those below them.
+  std::vector<UndoNote> differences{};        // What will still differ from the point, in PathOrder.
+  // A znode that is left alone because the caller may not see its data or a hash in its ACL. Empty if there is none.
+  std::string_view withheld{};
+  std::vector<std::shared_ptr<const zk::ZnodeImage>> merged{};  // Targets that combine an old and a present znode.
 
   struct Counts {
     std::size_t creates = 0;
@@ -61,9 +65,5 @@ struct UndoPlan {
   // Two plans with the same fingerprint do the same to the same versions.
   [[nodiscard]] std::uint64_t fingerprint() const;
 };
-
-// `changes` must reach to the present, and have all data. `server_path` is the subtree that belongs to the servers, or
-// empty under a chroot.
-[[nodiscard]] UndoPlan plan_undo(const NetChanges& changes, std::string_view server_path = "/zookeeper");
 
 }  // namespace quorate::history

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "client/testing/testbed.hpp"
+#include "history/undo/planner.hpp"
 #include "subtree/acl_change.hpp"
 #include "subtree/copy.hpp"
 #include "subtree/move.hpp"

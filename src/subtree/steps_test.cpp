@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "client/operations.hpp"
+#include "history/undo/planner.hpp"
 
 namespace quorate::subtree {
 namespace {

@@ -1,5 +1,6 @@
 #include "subtree/undo.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,11 +32,10 @@ Undo::Forecast Undo::forecast(const Plan& plan, const client::ServerFacts& facts
 
 void Undo::start(zk::Callback<void> done) {
   done_ = std::move(done);
-  if (!plan_.conflicts.empty() && !is_forced_) {
-    finish(
-        context_.refuse(Cause::conflict, zk::Code::bad_version,
-                        std::string(plan_.conflicts.front()) +
-                            ": another session has changed it since, or a later request has, so nothing was written"));
+  if (!plan_.obstacle.path.empty()) {
+    finish(context_.refuse(
+        Cause::conflict, zk::Code::bad_version,
+        std::string(plan_.obstacle.path) + ": " + std::string(plan_.obstacle.reason) + ", so nothing was written"));
     return;
   }
   context_.prepare(then([this] {
@@ -74,7 +74,28 @@ void Undo::write() {
   options.with_counters = context_.has_counters();
   options.is_guarded = options.is_guarded && context_.has_guards();
   writer_.emplace(context_, plan_, std::move(options));
-  writer_->pack(then([this] { writer_->write(then([this] { finish({}); })); }));
+  writer_->pack(then([this] { writer_->write([this](zk::Result<void> written) { on_written(std::move(written)); }); }));
+}
+
+// Raising a counter needs the admin permission, or a login to grant it to. The znodes can come back without either.
+void Undo::on_written(zk::Result<void> written) {
+  const auto is_denied = [](const PlannedZnode& each) {
+    return each.counter > each.present_counter() && (each.target->granted & zk::permission::admin) == 0;
+  };
+  const bool is_refused = code_of(written) == zk::Code::no_auth || code_of(written) == zk::Code::invalid_acl;
+  const auto denied = std::ranges::find_if(plan_.writes, is_denied);
+  if (!is_refused || has_written() || denied == plan_.writes.end()) {
+    finish(std::move(written));
+    return;
+  }
+  without_counters_ = {.removals = plan_.removals, .writes = plan_.writes};
+  for (PlannedZnode& znode : without_counters_.writes) {
+    znode.counter = is_denied(znode) ? 0 : znode.counter;
+  }
+  context_.host().warn("sequence counters that need the admin permission are not restored, such as that of " +
+                       std::string(denied->path) + ", so sequential znodes may get numbers that were used before");
+  second_writer_.emplace(context_, without_counters_, writer_->options());
+  second_writer_->pack(then([this] { second_writer_->write(then([this] { finish({}); })); }));
 }
 
 }  // namespace quorate::subtree

@@ -18,25 +18,32 @@ class Undo : Machine<void> {
   [[nodiscard]] static Forecast forecast(const Plan& plan, const client::ServerFacts& facts, std::size_t chroot_bytes,
                                          bool is_forced);
 
-  // With `is_forced`, it overwrites what has changed since the plan was made, or since the changes that it undoes.
+  // With `is_forced`, it overwrites what has changed since the plan was made.
   Undo(Context& context, const Plan& plan, bool is_forced) : Machine(context), plan_(plan), is_forced_(is_forced) {}
 
   // Errors: bad_version for a conflict, and those of StepWriter.
   void start(zk::Callback<void> done);
 
   // Whether a part of the plan may have taken effect.
-  [[nodiscard]] bool has_written() const { return writer_ && !writer_->begun().empty(); }
-  [[nodiscard]] bool has_restored_counters() const { return !wants_counters_ || context_.has_counters(); }
+  [[nodiscard]] bool has_written() const {
+    return (writer_ && !writer_->begun().empty()) || (second_writer_ && !second_writer_->begun().empty());
+  }
+  [[nodiscard]] bool has_restored_counters() const {
+    return !second_writer_ && (!wants_counters_ || context_.has_counters());
+  }
 
  private:
   void ask_for_help();
   void write();
+  void on_written(zk::Result<void> written);
 
   const Plan& plan_;
   const bool is_forced_;
   bool wants_counters_ = false;
   bool wants_guards_ = false;
   std::optional<StepWriter> writer_;
+  Plan without_counters_;  // For a second attempt: without those that the caller may not raise.
+  std::optional<StepWriter> second_writer_;
 };
 
 }  // namespace quorate::subtree

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
-#include <set>
 #include <utility>
-#include <vector>
 
 #include "base/text.hpp"
 #include "cli/connect/terminal.hpp"
@@ -12,7 +10,7 @@
 #include "cli/history/commands.hpp"
 #include "cli/history/undo_command.hpp"
 #include "cli/past/history_reader.hpp"
-#include "history/runs.hpp"
+#include "history/undo/advisor.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -52,70 +50,46 @@ void print_run(const history::Run& run) {
                          run_text(run)));
 }
 
-// Prints the command that undoes a row's whole action, once for each action (H-510). A row need not show all of it.
-class UndoAdvisor {
+// Prints the command that undoes a row (H-510).
+class AdvicePrinter {
  public:
-  UndoAdvisor(past::HistoryReader& reader, const ConnectionOptions& connection)
-      : finder_(reader.pages(), past::HistoryReader::examined_changes_max), connection_(connection) {}
+  AdvicePrinter(past::HistoryReader& reader, const ConnectionOptions& connection)
+      : advisor_(reader.pages(), {.memory_bytes_max = past::HistoryReader::memory_bytes_max,
+                                  .changes_max = past::HistoryReader::examined_changes_max}),
+        connection_(connection) {}
 
   void advise(const history::Run& run) {
-    const zk::Change& change = run.newest;
-    const zk::ZnodeImage& image = change.after ? *change.after : *change.before;
-    advised_.erase(advised_.upper_bound(change.position.zxid), advised_.end());
-    if (change.cause != zk::ChangeCause::request || (run.count == 1 && image.kind == zk::ZnodeKind::ephemeral) ||
-        advised_.contains(change.position.zxid)) {
+    const std::optional<history::UndoAdvisor::Advice> advice = advisor_.advise(run);
+    if (!advice) {
       return;
     }
-    // Each search takes a few requests, and most rows that neither delete nor change an ACL stand alone.
-    const bool is_likely = !change.after || change.type == zk::ChangeType::acl_changed || change.position.ordinal > 0;
-    std::size_t& searches_left = is_likely ? likely_searches_left_ : other_searches_left_;
-    const zk::Result<history::Action> action =
-        searches_left > 0 ? finder_.find(change.path, change.position.zxid) : zk::error(zk::Code::limit_reached, "");
-    searches_left -= searches_left > 0 ? 1 : 0;
-    has_given_up_ = has_given_up_ || (!action && !change.after);
-    if (action && (!change.after || action->changes > 1)) {
-      print_advice(run, *action);
+    const std::string indent(past::time_text(run.newest.time_ms).size() + 2, ' ');
+    if (!advice->whole.empty()) {
+      print_line(fmt::format("{}part of {}", indent, advice->whole));
     }
+    if (advice->may_be_partial) {
+      print_line(indent + "warning: the history lacks what came just before or after, so the undo may be incomplete");
+    }
+    print_line(fmt::format("{}to undo: {}", indent, undo_command(advice->scope, connection_)));
+    has_advised_ = true;
   }
 
   void finish() const {
     if (has_advised_) {
       remind_of_login("history", connection_);
     }
-    if (has_given_up_) {
-      (void)flush_stdout();
-      report("history", "some deletes have no command to undo them here; list a smaller subtree to get theirs");
-    }
   }
 
  private:
-  void print_advice(const history::Run& run, const history::Action& action) {
-    const std::string indent(past::time_text(run.newest.time_ms).size() + 2, ' ');
-    if (action.changes != run.count) {
-      print_line(fmt::format("{}part of {}", indent, action.summary()));
-    }
-    if (action.may_be_partial) {
-      print_line(indent + "warning: the history lacks what came just before or after, so the undo may be incomplete");
-    }
-    print_line(fmt::format("{}to undo: {}", indent, undo_command(history::scope_of(action), connection_)));
-    const std::vector<std::int64_t> zxids = action.zxids();
-    advised_.insert(zxids.begin(), zxids.end());
-    has_advised_ = true;
-  }
-
-  history::ActionFinder finder_;
+  history::UndoAdvisor advisor_;
   const ConnectionOptions& connection_;
-  std::set<std::int64_t> advised_;  // The zxids of those actions, as far as rows may still come for them.
-  std::size_t likely_searches_left_ = 500;
-  std::size_t other_searches_left_ = 20;
   bool has_advised_ = false;
-  bool has_given_up_ = false;
 };
 
 // Prints the changes that it is given, newest first, as far as the flags select them.
 class HistoryPrinter {
  public:
-  HistoryPrinter(const znodes::Arguments& arguments, UndoAdvisor& advisor, const past::Point& since,
+  HistoryPrinter(const znodes::Arguments& arguments, AdvicePrinter& advisor, const past::Point& since,
                  std::optional<std::int64_t> session)
       : arguments_(arguments),
         advisor_(advisor),
@@ -159,7 +133,7 @@ class HistoryPrinter {
   }
 
   const znodes::Arguments& arguments_;
-  UndoAdvisor& advisor_;
+  AdvicePrinter& advisor_;
   past::Point since_;
   std::optional<std::int64_t> session_;
   std::int64_t lines_left_;
@@ -195,7 +169,7 @@ zk::Result<void> run_history(zk::Client& client, const znodes::Arguments& argume
   }
   // A quiet znode has no change at which to notice the time, so the search ends at its zxid, if that can be found.
   const zk::Position end{.zxid = (since->zxid ? *since->zxid : reader.zxid_of(*since).value_or(0)) + 1};
-  UndoAdvisor advisor(reader, arguments.connection);
+  AdvicePrinter advisor(reader, arguments.connection);
   HistoryPrinter printer(arguments, advisor, *since, arguments.session ? std::optional(*session) : std::nullopt);
   zk::ChangeQuery query{
       .recursive = arguments.recursive, .backwards = true, .with_data = true, .from = zk::Position{*now + 1}};

@@ -18,6 +18,8 @@
 #include "cli/history/undo_command.hpp"
 #include "cli/past/history_reader.hpp"
 #include "cli/znodes/operation_runner.hpp"
+#include "history/undo/undo_search.hpp"
+#include "tree/common/path.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -73,7 +75,10 @@ std::string plan_id(const UndoPlan& plan) {
 // It has the point as a zxid, because the same age would be another point by the time that it is run.
 std::string apply_command(const UndoScope& scope, const UndoPlan& plan, const znodes::Arguments& arguments) {
   return fmt::format("{}{} --plan {} --yes", undo_command(scope, arguments.connection),
-                     arguments.force ? " --force" : "", plan_id(plan));
+                     arguments.force            ? " --force"
+                     : arguments.skip_conflicts ? " --skip-conflicts"
+                                                : "",
+                     plan_id(plan));
 }
 
 void print_left_out(const UndoSearch& search, const znodes::Arguments& arguments) {
@@ -87,19 +92,36 @@ void print_left_out(const UndoSearch& search, const znodes::Arguments& arguments
   });
 }
 
-void print_plan(const UndoSearch& search, std::int64_t to, const subtree::Undo::Forecast& forecast,
-                const znodes::Arguments& arguments) {
+// `lead` says whether it is expected or was found.
+void print_remainder(std::string_view lead, const history::Remainder& remainder, const UndoScope& scope) {
+  print_line(fmt::format("{}: {}{} within {}{} {} from {}", lead, counted_znodes(remainder.total),
+                         remainder.is_exact ? "" : " or more", scope.path,
+                         scope.moved_to.empty() ? "" : " and " + scope.moved_to,
+                         remainder.total == 1 ? "differs" : "differ", hex_id(scope.to)));
+  for (const history::Remainder::Group& group : remainder.groups) {
+    print_line(fmt::format("  {}{}: {}", group.example,
+                           group.count > 1 ? fmt::format(" and {} more", group.count - 1) : "", group.reason));
+  }
+}
+
+void print_plan(const UndoSearch& search, const subtree::Undo::Forecast& forecast, const znodes::Arguments& arguments) {
   const UndoPlan& plan = search.plan();
+  const std::int64_t to = search.scope().to;
   print_some(shown_actions(plan), [](const UndoAction* action) { return action_text(*action); });
+  print_some(plan.ancestors, [](std::string_view path) {
+    return fmt::format("ancestor {}: the servers have deleted it, and it is created again", path);
+  });
   print_some(plan.left_alone,
              [](const history::UndoNote& note) { return fmt::format("leave  {}: {}", note.path, note.reason); });
-  print_some(plan.conflicts, [](std::string_view path) {
-    return fmt::format("conflict {}: another session has changed it since, or a later request has", path);
-  });
+  print_some(plan.conflicts,
+             [](const history::UndoNote& note) { return fmt::format("conflict {}: {}", note.path, note.reason); });
   print_left_out(search, arguments);
+  print_line("scope: " + search.scope().text());
+  print_remainder("after this plan", search.remainder(), search.scope());
   const UndoPlan::Counts counts = plan.counts();
   if (counts.all() == 0) {
-    print_line(fmt::format("nothing to undo since {}", hex_id(to)));
+    const bool is_blocked = !plan.conflicts.empty() || !search.check_permitted();
+    print_line(is_blocked ? "no znode can be taken back" : fmt::format("nothing to undo since {}", hex_id(to)));
     return;
   }
   print_line(
@@ -114,10 +136,11 @@ void print_plan(const UndoSearch& search, std::int64_t to, const subtree::Undo::
   }
 }
 
-void print_plan_json(const UndoSearch& search, const UndoScope& scope, std::size_t requests, bool is_applied,
-                     const znodes::Arguments& arguments) {
+void print_plan_json(const UndoSearch& search, std::size_t requests, bool is_applied,
+                     const std::optional<history::UndoOutcome>& outcome, const znodes::Arguments& arguments) {
   const UndoPlan& plan = search.plan();
   const UndoPlan::Counts counts = plan.counts();
+  const UndoScope& scope = search.scope();
   JsonWriter json = json_line().field("to", scope.to).field("applied", is_applied).field("requests", requests);
   json.field("creates", counts.creates).field("changes", counts.changes).field("deletes", counts.deletes);
   json.field("plan", plan_id(plan)).field("command", apply_command(scope, plan, arguments));
@@ -137,15 +160,23 @@ void print_plan_json(const UndoSearch& search, const UndoScope& scope, std::size
   }
   json.end();
   json.field("notes", std::vector(search.doubts().begin(), search.doubts().end()));
-  print_line(json.field("conflicts", plan.conflicts).finish());
+  json.key("conflicts").begin_array();
+  for (const history::UndoNote& note : plan.conflicts) {
+    json.value(note.path);
+  }
+  json.end();
+  json.field("scope", scope.text()).field("ancestors", plan.ancestors).field("checked", outcome.has_value());
+  (outcome ? outcome->remainder : search.remainder()).write(json);
+  print_line(json.finish());
 }
 
 std::string_view remedy_for(const zk::Error& error) {
   switch (error.code) {
     case zk::Code::bad_version:
     case zk::Code::node_exists:
-    case zk::Code::not_empty:
       return "another client has changed it since the plan was made; make a new plan";
+    case zk::Code::not_empty:
+      return "it has a child that is new, or that an ACL hides from you; make a new plan, or log in";
     case zk::Code::no_node:
       return "it or its parent has been deleted; make a new plan, or undo a path further up";
     case zk::Code::invalid_acl:
@@ -157,6 +188,13 @@ std::string_view remedy_for(const zk::Error& error) {
   }
 }
 
+std::string_view remedy_for_conflict(const UndoSearch& search) {
+  if (!search.scope().has_path(search.plan().obstacle.path)) {
+    return "undo the delete of that ancestor first, or create it";
+  }
+  return "undo the later changes first, keep them with --skip-conflicts, or overwrite them with --force";
+}
+
 zk::Result<void> apply_plan(znodes::OperationRunner& runner, const UndoSearch& search, bool is_forced) {
   for (const UndoSearch::CutAction& cut : search.cut_actions() | std::views::take(plan_lines_max)) {
     report("undo", fmt::format("warning: this undoes only a part of {}", cut.summary));
@@ -164,15 +202,30 @@ zk::Result<void> apply_plan(znodes::OperationRunner& runner, const UndoSearch& s
   subtree::Undo undo(runner.context(), search.plan(), is_forced);
   zk::Result<void> written = runner.run_to_end(undo);
   const subtree::Cause cause = runner.context().cause();
-  if (!written && cause != subtree::Cause::conflict && cause != subtree::Cause::too_large) {
+  if (!written && cause == subtree::Cause::conflict) {
+    written.error().message += fmt::format("; {}", remedy_for_conflict(search));
+  } else if (!written && cause != subtree::Cause::too_large) {
     written.error().message +=
         fmt::format("; {}{}", undo.has_written() ? "the undo may be partly done: " : "", remedy_for(written.error()));
   }
   return written;
 }
 
-zk::Result<UndoScope> scope_from(const znodes::Arguments& arguments, past::HistoryReader& reader) {
-  UndoScope scope{.path = arguments.path};
+zk::Result<history::UndoRequest> request_from(const znodes::Arguments& arguments, past::HistoryReader& reader) {
+  using enum history::OnConflict;
+  history::UndoRequest request{.scope = {.path = arguments.path,
+                                         .only = history::parse_only(arguments.only.value_or("")),
+                                         .moved_to = arguments.moved_to.value_or("")},
+                               .on_conflict = arguments.force            ? force
+                                              : arguments.skip_conflicts ? skip
+                                                                         : stop};
+  UndoScope& scope = request.scope;
+  if (arguments.only && !scope.only) {
+    return zk::error(zk::Code::bad_arguments, "--only takes deletes or acls");
+  }
+  if (arguments.moved_to && !tree::is_valid_path(scope.moved_to)) {
+    return zk::error(zk::Code::bad_arguments, "--moved-to takes the path of a znode");
+  }
   if (arguments.session) {
     const zk::Result<std::int64_t> session = past::parse_session("--session", *arguments.session);
     if (!session) {
@@ -182,36 +235,43 @@ zk::Result<UndoScope> scope_from(const znodes::Arguments& arguments, past::Histo
   }
   if (arguments.action) {
     const std::string_view text = *arguments.action;
-    scope.action =
+    request.action =
         text.starts_with("0x") ? parse_number<std::int64_t>(text.substr(2), 16) : parse_number<std::int64_t>(text);
-    if (scope.action.value_or(0) <= 0) {
+    if (request.action.value_or(0) <= 0) {
       return zk::error(zk::Code::bad_arguments, "--action takes a zxid, such as 0x2f1");
     }
   }
   const zk::Result<std::int64_t> to = reader.find_point(arguments.to.value_or(""));
-  scope.to = to.value_or(0);
-  return to ? zk::Result<UndoScope>(scope) : std::unexpected(to.error());
+  const zk::Result<std::int64_t> through = to && arguments.through ? reader.find_point(*arguments.through) : to;
+  if (!through) {
+    return std::unexpected(through.error());
+  }
+  scope.to = *to;
+  scope.through = arguments.through ? std::optional(*through) : std::nullopt;
+  return request;
 }
 
-// The narrowest scope that takes back the undo that this session has just made after `before`. That of an action is
-// the only one that needs no admin permission and leaves other clients' changes alone.
-UndoScope scope_of_own_writes(zk::Client& client, past::HistoryReader& reader, const UndoScope& scope,
-                              const UndoPlan& plan, std::int64_t before) {
-  const UndoAction& first = *shown_actions(plan).front();
-  const zk::Result<zk::ChangePage> page = reader.page(std::string(first.path), {.from = zk::Position{before + 1}});
-  UndoScope own{.path = scope.path, .to = before};
-  if (!page || page->changes.empty()) {
-    return own;
+std::optional<history::UndoOutcome> checked_outcome(past::HistoryReader& reader, const UndoSearch& search) {
+  const zk::Result<std::int64_t> now = reader.zxid_of({});
+  zk::Result<history::UndoOutcome> outcome = now ? search.check(*now) : std::unexpected(now.error());
+  if (!outcome) {
+    report("undo", "warning: the plan was applied, but the result could not be checked: " + outcome.error().message);
+    return std::nullopt;
   }
-  history::ActionFinder finder(reader.pages(), past::HistoryReader::examined_changes_max);
-  const auto action = finder.find(std::string(first.path), page->changes.front().position.zxid);
-  const auto is_own = [&](const history::Transaction& each) { return each.is_attributed; };
-  const auto own_transactions = static_cast<std::size_t>(std::ranges::count_if(finder.burst().transactions, is_own));
-  if (action && action->changes >= plan.counts().all() && own_transactions <= action->transactions.size()) {
-    return history::scope_of(*action);
+  return std::move(*outcome);
+}
+
+void print_outcome(const history::UndoOutcome& outcome, const UndoSearch& search, const znodes::Arguments& arguments) {
+  print_remainder("checked", outcome.remainder, search.scope());
+  const bool is_partial = (!search.plan().conflicts.empty() && !arguments.force) || !search.check_permitted();
+  std::string lead = is_partial ? "partly done" : "done";
+  if (outcome.take_back.empty()) {
+    print_line(lead);
   }
-  own.session = page->changes.front().author ? std::optional(client.session_id()) : std::nullopt;
-  return own;
+  lead += "; to take it back: ";
+  for (const UndoScope& scope : outcome.take_back) {
+    print_line(std::exchange(lead, "and then: ") + undo_command(scope, arguments.connection));
+  }
 }
 
 }  // namespace
@@ -219,12 +279,12 @@ UndoScope scope_of_own_writes(zk::Client& client, past::HistoryReader& reader, c
 zk::Result<void> run_undo(zk::Client& client, const znodes::Arguments& arguments) {
   const ProgressLine progress("undo");
   past::HistoryReader reader(client);
-  const zk::Result<UndoScope> scope = scope_from(arguments, reader);
-  const zk::Result<std::int64_t> now = scope ? reader.zxid_of({}) : std::unexpected(scope.error());
+  const zk::Result<history::UndoRequest> request = request_from(arguments, reader);
+  const zk::Result<std::int64_t> now = request ? reader.zxid_of({}) : std::unexpected(request.error());
   if (!now) {
     return znodes::outcome_of(now);
   }
-  UndoSearch search(reader.pages(), *scope, arguments.target.chroot().empty() ? "/zookeeper" : "",
+  UndoSearch search(reader.pages(), *request, arguments.target.chroot().empty() ? "/zookeeper" : "",
                     {.memory_bytes_max = past::HistoryReader::memory_bytes_max,
                      .changes_max = past::HistoryReader::examined_changes_max});
   znodes::OperationRunner runner(client, "undo");
@@ -237,7 +297,7 @@ zk::Result<void> run_undo(zk::Client& client, const znodes::Arguments& arguments
   const UndoPlan& plan = search.plan();
   const auto forecast = subtree::Undo::forecast(plan, context.facts(), context.chroot_bytes(), arguments.force);
   if (!arguments.json) {
-    print_plan(search, scope->to, forecast, arguments);
+    print_plan(search, forecast, arguments);
   }
   result = flush_stdout();
   const bool is_other_plan = arguments.plan && *arguments.plan != plan_id(plan);
@@ -247,18 +307,19 @@ zk::Result<void> run_undo(zk::Client& client, const znodes::Arguments& arguments
   } else if (result && arguments.yes) {
     result = apply_plan(runner, search, arguments.force);
   }
+  const bool is_applied = result && arguments.yes;
+  const std::optional<history::UndoOutcome> outcome = is_applied ? checked_outcome(reader, search) : std::nullopt;
   if (arguments.json) {
-    print_plan_json(search, *scope, forecast.requests, result && arguments.yes, arguments);
-  } else if (result && arguments.yes && plan.counts().all() > 0) {
-    print_line("done; to take it back: " +
-               undo_command(scope_of_own_writes(client, reader, *scope, plan, *now), arguments.connection));
-  } else if (result && !plan.conflicts.empty() && !arguments.force) {
-    print_line("nothing was changed; undo the later changes first, or make the plan with --force to overwrite them");
-  } else if ((result || is_other_plan) && plan.counts().all() > 0) {
-    print_line("nothing was changed; to apply this plan: " + apply_command(*scope, plan, arguments));
+    print_plan_json(search, forecast.requests, is_applied, outcome, arguments);
+  } else if (outcome && plan.counts().all() > 0) {
+    print_outcome(*outcome, search, arguments);
+  } else if (result && !plan.obstacle.path.empty()) {
+    print_line(fmt::format("nothing was changed; {}", remedy_for_conflict(search)));
+  } else if (!is_applied && (result || is_other_plan) && plan.counts().all() > 0) {
+    print_line("nothing was changed; to apply this plan: " + apply_command(search.scope(), plan, arguments));
     remind_of_login("undo", arguments.connection);
   }
-  return result;
+  return result ? reader.explained(search.check_permitted()) : result;
 }
 
 }  // namespace quorate::cli

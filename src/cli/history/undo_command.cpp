@@ -10,8 +10,10 @@ namespace quorate::cli {
 
 std::string undo_command(const history::UndoScope& scope, const ConnectionOptions& connection) {
   std::string command = fmt::format("quorate undo {} --to {}", shell_word(scope.path), hex_id(scope.to));
+  command += scope.through ? " --through " + hex_id(*scope.through) : "";
   command += scope.session ? " --session " + hex_id(*scope.session) : "";
-  command += scope.action ? " --action " + hex_id(*scope.action) : "";
+  command += scope.only ? fmt::format(" --only {}", history::only_word(*scope.only)) : "";
+  command += scope.moved_to.empty() ? "" : " --moved-to " + shell_word(scope.moved_to);
   if (!connection.servers.empty()) {
     command += " --server " + shell_word(connection.servers);
   } else if (connection.up_directory) {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "cli/connect/cluster_target.hpp"
-#include "history/undo_search.hpp"
+#include "history/undo/scope.hpp"
 
 namespace quorate::cli {
 

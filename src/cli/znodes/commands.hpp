@@ -50,7 +50,11 @@ struct CommandOptions {
   std::optional<std::string> to{};
   std::optional<std::string> session{};
   std::optional<std::string> action{};
+  std::optional<std::string> through{};
+  std::optional<std::string> only{};
+  std::optional<std::string> moved_to{};
   std::optional<std::string> plan{};
+  bool skip_conflicts = false;
   bool with_data = false;
   bool yes = false;
   bool force = false;

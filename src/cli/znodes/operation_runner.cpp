@@ -128,8 +128,6 @@ std::string_view OperationRunner::advice_for(const zk::Error& error) {
       return "; log in, or use --no-acl";
     case subtree::Cause::differs:
       return "; use --overwrite to replace it";
-    case subtree::Cause::conflict:
-      return "; --force overwrites that change";
     case subtree::Cause::missing_parent:
       return "; -p creates missing parents";
     case subtree::Cause::destination_exists:

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "client/recipes/cache/change_feed.hpp"
+#include "history/undo/planner.hpp"
 #include "sim/journal/history_actor.hpp"
 #include "sim/journal/subtree_roles.hpp"
 #include "subtree/undo.hpp"

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "history/undo/planner.hpp"
 #include "sim/journal/history_actor.hpp"
 #include "sim/journal/subtree_checker.hpp"
 #include "subtree/acl_change.hpp"
@@ -183,7 +184,7 @@ class SubtreeOperator final : public HistoryActor, private subtree::Host {
 
   void undo() {
     plan_ = history::plan_undo(changes_);
-    if (!plan_.hidden_acl.empty()) {
+    if (!plan_.withheld.empty()) {
       pause();
       return;
     }

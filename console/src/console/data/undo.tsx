@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { usePoll } from "../shell/api";
 import { count, counted } from "../shell/format";
-import { Dialog, ErrorNotice } from "../shell/widgets";
+import { Checkbox, Dialog, ErrorNotice } from "../shell/widgets";
 import { ChangeDetails, type Sides } from "./change";
 import { useChange } from "./dialogs";
 
@@ -20,7 +20,16 @@ interface Action extends Sides {
   path: string;
 }
 
-interface Plan {
+/** What still differs from the point before the action. */
+interface Remainder {
+  differing: number;
+  differing_exact: boolean;
+  differences: { reason: string; count: number; example: string }[];
+}
+
+interface Plan extends Remainder {
+  scope: string;
+  ancestors: string[];
   plan: string;
   creates: number;
   changes: number;
@@ -34,11 +43,16 @@ interface Plan {
   cut_actions: (UndoTarget & { summary: string })[];
   notes: string[];
   raises_level: boolean;
-  conflicts: string[];
+  conflict_reasons: { path: string; reason: string }[];
   conflicts_total: number;
 }
 
 const TONES = { create: "good", change: "warn", delete: "bad" };
+
+function remainderText({ differing, differing_exact, differences }: Remainder): string {
+  const reasons = differences.map((each) => ` ${each.example}${each.count > 1 ? ` and ${count(each.count - 1)} more` : ""}: ${each.reason}.`);
+  return `${counted(differing, "znode")}${differing_exact ? "" : " or more"} ${differing === 1 ? "differs" : "differ"} from that point.${reasons.join("")}`;
+}
 
 function ActionRow({ action }: { action: Action }): JSX.Element {
   const [isOpen, setOpen] = useState(action.action === "change");
@@ -55,19 +69,28 @@ function ActionRow({ action }: { action: Action }): JSX.Element {
 }
 
 function PlanView({ plan, total }: { plan: Plan; total: number }): JSX.Element {
-  const unlisted = total - plan.actions.length + plan.left_alone_total - plan.left_alone.length + plan.left_out_total - plan.left_out.length;
+  const unlisted = total - plan.actions.length + plan.left_alone_total - plan.left_alone.length + plan.left_out_total - plan.left_out.length + plan.conflicts_total - plan.conflict_reasons.length;
   return (
     <>
-      <p>{total === 0 ? "There is nothing to undo." : `${count(plan.creates)} to create, ${count(plan.changes)} to change, ${count(plan.deletes)} to delete.`}</p>
-      {plan.conflicts_total > 0 && (
-        <p class="notice bad">
-          Later requests have changed {counted(plan.conflicts_total, "znode")} of this plan, such as <bdi class="mono">{plan.conflicts[0]}</bdi>. Undo the later change first, or use quorate undo --force.
-        </p>
-      )}
+      <p>{total === 0 && plan.conflicts_total === 0 ? "There is nothing to undo." : `${count(plan.creates)} to create, ${count(plan.changes)} to change, ${count(plan.deletes)} to delete.`}</p>
+      <p class="muted">
+        This goes back to the point before <bdi>{plan.scope}</bdi>. Afterwards, <bdi>{remainderText(plan)}</bdi>
+      </p>
+      {plan.conflicts_total > 0 && <p class="notice bad">This plan has {counted(plan.conflicts_total, "conflict")}. Undo the later changes first, skip the conflicts, or use quorate undo --force.</p>}
       {plan.notes.map((note) => (
         <p class="notice warn">{note}</p>
       ))}
       <ul class="changes plan" aria-label="Plan">
+        {plan.conflict_reasons.map(({ path, reason }) => (
+          <li>
+            <span class="badge bad">conflict</span> <bdi class="mono">{path}</bdi>: {reason}.
+          </li>
+        ))}
+        {plan.ancestors.map((path) => (
+          <li class="muted">
+            The servers have deleted the ancestor <bdi class="mono">{path}</bdi>, and it is created again.
+          </li>
+        ))}
         {plan.actions.map((action) => (
           <ActionRow key={`${action.action} ${action.path}`} action={action} />
         ))}
@@ -113,6 +136,7 @@ interface PlanProps extends UndoProps {
 
 function PlanDialog({ target, summary, onWhole, onDone, onClose }: PlanProps): JSX.Element {
   const change = useChange();
+  const [skipsConflicts, setSkipsConflicts] = useState(false);
   const { data, error, reload } = usePoll<Plan>("undo/plan", { ...target }, Infinity);
   const whole = onWhole && data?.cut_actions[0];
   useEffect(() => void (whole && onWhole(whole)), [whole]);
@@ -120,17 +144,22 @@ function PlanDialog({ target, summary, onWhole, onDone, onClose }: PlanProps): J
   const total = plan ? plan.creates + plan.changes + plan.deletes : 0;
   const undo = async (): Promise<void> => {
     try {
-      const done = await change<{ warnings: string[] }>("undo", { ...target, plan: plan?.plan });
-      onDone([`Took ${counted(total, "znode")} back to ${target.to}.`, ...done.warnings].join(" "), target.path);
+      const done = await change<Remainder & { checked: boolean; warnings: string[] }>("undo", { ...target, plan: plan?.plan, skip_conflicts: skipsConflicts });
+      onDone([`Took ${counted(total, "znode")} back to ${target.to}.`, done.checked ? remainderText(done) : "The result could not be checked.", ...done.warnings].join(" "), target.path);
     } catch (thrown) {
       reload();
       throw thrown;
     }
   };
   return (
-    <Dialog wide title={`Undo ${summary ?? `this change of ${target.path}`}?`} action="Apply this plan" disabled={total === 0 || plan?.conflicts_total !== 0} onSubmit={undo} onClose={onClose}>
+    <Dialog wide title={`Undo ${summary ?? `this change of ${target.path}`}?`} action="Apply this plan" disabled={total === 0 || (plan?.conflicts_total !== 0 && !skipsConflicts)} onSubmit={undo} onClose={onClose}>
       <ErrorNotice error={error} />
       {plan ? <PlanView plan={plan} total={total} /> : !error && <p class="muted">Reading the history…</p>}
+      {plan && plan.conflicts_total > 0 && total > 0 && (
+        <Checkbox checked={skipsConflicts} onChange={setSkipsConflicts}>
+          Skip the conflicts, and undo the rest
+        </Checkbox>
+      )}
     </Dialog>
   );
 }

@@ -190,11 +190,19 @@ History
   more                boolean
   gaps                integer
   incomplete          boolean        An ACL or history.exclude hides a change or a value.
+UndoDifference
+  reason              string
+  count               integer
+  example             string         The path of one such znode.
 UndoCounts
   creates             integer
   changes             integer
   deletes             integer
+  differing           integer        The znodes within the path that differ from the point after the undo.
+  differing_exact     boolean        False if there may be more, which are hidden or were not read.
+  differences         UndoDifference[] Why they differ.
 Undone +UndoCounts +Written
+  checked             boolean        False if the result could not be read. The differences are then the plan's.
 UndoAction +Sides
   action              string
 PathNote
@@ -209,6 +217,8 @@ UndoPlan +UndoCounts
   plan                hex
   requests            integer        The undo is atomic if this is 1.
   raises_level        boolean
+  scope               string         The changes that it takes back, in words.
+  ancestors           string[]       Containers and TTL znodes that the servers have deleted, and that it needs.
   actions             UndoAction[]   The first 100, as in the other lists.
   left_alone          PathNote[]
   left_alone_total    integer
@@ -216,6 +226,7 @@ UndoPlan +UndoCounts
   left_out_total      integer
   cut_actions         CutAction[]    Those transactions and commands.
   conflicts           string[]
+  conflict_reasons    PathNote[]
   conflicts_total     integer
   notes               string[]       What could not be examined.
 

@@ -145,6 +145,11 @@ ApiRoutes history_table() {
       path_parameter("The root of the subtree."),
       Param::id("to", 0, INT64_MAX - 1, "The zxid to go back to.").required(),
       Param::id("session", INT64_MIN, INT64_MAX, "Undo only the changes of this session."),
+      Param::id("through", 1, INT64_MAX - 1, "Undo only the changes up to this zxid.").not_with("action"),
+      Param::choice("only", "all deletes acls", "Undo only the changes of this kind."),
+      Param::text("moved_to", "Undo the deletes, and delete this subtree if it was made as an equal copy.")
+          .not_with("action"),
+      Param::flag("skip_conflicts", "Leave the znodes that have a conflict, and undo the rest."),
       Param::id("action", 1, INT64_MAX - 1, "Undo only the transaction or command that this zxid belongs to.")};
   ApiParameters apply = plan;
   apply.push_back(Param::id("plan", INT64_MIN, INT64_MAX, "The id of the plan that was shown.").required());

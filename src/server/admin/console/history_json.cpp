@@ -71,38 +71,45 @@ void write_differences(JsonWriter& json, std::string_view before, std::string_vi
 }  // namespace
 
 void ask_for_changes(ConsoleApi& api, const ApiCall& call, const wire::ChangesRequest& request,
-                     std::move_only_function<void(zk::ChangePage, bool was_stale)> then) {
+                     std::move_only_function<void(zk::ChangePage, bool was_stale)> then, bool may_refuse) {
   replica::HistoryRequest asked{.body = wire::encode_changes_request(request.path, request.query)};
   for (const auto& [scheme, id] : call.caller().credentials()) {
     asked.logins.push_back({.scheme = std::string(scheme), .id = std::string(id)});
   }
-  auto receive = [call, then = std::move(then)](bool was_stale, HistoryService::Outcome page) mutable {
+  auto receive = [call, may_refuse, then = std::move(then)](bool was_stale, HistoryService::Outcome page) mutable {
     if (page) {
       then(std::move(*page), was_stale);
-    } else if (page.error() == tree::Status::unimplemented) {
+    } else if (may_refuse && page.error() == tree::Status::unimplemented) {
       call.fail(501, "HistoryOff", "This server keeps no history, because history.enabled is false.");
-    } else {
+    } else if (may_refuse) {
       call.fail(503, "Busy", "Too many requests for history are waiting, or its disk is slow. Try again.");
     }
   };
   if (!api.router().loop().post([asked = std::move(asked), receive = std::move(receive)](LoopView& loop) mutable {
         loop.history.ask(std::move(asked), std::bind_front(std::move(receive), is_stale(loop)));
-      })) {
+      }) &&
+      may_refuse) {
     call.fail(LoopScans::no_loop.status, LoopScans::no_loop.code, LoopScans::no_loop.message);
   }
 }
 
-std::optional<zk::ChangePage> await_changes(ConsoleApi& api, const ApiCall& call, const wire::ChangesRequest& request) {
+std::optional<zk::ChangePage> await_changes(ConsoleApi& api, const ApiCall& call, const wire::ChangesRequest& request,
+                                            bool may_refuse) {
   // A callback that is destroyed without running breaks the promise, which ends the wait too.
   std::promise<void> promise;
   const std::future<void> ended = promise.get_future();
   const auto page = std::make_shared<std::optional<zk::ChangePage>>();
-  ask_for_changes(api, call, request, [page, done = std::move(promise)](zk::ChangePage found, bool) mutable {
-    *page = std::move(found);
-    done.set_value();
-  });
+  ask_for_changes(
+      api, call, request,
+      [page, done = std::move(promise)](zk::ChangePage found, bool) mutable {
+        *page = std::move(found);
+        done.set_value();
+      },
+      may_refuse);
   if (ended.wait_for(std::chrono::milliseconds(LocalSession::timeout_ms)) != std::future_status::ready || !*page) {
-    call.fail(503, "Unavailable", "This server does not answer requests for history now.");
+    if (may_refuse) {
+      call.fail(503, "Unavailable", "This server does not answer requests for history now.");
+    }
     return std::nullopt;
   }
   return std::move(*page);

@@ -17,10 +17,10 @@ namespace quorate::server {
 // run if the call has been refused instead, or if the loop ends. `was_stale`: the server had no leader or was catching
 // up when it was asked.
 void ask_for_changes(ConsoleApi& api, const ApiCall& call, const wire::ChangesRequest& request,
-                     std::move_only_function<void(zk::ChangePage, bool was_stale)> then);
-// The same for a worker thread, which waits. nullopt: the call has been refused.
+                     std::move_only_function<void(zk::ChangePage, bool was_stale)> then, bool may_refuse = true);
+// The same for a worker thread, which waits. nullopt: it has failed, and has refused the call if it may.
 [[nodiscard]] std::optional<zk::ChangePage> await_changes(ConsoleApi& api, const ApiCall& call,
-                                                          const wire::ChangesRequest& request);
+                                                          const wire::ChangesRequest& request, bool may_refuse = true);
 
 // The keys "before" and "after", each an object or null. Data beyond `data_bytes_max` is cut off, so further keys say
 // where the two differ (H-520).

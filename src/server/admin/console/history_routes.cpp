@@ -48,9 +48,7 @@ void list_history(ConsoleApi& api, const ApiCall& call, HistoryListing listing) 
       return;
     }
     for (zk::Change& change : page->changes) {
-      if (!listing.only_deletions || change.type == zk::ChangeType::deleted) {
-        grouper.add(std::move(change));
-      }
+      grouper.add(std::move(change));
     }
     if (page->state != PageState::more) {
       grouper.close_all();
@@ -60,7 +58,7 @@ void list_history(ConsoleApi& api, const ApiCall& call, HistoryListing listing) 
     is_incomplete = is_incomplete || page->is_incomplete;
     listing.request.query.from = page->next;
     while (const std::optional<history::Run> run = grouper.take()) {
-      if (rows++ < listing.rows_max) {
+      if ((!listing.only_deletions || !run->newest.after) && rows++ < listing.rows_max) {
         write_run(json, *run, data_bytes_max / 2 / listing.rows_max);
       }
     }
@@ -89,7 +87,8 @@ std::optional<UndoCall::Wanted> undo_parameters(const ApiCall& call) {
     return call.parameter(name) ? std::optional(call.integer(name)) : std::nullopt;
   };
   const std::optional<std::string> path = call.path();
-  if (!path) {
+  const std::optional<std::string> moved_to = path && call.parameter("moved_to") ? call.path("moved_to") : "";
+  if (!path || !moved_to) {
     return std::nullopt;
   }
   if (given("session") == 0) {
@@ -97,7 +96,14 @@ std::optional<UndoCall::Wanted> undo_parameters(const ApiCall& call) {
     return std::nullopt;
   }
   return UndoCall::Wanted{
-      .path = *path, .to = call.integer("to"), .session = given("session"), .action = given("action")};
+      .scope = {.path = *path,
+                .to = call.integer("to"),
+                .through = given("through"),
+                .session = given("session"),
+                .only = history::parse_only(call.parameter("only").value_or("")),
+                .moved_to = *moved_to},
+      .action = given("action"),
+      .on_conflict = call.flag("skip_conflicts") ? history::OnConflict::skip : history::OnConflict::stop};
 }
 
 }  // namespace

@@ -26,6 +26,15 @@ void write_undo_counts(JsonWriter& json, const history::UndoPlan& plan) {
   json.field("creates", counts.creates).field("deletes", counts.deletes).field("changes", counts.changes);
 }
 
+void write_path_notes(JsonWriter& json, const std::vector<history::UndoNote>& notes) {
+  json.begin_array();
+  for (const history::UndoNote& note : notes | std::views::take(undo_rows_max)) {
+    json.begin_object();
+    json.field("path", note.path).field("reason", note.reason).end();
+  }
+  json.end();
+}
+
 void write_left_out(JsonWriter& json, const history::UndoSearch& search) {
   json.field("left_out_total", search.left_out().size()).key("left_out").begin_array();
   for (const history::UndoSearch::LeftOut& each : search.left_out() | std::views::take(undo_rows_max)) {
@@ -36,8 +45,8 @@ void write_left_out(JsonWriter& json, const history::UndoSearch& search) {
   json.key("cut_actions").begin_array();
   for (const history::UndoSearch::CutAction& each : search.cut_actions() | std::views::take(undo_rows_max)) {
     json.begin_object();
-    json.field("summary", each.summary).field("path", each.whole.path).field("to", hex_id(each.whole.to));
-    json.field("action", hex_id(each.whole.action.value_or(0))).end();
+    json.field("summary", each.summary).field("path", each.top).field("to", hex_id(each.whole.to));
+    json.field("action", hex_id(each.whole.through.value_or(0))).end();
   }
   json.end();
   json.key("notes").begin_array();
@@ -52,7 +61,7 @@ void write_left_out(JsonWriter& json, const history::UndoSearch& search) {
 UndoCall::UndoCall(ConsoleApi& api, ApiCall call, const Wanted& wanted)
     : api_(api),
       call_(std::move(call)),
-      path_(wanted.path),
+      path_(wanted.scope.path),
       search_([this](const std::string& path, const zk::ChangeQuery& query) { return page(path, query); }, wanted,
               "/zookeeper", {.memory_bytes_max = undo_memory_bytes_max, .changes_max = undo_examined_changes_max}) {}
 
@@ -60,14 +69,19 @@ zk::Result<zk::ChangePage> UndoCall::page(const std::string& path, const zk::Cha
   if (net::monotonic_now() >= deadline_) {
     return zk::error(zk::Code::limit_reached, "");
   }
-  std::optional<zk::ChangePage> page = await_changes(api_, call_, {.path = path, .query = query});
+  std::optional<zk::ChangePage> page =
+      await_changes(api_, call_, {.path = path, .query = query}, /*may_refuse=*/!is_applied_);
+  has_failed_read_ = has_failed_read_ || !page;
   return page ? zk::Result<zk::ChangePage>(std::move(*page)) : zk::error(zk::Code::cancelled, "");
 }
 
 bool UndoCall::make_plan(MonoTime too_late) {
   deadline_ = net::monotonic_now() < too_late ? after_ms(net::monotonic_now(), undo_reading_ms_max) : too_late;
   const zk::Result<zk::ChangePage> end = page(path_, {.max_bytes = 0});
-  const zk::Result<void> planned = end ? search_.run(end->next.zxid - 1) : subtree::outcome_of(end);
+  zk::Result<void> planned = end ? search_.run(end->next.zxid - 1) : subtree::outcome_of(end);
+  if (planned && search_.plan().counts().all() == 0) {
+    planned = search_.check_permitted();
+  }
   switch (subtree::code_of(planned)) {
     case zk::Code::ok:
     case zk::Code::cancelled:  // The call has been refused already.
@@ -85,7 +99,7 @@ bool UndoCall::make_plan(MonoTime too_late) {
     default:
       call_.fail(400, "BadArguments", as_sentence(planned.error().message));
   }
-  return planned.has_value();
+  return planned && !has_failed_read_;  // Even a read that was only for advice has refused the call.
 }
 
 void UndoCall::show_plan(MonoTime too_late) {
@@ -117,18 +131,29 @@ void UndoCall::show_plan(MonoTime too_late) {
     }
   }
   json.end();
-  json.field("left_alone_total", plan.left_alone.size()).key("left_alone").begin_array();
-  for (const history::UndoNote& note : plan.left_alone | std::views::take(undo_rows_max)) {
-    json.begin_object();
-    json.field("path", note.path).field("reason", note.reason).end();
+  write_path_notes(json.field("left_alone_total", plan.left_alone.size()).key("left_alone"), plan.left_alone);
+  json.field("conflicts_total", plan.conflicts.size()).key("conflicts").begin_array();
+  for (const history::UndoNote& note : plan.conflicts | std::views::take(undo_rows_max)) {
+    json.value(note.path);
   }
   json.end();
-  json.field("conflicts_total", plan.conflicts.size()).key("conflicts").begin_array();
-  for (const std::string_view path : plan.conflicts | std::views::take(undo_rows_max)) {
+  write_path_notes(json.key("conflict_reasons"), plan.conflicts);
+  json.key("ancestors").begin_array();
+  for (const std::string_view path : plan.ancestors | std::views::take(undo_rows_max)) {
     json.value(path);
   }
   json.end();
+  search_.remainder().write(json.field("scope", search_.scope().text()));
   call_.reply(json);
+}
+
+void UndoCall::write_outcome(JsonWriter& json) {
+  is_applied_ = true;
+  deadline_ = after_ms(net::monotonic_now(), undo_reading_ms_max);
+  const zk::Result<zk::ChangePage> end = page(path_, {.max_bytes = 0});
+  const zk::Result<history::UndoOutcome> outcome =
+      end ? search_.check(end->next.zxid - 1) : std::unexpected(end.error());
+  (outcome ? outcome->remainder : search_.remainder()).write(json.field("checked", outcome.has_value()));
 }
 
 void UndoCall::apply(MonoTime too_late, std::uint64_t fingerprint) {
@@ -149,6 +174,7 @@ void UndoCall::apply(MonoTime too_late, std::uint64_t fingerprint) {
   } else {
     JsonWriter json;
     write_undo_counts(json, plan);
+    write_outcome(json);
     host.reply(json.field("counters_restored", undo.has_restored_counters()));
   }
 }

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "history/undo_search.hpp"
+#include "history/undo/undo_search.hpp"
 #include "server/admin/console/console_api.hpp"
 
 namespace quorate::server {
@@ -12,7 +12,7 @@ namespace quorate::server {
 // way it answers the call. It blocks, as LocalSession does.
 class UndoCall {
  public:
-  using Wanted = history::UndoScope;
+  using Wanted = history::UndoRequest;
 
   UndoCall(ConsoleApi& api, ApiCall call, const Wanted& wanted);
 
@@ -24,12 +24,16 @@ class UndoCall {
  private:
   // False: the call has been refused.
   bool make_plan(MonoTime too_late);
+  // Reads the history once more, and writes what still differs.
+  void write_outcome(JsonWriter& json);
   [[nodiscard]] zk::Result<zk::ChangePage> page(const std::string& path, const zk::ChangeQuery& query);
 
   ConsoleApi& api_;
   const ApiCall call_;
   const std::string path_;
   MonoTime deadline_{};
+  bool has_failed_read_ = false;
+  bool is_applied_ = false;  // From then on, a failed read must not refuse the call.
   history::UndoSearch search_;
 };
 

@@ -1,7 +1,8 @@
+#include "history/undo/planner.hpp"
+
 #include <gtest/gtest.h>
 
 #include "history/runs.hpp"
-#include "history/undo_plan.hpp"
 
 namespace quorate::history {
 namespace {
@@ -43,7 +44,8 @@ TEST(Undo, does_not_write_an_acl_whose_hash_was_withheld) {
   guarded.acl = {{.scheme = "digest", .id = "alice:x"}};
   NetChanges changes;
   changes.add(deletion(1, "/a", guarded));
-  EXPECT_EQ(plan_undo(changes).hidden_acl, "/a");
+  EXPECT_EQ(plan_undo(changes).withheld, "/a");
+  EXPECT_EQ(plan_undo(changes).counts().all(), 0U);
 }
 
 zk::Change creation(std::int64_t zxid, std::string path, std::int64_t session = 1) {
@@ -55,14 +57,14 @@ zk::Change creation(std::int64_t zxid, std::string path, std::int64_t session = 
 }
 
 TEST(NetChanges, forgets_znodes_that_came_and_went) {  // H-503
-  for (const std::optional<std::int64_t> session : {std::optional<std::int64_t>(), std::optional<std::int64_t>(2)}) {
-    NetChanges changes({.session = session});
+  for (const Selected selected : {Selected::yes, Selected::no}) {
+    NetChanges changes;
     for (std::int64_t lock = 0; lock < 1000; ++lock) {
       const std::string path = "/locks/" + std::to_string(lock);
-      changes.add(creation((4 * lock) + 10, path));
-      changes.add(creation((4 * lock) + 11, path + "/held"));
-      changes.add(deletion((4 * lock) + 12, path + "/held", image_with("")));
-      changes.add(deletion((4 * lock) + 13, path, image_with("")));
+      changes.add(creation((4 * lock) + 10, path), selected);
+      changes.add(creation((4 * lock) + 11, path + "/held"), selected);
+      changes.add(deletion((4 * lock) + 12, path + "/held", image_with("")), selected);
+      changes.add(deletion((4 * lock) + 13, path, image_with("")), selected);
     }
     EXPECT_TRUE(changes.paths().empty());
     EXPECT_LT(changes.bytes(), 1000U);
@@ -72,22 +74,13 @@ TEST(NetChanges, forgets_znodes_that_came_and_went) {  // H-503
   }
 }
 
-TEST(Undo, of_one_session_brings_back_a_parent_that_another_has_created_and_deleted) {
-  NetChanges changes({.session = 1});
-  changes.add(creation(1, "/p", 2));
-  changes.add(creation(2, "/p/c", 2));
-  changes.add(deletion(3, "/p/c", image_with("c")));
-  changes.add(deletion(4, "/p", image_with(""), 2));
-  EXPECT_EQ(plan_undo(changes).counts().creates, 2U);
-}
-
 TEST(Undo, of_a_delete_has_a_conflict_only_with_a_znode_that_somebody_else_has_made) {
   const auto conflicts_with = [](zk::ZnodeImage present) {
-    NetChanges changes({.zxids = std::vector<std::int64_t>{1}});
+    NetChanges changes;
     changes.add(deletion(1, "/a", image_with("old")));
     zk::Change again = creation(2, "/a", 2);
     again.after = std::move(present);
-    changes.add(again);
+    changes.add(again, Selected::no);
     return plan_undo(changes).conflicts.size();
   };
   EXPECT_EQ(conflicts_with(image_with("new")), 1U);

@@ -9,30 +9,23 @@
 #include <utility>
 #include <vector>
 
-#include "history/actions.hpp"
-#include "history/undo_plan.hpp"
+#include "history/undo/actions.hpp"
+#include "history/undo/outcome.hpp"
+#include "history/undo/planner.hpp"
 
 namespace quorate::history {
 
-// What an undo takes back: the changes at or below `path` after the zxid `to`, or some of them.
-struct UndoScope {
-  std::string path{};
-  std::int64_t to = 0;
-  std::optional<std::int64_t> session{};
-  std::optional<std::int64_t> action{};  // Only those of the action that this transaction belongs to.
+struct UndoRequest {
+  UndoScope scope{};
+  // If set, the scope is first narrowed to the one that is suggested for the action of this transaction.
+  std::optional<std::int64_t> action{};
+  OnConflict on_conflict = OnConflict::stop;
 };
-
-// The scope that takes back exactly this action.
-[[nodiscard]] UndoScope scope_of(const Action& action);
 
 // Reads the history for an undo, makes its plan, and finds out what that leaves out of the actions that it concerns
 // (H-504, H-509). It changes nothing.
 class UndoSearch {
  public:
-  struct Limits {
-    std::size_t memory_bytes_max = 0;  // Of the changes within the scope.
-    std::size_t changes_max = 0;       // Of the whole tree, which it looks at to find actions.
-  };
   // Changes at and below `path` that the plan does not take back.
   struct LeftOut {
     std::string path{};
@@ -41,18 +34,24 @@ class UndoSearch {
   // An action that the plan takes back only in part.
   struct CutAction {
     std::string summary{};
+    std::string top{};  // Above both ends of a move.
     UndoScope whole{};
   };
 
-  // `server_path` is as for plan_undo().
-  UndoSearch(PageSource pages, UndoScope scope, std::string server_path, Limits limits);
+  // `server_path` is as in PlanOptions.
+  UndoSearch(PageSource pages, UndoRequest request, std::string server_path, UndoLimits limits);
 
-  // `now` is the newest zxid to look at. Errors: those of read_changes() and ActionFinder::find(); no_auth if an ACL
-  // that would have to be written may not be read.
+  // `now` is the newest zxid to look at. Errors: those of UndoScope::validate(), ScopeReader and ActionFinder::find().
   [[nodiscard]] zk::Result<void> run(std::int64_t now);
+  // After the plan was applied. See check_outcome().
+  [[nodiscard]] zk::Result<UndoOutcome> check(std::int64_t now) const { return check_outcome(*reader_, plan_, now); }
 
+  [[nodiscard]] const UndoScope& scope() const { return scope_; }
   [[nodiscard]] const UndoPlan& plan() const { return plan_; }
-  // Those of the same actions come first, and then the session's other changes of that moment.
+  [[nodiscard]] Remainder remainder() const { return remainder_of(*reader_, plan_); }
+  // Fails with no_auth if the plan lacks a part of the scope that another login could take back.
+  [[nodiscard]] zk::Result<void> check_permitted() const;
+  // Those of the same actions come first, and then the session's other deletes of that moment.
   [[nodiscard]] const std::vector<LeftOut>& left_out() const { return left_out_; }
   [[nodiscard]] const std::vector<CutAction>& cut_actions() const { return cut_actions_; }
   // Sentences about what could not be examined.
@@ -66,28 +65,27 @@ class UndoSearch {
   };
   using Groups = std::map<std::string, Group, PathOrder>;
 
-  [[nodiscard]] zk::Result<void> read_action(std::int64_t now);
+  [[nodiscard]] zk::Result<void> narrow_to_action(std::int64_t zxid);
   [[nodiscard]] zk::Result<void> examine_plan();
   void examine(const Action& action);
-  void notice_nearby();
-  void notice_originals(const Action& action);
+  void notice_nearby(const Action& action);
+  void notice_earlier_delete();
   void add_doubts_about_plan();
-  static void count_in(Groups& groups, const Footprint& change);
-  [[nodiscard]] bool covers(const Transaction& transaction, const Footprint& change) const;
+  bool count_in(Groups& groups, const Transaction& transaction, const Footprint& change) const;
   void report(const Groups& groups, const std::string& cause, std::size_t lines_max);
 
   PageSource pages_;
-  const UndoScope scope_;
+  const UndoRequest request_;
   const std::string server_path_;
-  const std::size_t memory_bytes_max_;
+  const UndoLimits limits_;
+  UndoScope scope_;
   ActionFinder finder_;
-  NetChanges changes_;
+  std::optional<ScopeReader> reader_;
   UndoPlan plan_;
   std::set<std::int64_t> examined_;  // The zxids of the actions so far.
   std::set<std::int64_t> noticed_;   // Those of their sessions' other transactions.
-  std::set<std::pair<std::int64_t, std::int64_t>> noticed_bursts_;
+  std::pair<std::int64_t, std::int64_t> noticed_burst_;
   Groups nearby_;
-  Groups originals_;  // Deletes by hidden authors, of znodes that the actions may have copied.
   std::vector<LeftOut> left_out_;
   std::vector<CutAction> cut_actions_;
   std::set<std::string> doubts_;

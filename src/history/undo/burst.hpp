@@ -5,6 +5,7 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "history/pages.hpp"
@@ -23,17 +24,23 @@ struct Footprint {
 struct Transaction {
   std::int64_t zxid = 0;
   std::int64_t time_ms = 0;
-  bool is_attributed = false;  // It is known to be of the burst's session. Otherwise an ACL hides whose it is.
+  std::optional<std::int64_t> session{};  // Empty: an ACL hides whose it is.
+  bool shows_all_authors = false;         // Each of its changes names that session.
   std::vector<Footprint> changes{};
 
   // Raised counters aside, it has changes of this type only.
   [[nodiscard]] bool is_all(zk::ChangeType type) const;
   // It is about as large as a request can be, so a command may have had to go on in another one.
   [[nodiscard]] bool is_full() const;
+  [[nodiscard]] bool may_be_of(std::optional<std::int64_t> other) const {
+    return !session || !other || session == other;
+  }
+  // The lowest path that its changes are within, raised counters aside.
+  [[nodiscard]] std::string_view top() const;
 };
 
 // One session's transactions around a given one, as far as they follow each other closely and could be the requests of
-// one command (H-508).
+// one command (H-508). It also has the transactions whose author is hidden, and other sessions' deletes nearby.
 struct Burst {
   std::optional<std::int64_t> session{};   // Empty: an ACL hides it.
   std::deque<Transaction> transactions{};  // Oldest first.
@@ -51,6 +58,8 @@ class BurstReader {
   // The transaction `zxid` has changed a znode at or below `path`. Errors: bad_arguments if it has not, or was no
   // client's request; history_gap; limit_reached; those of the pages.
   [[nodiscard]] zk::Result<Burst> read(const std::string& path, std::int64_t zxid);
+  // The same, but the burst has only that transaction.
+  [[nodiscard]] zk::Result<Burst> read_one(const std::string& path, std::int64_t zxid);
   // Counts other work against the limit, and returns whether that leaves any.
   bool spend(std::size_t changes);
 

@@ -1,4 +1,4 @@
-#include "history/burst.hpp"
+#include "history/undo/burst.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -15,7 +15,6 @@ using Type = zk::ChangeType;
 
 constexpr std::int32_t first_page_bytes = 4096;  // Most bursts end within a few changes.
 constexpr std::size_t small_transactions_max = 1000;
-constexpr std::size_t later_sets_max = 8;
 
 std::int32_t next_page_bytes(std::int32_t bytes) {
   return std::min(8 * bytes, 1 << 20);
@@ -41,10 +40,13 @@ std::optional<std::int64_t> session_of(const std::vector<zk::Change>& changes) {
   return known == changes.end() ? std::nullopt : std::optional(known->author->session_id);
 }
 
-Transaction transaction_of_changes(std::vector<zk::Change>& changes, bool is_attributed) {
+Transaction transaction_of_changes(std::vector<zk::Change>& changes) {
   std::ranges::sort(changes, {}, &zk::Change::position);
-  Transaction transaction{
-      .zxid = changes.front().position.zxid, .time_ms = changes.front().time_ms, .is_attributed = is_attributed};
+  Transaction transaction{.zxid = changes.front().position.zxid,
+                          .time_ms = changes.front().time_ms,
+                          .session = session_of(changes),
+                          .shows_all_authors = std::ranges::all_of(
+                              changes, [](const zk::Change& each) { return each.author.has_value(); })};
   transaction.changes.reserve(changes.size());
   std::ranges::transform(changes, std::back_inserter(transaction.changes), footprint_of);
   return transaction;
@@ -74,6 +76,16 @@ bool Transaction::is_full() const {
     bytes += operation_bytes + change.path.size() + (sends_data ? static_cast<std::size_t>(change.data_length) : 0);
   }
   return changes.size() >= full_changes || bytes >= full_bytes;
+}
+
+std::string_view Transaction::top() const {
+  std::string_view top;
+  for (const Footprint& change : changes) {
+    if (change.type != Type::counter_raised) {
+      top = top.empty() ? change.path : common_top(top, change.path);
+    }
+  }
+  return top.empty() ? changes.front().path : top;
 }
 
 // Adds to one end of a burst, and decides where that end is.
@@ -117,38 +129,44 @@ class BurstReader::Direction {
 
   void flush() {
     std::vector<zk::Change> changes = std::exchange(pending_, {});
-    const std::optional<std::int64_t> session = session_of(changes);
     passed_changes_ += changes.size();
-    if (changes.empty() || (burst_.session && session && session != burst_.session)) {
+    if (changes.empty()) {
       return;
     }
-    Transaction transaction = transaction_of_changes(changes, burst_.session && session);
-    const bool is_repeated = transaction.is_all(Type::deleted) || transaction.is_all(Type::acl_changed);
-    const bool is_small = !is_repeated && !transaction.is_full();
-    // A script may set a flag between its copy and its delete, and a plan has to name that delete.
-    const bool is_later_set =
-        !is_backwards_ && transaction.is_attributed && is_small && transaction.is_all(Type::data_changed);
-    later_sets_ += is_later_set ? 1 : 0;
-    const bool is_tolerated = is_later_set && later_sets_ <= later_sets_max;
-    if ((is_of_an_application(transaction) && !is_tolerated) ||
-        (is_small && ++small_transactions_ > small_transactions_max)) {
-      has_ended_ = transaction.is_attributed;
-      burst_.is_clipped = burst_.is_clipped || small_transactions_ > small_transactions_max;
+    Transaction transaction = transaction_of_changes(changes);
+    if (transaction.may_be_of(burst_.session)) {
+      prolong_by(transaction);
+    } else if (std::ranges::none_of(transaction.changes, [this](const Footprint& each) {
+                 return (each.type == Type::deleted || each.type == Type::acl_changed) && is_within(each.path, area_);
+               })) {
       return;
     }
-    const bool is_related =
-        transaction.is_full() ||
-        (is_repeated && (transaction.changes.size() > 1 || is_within(transaction.changes[0].path, area_)));
-    if (transaction.is_attributed || is_related) {
-      last_time_ms_ = transaction.time_ms;
-      passed_changes_ = 0;
-      bulk_changes_ += transaction.changes.size() > 1 ? transaction.changes.size() : 0;
+    if (is_backwards_) {
+      burst_.transactions.push_front(std::move(transaction));
+    } else {
+      burst_.transactions.push_back(std::move(transaction));
     }
-    is_backwards_ ? burst_.transactions.push_front(std::move(transaction))
-                  : burst_.transactions.push_back(std::move(transaction));
   }
 
  private:
+  // No write ends a burst. But heartbeats and locks go on for ever, so they do not prolong it either.
+  void prolong_by(const Transaction& transaction) {
+    const Footprint& first = transaction.changes.front();
+    const bool is_multi = transaction.changes.size() > 1;
+    const bool is_own = burst_.session && transaction.session;
+    const bool is_repeated = (transaction.is_all(Type::deleted) || transaction.is_all(Type::acl_changed)) &&
+                             (is_multi || (!first.is_ephemeral && (is_own || is_within(first.path, area_))));
+    if (is_of_an_application(transaction)) {
+      return;
+    }
+    if (is_repeated || transaction.is_full() || (is_own && ++small_transactions_ <= small_transactions_max)) {
+      last_time_ms_ = transaction.time_ms;
+      passed_changes_ = 0;
+      bulk_changes_ += is_multi ? transaction.changes.size() : 0;
+    }
+    burst_.is_clipped = burst_.is_clipped || small_transactions_ > small_transactions_max;
+  }
+
   Burst& burst_;
   const bool is_backwards_;
   std::string area_;  // The top-level znode above the first transaction.
@@ -157,7 +175,6 @@ class BurstReader::Direction {
   std::size_t passed_changes_ = 0;  // Since that time.
   std::size_t bulk_changes_ = 0;    // Of multis.
   std::size_t small_transactions_ = 0;
-  std::size_t later_sets_ = 0;
   std::vector<zk::Change> pending_;  // Of one transaction.
   bool has_ended_ = false;
 };
@@ -176,14 +193,22 @@ zk::Result<Burst> BurstReader::read(const std::string& path, std::int64_t zxid) 
   if (!top) {
     return std::unexpected(top.error());
   }
+  if (is_of_an_application(burst.transactions.front())) {
+    return burst;
+  }
   // Backwards comes second, because the size of what follows a pause says how long that may be.
   for (const bool is_backwards : {false, true}) {
-    const Transaction& end = is_backwards ? burst.transactions.front() : burst.transactions.back();
-    if (const zk::Result<void> read =
-            is_of_an_application(end) ? zk::Result<void>() : extend(*top, is_backwards, burst);
-        !read) {
+    if (const zk::Result<void> read = extend(*top, is_backwards, burst); !read) {
       return std::unexpected(read.error());
     }
+  }
+  return burst;
+}
+
+zk::Result<Burst> BurstReader::read_one(const std::string& path, std::int64_t zxid) {
+  Burst burst;
+  if (const zk::Result<std::string> top = read_anchor(path, zxid, burst); !top) {
+    return std::unexpected(top.error());
   }
   return burst;
 }
@@ -198,7 +223,7 @@ zk::Result<std::string> BurstReader::read_anchor(const std::string& path, std::i
           return is_within(change.path, path) && change.cause == zk::ChangeCause::request;
         })) {
       burst.session = session_of(*changes);
-      burst.transactions.push_back(transaction_of_changes(*changes, burst.session.has_value()));
+      burst.transactions.push_back(transaction_of_changes(*changes));
       return top;
     }
     if (top == path) {
@@ -235,6 +260,7 @@ zk::Result<std::vector<zk::Change>> BurstReader::read_transaction(const std::str
 
 zk::Result<void> BurstReader::extend(const std::string& top, bool is_backwards, Burst& burst) {
   Direction direction(burst, is_backwards);
+  const std::size_t reserve = is_backwards ? 0 : changes_left_ / 2;  // For the other direction.
   const zk::Position start{is_backwards ? burst.transactions.front().zxid : burst.transactions.back().zxid + 1};
   zk::ChangeQuery query{.recursive = true, .backwards = is_backwards, .from = start, .max_bytes = first_page_bytes};
   for (; !direction.has_ended(); query.max_bytes = next_page_bytes(query.max_bytes)) {
@@ -260,7 +286,7 @@ zk::Result<void> BurstReader::extend(const std::string& top, bool is_backwards, 
     if (page->state == zk::ChangePage::State::at_end || page->next == query.from) {
       break;
     }
-    if (changes_left_ == 0 && !direction.has_ended()) {
+    if (changes_left_ <= reserve && !direction.has_ended()) {
       burst.is_cut_off = true;
       return {};
     }

@@ -4,12 +4,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "history/burst.hpp"
+#include "history/undo/burst.hpp"
+#include "history/undo/scope.hpp"
 
 namespace quorate::history {
 
@@ -19,34 +21,39 @@ struct Action {
 
   Kind kind = Kind::transaction;
   std::vector<const Transaction*> transactions{};  // Oldest first. They belong to a Burst.
-  std::optional<std::int64_t> session{};           // Empty: an ACL hides it.
+  UndoScope scope{};                               // It has these changes and no others.
   std::string top{};                               // All its changes are at or below this path.
   std::size_t changes = 0;
   std::string moved_from{};
   std::string moved_to{};
   bool may_be_partial = false;  // More of it may lie in a gap of the history.
 
-  [[nodiscard]] std::vector<std::int64_t> zxids() const;
   // Such as "a move of /a to /b". It may contain any bytes of a path.
   [[nodiscard]] std::string summary() const;
 };
 
-// The action that the transaction `zxid` of the burst belongs to. The history has no mark for a command, so one is
-// recognized by its pattern. What does not clearly fit one is an action by itself.
-[[nodiscard]] Action action_within(const Burst& burst, std::int64_t zxid);
-
-// Finds actions in the history, and reads a burst only once for those that follow each other in it.
+// Finds actions in the history, in order to suggest scopes. The history has no mark for a command, so one is recognized
+// by its pattern, and a move is then proven by its values. What does not clearly fit is an action by itself.
 class ActionFinder {
  public:
-  ActionFinder(PageSource pages, std::size_t changes_max) : reader_(std::move(pages), changes_max) {}
+  ActionFinder(PageSource pages, UndoLimits limits)
+      : pages_(std::move(pages)), limits_(limits), reader_(pages_, limits.changes_max) {}
 
   // The result and burst() are valid until the next call. The arguments and errors are those of BurstReader::read().
   [[nodiscard]] zk::Result<Action> find(const std::string& path, std::int64_t zxid);
+  // The same, but it does not look beyond that transaction.
+  [[nodiscard]] zk::Result<Action> find_transaction(const std::string& path, std::int64_t zxid);
   [[nodiscard]] const Burst& burst() const { return burst_; }
 
  private:
+  [[nodiscard]] Action action_at(std::int64_t zxid);
+  [[nodiscard]] bool proves(const UndoScope& move);
+
+  PageSource pages_;
+  const UndoLimits limits_;
   BurstReader reader_;
   Burst burst_;
+  std::map<std::string, bool> proofs_;  // By the text of the scope.
 };
 
 }  // namespace quorate::history

@@ -1,0 +1,168 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <quorate/changes.hpp>
+#include <string>
+#include <vector>
+
+namespace quorate::history::testing {
+
+// A tree of znodes with a journal, as the model of the undo's property test (H-705). It uses only the public types, so
+// that it shares no assumption with the code that it checks.
+class ModelServer {
+ public:
+  struct Znode {
+    std::string data{};
+    int acl = 0;
+    zk::ZnodeKind kind = zk::ZnodeKind::persistent;
+
+    friend bool operator==(const Znode&, const Znode&) = default;
+  };
+  using State = std::optional<Znode>;
+  using Tree = std::map<std::string, Znode>;
+  struct Write {
+    std::string path{};
+    State state{};
+  };
+  static constexpr std::int64_t reaper = 0;  // As a session.
+
+  [[nodiscard]] static bool below(const std::string& path, const std::string& top) {
+    return top == "/" || (path.starts_with(top) && (path.size() == top.size() || path[top.size()] == '/'));
+  }
+  [[nodiscard]] static std::string parent(const std::string& path) { return path.substr(0, path.rfind('/')); }
+  [[nodiscard]] static State state_of(const zk::ZnodeImage* image) {
+    return image == nullptr ? State() : Znode{image->data, std::stoi(image->acl.at(0).id), image->kind};
+  }
+  [[nodiscard]] static State state_of(const std::optional<zk::ZnodeImage>& image) {
+    return state_of(image ? &*image : nullptr);
+  }
+
+  [[nodiscard]] State get(const std::string& path) const {
+    const auto found = images_.find(path);
+    return state_of(found == images_.end() ? nullptr : &found->second);
+  }
+  // Parents first.
+  [[nodiscard]] std::vector<std::string> subtree(const std::string& top) const {
+    std::vector<std::string> paths;
+    for (auto at = images_.lower_bound(top); at != images_.end() && below(at->first, top); ++at) {
+      paths.push_back(at->first);
+    }
+    return paths;
+  }
+  [[nodiscard]] Tree tree_at(std::int64_t then) const {
+    Tree tree;
+    for (const zk::Change& change : journal) {
+      if (change.position.zxid <= then && change.after) {
+        tree[change.path] = *state_of(change.after);
+      } else if (change.position.zxid <= then) {
+        tree.erase(change.path);
+      }
+    }
+    return tree;
+  }
+
+  // One transaction. It ends at a write that ZooKeeper would refuse, and then returns false.
+  bool request(std::int64_t session, const std::vector<Write>& writes) {
+    ++zxid;
+    ++time_ms;
+    std::int32_t ordinal = 0;
+    return std::ranges::all_of(writes, [&](const Write& write) { return apply(session, write, ordinal++); });
+  }
+
+  void reap() {
+    std::vector<std::string> empty;
+    for (const auto& [path, image] : images_) {
+      if (image.kind == zk::ZnodeKind::container && image.counter > 0 && subtree(path).size() == 1) {
+        empty.push_back(path);
+      }
+    }
+    for (const std::string& path : empty) {
+      request(reaper, {{.path = path}});
+    }
+  }
+
+  [[nodiscard]] zk::ChangePage page(const std::string& path, const zk::ChangeQuery& query) const {
+    zk::ChangePage found{.start = *query.from, .next = {query.backwards ? 1 : zxid + 1}};
+    auto at = std::ranges::lower_bound(journal, *query.from, {}, &zk::Change::position);
+    while (at != (query.backwards ? journal.begin() : journal.end())) {
+      const zk::Change& change = query.backwards ? *--at : *at++;
+      if (query.recursive ? below(change.path, path) : change.path == path) {
+        found.changes.push_back(shown(change, query.with_data));
+      }
+      if (found.changes.size() == page_changes) {
+        found.state = zk::ChangePage::State::more;
+        found.next = {change.position.zxid, change.position.ordinal + (query.backwards ? 0 : 1)};
+        break;
+      }
+    }
+    return found;
+  }
+
+  std::vector<zk::Change> journal;
+  std::int64_t zxid = 0;
+  std::int64_t time_ms = 0;
+  bool is_admin = true;  // The reader of pages sees their authors.
+  std::size_t page_changes = 5;
+
+ private:
+  [[nodiscard]] zk::Change shown(zk::Change change, bool with_data) const {
+    for (std::optional<zk::ZnodeImage>* side : {&change.before, &change.after}) {
+      if (*side && !with_data) {
+        (*side)->data.clear();
+        (*side)->has_data = false;
+      }
+    }
+    if (!is_admin) {
+      change.author.reset();
+    }
+    return change;
+  }
+
+  bool apply(std::int64_t session, const Write& write, std::int32_t ordinal) {
+    const State old = get(write.path);
+    const auto above = images_.find(parent(write.path));
+    const bool has_parent =
+        above == images_.end() ? parent(write.path).empty() : above->second.kind != zk::ZnodeKind::ephemeral;
+    if (write.state ? !has_parent : subtree(write.path).size() != 1) {
+      return false;
+    }
+    zk::Change change{.position = {zxid, ordinal},
+                      .time_ms = time_ms,
+                      .path = write.path,
+                      .author = zk::Author{.session_id = session}};
+    change.cause = session == reaper ? zk::ChangeCause::cleanup : zk::ChangeCause::request;
+    zk::ZnodeImage& image = images_[write.path];
+    change.before = old ? std::optional(image) : std::nullopt;
+    if (!write.state) {
+      change.type = zk::ChangeType::deleted;
+      images_.erase(write.path);
+      journal.push_back(change);
+      return true;
+    }
+    if (!old) {
+      image = {
+          .has_data = true, .granted = zk::permission::all, .kind = write.state->kind, .czxid = zxid, .mzxid = zxid};
+      change.parent_counter = above == images_.end() ? 0 : ++above->second.counter;
+    } else if (old->acl != write.state->acl) {
+      change.type = zk::ChangeType::acl_changed;
+      ++image.aversion;
+    } else {
+      change.type = zk::ChangeType::data_changed;
+      image.mzxid = zxid;
+      ++image.version;
+    }
+    image.data = write.state->data;
+    image.data_length = static_cast<std::int32_t>(image.data.size());
+    image.acl = {{.scheme = "sasl", .id = std::to_string(write.state->acl)}};
+    change.after = image;
+    journal.push_back(change);
+    return true;
+  }
+
+  std::map<std::string, zk::ZnodeImage> images_;  // Names have letters and digits only, so a subtree is contiguous.
+};
+
+}  // namespace quorate::history::testing

@@ -1,0 +1,47 @@
+#pragma once
+
+// The check of an undo that has been applied (H-514).
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/json_writer.hpp"
+#include "history/undo/scope_reader.hpp"
+#include "history/undo_plan.hpp"
+
+namespace quorate::history {
+
+// The znodes that differ from an undo's point, counted by their reasons.
+struct Remainder {
+  struct Group {
+    std::string_view reason{};
+    std::size_t count = 0;
+    std::string example{};  // One of their paths.
+  };
+
+  std::vector<Group> groups{};
+  std::size_t total = 0;
+  bool is_exact = true;  // False: there may be more, which are hidden or were not read.
+
+  void add(std::string_view path, std::string_view reason);
+  // Adds the keys that the command and the HTTP API share.
+  void write(JsonWriter& json) const;
+};
+
+// What the plan expects to remain.
+[[nodiscard]] Remainder remainder_of(const ScopeReader& reader, const UndoPlan& plan);
+
+struct UndoOutcome {
+  Remainder remainder{};
+  // The scopes that take the undo back, in this order. There are several only if authors are hidden and other clients
+  // have written between its requests.
+  std::vector<UndoScope> take_back{};
+};
+
+// Reads what has happened since the plan was made, up to the zxid `now`. Errors: those of the reader.
+[[nodiscard]] zk::Result<UndoOutcome> check_outcome(const ScopeReader& reader, const UndoPlan& plan, std::int64_t now);
+
+}  // namespace quorate::history

@@ -1,0 +1,67 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "history/pages.hpp"
+#include "history/undo/scope.hpp"
+
+namespace quorate::history {
+
+// Reads the changes of a scope, and what has happened to their znodes and to the ancestors of those since (H-509,
+// H-513). Unlike read_changes(), it goes on where changes are hidden, and finds out what that may concern.
+class ScopeReader {
+ public:
+  using Visit = std::function<void(zk::Change&)>;
+
+  ScopeReader(PageSource pages, UndoScope scope, UndoLimits limits)
+      : pages_(std::move(pages)), scope_(std::move(scope)), limits_(limits) {}
+
+  // Reads up to the zxid `now`. Errors of all calls: history_gap, limit_reached, and those of the pages.
+  [[nodiscard]] zk::Result<void> read(std::int64_t now);
+  // After read(): adds the ancestors of absent znodes, and examines what is hidden.
+  [[nodiscard]] zk::Result<void> read_surroundings();
+  // Shows the changes from there up to `later`, subtree by subtree, and leaves changes() as it is.
+  [[nodiscard]] zk::Result<void> read_on(std::int64_t later, const Visit& visit) const;
+
+  [[nodiscard]] const UndoScope& scope() const { return scope_; }
+  [[nodiscard]] const NetChanges& changes() const { return changes_; }
+  // An ACL or history.exclude hides changes within the path.
+  [[nodiscard]] bool has_hidden() const { return has_hidden_; }
+  [[nodiscard]] bool has_exclusion() const { return has_exclusion_; }
+  // These two are as in PlanOptions.
+  [[nodiscard]] bool has_hidden_deletes() const { return has_hidden_deletes_; }
+  [[nodiscard]] const std::set<std::string_view>& above_exclusions() const { return above_exclusions_; }
+  // The path had too many later changes, so only those near the scope's znodes were read to the end.
+  [[nodiscard]] bool is_narrowed() const { return narrowed_at_.has_value(); }
+
+ private:
+  using Areas = std::map<std::string, bool, PathOrder>;  // True: with the subtree.
+
+  // Advances `query.from` beyond `through`, or until `is_enough` says so. Returns whether something was hidden.
+  [[nodiscard]] zk::Result<bool> scan(const std::string& path, zk::ChangeQuery& query, std::int64_t through,
+                                      const Visit& visit, const std::function<bool()>& is_enough = {}) const;
+  [[nodiscard]] zk::Result<void> add(const std::string& path, bool is_recursive, zk::Position from, bool may_narrow);
+  [[nodiscard]] Areas areas_of(bool (*fits)(const NetChange&)) const;
+  [[nodiscard]] zk::Result<void> read_ancestors();
+  [[nodiscard]] zk::Result<void> examine_hidden();
+  [[nodiscard]] bool may_have_exclusion(const std::string& path) const;
+
+  PageSource pages_;
+  const UndoScope scope_;
+  const UndoLimits limits_;
+  NetChanges changes_;
+  std::int64_t now_ = 0;
+  Areas areas_;  // What has been read up to `now_`, apart from ancestors.
+  std::optional<zk::Position> narrowed_at_;
+  bool has_hidden_ = false;
+  bool has_exclusion_ = false;
+  bool has_hidden_deletes_ = false;
+  std::set<std::string_view> above_exclusions_;
+};
+
+}  // namespace quorate::history
