@@ -65,7 +65,9 @@ void Node::tick(MonoTime now, WallTime wall) {
     return;
   }
   if (is_ready_leader_) {
-    clock_.check_as_leader(!application_.settings().holds_time);
+    if (!is_forming_) {  // The only voter so far is no majority of the clocks that its cluster will have.
+      clock_.check_as_leader(!application_.settings().holds_time);
+    }
     application_.on_tick(interval_us, true);
     levels_.tick_as_leader();
     changes_.tick_as_leader(now);
@@ -97,7 +99,8 @@ void Node::take_output(Output& into) {
     return;
   }
   notice_leader();
-  forwarder_.propose(snapshots_.blocks_proposals() || clock_.blocks_proposals());
+  // A forming cluster cannot know the time. It takes no client's write, but may need a feature level to admit a server.
+  forwarder_.propose(snapshots_.blocks_proposals() || (clock_.blocks_proposals() && !is_forming_));
   // A follower starts serving once it has applied what was committed when it found a leader.
   if (!is_serving_ && !is_barrier_pending_ && is_following() && clock_.now() >= barrier_not_before_) {
     is_barrier_pending_ = true;
@@ -333,7 +336,9 @@ bool Node::apply_entry(const raft::Entry& entry) {
   if (!is_ready_leader_ && leader_ == core_.self() && entry.term == term_) {
     is_ready_leader_ = true;
     is_serving_ = !is_forming_;
-    clock_.check_as_leader(/*may_skip=*/true);
+    if (!is_forming_) {
+      clock_.check_as_leader(/*may_skip=*/true);
+    }
     application_.on_event(Application::Event::leading);
   }
   return goes_on;

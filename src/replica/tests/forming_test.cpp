@@ -1,6 +1,7 @@
 // A cluster that starts from one server's imported data (docs/internals/import.md).
 
 #include <algorithm>
+#include <cstdlib>
 #include <gtest/gtest.h>
 #include <string>
 #include <variant>
@@ -72,6 +73,25 @@ TEST_F(FormingCluster, serves_nobody_and_expires_no_session_without_a_majority) 
   cluster_.run_ms(3000);
   EXPECT_EQ(origin().tree().sessions().size(), 1U) << "its full timeout begins when clients are served";
   cluster_.run_until([this] { return origin().tree().sessions().size() == 0; });
+}
+
+TEST_F(FormingCluster, takes_its_time_from_a_majority_of_the_listed_voters) {
+  constexpr std::int64_t downtime_ms = 60'000;
+  constexpr std::int64_t error_ms = 3'600'000;
+  cluster_.kill(1);
+  for (unsigned id = 1; id <= 5; ++id) {
+    WallTime& wall = cluster_.machine(id).options.wall;
+    wall = WallTime{raw(wall) + downtime_ms + (id == 1 ? error_ms : 0)};
+  }
+  cluster_.restart(1);
+  join(2);
+  join(3);
+  ASSERT_TRUE(add_voters());
+  cluster_.settle();
+  cluster_.run_ms(2500);
+  Client::with_session(cluster_.server(1)).create("/a");
+  const WallTime created = origin().tree().find("/a").value().stat.ctime;
+  EXPECT_LT(std::abs(raw(created) - raw(cluster_.server(3).wall)), node::clock_tolerance_ms);
 }
 
 TEST_F(FormingCluster, takes_no_forwarded_write) {

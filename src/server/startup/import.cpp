@@ -146,6 +146,23 @@ Result<void> set_quorate_data_aside(const Config& config, storage::Disk& disk, c
   return {};
 }
 
+// The log's time never goes back, so one member's clock must not set it. A cluster begins at ZooKeeper's last
+// change, and moves on when a majority of its clocks can be read.
+WallTime time_of_import(const Config& config, const migrate::Loaded& loaded) {
+  if (config.cluster.is_alone()) {
+    return net::wall_now();
+  }
+  std::int64_t newest = 0;
+  if (loaded.history.empty()) {
+    for (const migrate::Znode& znode : loaded.tree->znodes()) {
+      newest = std::max(newest, znode.stat.mtime);
+    }
+  } else {
+    newest = std::max(newest, loaded.history.back().time);
+  }
+  return std::min(WallTime{newest}, net::wall_now());
+}
+
 Result<void> write_staged_snapshot(const Config& config, storage::Disk& disk, const migrate::ImportRecord& record,
                                    const migrate::Loaded& loaded, Zxid zxid_base) {
   const storage::Identity identity{.cluster_high = record.copy.cluster.high,
@@ -170,7 +187,7 @@ Result<void> write_staged_snapshot(const Config& config, storage::Disk& disk, co
   storage::SnapshotWriter writer(*staging, header);
   Result<bool> more = true;
   const migrate::Conversion conversion{.zxid = Zxid{raw(zxid_base) + 1},
-                                       .time = net::wall_now(),
+                                       .time = time_of_import(config, loaded),
                                        .hash_secret = host::true_random(),
                                        .server = identity.node};
   migrate::convert(*loaded.tree, conversion, [&](const tree::SnapshotItem& item) {

@@ -71,12 +71,13 @@ bool TimeChecker::is_checking() const {
   });
 }
 
-// A sole voter has to trust its clock when it starts.
+// A sole voter has to trust its clock when it starts, unless it is waiting for more voters.
 void TimeChecker::excuse_sole_voter(const replica::Replica& replica, MonoTime ticked) {
   if (!replica.node().clock().knows_time()) {
     bad_unknowing_since_ = ticked;
   } else if (const std::optional<MonoTime> since = std::exchange(bad_unknowing_since_, std::nullopt)) {
-    is_excused_ = is_excused_ || (has_one_voter(replica) && (bad_error_ms_ != 0 || bad_stepped_ >= *since));
+    const bool is_alone = has_one_voter(replica) && !replica.node().is_forming();
+    is_excused_ = is_excused_ || (is_alone && (bad_error_ms_ != 0 || bad_stepped_ >= *since));
   }
 }
 
