@@ -9,6 +9,7 @@
 #include "replica/front/front_exchange.hpp"
 #include "replica/members/reconfig_driver.hpp"
 #include "replica/sessions/session_expirer.hpp"
+#include "replica/state/completeness.hpp"
 #include "replica/writes/migration_proposer.hpp"
 #include "replica/writes/write_admission.hpp"
 #include "wire/disk/content_format.hpp"
@@ -56,6 +57,7 @@ formats::SnapshotSink DetachedTree::sink() {
 
 Replica::Replica(ReplicaConfig config, Restored restored, Prng prng)
     : config_(with_restored_settings(std::move(config), restored)),
+      completeness_(std::make_unique<Completeness>(config_.stream, restored.log)),
       node_(*this, wire::content_format, config_, take_log(restored), encode_noop(config_.term_start), prng),
       machine_(std::make_unique<StateMachine>(node_.state(), restored.header, std::move(restored.tree), stats_)),
       router_(std::make_unique<ReplyRouter>(*machine_, stats_)),
@@ -66,6 +68,7 @@ Replica::Replica(ReplicaConfig config, Restored restored, Prng prng)
       migration_steps_(std::make_unique<MigrationProposer>(node_, *queue_)) {
   machine_->before_session_end([this](const wire::Command& end, bool is_own) { expirer_->record_end(end, is_own); });
   machine_->slice_session_ends(config_.ephemerals_a_slice);
+  completeness_->update(node_);
 }
 
 Replica::~Replica() = default;
@@ -73,6 +76,7 @@ Replica::~Replica() = default;
 void Replica::attach(std::uint32_t front, Mailbox& mailbox, tree::WatchTable& watches) {
   ensure(front == router_->front_count(), "fronts are attached in the order of their numbers");
   router_->attach(mailbox, watches);
+  router_->publish_completeness(is_complete());
   machine_->attach(watches);
 }
 
@@ -197,13 +201,16 @@ bool Replica::apply(std::size_t entries) {
   machine_->reclaim();
   removal_work_ = 0;
   const bool has_more = node_.apply(entries);
+  if (completeness_->update(node_)) {
+    router_->publish_completeness(true);
+  }
   router_->publish_demand(node_.writes().first_unapplied(),
                           node_.clock().now());  // Mailboxes change only under the lock.
   return has_more || (tree().has_leftovers() && !node_.has_diverged());
 }
 
 bool Replica::can_apply() {
-  return node_.can_apply() || (tree().has_leftovers() && !node_.has_diverged());
+  return node_.can_apply() || completeness_->is_due(node_) || (tree().has_leftovers() && !node_.has_diverged());
 }
 
 // ---- The node's calls.
@@ -340,6 +347,10 @@ Result<void> Replica::on_report(ByteView bytes, bool is_obsolete) {
 }
 
 // ---- What can be seen.
+
+bool Replica::is_complete() const {
+  return completeness_->is_complete() || completeness_->is_due(node_);
+}
 
 Refusal Replica::last_refusal() const {
   return admission_->last_refusal();

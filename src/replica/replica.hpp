@@ -23,6 +23,7 @@
 namespace quorate::replica {
 
 struct FrontNews;
+class Completeness;
 class FrontOutput;
 class MigrationProposer;
 class ReconfigDriver;
@@ -50,6 +51,8 @@ class Replica final : private node::Application {
   [[nodiscard]] const raft::Core& core() const { return node_.core(); }
   [[nodiscard]] Index applied() const { return node_.applied(); }
   [[nodiscard]] ServiceState service() const { return {node_, migration()}; }
+  // False while the tree may lack what this server once had. No port may show it or its history then.
+  [[nodiscard]] bool is_complete() const;
 
   // ---- Clients.
   // Registers a Front; they are numbered from 0. Its replies and events go to `mailbox`, and applying entries triggers
@@ -129,6 +132,7 @@ class Replica final : private node::Application {
   // headers.
   const ReplicaConfig config_;
   ReplicaStats stats_;
+  std::unique_ptr<Completeness> completeness_;
   node::Node node_;
   std::unique_ptr<StateMachine> machine_;
   std::unique_ptr<ReplyRouter> router_;

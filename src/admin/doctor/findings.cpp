@@ -86,12 +86,12 @@ void check_sizes(const LargeZnodes& large, Diagnoses& findings) {
                         "ls and rm -r work at any size."});
   }
   if (!large.is_complete) {
-    findings.push_back(
-        {note,
-         "not_examined",
-         {},
-         "Not all znodes were examined: the tree is too large or changes too fast, or an ACL hides a part of it.",
-         "Log in as the super user, or look for large subtrees with quorate du."});
+    findings.push_back({note,
+                        "not_examined",
+                        {},
+                        "Not all znodes were examined: the tree is incomplete, is too large or changes too fast, or an "
+                        "ACL hides a part of it.",
+                        "Log in as the super user, or look for large subtrees with quorate du."});
   }
 }
 

@@ -51,6 +51,7 @@ struct Mailbox {
   std::string bytes;
   std::uint32_t feature_level = 0;  // In force as of the applied entry. clear() keeps it.
   bool serves_reads_only = false;   // Likewise. See ServiceState::owns_tree().
+  bool is_tree_complete = true;     // Likewise. See Completeness.
   bool has_light_writer = false;    // See WriterCensus. clear() keeps it too.
   // See WindowBudget. Both are multiples of the write window's floor, and clear() keeps them.
   double window_share = 1;  // What the front may have in flight.

@@ -36,6 +36,8 @@ Restored restore(const Machine& machine) {
   log.hard_state = machine.options.hard_state;
   log.configuration.members = machine.options.members;
   log.entries = machine.options.log;
+  log.loss = machine.options.loss;
+  log.commit_hint = machine.options.commit_hint;
   if (!machine.snapshot) {
     return Restored{.log = std::move(log),
                     .tree = tree::Tree(1000 + machine.options.start),

@@ -137,8 +137,10 @@ struct ServerOptions {
   raft::HardState hard_state{};
   MonoTime now{1'000'000'000};
   WallTime wall{1'700'000'000'000};
-  bool is_forming = false;     // Of a cluster's machine that starts without a snapshot.
-  std::int64_t replay_ms = 0;  // How long the replay of the log takes.
+  bool is_forming = false;           // Of a cluster's machine that starts without a snapshot.
+  std::int64_t replay_ms = 0;        // How long the replay of the log takes.
+  std::optional<raft::Loss> loss{};  // This and the next are of a cluster's machine too.
+  Index commit_hint{};
 };
 
 class Server {

@@ -223,6 +223,12 @@ void ReplyRouter::publish_demand(std::uint64_t first_unapplied, MonoTime now) {
   }
 }
 
+void ReplyRouter::publish_completeness(bool is_complete) {
+  for (const Recipient& front : fronts_) {
+    front.mailbox->is_tree_complete = is_complete;
+  }
+}
+
 void ReplyRouter::publish_feature_level() {
   for (const Recipient& front : fronts_) {
     front.mailbox->feature_level = machine_.applied_state().feature_level();

@@ -39,6 +39,8 @@ class ReplyRouter {
   void reply_to_reconfig(const Outcome& outcome, const Origin& origin, std::int32_t xid);
   // A snapshot has skipped changes, so the fronts must close every client's connection.
   void on_installed();
+  // Tells the fronts whether they may show the tree without a leader.
+  void publish_completeness(bool is_complete);
 
   // Tells the fronts what a WriterCensus of the routed writes has found, and their shares of the write window.
   void publish_demand(std::uint64_t first_unapplied, MonoTime now);

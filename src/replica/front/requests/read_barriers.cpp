@@ -76,7 +76,7 @@ bool ReadBarriers::is_cut_off(const Connection& connection) const {
 
 // A server that has just started, or was stalled, first gets time to find a leader.
 bool ReadBarriers::is_read_only() const {
-  return config_.serves_read_only && leader_contact_ &&
+  return config_.serves_read_only && is_tree_complete_ && leader_contact_ &&
          read_only_from(std::max(*leader_contact_, clock_.awake_since())) <= clock_.now();
 }
 

@@ -38,6 +38,10 @@ class ReadBarriers {
   // While this is set, every client gets a read-only session, also one that does not ask for it (M-207).
   void force_read_only(bool is_forced) { is_read_only_forced_ = is_forced; }
   [[nodiscard]] bool is_read_only_forced() const { return is_read_only_forced_; }
+  // An incomplete tree allows no read-only session. Any other session begins with an entry that is applied
+  // here.
+  void set_tree_complete(bool is_complete) { is_tree_complete_ = is_complete; }
+  [[nodiscard]] bool is_tree_complete() const { return is_tree_complete_; }
   // Every turn: disconnects the clients that are cut off.
   void close_cut_off();
   // When close_cut_off() may have to disconnect somebody, or `latest` if that is earlier.
@@ -65,6 +69,7 @@ class ReadBarriers {
   std::optional<MonoTime> leader_contact_;  // Unset if this server depends on no other.
   MonoTime flushing_contact_{};
   bool is_read_only_forced_ = false;
+  bool is_tree_complete_ = true;
   MonoTime next_check_{};                   // For connections that are cut off.
   std::optional<MonoTime> disk_low_since_;  // No write has been applied since.
 };

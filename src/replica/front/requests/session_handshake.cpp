@@ -184,6 +184,10 @@ void SessionHandshake::on_connected(Connection& connection, const MailItem& item
 
 // A read-only session is stored nowhere. Its password follows from its id, so it can be resumed until a restart.
 void SessionHandshake::begin_read_only(Connection& connection, const wire::ConnectRequest& wanted) {
+  if (!barriers_.is_tree_complete()) {
+    closer_.close(connection, CloseReason::no_leader);
+    return;
+  }
   if (wanted.last_zxid_seen > tree_.last_zxid()) {
     closer_.close(connection, CloseReason::client_is_ahead);
     return;

@@ -7,6 +7,7 @@
 
 #include "history/paths.hpp"
 #include "net/clock.hpp"
+#include "server/admin/console/console_api.hpp"
 
 namespace quorate::server {
 namespace {
@@ -34,6 +35,9 @@ void CappedRead::start() {
 
 // The caps are read anew for each attempt, so a call goes on soon after its cap is removed.
 void CappedRead::pay(LoopView& loop) {
+  if (!require_complete_tree(loop, call_)) {
+    return;
+  }
   replica::CapTable table(loop.replica.tree());
   table.load();
   accounts_.keep_only(table);

@@ -62,14 +62,15 @@ void with_survey(LoopView& loop, const ApiCall& call, const admin::Inquiry& inqu
   });
 }
 
-void reply_from_survey(ConsoleApi& api, const ApiCall& call, const admin::Inquiry& inquiry,
+void reply_from_survey(ConsoleApi& api, const ApiCall& call, ConsoleApi::Source source, const admin::Inquiry& inquiry,
                        const std::function<JsonWriter(const admin::Survey&, const admin::Viewer&)>& write) {
-  api.on_loop(call, [call, inquiry, write](LoopView& loop) {
+  const auto ask = [call, inquiry, write](LoopView& loop) {
     with_survey(loop, call, inquiry, [call, write](const admin::Survey& survey, const admin::Viewer& viewer) {
       JsonWriter json = write(survey, viewer);
       call.reply(json);
     });
-  });
+  };
+  api.on_loop(call, ask, source);
 }
 
 std::size_t count_parameter(const ApiCall& call, std::string_view name) {
@@ -81,12 +82,13 @@ NodeId server_parameter(const ApiCall& call) {
 }
 
 void get_cluster(ConsoleApi& api, const ApiCall& call) {
-  reply_from_survey(api, call, {.wants_member = true, .load_seconds = count_parameter(call, "seconds")},
+  reply_from_survey(api, call, ConsoleApi::Source::status,
+                    {.wants_member = true, .load_seconds = count_parameter(call, "seconds")},
                     [](const admin::Survey& survey, const admin::Viewer&) { return admin::cluster_json(survey); });
 }
 
 void get_leader_changes(ConsoleApi& api, const ApiCall& call) {
-  reply_from_survey(api, call, {.wants_member = true},
+  reply_from_survey(api, call, ConsoleApi::Source::status, {.wants_member = true},
                     [count = count_parameter(call, "limit")](const admin::Survey& survey, const admin::Viewer&) {
                       return admin::leader_changes_json(survey, count);
                     });
@@ -135,7 +137,7 @@ void get_traffic(ConsoleApi& api, const ApiCall& call) {
 
 void get_ended_sessions(ConsoleApi& api, const ApiCall& call) {
   const std::size_t limit = count_parameter(call, "limit");
-  reply_from_survey(api, call, {.ended = limit, .with_closed = call.flag("closed")},
+  reply_from_survey(api, call, ConsoleApi::Source::tree, {.ended = limit, .with_closed = call.flag("closed")},
                     [limit](const admin::Survey& survey, const admin::Viewer& viewer) {
                       return admin::ended_sessions_json(survey, limit, viewer);
                     });

@@ -33,6 +33,14 @@ void refuse_call(const ApiCall& call, const HttpRefusal& refusal) {
 
 }  // namespace
 
+bool require_complete_tree(const LoopView& loop, const ApiCall& call) {
+  const bool is_complete = loop.replica.is_complete();
+  if (!is_complete) {
+    refuse_call(call, LoopScans::incomplete);
+  }
+  return is_complete;
+}
+
 ConsoleApi& ConsoleApi::install(AdminRouter& router) {
   const std::shared_ptr<ConsoleApi> api(new ConsoleApi(router));
   for (const char* path : {"/", "/assets/*"}) {
@@ -196,14 +204,22 @@ void ConsoleApi::describe_login(const ApiCall& call, std::string_view token) con
   call.reply(json);
 }
 
-void ConsoleApi::on_loop(const ApiCall& call, std::function<void(LoopView&)> task) {
-  if (!router_.loop().post(std::move(task))) {
+void ConsoleApi::on_loop(const ApiCall& call, std::function<void(LoopView&)> task, Source source) {
+  auto checked = [call, source, task = std::move(task)](LoopView& loop) {
+    if (source == Source::status || require_complete_tree(loop, call)) {
+      task(loop);
+    }
+  };
+  if (!router_.loop().post(std::move(checked))) {
     refuse_call(call, LoopScans::no_loop);
   }
 }
 
-void ConsoleApi::in_slices(const ApiCall& call, LoopScans::Slice slice) {
-  router_.scans().start(std::move(slice), [call](const HttpRefusal& refusal) { refuse_call(call, refusal); });
+void ConsoleApi::in_slices(const ApiCall& call, LoopScans::Slice slice, Source source) {
+  auto checked = [call, source, slice = std::move(slice)](LoopView& loop, MonoTime until) mutable {
+    return (source == Source::status || require_complete_tree(loop, call)) && slice(loop, until);
+  };
+  router_.scans().start(std::move(checked), [call](const HttpRefusal& refusal) { refuse_call(call, refusal); });
 }
 
 void ConsoleApi::audit(const Caller& caller, std::string_view operation, bool is_success,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -26,10 +27,13 @@ class ConsoleApi {
   // is logged in; what the login may do is the handler's to check.
   void add(std::string_view name, Handler handler);
 
-  // These two may be called from any thread. They answer with status 503 if the main loop cannot take the work.
-  void on_loop(const ApiCall& call, std::function<void(LoopView&)> task);
+  // What a task answers from. The tree includes its sessions, its history, and the ACLs that say what a caller may see.
+  enum class Source : std::uint8_t { tree, status };
+  // These two may be called from any thread. They answer with status 503 if the main loop cannot take the work, or if
+  // it needs the tree and that is incomplete.
+  void on_loop(const ApiCall& call, std::function<void(LoopView&)> task, Source source = Source::tree);
   // For long work. Clients are served between two slices, so the tree may have changed.
-  void in_slices(const ApiCall& call, LoopScans::Slice slice);
+  void in_slices(const ApiCall& call, LoopScans::Slice slice, Source source = Source::tree);
 
   // Writes "console:OPERATION" to the server's log and the audit log. Any thread.
   void audit(const Caller& caller, std::string_view operation, bool is_success, std::string_view znode = {}) const;
@@ -53,6 +57,10 @@ class ConsoleApi {
   std::shared_ptr<void> capped_calls_ = std::make_shared<char>();  // Each that waits for a cap holds a copy.
   std::map<std::string_view, Handler> handlers_;  // Last: a handler may own a thread that uses the rest.
 };
+
+// Whether the tree may be shown. If not, it has answered the call. Each task on the main loop has to ask again,
+// because a server can set its data aside without ending its process.
+[[nodiscard]] bool require_complete_tree(const LoopView& loop, const ApiCall& call);
 
 // ---- The groups of routes, each in a file of its own.
 

@@ -61,22 +61,27 @@ class SizeWalk final : public TreeWalk {
 
 void add_doctor_route(ConsoleApi& api) {
   api.add("doctor", [&api](const ApiCall& call) {
-    api.in_slices(call, [&api, call, walk = std::make_shared<SizeWalk>(call.caller())](LoopView& loop, MonoTime until) {
-      if (SliceTimer timer(until); walk->advance(loop.replica.tree(), timer)) {
-        return true;
+    const auto examine = [&api, call, walk = std::make_shared<SizeWalk>(call.caller())](LoopView& loop,
+                                                                                        MonoTime until) {
+      admin::LargeZnodes large{.is_complete = false};
+      admin::HighCounters counters;
+      if (loop.replica.is_complete()) {
+        const tree::Tree& tree = loop.replica.tree();
+        if (SliceTimer timer(until); walk->advance(tree, timer)) {
+          return true;
+        }
+        large = walk->finish(tree);
+        counters = {.highest = tree.high_counters(call.caller().credentials()), .count = tree.high_counter_count()};
       }
-      const tree::Tree& tree = loop.replica.tree();
-      admin::HighCounters counters{.highest = tree.high_counters(call.caller().credentials()),
-                                   .count = tree.high_counter_count()};
-      loop.cluster.survey(admin::doctor_inquiry(),
-                          [&api, call, counters, large = walk->finish(tree)](const admin::Survey& found) {
-                            api.router().service().post([call, counters, large, survey = found] {
-                              JsonWriter json = admin::doctor_json(survey, admin::diagnose(survey, large, counters));
-                              call.reply(json);
-                            });
-                          });
+      loop.cluster.survey(admin::doctor_inquiry(), [&api, call, counters, large](const admin::Survey& found) {
+        api.router().service().post([call, counters, large, survey = found] {
+          JsonWriter json = admin::doctor_json(survey, admin::diagnose(survey, large, counters));
+          call.reply(json);
+        });
+      });
       return false;
-    });
+    };
+    api.in_slices(call, examine, ConsoleApi::Source::status);
   });
 }
 

@@ -85,8 +85,10 @@ void ask_for_changes(ConsoleApi& api, const ApiCall& call, const wire::ChangesRe
       call.fail(503, "Busy", "Too many requests for history are waiting, or its disk is slow. Try again.");
     }
   };
-  if (!api.router().loop().post([asked = std::move(asked), receive = std::move(receive)](LoopView& loop) mutable {
-        loop.history.ask(std::move(asked), std::bind_front(std::move(receive), is_stale(loop)));
+  if (!api.router().loop().post([call, asked = std::move(asked), receive = std::move(receive)](LoopView& loop) mutable {
+        if (require_complete_tree(loop, call)) {
+          loop.history.ask(std::move(asked), std::bind_front(std::move(receive), is_stale(loop)));
+        }
       }) &&
       may_refuse) {
     call.fail(LoopScans::no_loop.status, LoopScans::no_loop.code, LoopScans::no_loop.message);

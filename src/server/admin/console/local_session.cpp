@@ -116,8 +116,10 @@ bool run_on_loop(LoopLink& loop, std::function<void(LoopView&)> task) {
   const std::future<void> ended = promise.get_future();
   const auto has_run = std::make_shared<bool>(false);
   loop.post([has_run, run = std::move(task), done = std::move(promise)](LoopView& view) mutable {
-    run(view);
-    *has_run = true;
+    if (view.replica.is_complete()) {
+      run(view);
+      *has_run = true;
+    }
     done.set_value();
   });
   const MonoTime deadline = after_ms(net::monotonic_now(), LocalSession::timeout_ms);

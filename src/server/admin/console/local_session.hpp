@@ -58,7 +58,8 @@ class LocalSession {
   bool has_been_refused_ = false;
 };
 
-// Runs `task` on the main loop and waits for it. After false it may still run, so it must own what it uses.
+// Runs `task` on the main loop and waits for it, unless the tree is incomplete. After false it may still run,
+// so it must own what it uses.
 [[nodiscard]] bool run_on_loop(LoopLink& loop, std::function<void(LoopView&)> task);
 
 }  // namespace quorate::server

@@ -237,7 +237,7 @@ void add_migration_commands(AdminRouter& router) {
 
 void add_migration_route(ConsoleApi& api) {
   const auto handle = [&api](const ApiCall& call) {
-    api.on_loop(call, [call](LoopView& loop) {
+    const auto describe = [call](LoopView& loop) {
       JsonWriter json;
       if (loop.migration != nullptr) {
         write_migration_summary(json, loop);
@@ -245,7 +245,8 @@ void add_migration_route(ConsoleApi& api) {
         json.field("phase", nullptr);
       }
       call.reply(json);
-    });
+    };
+    api.on_loop(call, describe, ConsoleApi::Source::status);
   };
   api.add("migration", handle);
 }

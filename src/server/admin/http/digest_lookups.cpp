@@ -67,6 +67,10 @@ void DigestLookups::start_queued() {
     };
     scans_.start(
         [conclude, scan = DigestScan(lookup->id)](LoopView& loop, MonoTime until) mutable {
+          if (!loop.replica.is_complete()) {
+            conclude(std::unexpected(LoopScans::incomplete));  // Its ACLs may still name a password that was replaced.
+            return false;
+          }
           const std::optional<Match> finding = scan.proceed(loop.replica.tree().acls(), until);
           if (finding) {
             conclude(*finding);

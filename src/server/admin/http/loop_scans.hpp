@@ -22,6 +22,8 @@ class LoopScans {
   static constexpr std::int64_t slice_ms = 1;
   static constexpr std::size_t scans_max = 16;  // In progress at a time.
   static constexpr HttpRefusal no_loop{503, "Unavailable", "This server is starting, stopping or stalled."};
+  static constexpr HttpRefusal incomplete{
+      503, "Unavailable", "This server's data is incomplete until it has caught up. Ask another server."};
 
   LoopScans(net::http::Service& service, LoopLink& loop) : service_(service), loop_(loop) {}
 

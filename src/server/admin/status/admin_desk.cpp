@@ -321,7 +321,9 @@ std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontSt
   metrics->migration = sources_.migration ? sources_.migration() : std::nullopt;
   metrics->is_disk_full = sources_.storage.log().is_disk_full();
   gather_tls(sources_.clients.tls(), *metrics);
-  gather_high_counters(config_, sources_.replica.tree(), *metrics);
+  if (sources_.replica.is_complete()) {
+    gather_high_counters(config_, sources_.replica.tree(), *metrics);
+  }
   return metrics;
 }
 

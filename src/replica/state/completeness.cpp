@@ -1,0 +1,35 @@
+#include "replica/state/completeness.hpp"
+
+#include <algorithm>
+
+#include "node/state/streams.hpp"
+
+namespace quorate::replica {
+
+bool Completeness::update(const node::Node& node) {
+  if (!is_due(node)) {
+    return false;
+  }
+  is_complete_ = true;
+  return true;
+}
+
+bool Completeness::has_caught_up(const node::Node& node) const {
+  if (node.is_serving()) {
+    return true;  // It has applied everything that was committed before its start.
+  }
+  // Damage may have taken the commit index too, so any entry of the repaired log may have been applied before.
+  const Index needed = had_loss_ ? node.core().log().last().index : committed_at_start_;
+  const bool has_entries = !node.core().repair().is_active() && node.applied() >= needed;
+  return has_entries && was_admitted(node.state().configuration());
+}
+
+// A data directory is admitted after it was created, so that entry follows all that an earlier directory had applied.
+bool Completeness::was_admitted(const raft::Configuration& applied) const {
+  const auto is_self = [this](const raft::RemovedMember& removed) {
+    return removed.id == self_.server && removed.incarnation_high == self_.incarnation;
+  };
+  return node::is_of_member(applied, self_) || std::ranges::any_of(applied.removed, is_self);
+}
+
+}  // namespace quorate::replica
