@@ -59,6 +59,7 @@ void ReplicaProcess::begin(Restart restart) {
   for (std::uint32_t loop = 0; loop < knobs.client_loops; ++loop) {
     replica::FrontConfig front;
     front.min_session_timeout_ms = 1;
+    front.serves_read_only = true;  // It begins at once, because the shortest session timeout is 1 ms.
     front.mail_a_call = knobs.mail_a_call;
     // A few writes fill such a window, so that sessions take turns (S-210).
     front.shared_window_bytes = knobs.mail_a_call * 32;
@@ -123,6 +124,9 @@ void ReplicaProcess::take(std::size_t loop, const replica::FrontOutput& output, 
 }
 
 void ReplicaProcess::answer_reads(const node::Output& output) {
+  if (replica_->is_complete() && !loops_.front().mail.is_tree_complete) {
+    replica_->apply(0);  // It tells the fronts, and a repair can end without an entry to apply.
+  }
   const auto end = [this](std::uint64_t id, bool has_passed) {
     const std::size_t loop = id % loops_max;
     loops_[loop].news.barriers.push_back({.id = id / loops_max, .has_passed = has_passed});

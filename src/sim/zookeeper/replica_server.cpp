@@ -38,6 +38,8 @@ void ReplicaServer::boot(host::StartOptions& options, Counters& counters) {
 
 // An old release neither reports its file nor acts on those of others, exactly like a server with reconfig enabled.
 node::Node& ReplicaServer::begin(Restart restart, const raft::Configuration& initial, Counters& counters) {
+  // An operator who puts back a copy of the directory sets the server back to that copy (F-706).
+  read_floor_.on_start(incarnation(), restart.stored.log.loss && !wear().is_copy);
   zookeeper_->begin(std::move(restart));
   const Knobs& knobs = around().knobs;
   const bool is_old_release = deployment() && deployment()->is_old_release;
@@ -73,6 +75,9 @@ void ReplicaServer::after_installation() {
 
 // Where the machine stands, its system closes what the process had open; without power there is silence.
 void ReplicaServer::ended(bool power) {
+  if (membership_) {  // Otherwise the start has failed, and there is no replica.
+    read_floor_.on_end(zookeeper_->replica().tree().last_zxid());
+  }
   membership_.reset();
   zookeeper_.reset();
   if (history_ != nullptr) {

@@ -16,6 +16,7 @@
 #include "replica/members/full_disk_eviction.hpp"
 #include "sim/cluster/server.hpp"
 #include "sim/zookeeper/membership_driver.hpp"
+#include "sim/zookeeper/read_floor.hpp"
 #include "sim/zookeeper/replica_process.hpp"
 #include "sim/zookeeper/time_checker.hpp"
 
@@ -51,6 +52,7 @@ class ReplicaServer final : public Server {
   [[nodiscard]] std::uint64_t delayed_sessions() const { return delayed_sessions_; }
 
   // Of the process that is up.
+  [[nodiscard]] Zxid read_floor() const { return read_floor_.zxid(); }
   [[nodiscard]] const MembershipDriver& membership() const { return *membership_; }
   [[nodiscard]] std::string unfinished_membership_work() const override { return membership_->unfinished_work(); }
   // Call it before the first start.
@@ -113,6 +115,7 @@ class ReplicaServer final : public Server {
   std::optional<ReplicaProcess> zookeeper_;  // While it is up.
   std::vector<formats::ServerLine> listed_;
   std::optional<MembershipDriver> membership_;  // Of that process, too.
+  ReadFloor read_floor_;
   replica::FullDiskEviction eviction_;
   bool is_evicting_ = false;
   MonoTime contact_{};  // With a leader, as the fronts are told.

@@ -78,6 +78,9 @@ void ReplicaWorkload::begin() {
       return std::ranges::any_of(users_, [](const auto& user) { return user->is_waiting(); });
     });
   }
+  for (ReplicaServer* server : servers_) {
+    readers_.push_back(std::make_unique<ReadOnlyClient>(society_, *server, Prng(seeds.next_u64())));
+  }
 }
 
 std::int64_t ReplicaWorkload::answer_lag_us() const {
@@ -145,6 +148,10 @@ void ReplicaWorkload::add_to(Report& report) const {
   report.goals["steps of wall clocks"] += times_.steps();
   report.goals["TTLs checked against the true time"] += times_.checked_ttls();
   report.goals["watch events"] += society_.events;
+  for (const auto& reader : readers_) {
+    report.goals["reads in read-only sessions"] += reader->reads();
+    report.goals["reads in read-only sessions after a repair or resync"] += reader->reads_after_loss();
+  }
   for (const ReplicaServer* server : servers_) {
     const Counters& counters = server->counters();
     const auto [admissions, retirements, address_updates, first_voters] = counters.membership_changes;

@@ -10,6 +10,7 @@
 #include "sim/cluster/workload.hpp"
 #include "sim/zookeeper/capped_neighbour.hpp"
 #include "sim/zookeeper/chronicle.hpp"
+#include "sim/zookeeper/read_only_client.hpp"
 #include "sim/zookeeper/time_checker.hpp"
 #include "sim/zookeeper/user.hpp"
 #include "sim/zookeeper/visitor.hpp"
@@ -50,6 +51,7 @@ class ReplicaWorkload final : public Workload {
   TimeChecker times_;
   std::vector<std::unique_ptr<User>> users_;
   std::unique_ptr<CappedNeighbour> neighbour_;  // In runs with caps.
+  std::vector<std::unique_ptr<ReadOnlyClient>> readers_;
   std::vector<std::unique_ptr<Visitor>> visitors_;
   std::uint64_t undecided_histories_ = 0;
   std::uint64_t keeper_writes_ = 0;
