@@ -68,7 +68,8 @@ Request Operations::on_path(Opcode opcode, std::string_view path, Encode encode)
 }
 
 std::string Operations::create_body(Request& request, std::string_view path, ByteView data,
-                                    const zk::CreateOptions& how, bool with_stat, Opcode& opcode) const {
+                                    const zk::CreateOptions& how, bool with_stat, Opcode& opcode,
+                                    const zk::Stat* imported) const {
   const auto mode = static_cast<tree::CreateMode>(how.mode);
   const std::string located = locate(request, path, tree::is_sequential(mode));
   if (tree::has_ttl(mode) != (how.ttl > zk::Duration::zero())) {
@@ -76,12 +77,18 @@ std::string Operations::create_body(Request& request, std::string_view path, Byt
                    std::string(path) + ": the TTL modes need a positive ttl, and the other modes take none");
   }
   const std::vector<tree::AclEntry> acl = acl_views(how.acl.empty() ? default_acl_ : how.acl);
+  tree::Stat stat;
+  if (imported != nullptr) {
+    stat = {.ctime = WallTime{imported->ctime}, .mtime = WallTime{imported->mtime}, .version = imported->version};
+    request.is_extension = true;
+  }
   const tree::Create create{.path = located,
                             .data = how.null_data ? null_bytes : never_null(data),
                             .acl = acl,
                             .mode = mode,
                             .ttl = how.ttl.count(),
-                            .stat_in_reply = with_stat};
+                            .stat_in_reply = with_stat,
+                            .imported = imported != nullptr ? &stat : nullptr};
   opcode = wire::create_opcode(create);
   return wire::encode_create(create);
 }
@@ -135,7 +142,8 @@ Operation<zk::Stat> Operations::set_acl(std::string_view path, const zk::Acl& ac
 }
 
 Operation<std::vector<zk::OpResult>> Operations::multi(const std::vector<zk::Op>& operations,
-                                                       const std::vector<Guard>& guards) const {
+                                                       const std::vector<Guard>& guards,
+                                                       const std::vector<zk::Stat>& imported) const {
   Request request{.opcode = Opcode::multi};
   Request::Extras& extras = request.more();
   wire::MultiEncoder encoder;
@@ -145,10 +153,13 @@ Operation<std::vector<zk::OpResult>> Operations::multi(const std::vector<zk::Op>
                                                             guard.aversion, guard.cversion));
     extras.paths.push_back(guard.path);
   }
+  std::size_t creates = 0;
   for (const zk::Op& operation : operations) {
     if (operation.kind == zk::Op::Kind::create) {
       Opcode opcode{};
-      const std::string body = create_body(request, operation.path, operation.data, operation.options, false, opcode);
+      const zk::Stat* stat = imported.empty() ? nullptr : &imported.at(creates++);
+      const std::string body =
+          create_body(request, operation.path, operation.data, operation.options, false, opcode, stat);
       encoder.add(opcode, body);
     } else if (operation.kind == zk::Op::Kind::set) {
       const ByteView data = operation.options.null_data ? null_bytes : ByteView(operation.data);

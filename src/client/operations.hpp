@@ -37,7 +37,8 @@ class Operations {
   [[nodiscard]] Operation<zk::NodeAcl> get_acl(std::string_view path) const;
   [[nodiscard]] Operation<zk::Stat> set_acl(std::string_view path, const zk::Acl& acl, std::int32_t version) const;
   [[nodiscard]] Operation<std::vector<zk::OpResult>> multi(const std::vector<zk::Op>& operations,
-                                                           const std::vector<Guard>& guards = {}) const;
+                                                           const std::vector<Guard>& guards = {},
+                                                           const std::vector<zk::Stat>& imported = {}) const;
   [[nodiscard]] Operation<std::vector<zk::Result<zk::ReadResult>>> multi_read(
       const std::vector<zk::ReadOp>& operations) const;
   [[nodiscard]] Operation<void> sync(std::string_view path) const;
@@ -63,7 +64,7 @@ class Operations {
   Request on_path(wire::Opcode opcode, std::string_view path, Encode encode) const;
   std::string locate(Request& request, std::string_view path, bool is_sequential = false) const;
   std::string create_body(Request& request, std::string_view path, ByteView data, const zk::CreateOptions& how,
-                          bool with_stat, wire::Opcode& opcode) const;
+                          bool with_stat, wire::Opcode& opcode, const zk::Stat* imported = nullptr) const;
 
   std::string chroot_;
   zk::Acl default_acl_;

@@ -218,6 +218,11 @@ void Scope::guarded_multi(const std::vector<Guard>& guards, const std::vector<zk
   submit(session_->core().operations().multi(operations, guards), std::move(done), {});
 }
 
+void Scope::import_multi(const std::vector<zk::Op>& operations, const std::vector<zk::Stat>& stats,
+                         zk::Callback<std::vector<zk::OpResult>> done) {
+  submit(session_->core().operations().multi(operations, {}, stats), std::move(done), {});
+}
+
 void Scope::ensure_path(std::string_view path, zk::CreateMode mode, zk::Callback<void> done, zk::CallOptions call) {
   std::make_shared<PathMaker>(*this, path, mode, std::move(done), call)->create(std::string(path));
 }

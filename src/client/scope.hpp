@@ -49,6 +49,7 @@ struct Synced {
 struct ServerFacts {
   bool has_counters = false;  // It knows raiseCounter.
   bool has_guards = false;    // It knows getZnode, and takes a Guard.
+  bool has_imports = false;   // It knows importZnode.
   std::optional<std::uint32_t> feature_level{};
   std::optional<std::size_t> request_bytes_max{};  // Its jute.maxbuffer.
 };
@@ -113,6 +114,10 @@ class Scope {
   void whole_znode(std::string_view path, zk::Callback<WholeZnode> done);
   void guarded_multi(const std::vector<Guard>& guards, const std::vector<zk::Op>& operations,
                      zk::Callback<std::vector<zk::OpResult>> done);
+  // A multi whose creates take their version, ctime and mtime from `stats`, which has one for each create (U-205). Only
+  // for a server that has_imports.
+  void import_multi(const std::vector<zk::Op>& operations, const std::vector<zk::Stat>& stats,
+                    zk::Callback<std::vector<zk::OpResult>> done);
   // Creates `path` and its missing ancestors without data, as `persistent` or `container`. Those that exist are fine.
   // It can be repeated after any error.
   void ensure_path(std::string_view path, zk::CreateMode mode, zk::Callback<void> done, zk::CallOptions call = {});

@@ -34,13 +34,16 @@ inline constexpr std::uint32_t migration_level = 7;
 // these leave behind.
 inline constexpr std::uint32_t corrections_level = 8;
 
+// A multi in a log entry may hold importZnode (U-205).
+inline constexpr std::uint32_t imported_stats_level = 9;
+
 // Whether only the first request that needs this level raises the cluster to it.
 constexpr bool is_raised_on_demand(std::uint32_t level) {
-  return level >= local_addresses_level && level <= corrections_level;
+  return level >= local_addresses_level && level <= imported_stats_level;
 }
 
 // The level that a cluster is raised to when all its members read `common`. A raise ends the way back to the previous
-// version, so levels 2 to 4 are left out by clusters that have no use for them. Levels 5 to 8 are never chosen
+// version, so levels 2 to 4 are left out by clusters that have no use for them. Levels 5 to 9 are never chosen
 // here: the first request that needs one raises it.
 constexpr std::uint32_t level_to_use(std::uint32_t common, bool may_get_extended_ids, bool has_acl_schemes = false,
                                      bool has_keeper_extensions = false) {

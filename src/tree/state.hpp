@@ -58,6 +58,7 @@ struct NewZnode {
   std::int64_t owner = 0;
   Zxid zxid{};
   WallTime time{};
+  const Stat* imported = nullptr;  // As in Create.
 };
 
 // -1 means "any" in requests, so no change makes it a version (protocol 4.4).

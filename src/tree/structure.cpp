@@ -1,6 +1,7 @@
 // The primitive changes: each keeps the index, the sibling lists, the counters, the digest, the undo log and a running
 // snapshot in step, so that operations above it cannot forget one of them.
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -249,6 +250,12 @@ SlotNumber TreeState::insert(const NewZnode& fresh) {
   Znode& znode = znodes.at(slot);
   znode.czxid = znode.mzxid = fresh.zxid;
   znode.ctime = znode.mtime = fresh.time;
+  if (fresh.imported != nullptr) [[unlikely]] {
+    // If the source's clock was ahead, its znodes must still not look newer than those that are created later.
+    znode.ctime = std::min(fresh.imported->ctime, fresh.time);
+    znode.mtime = std::min(fresh.imported->mtime, fresh.time);
+    znode.version = fresh.imported->version;
+  }
   znode.acl = fresh.acl;
   if (fresh.owner != 0) {
     znodes.extra(slot).owner = fresh.owner;

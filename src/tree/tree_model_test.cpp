@@ -353,7 +353,9 @@ class Twins {
       return operation;
     }
     if (auto* create = std::get_if<Create>(&operation)) {
-      create->if_absent = true;
+      static constexpr Stat imported{.ctime = WallTime{1}, .mtime = WallTime{INT64_MAX}, .version = 2};
+      create->if_absent = prng_.chance(2, 3);
+      create->imported = create->if_absent ? nullptr : &imported;
     } else if (auto* remove = std::get_if<Delete>(&operation)) {
       remove->mode = prng_.chance(1, 2) ? DeleteMode::if_possible : DeleteMode::recursive;
       remove->limit = static_cast<std::uint32_t>(prng_.below(10));

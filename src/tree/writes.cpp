@@ -189,7 +189,8 @@ AclId TreeState::take_acl(bool open) {
                                   .acl = take_acl(open),
                                   .owner = owner_for(operation, context.session),
                                   .zxid = context.zxid,
-                                  .time = context.time});
+                                  .time = context.time,
+                                  .imported = operation.imported});
   const Stat stat = stat_of(slot);
   if (context.changes != nullptr) {
     report(context, slot,

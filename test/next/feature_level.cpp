@@ -5,7 +5,7 @@
 namespace quorate::formats {
 
 std::uint32_t known_feature_level() {
-  return corrections_level + 1;
+  return imported_stats_level + 1;
 }
 
 }  // namespace quorate::formats

@@ -56,7 +56,7 @@ struct Submission {
   ReadDialect read_dialect = ReadDialect::zookeeper;
   bool with_read_only_flag = false;  // create_session, resume_session: the reply's form.
   std::uint64_t ordinal = 0;         // How many writes of the connection came before it; for refused().
-  bool raises_counter = false;       // See wire::raises_counter().
+  std::uint32_t level_needed = 0;    // See wire::level_needed_by().
 };
 
 }  // namespace quorate::replica

@@ -43,10 +43,10 @@ bool ReconfigDriver::require_levels_for(const Submission& write) {
   if (node_.state().feature_level() < formats::corrections_level &&
       std::ranges::any_of(write.credentials, tree::is_any_sasl_user_permit) &&
       write.kind == wire::CommandKind::client_request && write.opcode != wire::Opcode::close_session &&
-      node_.levels().require_level(formats::corrections_level)) {
+      write.level_needed < formats::corrections_level && node_.levels().require_level(formats::corrections_level)) {
     return true;
   }
-  return !write.raises_counter || node_.levels().require_level(formats::counters_level);
+  return write.level_needed == 0 || node_.levels().require_level(write.level_needed);
 }
 
 void ReconfigDriver::on_applied(const Outcome& outcome, const Origin& origin) {

@@ -345,7 +345,7 @@ tree::Status StateMachine::execute_write(const wire::Command& command) {
   if (decoded != tree::Status::ok) {
     return decoded;
   }
-  if (state_.feature_level() < formats::counters_level && wire::raises_counter(request)) {
+  if (state_.feature_level() < wire::level_needed_by(request)) {
     return tree::Status::operation_timeout;  // The raise before it was abandoned with a leader's term.
   }
   // Placement lets the tree write these results where they stay.

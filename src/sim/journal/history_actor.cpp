@@ -37,8 +37,12 @@ void HistoryActor::write_below(const std::string& top, bool with_ephemerals) {
       }
     }
     scope_.multi(removals, then_pause());
-  } else if (const zk::Op create = draw_create(path, with_ephemerals); choice < 7) {
+  } else if (const zk::Op create = draw_create(path, with_ephemerals); choice < 6) {
     scope_.create(create.path, create.data, create.options, then_pause());
+  } else if (choice == 6) {
+    const zk::Stat stat{
+        .ctime = prng_.between(0, 1000), .mtime = INT64_MAX, .version = static_cast<std::int32_t>(prng_.below(5))};
+    scope_.import_multi({create}, {stat}, then_pause());
   } else if (choice < 9) {
     scope_.set(path, draw_data(), zk::any_version, then_pause());
   } else {

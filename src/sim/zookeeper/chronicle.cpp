@@ -256,7 +256,7 @@ void Chronicle::operate(const wire::Command& command, Written& written) {
   if (written.status != Status::ok) {
     return;
   }
-  if (level_ < formats::counters_level && wire::raises_counter(request_)) {
+  if (level_ < wire::level_needed_by(request_)) {
     written.status = Status::operation_timeout;  // the raise before it was abandoned.
     return;
   }

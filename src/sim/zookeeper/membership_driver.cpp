@@ -222,7 +222,8 @@ std::uint32_t MembershipDriver::level_due(std::uint32_t supported) const {
 // member supports it.
 void MembershipDriver::check_feature_level() const {
   const std::uint32_t level = node_.state().feature_level();
-  const bool is_for_history = (level == formats::counters_level || level == formats::corrections_level) &&
+  const bool is_for_history = (level == formats::counters_level || level == formats::corrections_level ||
+                               level == formats::imported_stats_level) &&
                               server(settings_.self.id).keeps_history();
   if (level > level_due(formats::known_feature_level()) && !is_for_history) {
     around_.judges.violate("R-121", fmt::format("feature level {} is in force, and no setting needs it", level));

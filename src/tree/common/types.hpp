@@ -119,6 +119,8 @@ struct Create {
   std::int64_t ttl = -1;       // Milliseconds; used by TTL modes only.
   bool stat_in_reply = false;  // create2, createContainer, createTTL.
   bool if_absent = false;      // createIfNotExists: an existing znode is no error (KE-303).
+  // importZnode: the znode starts with this version, ctime and mtime (U-205).
+  const Stat* imported = nullptr;
 };
 enum class DeleteMode : std::uint8_t {
   plain,

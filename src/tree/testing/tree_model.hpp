@@ -295,6 +295,11 @@ class TreeModel {
     fresh.acl = std::move(acl);
     fresh.czxid = fresh.mzxid = fresh.pzxid = context.zxid;
     fresh.ctime = fresh.mtime = context.time;
+    if (operation.imported != nullptr) {
+      fresh.version = operation.imported->version;
+      fresh.ctime = std::min(fresh.ctime, operation.imported->ctime);
+      fresh.mtime = std::min(fresh.mtime, operation.imported->mtime);
+    }
     if (is_ephemeral(operation.mode)) {
       fresh.kind = ModelZnode::Kind::ephemeral;
       fresh.owner_or_ttl = raw(context.session);

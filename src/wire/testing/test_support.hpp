@@ -41,6 +41,9 @@ inline std::string text_of(const tree::Create& create) {
   if (tree::has_ttl(create.mode)) {
     text += " ttl=" + std::to_string(create.ttl);
   }
+  if (create.imported != nullptr) {
+    text += " version=" + std::to_string(create.imported->version);
+  }
   return text;
 }
 inline std::string text_of(const tree::RaiseCounter& raise) {

@@ -63,6 +63,7 @@ constexpr auto quorate_opcodes = std::to_array<OpcodeInfo>({
     {Opcode::raise_counter, "raiseCounter", "RAIS", OpClass::write, true},
     {Opcode::get_children_page, "getChildrenPage", "GETC", OpClass::read, true},
     {Opcode::get_znode, "getZnode", "GETD", OpClass::read, true},
+    {Opcode::import_znode, "importZnode", "CREA", OpClass::write, false},
 });
 
 constexpr std::int32_t lowest = -11;

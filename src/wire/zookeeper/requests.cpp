@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "formats/feature_level.hpp"
 #include "tree/acl/acl.hpp"
 #include "wire/zookeeper/jute.hpp"
 #include "wire/zookeeper/replies.hpp"
@@ -337,6 +338,19 @@ bool add_multi_create(Reader& reader, Opcode opcode, DecodeScratch& scratch) {
   return true;
 }
 
+// U-205. No znode has the version -1, which means "any" in requests.
+[[gnu::noinline]] bool add_multi_import(Reader& reader, DecodeScratch& scratch) {
+  if (!add_multi_create(reader, Opcode::create_ttl, scratch)) {
+    return false;
+  }
+  tree::Stat& stat = scratch.stats.emplace_front();
+  stat.ctime = WallTime{reader.read_long()};
+  stat.mtime = WallTime{reader.read_long()};
+  stat.version = reader.read_int();
+  std::get<tree::Create>(scratch.operations.back()).imported = &stat;
+  return reader.ok() && raw(stat.ctime) >= 0 && raw(stat.mtime) >= 0 && stat.version != -1;
+}
+
 template <class Operation>
 bool add_multi_operation(const Reader& reader, Opcode opcode, const Operation& operation, DecodeScratch& scratch) {
   if (!reader.ok() || is_null(operation.path)) {
@@ -355,6 +369,8 @@ bool add_multi_element(Reader& reader, std::int32_t type, DecodeScratch& scratch
     case Opcode::create_ttl:
     case Opcode::create_if_not_exists:
       return add_multi_create(reader, opcode, scratch);
+    case Opcode::import_znode:
+      return add_multi_import(reader, scratch);
     case Opcode::remove_recursive:
     case Opcode::try_remove:
       return add_multi_operation(reader, opcode, read_keeper_delete(reader, opcode), scratch);
@@ -546,10 +562,21 @@ std::optional<ConnectRequest> decode_connect(ByteView frame) {
   }
 }
 
-bool raises_counter(const Request& request) {
+std::uint32_t level_needed_by(const Request& request) {
   const auto* multi = std::get_if<MultiRequest>(&request);
-  return multi != nullptr ? std::ranges::find(multi->opcodes, Opcode::raise_counter) != multi->opcodes.end()
-                          : std::holds_alternative<tree::RaiseCounter>(request);
+  if (multi == nullptr) {
+    return std::holds_alternative<tree::RaiseCounter>(request) ? formats::counters_level : 0;
+  }
+  std::uint32_t level = 0;
+  for (const tree::Operation& operation : multi->operations) {
+    if (const auto* create = std::get_if<tree::Create>(&operation); create != nullptr && create->imported != nullptr) {
+      return formats::imported_stats_level;
+    }
+    if (std::holds_alternative<tree::RaiseCounter>(operation)) {
+      level = formats::counters_level;
+    }
+  }
+  return level;
 }
 
 }  // namespace quorate::wire

@@ -109,7 +109,7 @@ struct DecodeScratch {
   std::vector<Opcode> opcodes;
   std::vector<ReadOperation> read_operations;
   std::vector<std::string_view> paths;
-  std::forward_list<tree::Stat> stats;  // Checks point at them, so they must not move.
+  std::forward_list<tree::Stat> stats;  // Operations point at them, so they must not move.
 };
 
 [[nodiscard]] std::optional<RequestHeader> decode_header(ByteView frame);
@@ -136,7 +136,7 @@ struct DecodeScratch {
 [[nodiscard]] tree::Status decode_request(Opcode opcode, ByteView body, DecodeScratch& scratch, Request& into,
                                           Dialect dialect = Dialect::zookeeper);
 
-// Whether it is a raiseCounter or a multi that holds one, and so needs formats::counters_level.
-[[nodiscard]] bool raises_counter(const Request& request);
+// The feature level that Quorate's own operations in the request need, or 0 if it has none (H-506, U-205).
+[[nodiscard]] std::uint32_t level_needed_by(const Request& request);
 
 }  // namespace quorate::wire

@@ -99,7 +99,7 @@ bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire
                           .reads_before = static_cast<std::uint32_t>(before.count),
                           .read_dialect = connection.read_dialect(config_.keeper_extensions),
                           .ordinal = ordinal,
-                          .raises_counter = wire::raises_counter(request)});
+                          .level_needed = wire::level_needed_by(request)});
   const Unanswered write{
       .received = connection.receiving.received,
       .xid = xid,

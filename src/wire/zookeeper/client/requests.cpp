@@ -66,6 +66,9 @@ void append_request_frame(std::string& out, std::int32_t xid, Opcode opcode, Byt
 }
 
 Opcode create_opcode(const tree::Create& create) {
+  if (create.imported != nullptr) {
+    return Opcode::import_znode;
+  }
   if (tree::has_ttl(create.mode)) {
     return Opcode::create_ttl;
   }
@@ -81,8 +84,13 @@ std::string encode_create(const tree::Create& create) {
   writer.write_buffer(create.data);
   write_request_acl(writer, create.acl);
   writer.write_int(std::to_underlying(create.mode));
-  if (tree::has_ttl(create.mode)) {
+  if (tree::has_ttl(create.mode) || create.imported != nullptr) {
     writer.write_long(create.ttl);
+  }
+  if (create.imported != nullptr) {
+    writer.write_long(raw(create.imported->ctime));
+    writer.write_long(raw(create.imported->mtime));
+    writer.write_int(create.imported->version);
   }
   return body;
 }

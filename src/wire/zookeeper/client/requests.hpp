@@ -29,7 +29,7 @@ void append_request_frame(std::string& out, std::int32_t xid, Opcode opcode, Byt
 
 // The rest return the body behind the request header.
 
-// createContainer or createTTL where the mode needs it, otherwise create or create2, as `stat_in_reply` says.
+// importZnode, createContainer or createTTL where it is needed, otherwise create or create2, as `stat_in_reply` says.
 [[nodiscard]] Opcode create_opcode(const tree::Create& create);
 [[nodiscard]] std::string encode_create(const tree::Create& create);
 [[nodiscard]] std::string encode_delete(std::string_view path, std::int32_t version);  // Also check, raiseCounter.
