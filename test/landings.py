@@ -7,6 +7,7 @@ cluster of three <name>-1.tar.gz and <name>-2.tar.gz, which are enough to go on.
     python3 test/landings.py --make NAME --keeper      with ClickHouse Keeper's writes, at feature level 4
     python3 test/landings.py --make NAME --servers 3 --loopback   with a reconfig that needs feature level 5
     python3 test/landings.py --make NAME --counters    with a raised sequence counter, at feature level 6
+    python3 test/landings.py --make NAME --imported    with imported versions and times, at feature level 9
     python3 test/landings.py --make NAME --migrated    after a live migration from ZooKeeper, at feature level 7
     python3 test/landings.py --make NAME --servers 3 --erased   with an erased history and an entry in parts, at level 8
     python3 test/landings.py --make NAME --corrected   with corrections of the time, at feature level 8
@@ -106,6 +107,13 @@ def fill_counters(options, server):
     subprocess.run([options.quorate, "load", "/counted", "--server", f"127.0.0.1:{server.port}"], input=dump, text=True, check=True)
 
 
+def fill_imports(options, server, root):
+    records = [{"path": "/", "counter": 50, "version": 3, "czxid": 7, "ctime": 1000, "mtime": 2000},
+               {"path": "/wrapped", "data": "w", "version": -9, "czxid": 8, "ctime": 3000, "mtime": 2500}]
+    subprocess.run([options.quorate, "load", root, "--keep-stats", "--server", f"127.0.0.1:{server.port}"],
+                   input=json.dumps({"format": "quorate-dump", "version": 1, "znodes": records}), text=True, check=True)
+
+
 def fill_erasures(members):
     """One erasure ends up in a snapshot, and one in the log after it. The second covers nothing new."""
     server = members[0]
@@ -201,6 +209,8 @@ def make(options, name, stack):
         members, owner = fill_with_corrections(options)
     else:
         members = begin(options, options.servers)
+        if options.imported:
+            fill_imports(options, members[0], "/in-snapshot")
         owner = fill(members[0])
     server = members[0]
     if options.keeper:
@@ -209,6 +219,8 @@ def make(options, name, stack):
         fill_loopback(server)
     if options.counters:
         fill_counters(options, server)
+    if options.imported:
+        fill_imports(options, server, "/in-log")
     if options.erased:
         fill_erasures(members)
     reader = as_super(server.port)
@@ -284,6 +296,7 @@ def main():
     parser.add_argument("--keeper", action="store_true", help="with --make: use ClickHouse Keeper's writes too")
     parser.add_argument("--loopback", action="store_true", help="with --make and --servers 3: use feature level 5 too")
     parser.add_argument("--counters", action="store_true", help="with --make: use feature level 6 too")
+    parser.add_argument("--imported", action="store_true", help="with --make: use feature level 9 too")
     parser.add_argument("--migrated", action="store_true", help="with --make: take the data over from ZooKeeper")
     parser.add_argument("--damaged", action="store_true", help="with a member whose log is incomplete")
     parser.add_argument("--erased", action="store_true", help="with --make and --servers 3: erase the history too")

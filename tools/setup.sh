@@ -18,6 +18,9 @@ strict_packages=(clang-19 clang-tidy-22 clang-format-19 libclang-rt-19-dev lld-1
   curl libservlet-api-java prometheus krb5-kdc krb5-admin-server python3-pure-sasl python3-kerberos
   iproute2 python3-yaml python3-jsonschema openapi-specification valgrind
   dpkg-dev lintian mount systemd zsh chromium)
+if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
+  strict_packages+=(clickhouse-server)  # test/keeper_move.py is written for Debian 12's, which is 18.16.
+fi
 
 case "${1:-run}" in
   run) wanted=("${run_packages[@]}") ;;
@@ -79,11 +82,13 @@ attempt() {
 }
 for try in 1 2 3; do
   if attempt; then
-    # The tests need only its promtool, but the package starts a server. One that was installed before is left alone.
-    if [[ " ${missing[*]} " == *" prometheus "* ]]; then
-      invoke-rc.d --force prometheus stop >>"$log" 2>&1 || true
-      systemctl disable prometheus >>"$log" 2>&1 || update-rc.d prometheus disable >>"$log" 2>&1 || true
-    fi
+    # The tests need only their programs, but these packages start a server. One that was installed before is left alone.
+    for service in prometheus clickhouse-server; do
+      if [[ " ${missing[*]} " == *" $service "* ]]; then
+        invoke-rc.d --force "$service" stop >>"$log" 2>&1 || true
+        systemctl disable "$service" >>"$log" 2>&1 || update-rc.d "$service" disable >>"$log" 2>&1 || true
+      fi
+    done
     echo "setup: done"
     exit 0
   fi

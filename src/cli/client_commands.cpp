@@ -242,6 +242,7 @@ void add_subtree_and_recipe_commands(CLI::App& app, int& exit_code) {
   ZnodeCommand dump(app, exit_code, "dump", znodes::run_dump, "Write a subtree to standard output as JSON");
   dump.path("Root of the subtree")->required();
   dump.flag("--no-acl", &Arguments::no_acl, "Leave out the ACLs");
+  dump.flag("--keep-stats", &Arguments::keep_stats, "Add versions, times and czxids, for load --keep-stats");
   dump.past();
 
   ZnodeCommand load(app, exit_code, "load", znodes::run_load, "Create a subtree from the output of dump");
@@ -252,6 +253,9 @@ void add_subtree_and_recipe_commands(CLI::App& app, int& exit_code) {
   load.flag("--no-acl", &Arguments::no_acl, "Ignore the ACLs in the dump");
   load.flag("--raw-acl", &Arguments::raw_acl, "Also copy digest entries whose hash cannot be one");
   load.flag("--no-counters", &Arguments::no_counters, "Do not raise sequence counters, which needs feature level 6");
+  load.flag("--keep-stats", &Arguments::keep_stats,
+            "Keep versions, times and the order of creation, which needs feature level 9")
+      ->excludes("--overwrite", "--no-counters");
 
   ZnodeCommand id(app, exit_code, "id", znodes::run_id, "Print a number that is unique in the cluster");
   id.path("The generator's znode, which is created if it is missing")->required();

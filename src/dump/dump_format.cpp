@@ -1,6 +1,7 @@
 #include "dump/dump_format.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <fmt/format.h>
 #include <functional>
@@ -45,6 +46,40 @@ zk::Result<void> read_dumped_acl(const nlohmann::json& value, zk::Acl& acl) {
   return {};
 }
 
+// Removes the stat's keys from the record. A version that has wrapped is negative, but never -1.
+zk::Result<DumpedStat> take_dumped_stat(nlohmann::json& record) {
+  bool is_valid = true;
+  const auto take = [&](const char* key, std::int64_t lowest, std::int64_t highest) {
+    const nlohmann::json value = std::move(record[key]);
+    record.erase(key);
+    const bool fits = value.is_number_unsigned() ? std::cmp_less_equal(value.get<std::uint64_t>(), highest)
+                                                 : value.is_number_integer() && value.get<std::int64_t>() >= lowest;
+    is_valid = is_valid && fits;
+    return fits ? value.get<std::int64_t>() : 0;
+  };
+  const DumpedStat stat{.version = static_cast<std::int32_t>(take("version", INT32_MIN, INT32_MAX)),
+                        .czxid = take("czxid", 0, INT64_MAX),
+                        .ctime = take("ctime", 0, INT64_MAX),
+                        .mtime = take("mtime", 0, INT64_MAX)};
+  if (!is_valid || stat.version == -1) {
+    return invalid_dump(
+        "version must be a 32-bit integer other than -1, and needs czxid, ctime and mtime as integers from 0");
+  }
+  return stat;
+}
+
+// The number in the name of one of ClickHouse's sequential znodes. Other names may end in a hash or a time.
+std::optional<std::int64_t> clickhouse_number_of(std::string_view path) {
+  constexpr auto prefixes = std::to_array<std::string_view>({"log-", "queue-", "block-", "query-", "csn-"});
+  const std::string_view name = tree::name_of(path);
+  for (const std::string_view prefix : prefixes) {
+    if (name.starts_with(prefix) && name.size() >= prefix.size() + 10 && name.size() <= prefix.size() + 12) {
+      return parse_number<std::int64_t>(name.substr(prefix.size()));
+    }
+  }
+  return std::nullopt;
+}
+
 zk::Result<void> read_dumped_member(const std::string& key, nlohmann::json& value, DumpedZnode& znode) {
   if (key == "path" && value.is_string()) {
     znode.path = std::move(value.get_ref<std::string&>());
@@ -64,8 +99,8 @@ zk::Result<void> read_dumped_member(const std::string& key, nlohmann::json& valu
     znode.is_container = value.get<bool>();
   } else if (key == "ttl_ms" && value.is_number_unsigned() && value.get<std::uint64_t>() < std::uint64_t{1} << 40) {
     znode.ttl_ms = value.get<std::int64_t>();
-  } else if (key == "counter" && value.is_number_unsigned() && value.get<std::uint64_t>() <= INT32_MAX) {
-    znode.counter = value.get<std::int32_t>();
+  } else if (key == "counter" && value.is_number_unsigned() && value.get<std::uint64_t>() <= INT64_MAX) {
+    znode.counter = value.get<std::int64_t>();
   } else if (key == "acl") {
     return read_dumped_acl(value, znode.acl);
   } else {
@@ -84,6 +119,13 @@ zk::Result<DumpedZnode> read_dumped_znode(nlohmann::json& record,
     return invalid_dump("it has both data and data_base64");
   }
   DumpedZnode znode;
+  if (record.contains("version")) {
+    const zk::Result<DumpedStat> stat = take_dumped_stat(record);
+    if (!stat) {
+      return std::unexpected(stat.error());
+    }
+    znode.stat = *stat;
+  }
   for (auto& [key, value] : record.get_ref<nlohmann::json::object_t&>()) {
     if (const zk::Result<void> read = read_dumped_member(key, value, znode); !read) {
       return std::unexpected(read.error());
@@ -253,6 +295,10 @@ std::string dump_record(const DumpedZnode& znode) {
   if (znode.counter > 0) {
     record.field("counter", znode.counter);
   }
+  if (znode.stat) {
+    record.field("version", znode.stat->version).field("czxid", znode.stat->czxid);
+    record.field("ctime", znode.stat->ctime).field("mtime", znode.stat->mtime);
+  }
   return record.finish();
 }
 
@@ -262,15 +308,17 @@ zk::Result<std::vector<DumpedZnode>> parse_dump(const TextSource& source, std::s
 
 void derive_counters(std::vector<DumpedZnode>& dumped) {
   constexpr std::size_t digits = 10;
-  std::unordered_map<std::string_view, std::pair<std::int32_t, std::int32_t>>
+  std::unordered_map<std::string_view, std::pair<std::int64_t, std::int64_t>>
       children;  // Their count, and the next number.
   for (const DumpedZnode& znode : dumped) {
     const std::string_view path = znode.path;
     if (path != "/") {
       auto& [count, next] = children[tree::parent_of(path)];
       ++count;
-      if (history::looks_sequential(path)) {
-        next = std::max(next, parse_number<std::int32_t>(path.substr(path.size() - digits)).value_or(0) + 1);
+      if (znode.stat) {  // Its dump has counters, which are too low only if a cversion has wrapped (KE-802).
+        next = std::max(next, clickhouse_number_of(path).value_or(0) + 1);
+      } else if (history::looks_sequential(path)) {
+        next = std::max(next, parse_number<std::int64_t>(path.substr(path.size() - digits)).value_or(0) + 1);
       }
     }
   }

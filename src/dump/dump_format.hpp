@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <quorate/error.hpp>
 #include <quorate/types.hpp>
 #include <string>
@@ -15,6 +16,16 @@
 
 namespace quorate::dump {
 
+// What `dump --keep-stats` adds to each znode.
+struct DumpedStat {
+  std::int32_t version = 0;
+  std::int64_t czxid = 0;
+  std::int64_t ctime = 0;
+  std::int64_t mtime = 0;
+
+  friend bool operator==(const DumpedStat&, const DumpedStat&) = default;
+};
+
 struct DumpedZnode {
   std::string path{};  // Relative to the root of the dump, which is "/".
   std::string data{};
@@ -23,7 +34,9 @@ struct DumpedZnode {
   bool is_ephemeral = false;
   bool is_container = false;
   std::int64_t ttl_ms = 0;
-  std::int32_t counter = 0;  // The number of its next sequential child. 0: the dump has none.
+  // At least the number of its next sequential child, which has 64 bits on ClickHouse Keeper. 0: the dump has none.
+  std::int64_t counter = 0;
+  std::optional<DumpedStat> stat{};
 
   friend bool operator==(const DumpedZnode&, const DumpedZnode&) = default;
 };
@@ -45,5 +58,10 @@ using TextSource = std::function<Result<std::string>()>;
 // Raises the counters to what the children show. A counter has counted every child in the dump, the ephemeral ones too.
 // Earlier releases wrote no counters, but the names of sequential children still show how far one had come.
 void derive_counters(std::vector<DumpedZnode>& dumped);
+
+// What to do about a counter that is only an upper bound, and too high.
+inline constexpr std::string_view exact_counter_advice =
+    "`quorate create -s -e ZNODE/probe-` on the source prints the exact number; put it into the dump as that znode's "
+    "counter";
 
 }  // namespace quorate::dump

@@ -42,6 +42,14 @@ TEST(dump_format, reads_version_1_and_writes_it_the_same_way) {
   EXPECT_EQ(dump_record((*read)[1]), child);
 }
 
+TEST(dump_format, reads_and_writes_stats) {
+  const std::string root = R"({"path":"/","data":"","counter":4294967295,"version":-7,"czxid":1,"ctime":2,"mtime":3})";
+  const auto read = parse_dump_text(dump_of(root));
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->front().stat, (DumpedStat{.version = -7, .czxid = 1, .ctime = 2, .mtime = 3}));
+  EXPECT_EQ(dump_record(read->front()), root);
+}
+
 TEST(dump_format, stops_reading_an_endless_input_that_is_no_dump) {
   const std::string header(dump_header);
   const std::vector<std::pair<std::string, std::string>> cases{{header, "0,"},
@@ -92,6 +100,11 @@ TEST(dump_format, names_what_is_wrong) {
       {dump_of(R"({"path":"/","ephemeral":true},{"path":"/a"})"), "ephemeral"},
       {dump_of(R"({"path":"/","date":""})"), "'date'"},
       {dump_of(R"({"path":"/","data":1})"), "'data'"},
+      {dump_of(R"({"path":"/","version":1})"), "needs czxid"},
+      {dump_of(R"({"path":"/","ctime":1})"), "'ctime'"},
+      {dump_of(R"({"path":"/","version":-1,"czxid":1,"ctime":1,"mtime":1})"), "other than -1"},
+      {dump_of(R"({"path":"/","version":2147483648,"czxid":1,"ctime":1,"mtime":1})"), "32-bit"},
+      {dump_of(R"({"path":"/","version":0,"czxid":1,"ctime":-1,"mtime":1})"), "from 0"},
       {dump_of(R"({"path":"/","data":"","data_base64":""})"), "both"},
       {dump_of(R"({"path":"/","data_base64":"?"})"), "not base64"},
       {dump_of(R"({"path":"/","acl":["all"]})"), "invalid ACL"}};

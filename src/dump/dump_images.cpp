@@ -1,5 +1,6 @@
 #include "dump/dump_images.hpp"
 
+#include <fmt/format.h>
 #include <utility>
 #include <vector>
 
@@ -21,6 +22,18 @@ zk::Result<DumpImages> read_images(const TextSource& source, const ImageOptions&
       continue;
     }
     std::string path = history::rebased(znode.path, "/", options.root);
+    if (options.with_stats && !znode.stat) {
+      return zk::error(zk::Code::bad_arguments,
+                       excerpt(path) + " has no version in the dump; dump it again with --keep-stats");
+    }
+    if (options.with_counters && znode.counter > INT32_MAX) {
+      return zk::error(zk::Code::bad_arguments,
+                       fmt::format("the sequence counter of {} may be {}, and Quorate's end at {}. {}", excerpt(path),
+                                   znode.counter, INT32_MAX, exact_counter_advice));
+    }
+    images.has_stats = images.has_stats || znode.stat;
+    const DumpedStat stat = options.with_stats ? znode.stat.value_or(DumpedStat{}) : DumpedStat{};
+    const auto counter = static_cast<std::int32_t>(options.with_counters ? znode.counter : 0);
     if (!options.with_acls) {
       znode.acl.clear();
     }
@@ -37,7 +50,11 @@ zk::Result<DumpImages> read_images(const TextSource& source, const ImageOptions&
                                               .acl = std::move(znode.acl),
                                               .kind = znode.is_container ? zk::ZnodeKind::container : kind,
                                               .ttl_ms = znode.ttl_ms,
-                                              .counter = znode.counter});
+                                              .czxid = stat.czxid,
+                                              .ctime = stat.ctime,
+                                              .mtime = stat.mtime,
+                                              .version = stat.version,
+                                              .counter = counter});
   }
   return images;
 }

@@ -93,8 +93,8 @@ void copy_acl(const zk::ZnodeImage& from, zk::ZnodeImage& to);
 // Servers replace the hash of a digest id with an x for clients that lack the admin permission.
 [[nodiscard]] bool has_hidden_hash(const zk::Acl& acl);
 
-// The number that the znode's next sequential child gets. ZooKeeper, Keeper and Quorate all count each create and each
-// delete of a child in cversion.
+// The number that the znode's next sequential child gets. ZooKeeper and Quorate count each create and each delete of a
+// child in cversion. ClickHouse Keeper may not (KE-801).
 [[nodiscard]] std::int32_t counter_of(const zk::Stat& stat);
 // What a read of the live tree shows. It cannot tell a container or a TTL znode from a persistent one.
 [[nodiscard]] zk::ZnodeImage image_of(const zk::Stat& stat, zk::Data data, zk::Acl acl);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "base/limits.hpp"
 #include "client/hosts.hpp"
@@ -158,6 +159,39 @@ void Context::raise_level(std::string_view purpose, zk::Callback<void> done) {
                           " in order to " + purpose + ", so its servers can no longer be downgraded to 0.1.0");
                done({});
              });
+}
+
+// The first importZnode raises the level, even in a multi that fails (U-205).
+void Context::require_imports(zk::Callback<void> done) {
+  const auto unsupported = [] {
+    return zk::error(zk::Code::unimplemented,
+                     "versions cannot be kept, so nothing was written. That needs a cluster whose members are all up "
+                     "and run Quorate 0.4.0 or later");
+  };
+  if (facts_.feature_level.value_or(0) >= formats::imported_stats_level) {
+    done({});
+    return;
+  }
+  if (!facts_.has_imports || !may_raise_level_) {
+    done(unsupported());
+    return;
+  }
+  using Results = std::vector<zk::OpResult>;
+  read<Results>(
+      [this](zk::Callback<Results> attempt) {
+        scope_.import_multi({zk::Op::check("/", no_version), zk::Op::create("/")}, {zk::Stat{}}, std::move(attempt));
+      },
+      [this, unsupported, done = std::move(done)](const zk::Result<Results>& trial) mutable {
+        const zk::Code code = code_of(trial);
+        if (code != zk::Code::bad_version && code != zk::Code::no_auth) {
+          done(code == zk::Code::unimplemented ? unsupported() : outcome_of(trial));
+          return;
+        }
+        host_.warn("the cluster's feature level was raised from " + std::to_string(facts_.feature_level.value_or(0)) +
+                   " to 9 in order to keep versions and times, so its servers can no longer be downgraded to 0.3.0");
+        facts_.feature_level = formats::imported_stats_level;
+        done({});
+      });
 }
 
 std::unexpected<zk::Error> Context::refuse(Cause cause, zk::Code code, std::string message) {

@@ -119,6 +119,8 @@ class Context {
   // completes "in order to".
   void enable_counters(zk::Callback<void> done);
   void enable_guards(std::string_view purpose, zk::Callback<void> done);
+  // The same for importZnode, whose level includes theirs. It fails with unimplemented if the level cannot rise.
+  void require_imports(zk::Callback<void> done);
   [[nodiscard]] bool has_counters() const;
   [[nodiscard]] bool has_guards() const;
 

@@ -83,6 +83,13 @@ zk::Result<void> Destination::take_existing(std::size_t position, zk::Result<cli
   if (position == 0) {
     is_root_blank_ = found->data.bytes.empty() && (!znode.sets_acl || found->acl == zk::Acl{zk::AclEntry{}});
   }
+  if (options_.existing == Existing::only_root &&
+      (position > 0 || znode.sets_data || found->data.stat.version != target.version ||
+       (znode.sets_acl && !is_root_blank_))) {
+    return zk::error(zk::Code::node_exists, std::string(znode.path) +
+                                                " exists, so nothing was written. Only new znodes can keep their "
+                                                "versions and times, so delete the earlier copy first");
+  }
   zk::ZnodeImage& present = present_.emplace_back(history::image_of(found->data.stat, {}, {}));
   // What its ACL allows is not known. The new one is set first, unless that would show the old data to everybody.
   present.granted = is_readable_by_all(target.acl) ? zk::permission::all : 0;
@@ -96,7 +103,7 @@ zk::Result<void> Destination::complete_plan() {
   auto image = znodes_.begin();
   for (std::size_t at = 0; at < plan_.writes.size(); ++at, ++image) {
     PlannedZnode& znode = plan_.writes[at];
-    const bool may_change = options_.existing == Existing::overwritten ||
+    const bool may_change = options_.existing == Existing::overwritten || options_.existing == Existing::only_root ||
                             (options_.existing == Existing::equal_or_blank && at == 0 && is_root_blank_);
     if ((znode.sets_data || znode.sets_acl) && !may_change) {
       return context_.refuse(Cause::differs, zk::Code::node_exists,

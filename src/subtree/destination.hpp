@@ -19,6 +19,7 @@ enum class Existing : std::uint8_t {
   equal,           // A znode may exist with the data and the ACL that it is to get.
   equal_or_blank,  // The root may also be empty and open to everybody.
   overwritten,
+  only_root,  // As equal_or_blank, but only the root may exist, with the data and the version that it is to get.
 };
 
 struct DestinationOptions {

@@ -17,6 +17,7 @@ Import::Import(Context& context, history::Subtree znodes, ImportOptions options)
       overwrites_(options.destination.existing == Existing::overwritten),
       with_counters_(options.with_counters),
       is_dry_run_(options.is_dry_run),
+      keeps_stats_(options.keeps_stats),
       destination_(context, std::move(znodes), std::move(options.destination)) {}
 
 // A value that does not fit is refused first, before any trial.
@@ -26,13 +27,34 @@ void Import::prepare(zk::Callback<void> done) {
     for (PlannedZnode& znode : destination_.plan().writes) {
       znode.counter = with_counters_ ? znode.counter : 0;
     }
+    if (keeps_stats_) {
+      adjust_stats();
+    }
     pack(pack_options_for(context_), [this] { begin_trials(); });
   }));
+}
+
+void Import::adjust_stats() {
+  constexpr std::int64_t now = INT64_MAX;  // The server lowers it to its own time.
+  history::Subtree& znodes = destination_.znodes();
+  std::size_t position = 0;
+  for (auto& [path, image] : znodes) {
+    if (position < destination_.missing_parents()) {
+      image.ctime = image.mtime = now;
+    }
+    if (image.kind == zk::ZnodeKind::ttl) {
+      image.mtime = now;  // Otherwise it could expire before its children are there.
+    }
+    if (position++ > 0) {  // An edited dump may make a child older than its parent.
+      image.czxid = std::max(image.czxid, znodes.find(tree::parent_of(path))->second.czxid);
+    }
+  }
 }
 
 void Import::pack(PackOptions options, client::Task next) {
   options.is_forced = overwrites_;
   options.is_in_use = false;
+  options.keeps_stats = keeps_stats_;
   writer_.emplace(context_, destination_.plan(), std::move(options));
   writer_->pack(then(std::move(next)));
 }
@@ -102,6 +124,10 @@ void Import::try_acls() {
 }
 
 void Import::ask_for_counters() {
+  if (keeps_stats_) {
+    context_.require_imports(then([this] { try_counters(); }));
+    return;
+  }
   if (is_dry_run_ || std::ranges::none_of(destination_.plan().writes, &PlannedZnode::raises_counter)) {
     choose_grant();
     return;
@@ -158,6 +184,12 @@ void Import::choose_grant() {
       drop_counter(znode);  // A grant would let the caller read the password hashes of an ACL that is not theirs.
     }
     ++at;
+  }
+  if (keeps_stats_ && low_counters_ > 0) {
+    finish(zk::error(
+        zk::Code::no_auth,
+        "raising a sequence counter needs the admin permission, so nothing was written. " + first_low_counter_));
+    return;
   }
   PackOptions options = writer_->options();
   options.with_counters = is_dry_run_ || context_.has_counters();
@@ -217,7 +249,10 @@ void Import::delete_granted_subtrees(zk::Error failure) {
   context_.host().begin_step("cleaning up", "znodes", cleaned_.size());
   Context::each<void>(
       cleaned_.size(), pipeline_depth,
-      [this](std::size_t at, auto done) { context_.scope().remove(cleaned_[at]->path, 0, std::move(done)); },
+      [this](std::size_t at, auto done) {
+        const PlannedZnode& znode = *cleaned_[at];
+        context_.scope().remove(znode.path, keeps_stats_ ? znode.target->version : 0, std::move(done));
+      },
       [this](std::size_t, const zk::Result<void>& result) {
         context_.host().advance();
         return code_of(result) == zk::Code::deadline_exceeded ? result : zk::Result<void>();

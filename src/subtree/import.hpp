@@ -14,6 +14,9 @@ struct ImportOptions {
   DestinationOptions destination{};
   bool with_counters = true;
   bool is_dry_run = false;  // It does not raise the feature level, and assumes that it could.
+  // Versions, times, the order of czxids and all counters are kept, or nothing is written (U-306). It needs
+  // Existing::only_root and with_counters, and is no dry run.
+  bool keeps_stats = false;
 };
 
 // Writes znodes into the tree, for a load, a copy or a move (U-301). It checks all that it can before its first write.
@@ -48,6 +51,7 @@ class Import : Machine<void> {
  private:
   [[nodiscard]] std::string trial_place();
   [[nodiscard]] bool gets_own_acl(std::size_t position) const;
+  void adjust_stats();
   void begin_trials();
   void try_ttls();
   void try_acls();
@@ -62,6 +66,7 @@ class Import : Machine<void> {
   const bool overwrites_;
   const bool with_counters_;
   const bool is_dry_run_;
+  const bool keeps_stats_;
   Destination destination_;
   std::optional<AclTrials> trials_;
   bool can_try_ = true;  // False: the session may create nothing, and need not.

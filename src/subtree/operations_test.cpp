@@ -78,6 +78,22 @@ class Subtrees : public ::testing::Test, public Host {
   std::optional<zk::Result<void>> outcome;
 };
 
+TEST_F(Subtrees, an_import_with_stats_splits_large_transactions_and_creates_parents_first) {  // U-306
+  ASSERT_TRUE(bed.await<void>([&](auto done) { context.prepare(std::move(done)); }));
+  // One transaction of the source that needs several requests, and a child that claims to be older than its parent.
+  history::Subtree znodes{{"/a", {.czxid = 5, .version = 3}}, {"/a/old", {.czxid = 1}}};
+  for (int child = 0; child < 100; ++child) {
+    znodes["/a/n" + std::to_string(child)] = {.czxid = 6, .version = child};
+  }
+  Import import(context, znodes, {.destination = {.existing = Existing::only_root}, .keeps_stats = true});
+  ASSERT_TRUE(bed.await<void>([&](auto done) { import.prepare(std::move(done)); }));
+  ASSERT_TRUE(bed.await<void>([&](auto done) { import.write(std::move(done)); }));
+  for (const auto& [path, image] : znodes) {
+    EXPECT_EQ(whole(path).data.stat.version, image.version) << path;
+  }
+  EXPECT_LT(whole("/a/old").data.stat.czxid, whole("/a/n0").data.stat.czxid);
+}
+
 TEST_F(Subtrees, a_copy_and_a_move_keep_kinds_and_counters) {  // U-401
   bed.remove(bed.create("/a/item-", "", zk::CreateMode::persistent_sequential));
   create_as("/a/box", {.mode = zk::CreateMode::container});

@@ -72,7 +72,25 @@ void StepWriter::write(zk::Callback<void> done) {
   write_next();
 }
 
-// A multi waits for the one before it, on which it may depend. The setACL requests in a row do not.
+// A multi waits for the one before it, on which it may depend. The setACL requests in a row do not. Nor do the many
+// small multis that keep stats, once the first has succeeded: they only add znodes below the root.
+std::size_t StepWriter::next_batch_size() const {
+  constexpr std::size_t multis_max = 512;
+  const auto rest = std::span(steps_).subspan(begun_);
+  if (rest.front().acl_of != nullptr) {
+    return static_cast<std::size_t>(std::ranges::find(rest, nullptr, &Step::acl_of) - rest.begin());
+  }
+  const std::size_t count_max = options_.keeps_stats && begun_ > 0 ? std::min(rest.size(), multis_max) : 1;
+  std::size_t count = 1;
+  for (std::size_t bytes = request_bytes_of(rest.front(), options_); count < count_max; ++count) {
+    bytes += request_bytes_of(rest[count], options_);
+    if (rest[count].acl_of != nullptr || bytes > limits::frame_bytes_default) {
+      break;
+    }
+  }
+  return count;
+}
+
 void StepWriter::write_next() {
   const auto rest = std::span(steps_).subspan(begun_);
   const auto multi = std::ranges::find(rest, nullptr, &Step::acl_of);
@@ -81,7 +99,7 @@ void StepWriter::write_next() {
   } else if (multi != rest.end() && context_.host().is_interrupted()) {
     finish(zk::error(zk::Code::cancelled, "interrupted"));
   } else {
-    check_identities(std::max<std::size_t>(static_cast<std::size_t>(multi - rest.begin()), 1));
+    check_identities(next_batch_size());
   }
 }
 
@@ -110,7 +128,13 @@ void StepWriter::check_identities(std::size_t count) {
         // An earlier step may have taken the permission to read it.
         return code_of(stat) == zk::Code::no_auth ? zk::Result<void>() : outcome_of(stat);
       },
-      then([this, count] { steps_[begun_].writes.empty() ? send_acls(count) : send_multi(); }));
+      then([this, count] {
+        if (steps_[begun_].writes.empty()) {
+          send_acls(count);
+        } else {
+          send_multis(count);
+        }
+      }));
 }
 
 void StepWriter::send_acls(std::size_t count) {
@@ -131,12 +155,21 @@ void StepWriter::send_acls(std::size_t count) {
       then([this] { write_next(); }));
 }
 
-void StepWriter::send_multi() {
-  send_transaction(context_, transaction_of(steps_[begun_], options_), [this](zk::Result<void> result) {
-    begun_ += result || result.error().outcome == zk::Outcome::unknown ? 1U : 0U;
-    context_.host().advance();
-    result ? write_next() : finish(std::move(result));
-  });
+void StepWriter::send_multis(std::size_t count) {
+  const std::size_t first = begun_;
+  Context::each<void>(
+      count, count,
+      [this, first](std::size_t at, auto done) {
+        send_transaction(context_, transaction_of(steps_[first + at], options_), std::move(done));
+      },
+      [this, first](std::size_t at, zk::Result<void> result) {
+        if (result || result.error().outcome == zk::Outcome::unknown) {
+          begun_ = std::max(begun_, first + at + 1);
+        }
+        context_.host().advance();
+        return result;
+      },
+      then([this] { write_next(); }));
 }
 
 }  // namespace quorate::subtree

@@ -32,9 +32,10 @@ class StepWriter : Machine<void> {
  private:
   void fit_into_requests();
   void write_next();
+  [[nodiscard]] std::size_t next_batch_size() const;
   void check_identities(std::size_t count);
   void send_acls(std::size_t count);
-  void send_multi();
+  void send_multis(std::size_t count);
 
   const Plan& plan_;
   PackOptions options_;

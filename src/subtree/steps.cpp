@@ -16,6 +16,7 @@ namespace {
 constexpr std::size_t multi_writes_max = 5000;
 constexpr std::size_t request_header_bytes = 8;
 constexpr std::size_t operation_header_bytes = 9;
+constexpr std::size_t imported_stat_bytes = 20;
 
 using WriteKind = Write::Kind;
 
@@ -51,7 +52,9 @@ std::size_t body_bytes_of(const Write& write, const PackOptions& options) {
     bytes += znode.target->data.size();
   }
   if (write.kind == WriteKind::create || write.kind == WriteKind::create_empty) {
-    bytes += 4 + acl_bytes_of(znode, write.has_grant, options) + (znode.target->kind == zk::ZnodeKind::ttl ? 8 : 0);
+    const bool has_ttl_field = options.keeps_stats || znode.target->kind == zk::ZnodeKind::ttl;
+    bytes += 4 + acl_bytes_of(znode, write.has_grant, options) + (has_ttl_field ? 8 : 0) +
+             (options.keeps_stats ? imported_stat_bytes : 0);
   }
   return bytes + (write.kind == WriteKind::set ? 4 : 0);
 }
@@ -67,7 +70,7 @@ std::size_t bytes_in_multi(const Write& write, const PackOptions& options) {
 }
 
 bool is_sent_alone(const Step& step, const PackOptions& options) {
-  return step.writes.size() == 1 &&
+  return step.writes.size() == 1 && !options.keeps_stats &&
          empty_multi_bytes + bytes_in_multi(step.writes.front(), options) > options.request_bytes_max;
 }
 
@@ -113,9 +116,7 @@ class StepPacker {
       const Size size = size_of(znode);
       sums_.push_back({sums_.back().bytes + size.bytes, sums_.back().writes + size.writes});
     }
-    for (std::size_t at = 0; at < plan_.writes.size(); ++at) {
-      add_write(at);
-    }
+    add_writes();
     for (const PlannedZnode& znode : plan_.writes) {
       if (!options_.is_in_use && may_raise(znode)) {
         append({.kind = WriteKind::raise_counter, .znode = &znode, .counter = znode.counter});
@@ -156,7 +157,7 @@ class StepPacker {
   }
   [[nodiscard]] bool is_too_large_to_create(const PlannedZnode& znode, bool has_grant) const {
     const Write create{.znode = &znode, .has_grant = has_grant};
-    return znode.present == nullptr && !znode.target->data.empty() &&
+    return znode.present == nullptr && !znode.target->data.empty() && !options_.keeps_stats &&
            request_header_bytes + body_bytes_of(create, options_) > options_.request_bytes_max;
   }
 
@@ -209,6 +210,24 @@ class StepPacker {
     const Size& through = sums_[static_cast<std::size_t>(end - plan_.writes.begin())];
     if (const Size whole{through.bytes - sums_[at].bytes, through.writes - sums_[at].writes}; fits(whole)) {
       make_room(whole);
+    }
+  }
+
+  // To keep stats, each transaction of the source gets a multi of its own, and so a czxid of its own.
+  void add_writes() {
+    std::vector<std::pair<std::int64_t, std::size_t>> order;
+    order.reserve(plan_.writes.size());
+    for (const PlannedZnode& znode : plan_.writes) {
+      order.emplace_back(options_.keeps_stats ? znode.target->czxid : 0, order.size());
+    }
+    std::ranges::sort(order);
+    std::int64_t previous = 0;
+    for (const auto& [czxid, at] : order) {
+      if (czxid != std::exchange(previous, czxid) && used_.writes > 0) {
+        multis_.emplace_back();
+        used_ = {};
+      }
+      add_write(at);
     }
   }
 
@@ -332,6 +351,10 @@ Transaction transaction_of(const Step& step, const PackOptions& options) {
                                     .aversion = write.znode->sets_acl ? -1 : seen.aversion});
     }
     transaction.operations.push_back(operation_of(write, options));
+    if (options.keeps_stats && write.kind == WriteKind::create) {
+      const zk::ZnodeImage& target = *write.znode->target;
+      transaction.stats.push_back({.ctime = target.ctime, .mtime = target.mtime, .version = target.version});
+    }
   }
   return transaction;
 }

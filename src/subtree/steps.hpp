@@ -51,6 +51,8 @@ struct PackOptions {
   bool is_guarded = false;    // A multi checks the identity of each znode that it sets or deletes.
   // Clients may create sequential znodes below the plan's znodes while it runs, so counters are raised first.
   bool is_in_use = true;
+  // New znodes get the versions and times of their images, in the order of their czxids (U-306). Not if is_in_use.
+  bool keeps_stats = false;
   // The additional ACL entry of a znode whose own ACL would keep the caller from completing it. The server refuses the
   // scheme auth to a caller without a login.
   zk::AclEntry grant{.permissions = zk::permission::all, .scheme = "auth", .id = ""};

@@ -16,7 +16,9 @@ void send_transaction(Context& context, const Transaction& transaction, zk::Call
   };
   const zk::Op& first = transaction.operations.front();
   const bool is_alone = transaction.guards.empty() && transaction.operations.size() == 1;
-  if (is_alone && first.kind == zk::Op::Kind::create) {
+  if (!transaction.stats.empty()) {
+    context.scope().import_multi(transaction.operations, transaction.stats, std::move(take));
+  } else if (is_alone && first.kind == zk::Op::Kind::create) {
     context.scope().create(first.path, first.data, first.options, std::move(take));
   } else if (is_alone && first.kind == zk::Op::Kind::set && !first.options.null_data) {
     context.scope().set(first.path, first.data, first.version, std::move(take));

@@ -13,6 +13,7 @@ namespace quorate::subtree {
 struct Transaction {
   std::vector<client::Guard> guards{};
   std::vector<zk::Op> operations{};
+  std::vector<zk::Stat> stats{};  // As for Scope::import_multi(). If there are any, there is no guard.
 };
 
 // A failed guard is reported as a change of its znode.

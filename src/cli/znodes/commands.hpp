@@ -39,6 +39,7 @@ struct CommandOptions {
   std::string file = "-";
   bool no_acl = false;
   bool raw_acl = false;
+  bool keep_stats = false;
   bool overwrite = false;
   bool no_counters = false;
   std::string destination{};        // Of cp and mv.

@@ -2,10 +2,13 @@
 
 #include <fmt/format.h>
 #include <optional>
+#include <utility>
 
+#include "base/excerpt.hpp"
 #include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/znodes/commands.hpp"
+#include "cli/znodes/source_server.hpp"
 #include "cli/znodes/tree_source.hpp"
 #include "dump/dump_format.hpp"
 
@@ -13,11 +16,25 @@ namespace quorate::cli::znodes {
 
 namespace {
 
-zk::Result<void> write_records(const TreeSource& source, const Arguments& arguments) {
+// KE-801. Where cversion is only an upper bound, a high one wastes much of what is left of the 31 bits.
+std::int64_t counter_to_dump(const Visited& node, const SourceServer& server) {
+  if (server.has_exact_counters) {
+    return history::counter_of(node.stat);
+  }
+  const auto bound = static_cast<std::uint32_t>(node.stat.cversion);
+  if (bound >= 1U << 30U) {
+    report("dump", fmt::format("warning: the sequence counter of {} may be {}, and Quorate's end at {}. {}",
+                               excerpt(node.path), bound, INT32_MAX, dump::exact_counter_advice));
+  }
+  return bound;
+}
+
+zk::Result<void> write_records(const TreeSource& source, const SourceServer& server, const Arguments& arguments) {
   const WalkOptions options{
       .with_data = true, .with_acl = !arguments.no_acl, .skip = arguments.target.chroot().empty() ? "/zookeeper" : ""};
   const std::size_t prefix = arguments.path == "/" ? 0 : arguments.path.size();
   bool has_discovery = false;
+  bool warns_of_versions = server.serves_clickhouse && !arguments.keep_stats;
   return source.walk(arguments.path, options, [&](const Visited& node) -> zk::Result<void> {
     // A /keeper that no write created describes the server. A copy would announce extensions that another one lacks.
     const bool is_keeper = node.path == "/keeper";
@@ -34,9 +51,18 @@ zk::Result<void> write_records(const TreeSource& source, const Arguments& argume
       return zk::error(zk::Code::no_auth,
                        node.path + ": reading the whole ACL needs the admin permission; use --auth or --no-acl");
     }
+    if (node.stat.version != 0 && std::exchange(warns_of_versions, false)) {
+      report("dump",
+             "warning: this dump has no data versions, which ClickHouse relies on; to move its znodes, use "
+             "--keep-stats with dump and load");
+    }
+    const dump::DumpedStat stat{
+        .version = node.stat.version, .czxid = node.stat.czxid, .ctime = node.stat.ctime, .mtime = node.stat.mtime};
     // Unless a child was deleted, a load arrives at the same counter by creating the children.
-    const std::int32_t counter = history::counter_of(node.stat);
+    const std::int64_t counter = counter_to_dump(node, server);
     const std::int32_t listed = node.stat.num_children - (node.path == "/" && !options.skip.empty() ? 1 : 0);
+    // Keeper's root counts /keeper as a child, which a load does not create.
+    const bool is_implied = counter <= listed && (server.has_exact_counters || node.path != "/");
     const dump::DumpedZnode znode{.path = node.depth == 0 ? "/" : node.path.substr(prefix),
                                   .data = node.data.bytes,
                                   .is_null = node.data.is_null,
@@ -44,7 +70,8 @@ zk::Result<void> write_records(const TreeSource& source, const Arguments& argume
                                   .is_ephemeral = node.stat.ephemeral_owner != 0,
                                   .is_container = node.is_container,
                                   .ttl_ms = node.ttl_ms,
-                                  .counter = counter > listed ? counter : 0};
+                                  .counter = is_implied ? 0 : counter,
+                                  .stat = arguments.keep_stats ? std::optional(stat) : std::nullopt};
     return write_stdout(fmt::format("{}\n{}", znode.path == "/" ? dump::dump_header : ",", dump::dump_record(znode)));
   });
 }
@@ -52,11 +79,22 @@ zk::Result<void> write_records(const TreeSource& source, const Arguments& argume
 }  // namespace
 
 zk::Result<void> run_dump(const TreeSource& source, const Arguments& arguments) {
+  zk::Result<SourceServer> server = SourceServer{.has_exact_counters = true};  // Only Quorate has a past, or backups.
+  if (zk::Client* const client = source.live()) {
+    // A move must not miss the last writes because this server lags.
+    if (zk::Result<void> synced = arguments.keep_stats ? client->sync("/") : zk::Result<void>(); !synced) {
+      return synced;
+    }
+    server = identify_source(*client, arguments.target);
+  }
+  if (!server) {
+    return std::unexpected(server.error());
+  }
   std::optional<ProgressLine> progress;
   if (!stdout_is_terminal()) {  // There the dump itself shows it, and its last line is not finished.
     progress.emplace("dump");
   }
-  const zk::Result<void> walked = write_records(source, arguments);
+  const zk::Result<void> walked = write_records(source, *server, arguments);
   return walked ? write_stdout(fmt::format("\n{}\n", dump::dump_trailer)) : walked;
 }
 

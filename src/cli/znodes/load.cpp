@@ -41,6 +41,8 @@ zk::Result<dump::DumpImages> read_dump(const Arguments& arguments, std::size_t r
     images = dump::read_images(next_piece, {.root = arguments.path,
                                             .with_acls = !arguments.no_acl,
                                             .checks_hashes = !arguments.raw_acl,
+                                            .with_counters = !arguments.no_counters,
+                                            .with_stats = arguments.keep_stats,
                                             .request_bytes_max = request_bytes_max});
   } catch (const std::bad_alloc&) {
     images = zk::error(zk::Code::bad_arguments, "the dump does not fit into memory; dump and load smaller subtrees");
@@ -49,7 +51,18 @@ zk::Result<dump::DumpImages> read_dump(const Arguments& arguments, std::size_t r
   if (images && !images->not_a_hash.empty()) {
     return zk::error(zk::Code::bad_arguments, images->not_a_hash + ". To copy it as it is, use --raw-acl");
   }
+  if (images && images->has_stats && !arguments.keep_stats) {
+    report("load", "warning: the dump's versions and times are ignored without --keep-stats");
+  }
   return images;
+}
+
+subtree::ImportOptions load_options_of(const Arguments& arguments) {
+  using enum subtree::Existing;
+  const subtree::Existing existing = arguments.overwrite ? overwritten : equal_or_blank;
+  return {.destination = {.existing = arguments.keep_stats ? only_root : existing, .creates_parents = true},
+          .with_counters = !arguments.no_counters,
+          .keeps_stats = arguments.keep_stats};
 }
 
 }  // namespace
@@ -85,16 +98,14 @@ zk::Result<void> run_load(zk::Client& client, const Arguments& arguments) {
     images ? print_load_counts("load", arguments.path, arguments.json, {}, images->skipped_ephemerals) : void();
     return outcome_of(images);
   }
-  const subtree::Existing existing =
-      arguments.overwrite ? subtree::Existing::overwritten : subtree::Existing::equal_or_blank;
-  subtree::Import import(
-      runner.context(), std::move(images->znodes),
-      {.destination = {.existing = existing, .creates_parents = true}, .with_counters = !arguments.no_counters});
+  subtree::Import import(runner.context(), std::move(images->znodes), load_options_of(arguments));
   result = prepare();  // Reading may have taken long.
   result = result ? runner.run<void>([&import](auto done) { import.prepare(std::move(done)); }) : result;
   result = result ? runner.run<void>([&import](auto done) { import.write(std::move(done)); }) : result;
   if (result) {
     print_load_counts("load", arguments.path, arguments.json, import.counts(), images->skipped_ephemerals);
+  } else if (import.has_written() && arguments.keep_stats) {
+    report("load", "the subtree may be partly loaded; remove the cause below, delete what was loaded, and load again");
   } else if (import.has_written()) {
     report("load", "the subtree may be partly loaded; remove the cause below and load again with --overwrite");
   }

@@ -1,0 +1,58 @@
+#include "cli/znodes/source_server.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/text.hpp"
+#include "cli/connect/four_letter_word.hpp"
+#include "cli/znodes/operation_runner.hpp"
+#include "client/io/tls_connector.hpp"
+
+namespace quorate::cli::znodes {
+namespace {
+
+// The first answer to `srvr` that names a version, or nothing. The znodes cannot identify ZooKeeper, because a Keeper
+// that was converted from it has /zookeeper too.
+std::string version_report_of(const ClusterTarget& target) {
+  const auto tls = client::TlsConnector::open(target.client_options().tls);
+  if (!tls) {
+    return "";
+  }
+  const std::string hosts = target.hosts();
+  for (const std::string_view name : split_nonempty(hosts, ',')) {
+    for (const client::Destination& server :
+         client::resolve_servers(name, *tls).value_or(std::vector<client::Destination>())) {
+      if (std::string answer = ask_word(server, "srvr"); answer.contains(" version: ")) {
+        return answer;
+      }
+    }
+  }
+  return "";
+}
+
+}  // namespace
+
+zk::Result<SourceServer> identify_source(zk::Client& client, const ClusterTarget& target) {
+  OperationRunner runner(client, "dump");
+  subtree::Context& context = runner.context();
+  const zk::Result<client::ServerFacts> facts = runner.run<client::ServerFacts>([&context](auto done) {
+    context.read<client::ServerFacts>([&context](auto attempt) { context.scope().server_facts(std::move(attempt)); },
+                                      std::move(done));
+  });
+  if (!facts) {
+    return std::unexpected(facts.error());
+  }
+  const std::optional<zk::Stat> keeper = client.exists("/keeper").value_or(std::nullopt);
+  const bool has_discovery = keeper && keeper->czxid == 0;  // No write has created it.
+  if (facts->has_counters || has_discovery) {
+    return SourceServer{.has_exact_counters = facts->has_counters, .serves_clickhouse = has_discovery};
+  }
+  const std::string answer = version_report_of(target);
+  return SourceServer{.has_exact_counters = answer.starts_with("Zookeeper version: "),
+                      .serves_clickhouse = answer.starts_with("ClickHouse Keeper")};
+}
+
+}  // namespace quorate::cli::znodes

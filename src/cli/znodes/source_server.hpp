@@ -1,0 +1,19 @@
+#pragma once
+
+#include <quorate/client.hpp>
+
+#include "cli/connect/cluster_target.hpp"
+
+namespace quorate::cli::znodes {
+
+// What a dump has to know about the server that it reads (KE-801).
+struct SourceServer {
+  // It has shown that it is Quorate or ZooKeeper, whose sequence counters follow from a Stat.
+  bool has_exact_counters = false;
+  bool serves_clickhouse = false;  // It is ClickHouse Keeper, or offers Keeper's extensions.
+};
+
+// Errors: those of the client.
+[[nodiscard]] zk::Result<SourceServer> identify_source(zk::Client& client, const ClusterTarget& target);
+
+}  // namespace quorate::cli::znodes
