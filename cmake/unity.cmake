@@ -63,7 +63,7 @@ set(QUORATE_THIRD
   paxos/describe node/writes/stream_intake_test sim/history/register_steps sim/storage_tests/storage_snapshots_test
   tree/watches/watch_model_test formats/disk/snapshot_format)
 set(QUORATE_APART
-  formats/entry/batch_test
+  formats/entry/batch_test sim/storage_tests/host_rules_test
   sim/history/causal_events sim/history/history_core sim/history/linearizability sim/storage_tests/storage_anew_test
   sim/storage_tests/storage_damage_test sim/storage_tests/storage_repair_test sim/storage_tests/storage_space_test
   sim/storage_tests/storage_transfer_test tree/watches/watch_table_test formats/entry/batch wire/entry/command)

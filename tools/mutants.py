@@ -38,6 +38,7 @@ TESTS = {
     "replica": ("replica_test", {"tables": "*"}),
     "tree": ("tree_test", {"tables": "*"}),
     "storage": ("sim_test", {"tables": "Storage*"}),
+    "host": ("sim_test", {"tables": "HostRules*"}),
     "journal": ("sim_test", {"tables": "StorageJournal*"}),
     "paxos": ("paxos_test", {"tables": "*"}),
     "history": ("history_test", {"tables": "*"}),
@@ -45,8 +46,8 @@ TESTS = {
     "migrate": ("migrate_test", {"tables": "*"}),
     "client": ("client_test", {"tables": "LockTest.*:SemaphoreTest.*:QueueTest.*:FeedTest.*"}),
 }
-# Modules that are judged by the tests of others, or by the simulator alone.
-JUDGED_BY = {"node": {"node", "replica"}, "wire": {"replica"}, "host": set()}
+# Modules that are judged by the tests of others.
+JUDGED_BY = {"node": {"node", "replica"}, "wire": {"replica"}}
 # Which program of the simulator meets a mutant: the first of these whose files are all that it breaks, else the whole replica.
 PROGRAMS = [
     (re.compile(r"src/(raft/|node/common/pump\.)"), []),  # The registers need no more.
@@ -88,7 +89,7 @@ class Mutant:
         program = next(options for room, options in PROGRAMS if all(room.match(file) for file in self.files()))
         if re.search(r"R-12[4-6]", self.rule):  # The registers have the same disks, and longer logs between snapshots.
             return DAMAGE_OPTIONS
-        return [*program, *DAMAGE_OPTIONS] if "R-127" in self.rule else program
+        return [*program, *DAMAGE_OPTIONS] if re.search(r"R-[17]27", self.rule) else program
 
     def simulator(self):
         """Versions differ only where a binary knows more than the first feature level."""
