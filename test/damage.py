@@ -353,6 +353,11 @@ def main():
              for many in (True, False)]
     if options.older:
         todo = [("beside older members", beside_older_members)]
+    run_together(options, todo)
+
+
+def run_together(options, todo):
+    """Each item is a name, a case and its further arguments."""
     report = cases.Report(options.only)
     # The harness installs its signal handler on the first thread that makes a server.
     servers.tested(options).destroy()

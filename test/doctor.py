@@ -17,7 +17,7 @@ import up
 from console_api import digest_entry
 from harness import cases, certificates, protocol, servers, waiting, web
 from harness.cases import check, same
-from harness.cluster import Cluster, running
+from harness.cluster import Cluster, running, synced
 from harness.full_disk import FullDisk, may_mount
 from harness.machine import SYNC_HANGS, SYNC_WORKS, Machine
 from harness.segments import flip_a_bit, newest_segment
@@ -350,6 +350,19 @@ def a_damaged_member(options):
         for member in cluster.followers(damaged):
             member.launch()
         finds(options, damaged, "damaged_data", "warning", "has repaired it", on=[damaged.number])
+        same(protocol.opened(cluster.leader().port).create("/lost-everywhere").error, 0, "a create")
+        for member in cluster:
+            synced(member).close()
+        for member in cluster:
+            member.stop()
+        for member in cluster:
+            flip_a_bit(newest_segment(member), newest_segment(member).read_bytes().index(b"/lost-everywhere"))
+            member.launch()
+        finds(options, damaged, "incomplete_log", "critical", "waiting for the operator", on=[damaged.number])
+        subprocess.run([options.quorate, "repair", damaged.data, "--accept-loss", "--yes"], check=True,
+                       capture_output=True)
+        finds(options, damaged, "accepted_loss", "warning", "later writes are lost", on=[damaged.number])
+        check(all(each["id"] != "damaged_data" for each in findings_of(options, damaged)), "a loss counts as a repair")
 
 
 def every_finding_is_provoked():

@@ -211,6 +211,19 @@ void list_certificates(const Metrics& metrics, List& list) {
   }
 }
 
+void list_repairs(const host::RepairStats& repairs, List& list) {
+  list.counter("damage_found", repairs.found, "Faults found in files or in memory, at the start or by scrubbing.");
+  list.counter("damage_repaired", repairs.repaired, "Those of them that the server has repaired.");
+  list.gauge("log_incomplete", repairs.wait.empty() ? 0 : 1,
+             "1 while the log lacks entries after damage, and this server needs the others to repair it.");
+  list.gauge("loss_accepted", repairs.accepted_loss.empty() ? 0 : 1,
+             "1 for a day after this server has gone on from an accepted loss, which is not counted as a repair.");
+  list.counter("scrub_passes", repairs.file_passes, "Times that all files of the data directory were reread.");
+  list.counter("scrub_bytes", repairs.file_bytes, "Bytes reread in those passes.");
+  list.counter("scrub_tree_checks", repairs.state_checks,
+               "Times that the tree was compared with its digest between snapshots.");
+}
+
 // What ZooKeeper has no name for. Milliseconds are too coarse for this server: the same three in microseconds.
 void list_own(const ServerStatus& server, const Metrics* metrics, List& list) {
   list.gauge("term", raw(server.term), "The current Raft term.");
@@ -239,16 +252,7 @@ void list_own(const ServerStatus& server, const Metrics* metrics, List& list) {
     list.counter("peer_links_refused", metrics->peers.refused, "Peer connections refused in the handshake.");
     list.counter("peer_links_broken", metrics->peers.broken, "Peer connections closed because of malformed input.");
     list.counter("snapshots_failed", metrics->snapshots.failed, "Snapshots that could not be written.");
-    list.counter("damage_found", metrics->repairs.found,
-                 "Faults found in files or in memory, at the start or by scrubbing.");
-    list.counter("damage_repaired", metrics->repairs.repaired, "Those of them that the server has repaired.");
-    list.gauge("log_incomplete", metrics->repairs.wait.empty() ? 0 : 1,
-               "1 while the log lacks entries after damage, and this server needs the others to repair it.");
-    list.counter("scrub_passes", metrics->repairs.file_passes,
-                 "Times that all files of the data directory were reread.");
-    list.counter("scrub_bytes", metrics->repairs.file_bytes, "Bytes reread in those passes.");
-    list.counter("scrub_tree_checks", metrics->repairs.state_checks,
-                 "Times that the tree was compared with its digest between snapshots.");
+    list_repairs(metrics->repairs, list);
     list.counter("connections_rate_limited", metrics->clients.connections_rate_limited,
                  "Client connections refused by connectionMaxTokens.");
     list.gauge("caps", metrics->clients.caps, "Caps of quorate limit that this server enforces.");

@@ -23,6 +23,7 @@
 #include "server/process/exit_codes.hpp"
 #include "server/process/logging.hpp"
 #include "server/process/worker.hpp"
+#include "server/startup/accept_loss.hpp"
 #include "server/startup/export.hpp"
 #include "server/startup/import.hpp"
 #include "server/startup/rescue.hpp"
@@ -114,7 +115,7 @@ int run_repair(const RepairOptions& options) {
   tree::Tree tree = tree::Tree::for_loading();
   const auto report =
       options.accepts_loss
-          ? storage::accept_loss(wire::content_format, disk, paths, options.act)
+          ? server::accept_loss(disk, paths, options.act)
           : storage::repair(wire::content_format, disk, paths, server::run_in_parallel, options.act,
                             /*is_log_named=*/!options.paths.log.empty(), wire::sink_of(tree, server::run_in_parallel));
   if (!report) {
@@ -315,15 +316,15 @@ void add_repair(CLI::App& app, int& exit_code) {
   CLI::App* command =
       app.add_subcommand("repair",
                          "Give up the writes that a damaged log has lost. For a standalone server, it truncates the "
-                         "log after its last valid entry, and keeps the rest in quarantine-<n>. A cluster member "
-                         "repairs itself from the others; if none of them can supply what it lacks, --accept-loss lets "
-                         "it stop waiting. Acknowledged writes may be lost. Without --yes, only show the plan");
+                         "log after its last valid entry, and keeps the rest in quarantine-<n>. The members of a "
+                         "cluster repair each other, so start them all first. If they still wait, use --accept-loss "
+                         "on one waiting member: a new cluster goes on from its data, all sessions end, and the other "
+                         "members follow. Acknowledged writes may be lost. Without --yes, only show the plan");
   auto options = std::make_shared<RepairOptions>();
   command->add_option("directory", options->paths.data, "The data directory (dataDir)")->required();
   command->add_option("--log-dir", options->paths.log, "The log directory, if separate (dataLogDir)");
-  command->add_flag(
-      "--accept-loss", options->accepts_loss,
-      "For a cluster member, running or not: stop waiting for servers that may have the writes it has lost");
+  command->add_flag("--accept-loss", options->accepts_loss,
+                    "For a cluster member, running or not: go on without the writes that no running member has");
   command->add_flag("--yes", options->act, "Apply the repair");
   command->callback([options, &exit_code] { exit_code = run_repair(*options); });
 }

@@ -73,6 +73,9 @@ std::string body(const Deliberation& m) {
 std::string body(const ImportNote& /*m*/) {
   return "import note";
 }
+std::string body(const LossNote& /*m*/) {
+  return "loss note";
+}
 
 }  // namespace
 

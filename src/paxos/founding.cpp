@@ -11,11 +11,13 @@ std::size_t majority(const Seats& seats) {
   return seats.size() / 2 + 1;
 }
 
-std::vector<NodeId> ids_of(const std::vector<Listed>& listed) {
+// A server that has had a cluster leaves itself out, so that no other one finds the lists equal and enrols.
+std::vector<NodeId> possible_founders(const FoundingConfig& config) {
   std::vector<NodeId> ids;
-  ids.reserve(listed.size());
-  for (const Listed& server : listed) {
-    ids.push_back(server.id);
+  for (const Listed& server : config.listed) {
+    if (server.id != config.self || !config.has_had_cluster) {
+      ids.push_back(server.id);
+    }
   }
   return ids;
 }
@@ -180,7 +182,7 @@ void Founding::ask() {
 // Only what is durable is stated.
 Answer Founding::answer(std::uint64_t nonce) const {
   Answer answer{.nonce = nonce,
-                .listed = ids_of(config_.listed),
+                .listed = possible_founders(config_),
                 .enrolled = {},
                 .cluster = std::nullopt,
                 .is_told_to_found = config_.is_told_to_found,
@@ -248,6 +250,11 @@ void Founding::on(NodeId /*from*/, Incarnation /*sender*/, const ImportNote& /*n
   has_heard_of_import_ = true;
 }
 
+// The sender learns whether this server has a leader, no cluster, or the successor of its cluster.
+void Founding::on(NodeId from, Incarnation /*sender*/, const LossNote& /*note*/) {
+  send(from, answer(0));
+}
+
 // All have answered this round. They enrol on the second round in a row that finds the same servers with the same
 // incarnations: every answer of it, "I belong to no cluster" above all, was given when all of these were known to live,
 // so after the wipes that lie behind them.
@@ -255,7 +262,7 @@ void Founding::close_round() {
   is_round_closed_ = true;
   round_ends_ = after_us(now_, config_.ask_us);
   objection_ = Objection::none;
-  const std::vector<NodeId> listed = ids_of(config_.listed);
+  const std::vector<NodeId> listed = possible_founders(config_);
   const bool is_unanimous =
       std::ranges::all_of(peers_, [&](const Peer& peer) { return peer.heard->answer.listed == listed; });
   if (state_.cluster || is_doubled_ || !is_unanimous || !told().empty()) {
@@ -280,7 +287,7 @@ void Founding::close_round() {
     state_.restore.vote.reset();
     is_changed_ = true;
   }
-  if (is_restoring() || seats == state_.enrolled) {
+  if (is_restoring() || seats == state_.enrolled || config_.has_had_cluster) {
     return;
   }
   objection_ = objection_to(seats);

@@ -32,7 +32,7 @@ struct Ask {
 };
 // What it states is durable at the sender.
 struct Answer {
-  std::uint64_t nonce = 0;  // The question's. 0: nobody asked, the sender has just enrolled.
+  std::uint64_t nonce = 0;  // The question's. 0: the sender has just enrolled, or has had a LossNote.
   std::vector<NodeId> listed = {};
   Seats enrolled = {};                  // Empty: it takes part in no founding.
   std::optional<Cluster> cluster = {};  // It belongs to this one.
@@ -59,9 +59,25 @@ struct ImportNote {
   friend bool operator==(const ImportNote&, const ImportNote&) = default;
 };
 
+// What a server without a leader says about going on after a loss. host::Succession has the rules.
+struct LossNote {
+  enum class Stance : std::uint8_t {
+    waits,     // It would follow a server that has all its entries.
+    objects,   // Its lost entries hold a change of members, so going on could leave two clusters.
+    accepts,   // The operator has accepted the loss here, but only a voter can start the successor.
+    has_left,  // Its data is ready to become the successor.
+  };
+  ClusterId cluster;  // The one that has lost entries.
+  Term last_term{};   // Of the sender's last entry in that cluster.
+  Index last_index{};
+  Stance stance{};
+
+  friend bool operator==(const LossNote&, const LossNote&) = default;
+};
+
 struct FoundingMessage {
   Incarnation sender;
-  std::variant<Ask, Answer, Deliberation, ImportNote> content;
+  std::variant<Ask, Answer, Deliberation, ImportNote, LossNote> content;
 
   friend bool operator==(const FoundingMessage&, const FoundingMessage&) = default;
 };
@@ -101,6 +117,7 @@ struct FoundingConfig {
   std::int64_t restore_wait_us =
       1'000'000;                     // How long a restored server waits for all voters before a majority will do.
   std::int64_t stagger_us = 50'000;  // The founders propose in the order of their ids, to stay out of each other's way.
+  bool has_had_cluster = false;  // It votes for a restored server, but never helps to found an empty cluster.
 };
 
 enum class Standing : std::uint8_t {
@@ -203,6 +220,7 @@ class Founding {
   void on(NodeId from, Incarnation sender, const Ask& ask);
   void on(NodeId from, Incarnation sender, const Answer& answer);
   void on(NodeId from, Incarnation sender, const ImportNote& note);
+  void on(NodeId from, Incarnation sender, const LossNote& note);
   void adopt_own_cluster();
   [[nodiscard]] bool is_member(const Seat& seat) const;
   [[nodiscard]] std::vector<std::pair<NodeId, ClusterId>> told() const;

@@ -8,6 +8,12 @@
 namespace quorate::paxos {
 namespace {
 
+// The low bits of an id's first half advance by one step from a cluster to its successor.
+constexpr unsigned lineage_bits = 48;
+constexpr std::uint64_t lineage_mask = (std::uint64_t{1} << lineage_bits) - 1;
+constexpr std::uint64_t lineage_step = 0x9e37'79b9'7f4b;
+constexpr std::uint64_t generations_max = 16;
+
 bool can_vote(const RestorePeer& peer) {
   return peer.is_recent && !peer.cluster;
 }
@@ -101,6 +107,19 @@ ClusterId restored_cluster_id(const Backup& backup, std::uint64_t random) {
 
 bool is_restored_from(const ClusterId& cluster, const Backup& backup) {
   return cluster == restored_cluster_id(backup, cluster.high);
+}
+
+ClusterId successor_id(const Backup& backup, std::uint64_t random) {
+  return restored_cluster_id(backup, (random << lineage_bits) | ((backup.source.high + lineage_step) & lineage_mask));
+}
+
+bool is_successor(const ClusterId& cluster, const ClusterId& predecessor) {
+  for (std::uint64_t generation = 1; generation <= generations_max; ++generation) {
+    if (((predecessor.high + generation * lineage_step) & lineage_mask) == (cluster.high & lineage_mask)) {
+      return true;
+    }
+  }
+  return false;
 }
 
 bool continues(const ClusterId& cluster, const Backup& backup) {

@@ -30,6 +30,11 @@ struct Backup {
 [[nodiscard]] ClusterId restored_cluster_id(const Backup& backup, std::uint64_t random);
 [[nodiscard]] bool is_restored_from(const ClusterId& cluster, const Backup& backup);
 
+// The id of a cluster that goes on after `backup.source` has accepted a loss. It is a restored_cluster_id()
+// whose first half also tells a member of that cluster, or of one of its 15 predecessors, that it has been left behind.
+[[nodiscard]] ClusterId successor_id(const Backup& backup, std::uint64_t random);
+[[nodiscard]] bool is_successor(const ClusterId& cluster, const ClusterId& predecessor);
+
 // Whether a server may give up its copy of `backup` to join `cluster`, which then holds that state or a later one.
 [[nodiscard]] bool continues(const ClusterId& cluster, const Backup& backup);
 

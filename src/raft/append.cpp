@@ -314,8 +314,7 @@ void Core::review_repair() {
     return;
   }
   ensure(role() == Role::follower, "a server that repairs its log does not campaign (R-125)");
-  if (repair_.is_complete(log_.last(), commit_, configurations_.newest(), config_.self) ||
-      (repair_.has_given_up(now_) && is_repairing())) {
+  if (repair_.is_complete(log_.last(), commit_, configurations_.newest(), config_.self)) {
     if (repair_.fetch() && incoming_ && !incoming_->is_installing) {
       incoming_.reset();
     }
@@ -404,8 +403,7 @@ LogReport Core::report(std::uint64_t attempt, bool is_inquiry) const {
                 .commit = commit_,
                 .ceiling = may_vouch() ? log_.last() : LogId{.term = Term{UINT64_MAX}, .index = unknown_index},
                 .configuration = configurations_.effective_id(),
-                .is_inquiry = is_inquiry,
-                .accepts_loss = repair_.accepts_loss()};
+                .is_inquiry = is_inquiry};
   if (repair_.is_active()) {
     own.ceiling = std::max(own.ceiling, repair_.ceiling());
     own.configuration = std::max(own.configuration, repair_.configuration());

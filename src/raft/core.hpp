@@ -127,10 +127,6 @@ class Core {
   // The priority that a follower has announced to this leader. It only guides the choice of a successor.
   void set_priority_of(NodeId peer, unsigned priority);
 
-  // An operator accepts that the entries which this server has lost may be gone for good. The doubt ends once
-  // the servers that answer have nothing more to offer.
-  void accept_loss() { repair_.accept_loss(now_); }
-
   // ---- Output.
 
   // Takes what there is to do. The caller's buffers are reused.

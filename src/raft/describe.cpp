@@ -83,7 +83,7 @@ std::string body(const ReadReply& m) {
 }
 std::string body(const LogReport& m) {
   return std::string(m.is_inquiry ? "log? " : "log ") + text(m.term) + " last " + describe(m.last) + " commit " +
-         text(m.commit) + (m.ceiling > m.last ? " in doubt" : "") + (m.accepts_loss ? " loss accepted" : "");
+         text(m.commit) + (m.ceiling > m.last ? " in doubt" : "");
 }
 std::string body(const RepairRequest& m) {
   return "repair? " + text(m.term) +

@@ -311,7 +311,7 @@ void Core::become_leader() {
   lost_campaigns_ = 0;
   ++wait_doublings_;  // Until end_haste(), in case it is deposed at once.
   doubt_.reset();     // Its log is the one that counts now.
-  repair_.on_leader();
+  repair_.end_fetch();
   repair_.forget_reads();
   count_uncommitted();
   Leader leader;
@@ -359,7 +359,7 @@ Result<void> Core::follow(NodeId leader, Term term) {
   if (repair_.fetch() && incoming_ && !incoming_->is_installing) {
     incoming_.reset();  // The leader's file may differ from the peer's.
   }
-  repair_.on_leader();
+  repair_.end_fetch();
   follower.leader = leader;
   heard_ = Heard{.leader = leader, .at = now_, .is_new = true};
   follower.deadline = election_deadline();

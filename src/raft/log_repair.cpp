@@ -12,7 +12,6 @@ namespace {
 
 constexpr std::size_t strangers_max = 64;        // Of the servers that are asked without being members here.
 constexpr std::int64_t fetch_patience_max = 16;  // Election timeouts for one part.
-constexpr std::int64_t give_up_timeouts = 3;     // Without progress, before an accepted loss takes effect.
 
 // The position of `log` that an entry of `run` is known to follow.
 std::optional<LogId> find_link(const SalvagedRun& run, const Log& log, Index commit) {
@@ -125,9 +124,6 @@ void LogRepair::note(NodeId from, const LogReport& report, const StoredConfigura
   if (is_answer || !peer.has_answered) {
     peer = Peer{.report = report, .has_answered = is_answer, .heard = now};
   }
-  if (is_answer && report.accepts_loss) {
-    accept_loss(now);
-  }
   ensure(!peer.has_answered || peer.report->attempt == attempt_, "only an answer to this attempt counts (R-009)");
   if (!is_fenced_ && surveyed_ == own.id && have_all_answered(own.configuration, self)) {
     is_fenced_ = true;
@@ -228,23 +224,6 @@ void LogRepair::note_progress(Index reached, MonoTime now) {
   ensure(fetch_.has_value(), "progress is that of a fetch");
   fetch_->reached = std::max(fetch_->reached, reached);
   fetch_->deadline = after_us(now, patience_us_);
-  progressed_ = now;
-}
-
-void LogRepair::accept_loss(MonoTime now) {
-  if (is_active() && !std::exchange(accepts_loss_, true)) {
-    progressed_ = now;
-  }
-}
-
-bool LogRepair::has_given_up(MonoTime now) const {
-  ensure(is_active(), "only a repair can be given up");
-  return accepts_loss_ && elapsed_us(progressed_, now) >= give_up_timeouts * timing_.election_us;
-}
-
-void LogRepair::on_leader() {
-  accepts_loss_ = false;
-  fetch_.reset();
 }
 
 void LogRepair::begin_read(NodeId peer) {

@@ -76,13 +76,6 @@ class LogRepair {
   void note_progress(Index reached, MonoTime now);
   void end_fetch() { fetch_.reset(); }
 
-  // ---- The operator's decision. It spreads to the other servers in doubt until there is a leader.
-  void accept_loss(MonoTime now);
-  [[nodiscard]] bool accepts_loss() const { return accepts_loss_; }
-  // The loss is accepted, and nothing more has been found for a while.
-  [[nodiscard]] bool has_given_up(MonoTime now) const;
-  void on_leader();  // This server or another one.
-
   // ---- Helping others: at most one read of the disk is under way for each.
   [[nodiscard]] bool is_reading_for(NodeId peer) const;
   void begin_read(NodeId peer);
@@ -112,8 +105,6 @@ class LogRepair {
   std::optional<Fetch> fetch_;
   NodeId last_source_{};
   std::int64_t patience_us_ = 0;  // For the next part. It doubles with each fetch that falls silent.
-  MonoTime progressed_{};
-  bool accepts_loss_ = false;
   std::vector<NodeId> reading_for_;
 };
 

@@ -134,7 +134,7 @@ struct LogReport {
   LogId ceiling{};        // The highest entry that it may have acknowledged: `last`, unless it is in doubt.
   LogId configuration{};  // The newest configuration entry that it has stored.
   bool is_inquiry = false;
-  bool accepts_loss = false;  // An operator has accepted the loss there, and no leader has been elected since.
+  bool accepts_loss = false;  // Only 0.3.0 sets it. It is ignored, because a loss ends the cluster.
 
   friend bool operator==(const LogReport&, const LogReport&) = default;
 };

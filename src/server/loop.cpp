@@ -86,7 +86,7 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
            "signals are watched before clients come");
   }
   if (!config_.cluster.is_alone()) {
-    peers_ = std::make_unique<host::PeerService>(peer_options(config_), storage_.directory(), data.cluster, poller_,
+    peers_ = std::make_unique<host::PeerService>(peer_options(config_), storage_, data.cluster, poller_,
                                                  std::move(peers), replica_.node(), last_words_);
   } else {
     replica_.node().levels().set_common_level(formats::level_to_use(
@@ -461,6 +461,9 @@ void Loop::ask_to_stop() {
 Sequel Loop::sequel() const {
   if (!stop_asked_ && divergence_.remedy != host::Remedy::stop) {
     return Sequel::heal;
+  }
+  if (!stop_asked_ && storage_.loss().must_restart()) {
+    return Sequel::leave;
   }
   if (stop_asked_ || !peers_) {
     return Sequel::none;

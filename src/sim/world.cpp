@@ -147,6 +147,9 @@ Report World::run() {
   if (plan_.profile == "calm" && plan_.faults.empty() && judges_.leaders() > 1) {
     judges_.violate("I-403", "leadership changed hands, and nothing had happened");
   }
+  if (!judges_.violation() && !plan_.faults.empty()) {
+    workload_->go_on_after_loss(is_ended_, [this](std::int64_t microseconds) { run_for(microseconds); });
+  }
   return report();
 }
 
@@ -204,7 +207,7 @@ void World::heal() {
   }
   is_ended_ = nemesis_->is_beyond_repair();
   if (is_ended_ && !judges_.violation()) {
-    judge_end();
+    run_for(elections_max * plan_.knobs.timing.election_us);  // Nobody may go on without what is lost (F-004).
   }
   judge_installations(installed);
 }
@@ -291,21 +294,6 @@ void World::watch_catch_up() {
                                            raft::describe(server->core()), raft::describe(leading->core()),
                                            peer != peers.end() ? raft::describe(*peer) : "nobody"));
     }
-  }
-}
-
-// F-004: the judges have seen to it that nobody goes on without what is lost. With a majority of the identities, the
-// operator's one command must bring a leader back. Only the registers' clients can live with that.
-void World::judge_end() {
-  run_for(elections_max * plan_.knobs.timing.election_us);
-  if (judges_.violation() || nemesis_->leader() != nullptr || plan_.program != ProgramKind::registers ||
-      !nemesis_->accept_loss()) {
-    return;
-  }
-  judges_.expect_loss();
-  run_while(elections_max * plan_.knobs.timing.election_us, [this] { return nemesis_->leader() == nullptr; });
-  if (nemesis_->leader() == nullptr) {
-    judges_.violate("R-116", "the operator has accepted the loss, and nobody leads");
   }
 }
 
@@ -500,7 +488,7 @@ Report World::report() {
     count("rises of the feature level", raised_levels);
   }
   count("clusters that damage has ended", is_ended_ ? 1 : 0);
-  count("waits that only the operator could end", nemesis_->acceptances());
+  count("waits that only the operator could end", nemesis_->awaits_operator() ? 1 : 0);
   count("elections", judges_.leaders());
   count("single calls on a disk that failed", nemesis_->passing().failed_calls());
   count("logs cut back", judges_.truncations());

@@ -51,7 +51,6 @@ class World {
   [[nodiscard]] std::string why_not_converged() const;
   [[nodiscard]] std::vector<std::uint64_t> installations() const;
   void judge_installations(const std::vector<std::uint64_t>& before);
-  void judge_end();
   [[nodiscard]] std::vector<NodeId> company() const;
   void judge_answers();
   void judge_quiet();

@@ -103,7 +103,10 @@ class MemberBase {
                                                Timeout timeout = std::chrono::minutes(1));
 
   // Gives up the entries that a repair waits for. Call it only if a majority is damaged and the log says that no member
-  // has them, because acknowledged writes may be lost. Errors: `refused` unless Status::is_repairing.
+  // has them, because acknowledged writes may be lost. Once a majority of the listed members runs, a new group goes on
+  // from this member's state, and Command::index jumps past all lost ones. The others resync, also if they return
+  // later. Do not call it if a set_members() may be among the lost entries, because two groups could result. Errors:
+  // `refused` unless Status::is_repairing, and if the remains of the log show such a change.
   Result<void> accept_loss();
 
   // Does not wait for the member's thread.

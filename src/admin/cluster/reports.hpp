@@ -323,8 +323,9 @@ struct DamageReport {
   std::uint64_t repaired = 0;
   std::string latest_fault = {};
   std::string wait = {};
+  std::string accepted_loss = {};
 
-  static void fields(auto& it, auto& pass) { pass(it.found, it.repaired, it.latest_fault, it.wait); }
+  static void fields(auto& it, auto& pass) { pass(it.found, it.repaired, it.latest_fault, it.wait, it.accepted_loss); }
 };
 
 // What `quorate doctor` examines beyond the MemberReport.

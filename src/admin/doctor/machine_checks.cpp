@@ -213,6 +213,14 @@ void check_tree_limit(NodeId server, const Checkup& checkup, Diagnoses& findings
 }
 
 void check_damage(NodeId server, const DamageReport& damage, Diagnoses& findings) {
+  if (!damage.accepted_loss.empty()) {
+    findings.push_back({warning,
+                        "accepted_loss",
+                        {server},
+                        fmt::format("Server {} reports that {}.", raw(server), damage.accepted_loss),
+                        "Acknowledged writes may be gone. Have the applications check their data, and take a new "
+                        "backup. This finding ends after a day."});
+  }
   if (!damage.wait.empty()) {
     findings.push_back({critical,
                         "incomplete_log",

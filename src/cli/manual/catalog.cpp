@@ -10,6 +10,7 @@ namespace {
 // For subcommands, and for uses that the catalog's example does not show.
 constexpr auto further_examples = std::to_array<std::string_view>({
     "create -s /queue/item- job",
+    "repair /var/lib/quorate --accept-loss",
     "set -v 3 /app/config goodbye",
     "acl -R /app auth::cdrwa,world:anyone:r --auth alice:secret",
     "txn <<< $'check -v 3 /app/config\\nrm /app/old'",
@@ -80,7 +81,8 @@ constexpr auto exit_codes = std::to_array<ExitCodes>({
      "0 intact; 1 damaged without data loss; 2 invalid arguments; 3 unusable directory; 21 acknowledged writes may be "
      "missing; 23 data from a newer version; 25 state diverged"},
     {"repair",
-     "0 done, or the plan was shown; 1 nothing to repair; 2 invalid arguments; 3 unusable directory; 21 the damage "
+     "0 done, or the plan was shown; 1 nothing to repair, or the loss cannot be accepted; 2 invalid arguments; 3 "
+     "unusable directory; 21 the damage "
      "cannot be removed; 23 data from a newer version"},
     {"rescue",
      "0 done, or the plan was shown; 1 nothing to rescue, or the new directory exists; 2 invalid arguments; 3 unusable "

@@ -134,6 +134,14 @@ void pass_fields(auto& io, Is<paxos::ImportNote> auto& note) {
   io.blob(note.bytes);
 }
 
+void pass_fields(auto& io, Is<paxos::LossNote> auto& note) {
+  pass_fields(io, note.cluster);
+  io.number(note.last_term);
+  io.number(note.last_index);
+  io.number(note.stance);
+  io.require(note.stance <= paxos::LossNote::Stance::has_left);
+}
+
 void pass_fields(auto& io, Is<paxos::Deliberation> auto& deliberation);
 
 // A variant: the number of its alternative, then that one's fields.

@@ -70,6 +70,8 @@ inline constexpr std::uint16_t clock_reading_version = 4;
 inline constexpr std::uint16_t repair_version = 5;
 // The first version in which a leader announces its flushes.
 inline constexpr std::uint16_t early_commit_version = 5;
+// The first version that has the loss note among the bootstrap messages.
+inline constexpr std::uint16_t loss_note_version = 6;
 
 // One direction of one connection.
 struct FrameCounter {

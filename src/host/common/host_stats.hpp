@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/histogram.hpp"
+#include "base/ids.hpp"
 
 namespace quorate::host {
 
@@ -30,7 +31,9 @@ struct RepairStats {
   std::uint64_t file_passes = 0;
   std::uint64_t file_bytes = 0;
   std::uint64_t state_checks = 0;
-  std::string wait;  // What an incomplete log is waiting for, as a clause. Empty if the log is complete.
+  std::string wait;           // What an incomplete log is waiting for, as a clause. Empty if the log is complete.
+  std::string accepted_loss;  // How this server went on after one, for a day.
+  WallTime accepted_loss_ends{};
 
   void note_found(std::string fault) {
     ++found;

@@ -2,10 +2,8 @@
 
 #include <fmt/format.h>
 #include <utility>
-#include <vector>
 
-#include "base/text.hpp"
-#include "storage/damage/log_cut.hpp"
+#include "host/common/split_risk.hpp"
 
 namespace quorate::host {
 
@@ -13,45 +11,35 @@ namespace {
 
 constexpr std::int64_t tell_again_ms = 60'000;
 
-std::string servers_named(const std::vector<NodeId>& ids) {
-  std::string list;
-  for (const NodeId id : ids) {
-    append_item(list, std::to_string(raw(id)));
-  }
-  return (ids.size() == 1 ? "server " : "servers ") + list;
-}
-
 }  // namespace
 
-RepairWatch::RepairWatch(const StorageOptions& options, const storage::DataDirectory& directory, raft::Core& core,
-                         DiskEnvironment& environment, RepairStats& stats)
+RepairWatch::RepairWatch(const StorageOptions& options, const storage::DataDirectory& directory, const raft::Core& core,
+                         const LossWatch& loss, RepairStats& stats)
     : options_(options),
       directory_(directory),
       core_(core),
-      environment_(environment),
+      loss_(loss),
       stats_(stats),
-      loss_(directory.loss()) {}
+      is_watching_(directory.loss().has_value()) {}
 
 void RepairWatch::tick(MonoTime now) {
-  if (!loss_) {
+  if (!is_watching_ || loss_.must_restart()) {
     return;
   }
   if (!core_.repair().is_active()) {
     report_end();
     return;
   }
-  was_accepted_ = was_accepted_ || core_.repair().accepts_loss();
   stats_.wait = describe_wait();
   if (std::exchange(told_, stats_.wait) != stats_.wait || now >= tell_again_) {
     tell_again_ = after_ms(now, tell_again_ms);
-    const bool is_stuck = core_.leader() == NodeId{} && !core_.repair().fetch() && !core_.repair().accepts_loss();
+    const bool is_stuck = core_.leader() == NodeId{} && !core_.repair().fetch() && loss_.wait().empty();
     options_.logger.warning(fmt::format(
         "this server's log is incomplete after damage: {}{}", stats_.wait,
         is_stuck
             ? fmt::format(". If no other server will come, see what going on would lose: {}", options_.accept_command)
             : ""));
   }
-  look_for_acceptance();
 }
 
 std::string RepairWatch::describe_wait() const {
@@ -59,6 +47,9 @@ std::string RepairWatch::describe_wait() const {
   const NodeId source = core_.leader() != NodeId{} ? core_.leader() : wait.source;
   if (source != NodeId{}) {
     return fmt::format("fetching the missing entries from server {}", raw(source));
+  }
+  if (!loss_.wait().empty()) {
+    return loss_.wait();
   }
   if (!wait.absent.empty()) {
     return fmt::format("waiting for {}, which may have acknowledged writes that are missing here",
@@ -70,34 +61,13 @@ std::string RepairWatch::describe_wait() const {
   return "waiting for a server that has the missing entries";
 }
 
-void RepairWatch::look_for_acceptance() {
-  if (std::exchange(is_looking_, true)) {
-    return;
-  }
-  environment_.run_on(DiskThread::scrub, [this, loss = *loss_] {
-    environment_.run_on_loop([this, is_accepted = storage::is_accepted(directory_, loss)] {
-      is_looking_ = false;
-      if (is_accepted) {
-        core_.accept_loss();
-      }
-    });
-  });
-}
-
 void RepairWatch::report_end() {
-  const Index last = core_.log().last().index;
-  if (was_accepted_) {
-    options_.logger.warning(fmt::format(
-        "the loss was accepted: this server votes again, with a log that ends at entry {}. Later writes may be lost",
-        raw(last)));
-  } else {
-    options_.logger.info(
-        fmt::format("the log is repaired up to entry {}, and this server votes again. The damaged files are kept in {}",
-                    raw(last), directory_.salvage_directory()));
-  }
+  options_.logger.info(
+      fmt::format("the log is repaired up to entry {}, and this server votes again. The damaged files are kept in {}",
+                  raw(core_.log().last().index), directory_.salvage_directory()));
   ++stats_.repaired;
   stats_.wait.clear();
-  loss_.reset();
+  is_watching_ = false;
 }
 
 }  // namespace quorate::host

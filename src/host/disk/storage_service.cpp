@@ -17,7 +17,8 @@ StorageService::StorageService(StorageOptions options, std::unique_ptr<storage::
       snapshotter_(options_, *directory_, node, environment, findings.snapshots),
       marks_(*directory_, *wal_, environment),
       repairs_(findings.repairs),
-      repair_watch_(options_, *directory_, node.core(), environment, repairs_),
+      loss_watch_(options_, *directory_, node.core(), environment, repairs_),
+      repair_watch_(options_, *directory_, node.core(), loss_watch_, repairs_),
       file_scrubber_(options_, {*directory_, *wal_, log_, snapshotter_, node}, environment, repairs_),
       state_scrubber_(options_, node, environment, repairs_) {
   if (options_.has_peers) {
@@ -73,6 +74,7 @@ void StorageService::end_turn(bool is_idle) {
 void StorageService::tick(MonoTime now) {
   log_.tick();
   marks_.tick();
+  loss_watch_.tick(now);
   repair_watch_.tick(now);
   file_scrubber_.tick(now);
   if (catch_up_) {

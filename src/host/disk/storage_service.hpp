@@ -14,6 +14,7 @@
 #include "host/disk/disk_environment.hpp"
 #include "host/disk/file_scrubber.hpp"
 #include "host/disk/log_writer.hpp"
+#include "host/disk/loss_watch.hpp"
 #include "host/disk/mark_writer.hpp"
 #include "host/disk/repair_watch.hpp"
 #include "host/disk/snapshotter.hpp"
@@ -55,6 +56,8 @@ class StorageService {
   [[nodiscard]] storage::DataDirectory& directory() { return *directory_; }
   [[nodiscard]] LogWriter& log() { return log_; }
   [[nodiscard]] Snapshotter& snapshotter() { return snapshotter_; }
+  [[nodiscard]] LossWatch& loss() { return loss_watch_; }
+  [[nodiscard]] const LossWatch& loss() const { return loss_watch_; }
   // Null on a standalone server.
   [[nodiscard]] CatchUpDesk* catch_up() { return catch_up_.get(); }
 
@@ -70,6 +73,7 @@ class StorageService {
   std::unique_ptr<CatchUpDesk> catch_up_;
   MarkWriter marks_;
   RepairStats repairs_;
+  LossWatch loss_watch_;
   RepairWatch repair_watch_;
   FileScrubber file_scrubber_;
   StateScrubber state_scrubber_;

@@ -70,7 +70,7 @@ Started<void> speak(const Logger& logger, FoundingDesk& desk, FoundingLane& lane
 Started<paxos::Cluster> find_cluster(const PeerOptions& options, storage::DataDirectory& directory,
                                      const paxos::FoundingState& state, std::vector<net::Listener>& listeners,
                                      const WaitHooks& hooks) {
-  if (storage::has_set_aside(directory)) {
+  if (storage::has_set_aside(directory) && !state.restore.backup) {
     options.logger.warning(
         fmt::format("{} holds data that this server has set aside, so it skips bootstrap and waits to join; to "
                     "bootstrap a new cluster, move that directory away",

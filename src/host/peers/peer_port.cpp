@@ -280,6 +280,10 @@ void PeerPort::send(NodeId to, const formats::PeerMessage& message) {
 void PeerPort::send(NodeId to, const paxos::FoundingMessage& message) {
   Neighbour* const neighbour = table_.find(to);
   Link* const link = neighbour != nullptr ? neighbour->route(formats::Lane::founding) : nullptr;
+  if (link != nullptr && link->version < formats::loss_note_version &&
+      std::holds_alternative<paxos::LossNote>(message.content)) {
+    return;
+  }
   if (link != nullptr && link->pipe.unsent_bytes() < founding_queue_bytes_max) {
     link->last_founding_message = clock_.now;
     formats::encode_founding_message(link->pipe.outgoing(), message, link->pipe.counter());

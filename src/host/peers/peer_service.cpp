@@ -1,6 +1,7 @@
 #include "host/peers/peer_service.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 #include <utility>
 #include <variant>
@@ -54,13 +55,14 @@ node::MembershipSettings membership_settings(const PeerOptions& options, const s
 
 }  // namespace
 
-PeerService::PeerService(PeerOptions options, storage::DataDirectory& directory, const paxos::Cluster& cluster,
+PeerService::PeerService(PeerOptions options, StorageService& storage, const paxos::Cluster& cluster,
                          net::Poller& poller, std::vector<net::Listener> listeners, node::Node& node,
                          LastWords& last_words)
     : options_(std::move(options)),
       node_(node),
       last_words_(last_words),
-      self_(identity_of(directory.identity())),
+      loss_(storage.loss()),
+      self_(identity_of(storage.directory().identity())),
       listed_(options_.cluster.servers),
       port_(PeerPortConfig{.self = self_,
                            .feature_level = node::MembershipManager::required_level(node),
@@ -68,16 +70,18 @@ PeerService::PeerService(PeerOptions options, storage::DataDirectory& directory,
                            .origin = {.address = node::listed_address(options_.cluster.servers, options_.node),
                                       .last_index = node.core().log().last().index,
                                       .is_bound = !options_.cluster.listens_everywhere,
-                                      .is_copy = directory.is_copy()},
+                                      .is_copy = storage.directory().is_copy()},
                            .incumbent_of = [this](NodeId id) { return membership_.incumbent_of(id); },
                            .listed = options_.reconfig_enabled ? std::vector<NodeId>()
                                                                : node::listed_ids(options_.cluster.servers),
                            .security = options_.security,
                            .logger = options_.logger},
             poller, std::move(listeners)),
-      founding_(options_, directory, member_of(cluster)),
-      membership_(membership_settings(options_, directory), founders_configuration(cluster), node, links_),
-      pace_(options_.cluster.heartbeat_ms) {}
+      founding_(options_, storage.directory(), member_of(cluster)),
+      membership_(membership_settings(options_, storage.directory()), founders_configuration(cluster), node, links_),
+      pace_(options_.cluster.heartbeat_ms) {
+  loss_.set_listed(listed_);
+}
 
 void PeerService::receive(MonoTime now) {
   turn_ = now;
@@ -201,6 +205,7 @@ void PeerService::take_founding(MonoTime now) {
     } else if (answer != nullptr && answer->cluster->id == self_.cluster && port_.is_at_home(seat)) {
       membership_.on_found(seat);
     }
+    loss_.hear(from, message, now);
     founding_.receive(from, message);
   }
   if (!questions_.empty()) {
@@ -224,6 +229,7 @@ void PeerService::follow_server_lines(MonoTime now) {
   }
   listed_ = std::move(lines);
   membership_.set_listed(listed_);
+  loss_.set_listed(listed_);
   port_.set_listed(node::listed_ids(listed_));
   port_.flush();
 }
@@ -249,11 +255,13 @@ void PeerService::answer_founding(MonoTime now) {
     failed_ = turned.error();
     return;
   }
-  founding_.take_outgoing(answers_);
-  for (const paxos::FoundingEnvelope& answer : answers_) {
+  std::vector<paxos::FoundingEnvelope> answers;
+  founding_.take_outgoing(answers);
+  std::ranges::move(loss_.take_outgoing(), std::back_inserter(answers));
+  for (const paxos::FoundingEnvelope& answer : answers) {
     port_.send(answer.to, answer.message);
   }
-  if (!answers_.empty()) {
+  if (!answers.empty()) {
     port_.flush();
   }
 }

@@ -15,6 +15,7 @@
 #include "base/result.hpp"
 #include "formats/peer/peer_message.hpp"
 #include "host/common/peer_options.hpp"
+#include "host/disk/storage_service.hpp"
 #include "host/peers/heartbeat_pace.hpp"
 #include "host/peers/last_words.hpp"
 #include "host/peers/peer_port.hpp"
@@ -23,15 +24,14 @@
 #include "net/poller.hpp"
 #include "node/membership_manager.hpp"
 #include "paxos/cluster.hpp"
-#include "storage/data_directory.hpp"
 
 namespace quorate::host {
 
 class PeerService {
  public:
   // All that is referred to outlives the desk.
-  PeerService(PeerOptions options, storage::DataDirectory& directory, const paxos::Cluster& cluster,
-              net::Poller& poller, std::vector<net::Listener> listeners, node::Node& node, LastWords& last_words);
+  PeerService(PeerOptions options, StorageService& storage, const paxos::Cluster& cluster, net::Poller& poller,
+              std::vector<net::Listener> listeners, node::Node& node, LastWords& last_words);
 
   // ---- Once a turn, in this order.
   void on_ready(const net::Ready& ready, MonoTime now) { port_.on_ready(ready, now); }
@@ -101,6 +101,7 @@ class PeerService {
   const PeerOptions options_;
   node::Node& node_;
   LastWords& last_words_;
+  LossWatch& loss_;
   const formats::PeerIdentity self_;
   std::vector<formats::ServerLine> listed_;  // The server lines in force.
   std::optional<MonoTime> unlisted_since_;
@@ -122,7 +123,6 @@ class PeerService {
   std::vector<LinkEvent> events_;
   std::vector<PeerPort::Received> messages_;
   std::vector<PeerPort::FoundingReceived> questions_;
-  std::vector<paxos::FoundingEnvelope> answers_;
 };
 
 }  // namespace quorate::host

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "formats/server_line.hpp"
+#include "host/disk/loss_files.hpp"
 #include "storage/founding_file.hpp"
 
 namespace quorate::host {
@@ -15,13 +16,14 @@ paxos::Incarnation incarnation_of(const storage::Identity& identity) {
   return {.high = identity.incarnation_high, .low = identity.incarnation_low};
 }
 
-// Who has set data aside belonged to a cluster, and must not help to found another one: it is as one that is
-// not listed, which can only join. So is a server whose cluster starts from an import.
+// A server that has set data aside must not help to found an empty cluster. One whose first cluster is to start
+// from an import is as one that is not listed, which can only join.
 paxos::FoundingConfig founding_config(const PeerOptions& options, const storage::DataDirectory& directory,
                                       bool has_imported, bool is_restored) {
   const storage::Identity& identity = directory.identity();
-  const bool may_found = !storage::has_set_aside(directory) && !has_imported;
   paxos::FoundingConfig made;
+  made.has_had_cluster = storage::has_set_aside(directory);
+  const bool may_found = !made.has_had_cluster && !has_imported;
   made.self = identity.node;
   made.incarnation = incarnation_of(identity);
   // A restored snapshot names its cluster already.
@@ -30,7 +32,7 @@ paxos::FoundingConfig founding_config(const PeerOptions& options, const storage:
   made.is_told_to_found = may_found && options.cluster.is_told_to_found;
   for (const formats::ServerLine& line : options.cluster.servers) {
     const NodeId id = node_id(line.id);
-    if (!line.observer && (may_found || id != options.node)) {
+    if (!line.observer && (may_found || made.has_had_cluster || id != options.node)) {
       made.listed.push_back(paxos::Listed{.id = id, .address = formats::canonical_value(line)});
     }
   }
@@ -42,6 +44,7 @@ paxos::FoundingConfig founding_config(const PeerOptions& options, const storage:
 FoundingDesk::FoundingDesk(const PeerOptions& options, storage::DataDirectory& directory,
                            const paxos::FoundingState& state)
     : directory_(directory),
+      source_(state.restore.backup ? std::optional(state.restore.backup->source) : std::nullopt),
       import_(options.read_import ? options.read_import(directory) : ImportDecision{}),
       founding_{founding_config(options, directory, import_.has_imported, state.restore.backup.has_value()), state,
                 Prng(options.random())} {}
@@ -52,6 +55,21 @@ void FoundingDesk::receive(NodeId from, const paxos::FoundingMessage& message) {
     outgoing_.push_back(
         {.to = from,
          .message = {.sender = incarnation_of(directory_.identity()), .content = paxos::ImportNote{*bytes}}});
+  }
+  if (const auto* note = std::get_if<paxos::LossNote>(&message.content); note != nullptr && note->cluster == source_) {
+    announce_departure(from);
+  }
+}
+
+// The member repeats its note every second, so a read that fails is repeated too.
+void FoundingDesk::announce_departure(NodeId to) {
+  const auto departure = read_departure(directory_.disk(), directory_.paths().data).value_or(std::nullopt);
+  if (departure && departure->cluster == source_) {
+    const paxos::LossNote note{.cluster = departure->cluster,
+                               .last_term = departure->last.term,
+                               .last_index = departure->last.index,
+                               .stance = paxos::LossNote::Stance::has_left};
+    outgoing_.push_back({.to = to, .message = {.sender = incarnation_of(directory_.identity()), .content = note}});
   }
 }
 

@@ -4,6 +4,7 @@
 // docs/internals/founding.md): drives paxos::Founding over the data directory. Messages are handed in and out, so that
 // it does not matter what carries them.
 
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -37,7 +38,10 @@ class FoundingDesk {
   void set_led(bool is_led) { founding_.set_led(is_led); }
 
  private:
+  void announce_departure(NodeId to);
+
   storage::DataDirectory& directory_;
+  std::optional<paxos::ClusterId> source_;  // The cluster that a restored directory has its data from.
   ImportDecision import_;
   paxos::Founding founding_;
   paxos::FoundingOutput output_;

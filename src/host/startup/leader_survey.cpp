@@ -40,7 +40,8 @@ void LeaderSurvey::hear(NodeId from, const paxos::FoundingMessage& message, Mono
     }
   }
   if (answer == nullptr || !answer->is_led || !answer->cluster ||
-      (cluster_ != paxos::ClusterId{} && !paxos::may_be(cluster_, answer->cluster->id))) {
+      (cluster_ != paxos::ClusterId{} && !paxos::may_be(cluster_, answer->cluster->id) &&
+       !paxos::is_successor(answer->cluster->id, cluster_))) {
     return;
   }
   if (!is_known_ || after_ms(led_last_, election_ms_) < now) {

@@ -7,6 +7,7 @@
 #include "base/text.hpp"
 #include "formats/entry/configuration.hpp"
 #include "host/startup/cluster_record.hpp"
+#include "host/startup/departure_stage.hpp"
 #include "host/startup/divergence_mark.hpp"
 #include "host/startup/log_opening.hpp"
 #include "host/startup/restored_directory.hpp"
@@ -360,7 +361,9 @@ std::optional<StartFailure> predict_refusal(const StartOptions& options, storage
   return role ? std::optional(start_failure_of(*role)) : std::nullopt;
 }
 
-Started<OpenedData> open_data(const StartOptions& options, storage::Disk& disk, StartEnvironment& environment) {
+namespace {
+
+Started<OpenedData> open_as_found(const StartOptions& options, storage::Disk& disk, StartEnvironment& environment) {
   if (std::optional<std::string> words = find_divergence(disk, options.paths.data)) {
     return start_failure(diverged, std::move(*words));
   }
@@ -402,6 +405,27 @@ Started<OpenedData> open_data(const StartOptions& options, storage::Disk& disk, 
     return opened;
   }
   return begin_anew(options, opened.error(), std::move(*directory), environment);
+}
+
+}  // namespace
+
+Started<OpenedData> open_data(const StartOptions& options, storage::Disk& disk, StartEnvironment& environment) {
+  for (DepartureStage departure(options, disk, environment);;) {
+    if (const Result<void> left = departure.leave(); !left) {
+      return failed(left.error());
+    }
+    Started<OpenedData> opened = open_as_found(options, disk, environment);
+    if (!opened) {
+      return opened;
+    }
+    if (!departure.must_found(*opened)) {
+      departure.report(*opened);
+      return opened;
+    }
+    if (const Result<void> founded = departure.found(std::move(*opened)); !founded) {
+      return failed(founded.error());
+    }
+  }
 }
 
 }  // namespace quorate::host

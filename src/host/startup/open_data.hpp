@@ -7,25 +7,14 @@
 // it knows that this version may continue the data.
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 
 #include "base/executor.hpp"
-#include "host/disk/storage_options.hpp"
+#include "host/startup/opened_data.hpp"
 #include "host/startup/start_options.hpp"
 #include "node/common/node_types.hpp"
 
 namespace quorate::host {
-
-// All that a StorageService and a Node need. The application's state went where StartEnvironment::recover() put it.
-struct OpenedData {
-  std::unique_ptr<storage::DataDirectory> directory;
-  std::unique_ptr<storage::Wal> wal;
-  node::StoredLog stored;
-  paxos::Cluster cluster;  // That this server belongs to.
-  StartFindings findings;
-  bool is_sole_voter = false;
-};
 
 // Opens or creates the directory, reads snapshot and log back, and continues the log. A member of a cluster whose data
 // is damaged goes on with what is intact, and leaves the rest to the core's repair. If it cannot, or has

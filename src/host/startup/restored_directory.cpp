@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "storage/founding_file.hpp"
+#include "storage/snapshots.hpp"
 
 namespace quorate::host {
 
@@ -37,7 +38,52 @@ Result<void> give_up_backup(const Logger& logger, storage::DataDirectory& direct
   return emptied ? storage::write_founding(directory, {.enrolled = {}, .decree = {}, .cluster = cluster}) : emptied;
 }
 
+Result<void> write_first_snapshot(storage::DataDirectory& directory, node::Node& node,
+                                  const formats::SnapshotHeader& header) {
+  constexpr std::size_t items_a_step = 64;
+  storage::SnapshotWriter writer(directory, header);
+  node.begin_snapshot([&writer](ByteView item) { writer.add(item); });
+  for (bool is_written = false; !is_written;) {
+    is_written = node.application().step_snapshot(items_a_step);
+    if (!node.application().is_intact()) {
+      return failure(ErrorCode::refused, "the state is not intact");
+    }
+    if (is_written) {
+      writer.end();
+    }
+    while (is_written || !writer.has_room()) {
+      const Result<bool> more = writer.work();
+      if (!more) {
+        return std::unexpected(more.error());
+      }
+      if (!*more) {
+        break;
+      }
+    }
+  }
+  return {};
+}
+
 }  // namespace
+
+Result<void> write_restored(const formats::ContentFormat& format, storage::Disk& disk, const std::string& path,
+                            node::Node& node, const formats::SnapshotHeader& header, const paxos::Backup& backup) {
+  const raft::Member& voter = header.configuration.members.front();
+  const storage::Identity identity{.cluster_high = header.cluster_high,
+                                   .cluster_low = header.cluster_low,
+                                   .node = voter.id,
+                                   .incarnation_high = voter.incarnation_high,
+                                   .incarnation_low = voter.incarnation_low};
+  auto directory = storage::DataDirectory::open(format, disk, storage::Paths{.data = path, .log = {}}, identity);
+  if (!directory) {
+    return std::unexpected(directory.error());
+  }
+  if (Result<void> written = write_first_snapshot(*directory, node, header); !written) {
+    return written;
+  }
+  return storage::write_founding(*directory,
+                                 {.enrolled = {}, .decree = {}, .cluster = {}, .restore = {.backup = backup}});
+}
 
 Started<void> finish_restore(const StartOptions& options, storage::DataDirectory& directory,
                              const paxos::FoundingState& state, StartEnvironment& environment) {

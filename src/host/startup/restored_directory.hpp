@@ -1,13 +1,20 @@
 #pragma once
 
-// The stage of a start that settles what becomes of a directory that `quorate restore` or `quorate rescue` has written
-// . paxos/restore.hpp has the rules.
+// The directory that a restore, a rescue or an accepted loss writes, and the stage of a start that settles what becomes
+// of it. paxos/restore.hpp has the rules.
+
+#include <string>
 
 #include "host/startup/start_options.hpp"
 #include "paxos/founding.hpp"
 #include "storage/data_directory.hpp"
 
 namespace quorate::host {
+
+// Writes a new data directory at `path` with the state of `node`, for the cluster and the voter that `header` names.
+// The bootstrap record comes last. Errors: the disk's.
+Result<void> write_restored(const formats::ContentFormat& format, storage::Disk& disk, const std::string& path,
+                            node::Node& node, const formats::SnapshotHeader& header, const paxos::Backup& backup);
 
 // `state` is the directory's bootstrap record, and holds a backup. Waits until the listed voters have chosen this copy,
 // or a cluster has admitted this server. Afterwards the directory is that of a new cluster's only voter, or an empty

@@ -8,6 +8,7 @@
 #include "host/common/cluster_options.hpp"
 #include "host/common/logger.hpp"
 #include "host/startup/start_failure.hpp"
+#include "node/rescue.hpp"
 #include "paxos/founding.hpp"
 #include "storage/recovery.hpp"
 
@@ -40,6 +41,10 @@ class StartEnvironment {
   virtual std::optional<Result<storage::Recovery>> recover(storage::DataDirectory& directory) = 0;
   // Whether the log cannot stand alone, because the cluster began with a snapshot.
   [[nodiscard]] virtual bool needs_snapshot(const storage::DataDirectory& /*directory*/) const { return false; }
+  // Applies `stored` to the state of the last recover(), and passes the result to `write`. Errors: those of
+  // `write`; refused if no cluster can start from that state.
+  virtual Result<void> rescue(node::StoredLog stored, const node::NewCluster& cluster,
+                              const node::WriteFirstSnapshot& write) = 0;
 
   // Joins or founds a cluster, and records that durably in the directory.
   virtual Started<paxos::Cluster> find_cluster(storage::DataDirectory& directory,

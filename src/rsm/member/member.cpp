@@ -111,10 +111,16 @@ Result<void> MemberBase::read_state_async(Callback<const StateMachine*> done, Ti
 }
 
 Result<void> MemberBase::accept_loss() {
-  if (!status().is_repairing) {
+  Shared& shared = runner_->shared();
+  const std::scoped_lock lock(shared.mutex);
+  if (!shared.status.is_repairing) {
     return error(Code::refused, "this member is not waiting for lost entries");
   }
-  runner_->shared().accepts_loss = true;
+  if (shared.loss_refusal) {
+    return error(Code::refused, "going on could leave two groups: " + *shared.loss_refusal +
+                                    ". Open the absent members, or list the group's real members in Options::members");
+  }
+  shared.accepts_loss = true;
   return {};
 }
 

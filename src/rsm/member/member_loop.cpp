@@ -36,14 +36,14 @@ MemberLoop::MemberLoop(const Settings& settings, Factory make, OpenedMember open
                std::move(opened.data.stored), Prng(host::true_random())),
       storage_(settings.storage, std::move(opened.data.directory), std::move(opened.data.wal), opened.data.findings,
                node_, inbox_),
-      peers_(settings.peers, storage_.directory(), opened.data.cluster, poller_, std::move(opened.listeners), node_,
-             last_words_) {
+      peers_(settings.peers, storage_, opened.data.cluster, poller_, std::move(opened.listeners), node_, last_words_) {
   ensure(poller_.add(inbox_.waker().number(), net::Interest::input_level, make_tag(host::TagKind::inbox)) &&
              poller_.add(shared_.waker.number(), net::Interest::input_level, make_tag(host::TagKind::signals)),
          "a new poller watches two more descriptors");
 }
 
 Result<MemberLoop::Sequel> MemberLoop::run() {
+  publish_refusal();
   std::optional<Result<Sequel>> end;
   while (!(end = find_end())) {
     turn();
@@ -57,7 +57,7 @@ Result<MemberLoop::Sequel> MemberLoop::run() {
   }
   {
     const std::scoped_lock lock(shared_.mutex);
-    shared_.status.is_serving = shared_.status.is_voter = false;
+    shared_.status.is_serving = shared_.status.is_voter = shared_.status.is_repairing = false;
     shared_.status.failure = *end ? std::nullopt : std::optional(end->error());
   }
   machine_.calls().abandon(!*end                   ? "the member has stopped: " + end->error().message
@@ -76,6 +76,9 @@ std::optional<Result<MemberLoop::Sequel>> MemberLoop::find_end() {
   }
   if (shared_.must_stop) {
     return Sequel::stop;
+  }
+  if (storage_.loss().must_restart()) {
+    return Sequel::start_again;
   }
   if (peers_.must_begin_anew()) {
     return Sequel::begin_anew;
@@ -207,6 +210,12 @@ void MemberLoop::publish() {
   }
 }
 
+void MemberLoop::publish_refusal() {
+  std::optional<std::string> refusal = storage_.loss().refusal();
+  const std::scoped_lock lock(shared_.mutex);
+  shared_.loss_refusal = std::move(refusal);
+}
+
 // Once a second.
 void MemberLoop::tick() {
   if (const auto loss = shared_.accepts_loss.exchange(false) ? storage_.directory().loss() : std::nullopt) {
@@ -216,6 +225,7 @@ void MemberLoop::tick() {
   }
   storage_.tick(now_);
   peers_.tick(now_);
+  publish_refusal();
 }
 
 }  // namespace quorate::rsm

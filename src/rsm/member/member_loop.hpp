@@ -7,6 +7,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "host/peers/peer_service.hpp"
@@ -23,8 +24,9 @@ struct Shared {
   net::Waker waker;  // For new calls and a stop.
   std::atomic<bool> must_stop = false;
   std::atomic<bool> accepts_loss = false;
-  mutable std::mutex mutex;  // Guards the status.
+  mutable std::mutex mutex;  // Guards the rest.
   Status status;
+  std::optional<std::string> loss_refusal;  // See host::LossWatch.
 };
 
 class MemberLoop {
@@ -46,6 +48,7 @@ class MemberLoop {
   void apply();
   void step_snapshot();
   void publish();
+  void publish_refusal();
   void tick();
   [[nodiscard]] std::optional<Result<Sequel>> find_end();
   Result<Sequel> heal(const node::Divergence& divergence);

@@ -10,6 +10,7 @@
 #include "host/peers/rejoin_stage.hpp"
 #include "host/threads/true_random.hpp"
 #include "net/clock.hpp"
+#include "rsm/machine/replicated_machine.hpp"
 #include "storage/disk_error.hpp"
 #include "storage/whole_file.hpp"
 
@@ -140,6 +141,18 @@ class MemberStart final : public host::StartEnvironment {
     opened_.state = std::make_unique<LoadedState>(make_);
     quorate::Result<storage::Recovery> recovery = storage::recover(directory, opened_.state->sink(), {});
     return opened_.state->refusal() ? std::unexpected(*opened_.state->refusal()) : std::move(recovery);
+  }
+  // Programs fence with Command::index, so the index itself jumps.
+  quorate::Result<void> rescue(node::StoredLog stored, const node::NewCluster& cluster,
+                               const node::WriteFirstSnapshot& write) override {
+    node::hand_to_rescuer(stored.log, stored.header);
+    stored.is_forming = false;
+    ReplicatedMachine machine(make_, *opened_.state, node::rescuer_config(), std::move(stored), Prng(0));
+    node::replay_alone(machine.node(), [&machine] { return machine.node().apply(1); });
+    formats::SnapshotHeader header = node::first_header(machine.node(), cluster);
+    header.point.index = Index{node::skip_numbers(raw(header.point.index), cluster)};
+    const quorate::Result<void> written = write(machine.node(), header);
+    return machine.failure() ? failure(ErrorCode::refused, *machine.failure()) : written;
   }
   host::Started<paxos::Cluster> find_cluster(storage::DataDirectory& directory,
                                              const paxos::FoundingState& state) override {

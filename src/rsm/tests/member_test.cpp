@@ -216,6 +216,31 @@ TEST_F(Group, a_member_with_a_damaged_or_lost_disk_gets_everything_back) {
   EXPECT_EQ(code_of(at(2).accept_loss()), Code::refused);
 }
 
+TEST_F(Group, indexes_jump_after_an_accepted_loss_and_the_absent_member_resyncs) {
+  const Members members = list({1, 2, 3});
+  open_all(members);
+  write_many(1, 3);
+  const std::vector<std::string> kept = lines_at(2);
+  members_.erase(2);
+  write_many(1, 5);
+  const std::uint64_t fence = at(1).status().applied;
+  members_.clear();
+  for (const auto& file : std::filesystem::directory_iterator(options(1, {}).directory / "log")) {
+    if (file.path().extension() == ".log") {
+      std::filesystem::resize_file(file, 4096);
+    }
+  }
+  open(options(1, members));
+  open(options(2, members));
+  ASSERT_TRUE(becomes_true([this] { return at(1).accept_loss().has_value(); }));
+  EXPECT_EQ(lines_at(2), kept);
+  EXPECT_GT(at(2).status().applied, fence + 1000);
+  open(options(3, members));
+  EXPECT_EQ(lines_at(3), kept);
+  write_many(3, 1);
+  EXPECT_TRUE(std::filesystem::exists(options(3, {}).directory / "damaged/identity"));
+}
+
 TEST_F(Group, a_foreign_or_damaged_directory_is_an_error_result) {
   const Options own = options(1, list({1}));
   open(own);

@@ -25,6 +25,7 @@ enum class Sequel {
   begin_anew,   // The cluster has removed it and wants another one in its place: Config::begins_anew.
   heal,         // Its state is wrong, and the next start reloads or resyncs it.
   new_lines,    // It waits for listed servers, and the server lines have changed.
+  leave,        // A loss was accepted, and the next start takes it into the cluster that goes on.
 };
 
 }  // namespace quorate::server

@@ -5,9 +5,10 @@
 #include <vector>
 
 #include "host/startup/open_data.hpp"
+#include "host/threads/true_random.hpp"
 #include "migrate/snapshot_file.hpp"
+#include "replica/survivor.hpp"
 #include "server/startup/stored_state.hpp"
-#include "server/startup/survivor.hpp"
 #include "storage/damage/verify.hpp"
 #include "storage/whole_file.hpp"
 #include "wire/disk/content_format.hpp"
@@ -75,7 +76,8 @@ Result<std::string> export_for_zookeeper(storage::Disk& disk, const storage::Pat
     return std::unexpected(usable.error());
   }
   const raft::LogId last = last_of(recovery->log.recovered);
-  Survivor state(with_tree(host::stored_log(*directory, paxos::Cluster{}, *recovery), std::move(tree)));
+  replica::Survivor state(with_tree(host::stored_log(*directory, paxos::Cluster{}, *recovery), std::move(tree)),
+                          Prng(host::true_random()));
   const std::string name = fmt::format("snapshot.{:x}", raw(state.tree().last_zxid()));
   Result<void> done = state.check_complete();
   done = done ? disk.make_directory(to) : done;

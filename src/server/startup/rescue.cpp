@@ -9,14 +9,14 @@
 
 #include "base/checksum.hpp"
 #include "host/startup/open_data.hpp"
+#include "host/startup/restored_directory.hpp"
 #include "host/threads/true_random.hpp"
 #include "paxos/restore.hpp"
+#include "replica/survivor.hpp"
 #include "server/process/worker.hpp"
 #include "server/startup/stored_state.hpp"
-#include "server/startup/survivor.hpp"
 #include "storage/backup_file.hpp"
 #include "storage/damage/verify.hpp"
-#include "storage/founding_file.hpp"
 #include "storage/whole_file.hpp"
 #include "wire/disk/content_format.hpp"
 #include "wire/disk/snapshot_items.hpp"
@@ -91,31 +91,21 @@ paxos::Backup identify_backup(const replica::Restored& restored) {
 
 // What a new data directory is made from.
 struct Origin {
-  Survivor& survivor;
+  replica::Survivor& survivor;
   paxos::Backup backup;
   NodeId node{};
 };
 
 Result<void> write_state(storage::Disk& disk, const std::string& path, const Origin& origin) {
-  const NodeId node = origin.node;
-  const paxos::ClusterId cluster = paxos::restored_cluster_id(origin.backup, host::true_random());
-  const storage::Identity identity{.cluster_high = cluster.high,
-                                   .cluster_low = cluster.low,
-                                   .node = node,
-                                   .incarnation_high = host::true_random(),
-                                   .incarnation_low = host::true_random()};
-  auto directory =
-      storage::DataDirectory::open(wire::content_format, disk, storage::Paths{.data = path, .log = {}}, identity);
-  if (!directory) {
-    return std::unexpected(directory.error());
-  }
-  const paxos::FoundingState undecided{
-      .enrolled = {}, .decree = {}, .cluster = {}, .restore = {.backup = origin.backup}};
-  Result<void> written = storage::write_founding(*directory, undecided);
-  if (written = written ? origin.survivor.write(*directory) : written; !written) {
+  const node::NewCluster cluster{
+      .id = paxos::restored_cluster_id(origin.backup, host::true_random()),
+      .voter = {.id = origin.node, .incarnation = {.high = host::true_random(), .low = host::true_random()}}};
+  if (Result<void> written = host::write_restored(wire::content_format, disk, path, origin.survivor.node(),
+                                                  origin.survivor.first_header(cluster), origin.backup);
+      !written) {
     return written;
   }
-  const auto named = storage::write_whole_file(disk, path, "myid", fmt::format("{}\n", raw(node)));
+  const auto named = storage::write_whole_file(disk, path, "myid", fmt::format("{}\n", raw(origin.node)));
   return named ? Result<void>() : std::unexpected(named.error());
 }
 
@@ -235,7 +225,7 @@ Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std
   const NodeId node = number_of(directory->identity(), *recovery);
   replica::Restored restored = with_tree(host::stored_log(*directory, paxos::Cluster{}, *recovery), std::move(tree));
   const paxos::Backup backup = identify_backup(restored);
-  Survivor survivor(std::move(restored));
+  replica::Survivor survivor(std::move(restored), Prng(host::true_random()));
   const Result<std::size_t> sessions = survivor.end_sessions();
   if (!sessions) {
     return std::unexpected(sessions.error());
@@ -307,7 +297,7 @@ Result<std::string> restore(storage::Disk& disk, const std::string& file, std::s
     backup.fingerprint = checksum(fmt::format("{} {}", *reached, raw(restored->header.zxid_base)), backup.fingerprint);
     state = fmt::format("zxid 0x{:x}, reached with the journal from the backup's {}", *reached, state);
   }
-  Survivor survivor(std::move(*restored));
+  replica::Survivor survivor(std::move(*restored), Prng(host::true_random()));
   const Result<std::size_t> sessions = survivor.end_sessions();
   if (!sessions) {
     return std::unexpected(sessions.error());

@@ -24,7 +24,7 @@ struct RescueReport {
 
 // Reads the stopped server's directory `from` and writes its state into the new directory `to`, for the server of the
 // same id. It has another cluster id, so that no old member can speak to it. That cluster exists once the listed
-// voters have agreed on this directory (restore_stage.hpp).
+// voters have agreed on this directory (host/startup/restored_directory.hpp).
 //
 // All sessions are ended: who held a lock that was granted in an entry that is lost must not go on believing in it. Its
 // zxids begin far beyond those that were lost, so that clients who saw them can come back and learn that.

@@ -18,6 +18,7 @@
 #include "host/startup/open_data.hpp"
 #include "host/threads/true_random.hpp"
 #include "net/clock.hpp"
+#include "replica/survivor.hpp"
 #include "server/config/loop_config.hpp"
 #include "server/peers/peer_options.hpp"
 #include "server/process/logging.hpp"
@@ -159,6 +160,11 @@ class ServerStart final : public host::StartEnvironment {
   }
   [[nodiscard]] bool needs_snapshot(const storage::DataDirectory& directory) const override {
     return is_import_origin(directory);
+  }
+  Result<void> rescue(node::StoredLog stored, const node::NewCluster& cluster,
+                      const node::WriteFirstSnapshot& write) override {
+    return replica::rescue_after_loss(with_tree(std::move(stored), *std::move(tree_)), Prng(host::true_random()),
+                                      cluster, write);
   }
   host::Started<paxos::Cluster> find_cluster(storage::DataDirectory& directory,
                                              const paxos::FoundingState& state) override {

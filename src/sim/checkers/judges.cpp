@@ -19,7 +19,7 @@ std::uint64_t key_of(Term term, Index index) {
 }  // namespace
 
 void Judges::violate(std::string invariant, std::string words) {
-  if (!violation_ && (!has_loss_ || invariant == "R-907" || invariant == "R-116")) {
+  if (!violation_ && ((!has_loss_ && !is_retired_) || invariant == "R-907" || invariant == "R-424")) {
     violation_ = Violation{.invariant = std::move(invariant), .words = std::move(words)};
   }
 }
@@ -92,6 +92,9 @@ void Judges::forget_unsaid(NodeId id, Term durable_term) {
 }
 
 bool Judges::recovered(NodeId id, const raft::Recovered& log, bool has_rot) {
+  if (is_retired_) {
+    return true;
+  }
   Server& server = server_of(id);
   LogModel model;
   const Index start = log.snapshot.index;
@@ -163,6 +166,9 @@ bool Judges::is_committed(const LogModel& log, Index index) const {
 
 void Judges::staged(const raft::Core& core, raft::PersistToken token, const std::optional<raft::HardState>& hard_state,
                     std::span<const raft::Entry> entries) {
+  if (is_retired_) {
+    return;
+  }
   Server& server = server_of(core.self());
   Write write{.token = token, .hard_state = hard_state, .first = {}, .entries = {}};
   if (hard_state) {
@@ -208,6 +214,9 @@ void Judges::judge_hard_state(NodeId id, Server& server, const raft::HardState& 
 }
 
 void Judges::persisted(NodeId id, raft::PersistToken token) {
+  if (is_retired_) {
+    return;
+  }
   Server& server = server_of(id);
   while (!server.writes.empty() && server.writes.front().token <= token) {
     land(server);
@@ -217,6 +226,9 @@ void Judges::persisted(NodeId id, raft::PersistToken token) {
 // ---- What is said: I-101, I-102, I-106.
 
 void Judges::sent(NodeId id, NodeId to, const raft::Message& message) {
+  if (is_retired_) {
+    return;
+  }
   const Server& server = server_of(id);
   const auto* request = std::get_if<raft::VoteRequest>(&message);
   const auto* vote = std::get_if<raft::VoteReply>(&message);
@@ -293,6 +305,9 @@ Judges::Reign Judges::reign(Term term) const {
 }
 
 void Judges::led(const raft::Core& core, MonoTime now) {
+  if (is_retired_) {
+    return;
+  }
   Server& server = server_of(core.self());
   const auto [known, is_new] =
       leaders_.try_emplace(core.term(), Reign{.leader = core.self(), .since = now, .incarnation = server.incarnation});
@@ -344,6 +359,9 @@ void Judges::judge_match(NodeId id, Index index, const Position& position) {
 }
 
 void Judges::turned(const raft::Core& core) {
+  if (is_retired_) {
+    return;
+  }
   Server& server = server_of(core.self());
   if (core.commit_index() != server.commit) {
     judge_commit(core, server);
@@ -475,6 +493,9 @@ void Judges::judge_progress(const raft::Core& core) {
 // ---- The state machine: I-109, I-110, I-112, I-301.
 
 void Judges::applied(const raft::Core& core, Index index, std::uint64_t digest) {
+  if (is_retired_) {
+    return;
+  }
   Server& server = server_of(core.self());
   if (index != next(server.applied) || index > core.commit_index() || index > server.durable.last()) {
     violate("I-110", fmt::format("{} applies {} after {}", name(core.self()), raw(index), raw(server.applied)));
@@ -503,6 +524,9 @@ void Judges::snapshot_saved(raft::LogId point, std::uint64_t digest) {
 }
 
 void Judges::snapshot_installed(NodeId id, raft::LogId point, std::uint64_t digest) {
+  if (is_retired_) {
+    return;
+  }
   snapshot_saved(point, digest);
   Server& server = server_of(id);
   const std::optional<Position> held = canon_.at(point.index);

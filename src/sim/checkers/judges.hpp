@@ -83,6 +83,11 @@ class Judges {
   void expect_loss() { has_loss_ = true; }
   [[nodiscard]] bool expects_loss() const { return has_loss_; }
 
+  // an operator is about to accept a loss, which ends the log that the judges know. From now on they ignore what
+  // they are shown, and only violations of that rule and of R-907 count.
+  void retire() { is_retired_ = true; }
+  [[nodiscard]] bool is_retired() const { return is_retired_; }
+
   // At the end: what was acknowledged is there once, what was refused is not there at all.
   void judge_marks();
 
@@ -207,6 +212,7 @@ class Judges {
   boost::unordered_flat_map<std::uint64_t, Mark> marks_;
   std::vector<NodeId> quiet_;
   bool has_loss_ = false;
+  bool is_retired_ = false;
   std::size_t successions_ = 0;
   std::size_t truncations_ = 0;
   std::size_t figures_8_ = 0;

@@ -26,6 +26,8 @@ class BootstrapLane {
                                                      const host::PeerOptions& options, std::uint64_t clock, Send send);
 
   [[nodiscard]] host::FoundingDesk& desk() { return desk_; }
+  // Only of a start that is waiting.
+  [[nodiscard]] const storage::Identity& identity() const { return own_directory_->identity(); }
   // Advances time, writes and sends. Errors: the disk's.
   Result<void> turn(MonoTime now);
   // The start can go on. A server that is to join does so at once, and the simulated leaders admit it afterwards.

@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "host/startup/start_options.hpp"
@@ -27,6 +28,10 @@ struct MachineStart final : host::StartEnvironment {
   [[nodiscard]] WallTime wall_time() const override { return wall; }
   [[nodiscard]] storage::Identity fresh_identity() override { return fresh; }
   std::optional<Result<storage::Recovery>> recover(storage::DataDirectory& directory) override;
+  Result<void> rescue(node::StoredLog stored, const node::NewCluster& successor,
+                      const node::WriteFirstSnapshot& write) override {
+    return rescue_state(std::move(stored), successor, write);
+  }
   host::Started<paxos::Cluster> find_cluster(storage::DataDirectory& directory,
                                              const paxos::FoundingState& state) override;
   host::Started<bool> avoid_second_cluster(storage::DataDirectory& /*directory*/,
@@ -39,6 +44,7 @@ struct MachineStart final : host::StartEnvironment {
   storage::Identity fresh;
   std::optional<paxos::Cluster> cluster;        // Empty: the bootstrap protocol has to find it.
   std::function<formats::SnapshotSink()> sink;  // Of an empty state.
+  std::function<Result<void>(node::StoredLog&&, const node::NewCluster&, const node::WriteFirstSnapshot&)> rescue_state;
   bool reaches_member = false;
   bool has_found_leader = false;  // A LeaderSurvey has succeeded since the start before.
 

@@ -31,13 +31,13 @@ class Nemesis {
   // Operators leave the members as they are from now on.
   void rest() { is_at_rest_ = true; }
 
-  // Damage has taken the last copy of an entry, or the identities of a majority (F-004), and nobody leads.
-  [[nodiscard]] bool is_beyond_repair() const { return ruin_ > Ruin::borne && leader() == nullptr; }
-  // An operator accepts the loss on one server that is waiting. False: none is, or that would not help.
-  bool accept_loss();
-  // How often an operator had to do that although nothing was lost.
-  [[nodiscard]] std::uint64_t acceptances() const { return acceptances_; }
   [[nodiscard]] const PassingFaults& passing() const { return passing_; }
+  // Nobody leads, because damage has taken the last copy of an entry or the identities of a majority (F-004), or has
+  // left a doubt that only an operator can end.
+  [[nodiscard]] bool is_beyond_repair() const {
+    return (ruin_ > Ruin::borne || awaits_operator_) && leader() == nullptr;
+  }
+  [[nodiscard]] bool awaits_operator() const { return awaits_operator_; }
   // Most disks have forgotten what was committed (F-706): nothing is as it should be any more, but for R-907.
   [[nodiscard]] bool has_relapsed() const { return has_relapsed_; }
   // Who leads the highest term, if anybody does.
@@ -121,7 +121,7 @@ class Nemesis {
   enum class Ruin : std::uint8_t { none, borne, entry_lost, majority_lost };
   Ruin ruin_ = Ruin::none;
   MonoTime led_{};  // When there was a leader last, or a reason not to accept a loss.
-  std::uint64_t acceptances_ = 0;
+  bool awaits_operator_ = false;
   bool has_relapsed_ = false;
   std::vector<MonoTime> down_until_;
   // F-502: waits for so many configurations more that a leader appends, until then.

@@ -81,18 +81,7 @@ void Nemesis::ruin(std::uint64_t of) {
   ruin_ = !guard_.has_majority() ? Ruin::majority_lost : guard_.has_copies() ? Ruin::borne : Ruin::entry_lost;
 }
 
-bool Nemesis::accept_loss() {
-  const auto waiting = std::ranges::find_if(
-      servers_, [](const auto& server) { return server->is_serving() && server->core().repair().is_active(); });
-  if (waiting == servers_.end() || ruin_ == Ruin::majority_lost || servers_.size() == 1) {
-    return false;
-  }
-  (*waiting)->accept_loss();
-  return true;
-}
-
-// Once everything runs again, an operator ends a wait that no server can end. A good copy of everything is left, so the
-// judges stay as strict as they are.
+// Once everything runs again, a wait that no server can end is left to the operator.
 void Nemesis::watch_repairs() {
   constexpr std::int64_t patience_timeouts = 15;
   const MonoTime now = around_.scheduler.now();
@@ -100,7 +89,7 @@ void Nemesis::watch_repairs() {
   if (!is_healed_ || is_paused || leader() != nullptr || ruin_ > Ruin::borne) {
     led_ = now;
   } else if (elapsed_us(led_, now) > patience_timeouts * around_.knobs.timing.election_us && guard_.needs_operator()) {
-    acceptances_ += accept_loss() ? 1U : 0U;
+    awaits_operator_ = true;
     led_ = now;
   }
 }

@@ -235,6 +235,9 @@ std::vector<raft::Member> Nemesis::draw_members(const Server& leading, std::uint
 
 // Somebody starts what is down, and takes care of what cannot start or is not who it was.
 void Nemesis::supervise() {
+  if (around_.judges.is_retired()) {
+    return;
+  }
   watch_repairs();
   for (const auto& server : servers_) {
     if (supervisor_.is_switched_off(server->id())) {
@@ -304,6 +307,9 @@ void Nemesis::replace_lost() {
 
 // F-003: for ever, whatever else is healed. Between two blows it is well for a moment.
 void Nemesis::harass(Server& server) {
+  if (around_.judges.is_retired()) {
+    return;
+  }
   const std::int64_t election = around_.knobs.timing.election_us;
   const std::int64_t for_us = prng_.between(election / 2, 4 * election);
   const std::uint64_t blow = prng_.below(5);

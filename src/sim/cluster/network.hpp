@@ -53,6 +53,7 @@ struct Speaker {
   std::uint64_t other_life = 0;
   std::uint32_t version = 0;  // The feature level that it knows.
   bool is_of_another_cluster = false;
+  bool is_of_successor = false;  // Of the cluster that goes on after an accepted loss.
 };
 
 class Network {

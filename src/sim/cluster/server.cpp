@@ -87,6 +87,14 @@ const node::Node& Server::node() const {
   return *process_->node;
 }
 
+const host::StorageService& Server::storage() const {
+  return *process_->storage;
+}
+
+bool Server::is_of_successor() const {
+  return is_after_loss() && paxos::is_successor(cluster().id, simulated_cluster);
+}
+
 bool Server::takes_clients() const {
   return process_->node->is_serving();
 }
@@ -280,7 +288,7 @@ void Server::deliver(Speaker from, formats::PeerMessage&& message) {
     });
     return;
   }
-  if (from.is_of_another_cluster && !lets_in(from)) {
+  if (from.is_of_successor != is_of_successor() || (from.is_of_another_cluster && !lets_in(from))) {
     ++counters_.refused_strangers;
     return;
   }
@@ -491,7 +499,8 @@ void Server::send(NodeId to, formats::PeerMessage&& message) {
                         .expects = is_answer(message) ? process_->peers[raw(to)].heard : member,
                         .life = lives_,
                         .other_life = process_->peers[raw(to)].life,
-                        .version = process_->version};
+                        .version = process_->version,
+                        .is_of_successor = is_of_successor()};
   around_.network.send(speaker, to, std::move(message));
 }
 

@@ -17,6 +17,7 @@
 #include "base/prng.hpp"
 #include "formats/feature_level.hpp"
 #include "host/disk/disk_environment.hpp"
+#include "host/disk/storage_service.hpp"
 #include "host/startup/leader_survey.hpp"
 #include "host/startup/open_data.hpp"
 #include "node/node.hpp"
@@ -144,6 +145,10 @@ class Server : private host::DiskEnvironment {
   [[nodiscard]] NodeId id() const { return id_; }
   [[nodiscard]] virtual const formats::ContentFormat& format() const = 0;
   [[nodiscard]] const raft::Configuration& founding() const { return founding_; }
+  // Of the last process that has run as a member.
+  [[nodiscard]] const paxos::Cluster& cluster() const { return startup_.cluster; }
+  [[nodiscard]] bool is_of_successor() const;
+  [[nodiscard]] const host::StorageService& storage() const;  // It is up.
   [[nodiscard]] std::uint64_t lives() const { return lives_; }
   // The highest feature level that its running process supports.
   [[nodiscard]] std::uint32_t version() const { return version_; }
@@ -174,6 +179,11 @@ class Server : private host::DiskEnvironment {
   virtual formats::SnapshotSink sink() = 0;
   // Its data has been read. `initial` is the cluster's first configuration. The node must live until ended().
   virtual node::Node& begin(Restart restart, const raft::Configuration& initial, Counters& counters) = 0;
+  // See host::StartEnvironment. Only the whole replica goes on after an accepted loss.
+  virtual Result<void> rescue(node::StoredLog&& /*stored*/, const node::NewCluster& /*cluster*/,
+                              const node::WriteFirstSnapshot& /*write*/) {
+    return failure(ErrorCode::refused, "this program ends with its cluster");
+  }
   // The node has returned an output, which is not carried out yet.
   virtual void on_output(const node::Output& /*output*/) {}
   // Applies all that is committed and durable here.
@@ -228,6 +238,8 @@ class Server : private host::DiskEnvironment {
     std::unique_ptr<BootstrapLane> lane = {};       // Of the process, in runs with a bootstrap.
     bool is_joining = false;                        // That has found the cluster without this server.
     bool has_joined = false;
+    bool has_left = false;  // For the successor of its cluster.
+    paxos::Cluster cluster = {};
   };
 
   void later(std::int64_t microseconds, void (Server::*what)()) {
@@ -262,6 +274,8 @@ class Server : private host::DiskEnvironment {
   void watch_repair();
   [[nodiscard]] bool reaches(const Server& other) const;
   [[nodiscard]] bool may_begin_anew() const { return is_recalled() || (startup_.survey && startup_.survey->is_led()); }
+  // After an accepted loss, every start finds its cluster and is admitted by the bootstrap protocol.
+  [[nodiscard]] bool is_after_loss() const { return around_.judges.is_retired(); }
   void become(std::uint64_t incarnation);
 
   // The disk's threads.

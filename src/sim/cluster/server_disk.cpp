@@ -9,6 +9,7 @@
 
 #include "base/ensure.hpp"
 #include "formats/entry/configuration.hpp"
+#include "host/startup/cluster_record.hpp"
 #include "raft/describe.hpp"
 #include "sim/cluster/machine_start.hpp"
 #include "sim/cluster/place.hpp"
@@ -157,13 +158,17 @@ host::Started<host::OpenedData> Server::open_data() {
 
   MachineStart start;
   start.wall = wall_time();
-  start.fresh = {
-      .node = id_, .incarnation_high = incarnation_ + (may_begin_anew() ? 100 : 0), .incarnation_low = raw(id_)};
-  if (!knobs.runs_bootstrap() || startup_.is_joining) {
+  start.fresh = {.node = id_,
+                 .incarnation_high = incarnation_ + (may_begin_anew() || startup_.has_left ? 100 : 0),
+                 .incarnation_low = raw(id_)};
+  if (!is_after_loss() && (!knobs.runs_bootstrap() || startup_.is_joining)) {
     start.cluster = cluster_of(founding_);
   }
   start.sink = [this] { return sink(); };
-  start.reaches_member = std::ranges::any_of(*machines_, [this](const auto& other) { return reaches(*other); });
+  start.rescue_state = std::bind_front(&Server::rescue, this);
+  start.reaches_member = std::ranges::any_of(*machines_, [this](const auto& other) {
+    return reaches(*other) && (!is_after_loss() || other->cluster().id == cluster().id);
+  });
   start.has_found_leader = may_begin_anew();
   host::Started<host::OpenedData> data = host::open_data(options, disk_, start);
   for (const storage::Damage& damage : start.damage) {
@@ -214,6 +219,11 @@ void Server::begin_bootstrap() {
   if (!lane) {
     return fail_stop(lane.error());
   }
+  if (const std::uint64_t stored = (*lane)->identity().incarnation_high; is_after_loss() && stored != incarnation_) {
+    tell("wipe", "it has set its data aside");
+    disk_.mend_sectors();
+    become(stored);
+  }
   startup_.lane = std::move(*lane);
   tick_bootstrap(lives_);
 }
@@ -226,6 +236,9 @@ void Server::send_founding(const paxos::FoundingEnvelope& envelope) {
   around_.scheduler.after(
       prng_.between(1, weather.delay_max_us), [this, sent = std::make_shared<paxos::FoundingEnvelope>(envelope)] {
         if (Server& to = *(*machines_)[raw(sent->to) - 1]; to.startup_.lane != nullptr && !to.is_paused()) {
+          if (to.is_up()) {
+            to.process_->storage->loss().hear(id_, sent->message, to.now());
+          }
           to.startup_.lane->desk().receive(id_, sent->message);
           to.turn_bootstrap();
         }
@@ -241,7 +254,7 @@ void Server::turn_bootstrap() {
   if (const Result<void> turned = lane.turn(now()); !turned) {
     return fail_stop(turned.error());
   }
-  if (!is_up() && lane.has_found_cluster()) {
+  if (!is_up() && (is_after_loss() ? lane.desk().cluster() != nullptr : lane.has_found_cluster())) {
     startup_.is_joining = lane.is_joining();
     counters_.bootstraps += lane.is_joining() ? 0U : 1U;
     startup_.lane.reset();
@@ -286,7 +299,7 @@ void Server::ask_for_leader(std::uint64_t life) {
   for (const paxos::FoundingEnvelope& question : startup_.survey->ask(now())) {
     if (const Server& other = *(*machines_)[raw(question.to) - 1]; reaches(other)) {
       paxos::Answer answer;
-      answer.cluster = cluster_of(founding_);
+      answer.cluster = other.cluster();
       answer.is_led = elapsed_us(other.process_->node->contact().last_contact(), other.now()) < election_us;
       startup_.survey->hear(question.to, {.sender = {}, .content = std::move(answer)}, now());
     }
@@ -307,13 +320,14 @@ void Server::begin_process(host::OpenedData data) {
   }
   startup_.survey.reset();
   startup_.has_joined = true;
+  startup_.cluster = data.cluster;
   Restart restart{.config = {.raft = config(),
                              .stream = {.server = id_, .incarnation = incarnation_, .start = identity.starts},
                              .snapshot_entries = knobs.snapshot_entries},
                   .stored = std::move(data.stored),
                   .prng = Prng(prng_.next_u64())};
   raft::Recovered& log = restart.stored.log;
-  if (log.configuration_entry == raft::LogId{}) {
+  if (log.configuration_entry == raft::LogId{} && !is_of_successor()) {
     log.configuration = founding_;  // It may have learners, which a bootstrap cannot name.
     log.hard_state.term = std::max(log.hard_state.term, is_founder_ ? knobs.first_term : Term{});
   }
@@ -330,7 +344,8 @@ void Server::begin_process(host::OpenedData data) {
   const bool may_lack_last = log.may_lack_last;
   process_->repair.was_in_doubt = may_lack_last || log.loss || data.directory->is_in_doubt();
   tell("start", fmt::format("life {} at {} with {} entries", lives_, raft::describe(log.snapshot), log.entries.size()));
-  process_->node = &begin(std::move(restart), founding_, counters_);
+  process_->node =
+      &begin(std::move(restart), is_of_successor() ? host::founders_configuration(cluster()) : founding_, counters_);
   // Until the faults end, some followers lose the entries that they need, as they do at a server that would have to
   // keep too many.
   const host::StorageOptions options{.snapshots_kept = snapshots_kept,
@@ -347,7 +362,8 @@ void Server::begin_process(host::OpenedData data) {
       process_->node->connected(other->id());
     }
   }
-  if (knobs.runs_bootstrap()) {
+  if (knobs.runs_bootstrap() || is_after_loss()) {
+    process_->storage->loss().set_listed(server_lines(deployment_));
     const paxos::FoundingState state{.enrolled = {}, .decree = {}, .cluster = data.cluster};
     startup_.lane = std::make_unique<BootstrapLane>(peer_options(), process_->storage->directory(), state,
                                                     std::bind_front(&Server::send_founding, this));
@@ -465,6 +481,16 @@ void Server::tick_storage() {
     wear_.marked.back() = core().durable_index();
   }
   process_->storage->tick(now());
+  for (const paxos::FoundingEnvelope& note : process_->storage->loss().take_outgoing()) {
+    send_founding(note);
+  }
+  if (process_->storage->loss().must_restart()) {
+    if (!is_after_loss()) {
+      around_.judges.violate("R-424", fmt::format("server {} leaves, and no loss was accepted", raw(id_)));
+    }
+    startup_.has_left = true;
+    stop();
+  }
 }
 
 void Server::take_snapshot() {

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -45,6 +46,9 @@ class Workload {
 
   // At the end, what only the whole can tell.
   virtual void judge() = 0;
+  // After that, an operator may accept a loss. `is_needed`: damage has ended the cluster; otherwise the
+  // workload may stage a loss. `run_for` lets so many microseconds pass.
+  virtual void go_on_after_loss(bool /*is_needed*/, const std::function<void(std::int64_t)>& /*run_for*/) {}
   virtual void add_to(Report& report) const = 0;
 };
 

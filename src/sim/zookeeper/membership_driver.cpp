@@ -46,7 +46,8 @@ ReplicaServer& MembershipDriver::server(NodeId id) const {
 }
 
 bool MembershipDriver::is_reachable(const ReplicaServer& other) const {
-  return other.is_serving() && !around_.network.is_cut(other.id(), settings_.self.id) &&
+  return other.is_serving() && other.is_of_successor() == server(settings_.self.id).is_of_successor() &&
+         !around_.network.is_cut(other.id(), settings_.self.id) &&
          !around_.network.is_cut(settings_.self.id, other.id());
 }
 
@@ -140,7 +141,8 @@ void MembershipDriver::hear_joiners(MonoTime now) {
     if (other->twin() != 0) {
       manager_.on_join_request(machine_seat(other->id(), other->twin()), now);
     }
-    if (is_reachable(*other) && !other->is_paused() && !is_linked(current(), other->id())) {
+    const bool asks = is_reachable(*other) || (around_.judges.is_retired() && other->is_bootstrapping());
+    if (asks && !other->is_paused() && !is_linked(current(), other->id())) {
       manager_.on_join_request(machine_seat(other->id(), other->incarnation()), now);
     }
   }

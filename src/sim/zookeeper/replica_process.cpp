@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "replica/front/auth/digest.hpp"
+#include "replica/survivor.hpp"
 #include "sim/zookeeper/user_requests.hpp"
 
 namespace quorate::sim {
@@ -31,10 +32,22 @@ formats::SnapshotSink ReplicaProcess::sink() {
   return wire::sink_of(loaded_);
 }
 
-void ReplicaProcess::begin(Restart restart) {
-  if (raw(restart.stored.log.snapshot.index) == 0) {
+replica::Restored ReplicaProcess::with_loaded_tree(node::StoredLog stored) {
+  if (raw(stored.log.snapshot.index) == 0) {
     loaded_ = tree::Tree(0);  // A damaged snapshot may have been loaded in part.
   }
+  return {.log = std::move(stored.log),
+          .tree = std::move(loaded_),
+          .header = std::move(stored.header),
+          .is_forming = stored.is_forming};
+}
+
+Result<void> ReplicaProcess::rescue(node::StoredLog stored, const node::NewCluster& cluster,
+                                    const node::WriteFirstSnapshot& write) {
+  return replica::rescue_after_loss(with_loaded_tree(std::move(stored)), Prng(cluster.id.high), cluster, write);
+}
+
+void ReplicaProcess::begin(Restart restart) {
   const Knobs& knobs = around_.knobs;
   replica::ReplicaConfig config;
   static_cast<node::NodeConfig&>(config) = restart.config;
@@ -48,11 +61,7 @@ void ReplicaProcess::begin(Restart restart) {
   // Servers that end sessions in slices must agree with those that do it at once (S-213).
   config.ephemerals_a_slice = raw(id_) % 2 == 1 ? 1 : SIZE_MAX;
   config.tree_bytes_max = knobs.tree_bytes_max;
-  replica::Restored restored{.log = std::move(restart.stored.log),
-                             .tree = std::move(loaded_),
-                             .header = std::move(restart.stored.header),
-                             .is_forming = restart.stored.is_forming};
-  replica_.emplace(config, std::move(restored), Prng(restart.prng.next_u64()));
+  replica_.emplace(config, with_loaded_tree(std::move(restart.stored)), Prng(restart.prng.next_u64()));
   if (history_ != nullptr) {
     history_->start(*replica_, config.stream);
   }

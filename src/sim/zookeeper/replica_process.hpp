@@ -42,6 +42,7 @@ class ReplicaProcess {
   // Takes the snapshot that a start loads, and keeps it for begin().
   formats::SnapshotSink sink();
   void begin(Restart restart);
+  Result<void> rescue(node::StoredLog stored, const node::NewCluster& cluster, const node::WriteFirstSnapshot& write);
   [[nodiscard]] replica::Replica& replica() { return *replica_; }
   [[nodiscard]] std::deque<ClientLoop>& loops() { return loops_; }
   // Gives the replica the writes, the touches and the barrier of a loop's front.
@@ -51,6 +52,7 @@ class ReplicaProcess {
   void answer_reads(const node::Output& output);
 
  private:
+  [[nodiscard]] replica::Restored with_loaded_tree(node::StoredLog stored);
   void judge_stream(Index index) const;
 
   NodeId id_;

@@ -227,7 +227,7 @@ ReplicaServer::Connection* ReplicaServer::find(std::size_t loop, replica::Connec
 }
 
 ConnectionId ReplicaServer::connect(ClientEnd& client) {
-  if (!is_serving() || is_crowded()) {
+  if (!is_serving() || is_crowded() || (around().judges.is_retired() && !client.outlives_loss())) {
     return ConnectionId{};
   }
   last_connection_ += connections_step;

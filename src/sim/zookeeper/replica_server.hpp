@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.hpp"
@@ -30,6 +31,8 @@ class ClientEnd {
   virtual ~ClientEnd() = default;
   virtual void receive(ConnectionId connection, ByteView bytes) = 0;
   virtual void hung_up(ConnectionId connection) = 0;
+  // Other clients check their replies against the first cluster's log, so they cannot connect once that has ended.
+  [[nodiscard]] virtual bool outlives_loss() const { return false; }
 };
 
 class ReplicaServer final : public Server {
@@ -84,6 +87,10 @@ class ReplicaServer final : public Server {
   void boot(host::StartOptions& options, Counters& counters) override;
   formats::SnapshotSink sink() override { return zookeeper_->sink(); }
   node::Node& begin(Restart restart, const raft::Configuration& initial, Counters& counters) override;
+  Result<void> rescue(node::StoredLog&& stored, const node::NewCluster& cluster,
+                      const node::WriteFirstSnapshot& write) override {
+    return zookeeper_->rescue(std::move(stored), cluster, write);
+  }
   void on_output(const node::Output& output) override;
   void apply() override { zookeeper_->apply(); }
   void answer_reads(const node::Output& output) override { zookeeper_->answer_reads(output); }

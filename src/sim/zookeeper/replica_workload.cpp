@@ -136,7 +136,12 @@ void ReplicaWorkload::judge() {
   undecided_histories_ += found.verdict == Verdict::gave_up ? 1U : 0U;
 }
 
+void ReplicaWorkload::go_on_after_loss(bool is_needed, const std::function<void(std::int64_t)>& run_for) {
+  loss_trial_.run(is_needed, run_for);
+}
+
 void ReplicaWorkload::add_to(Report& report) const {
+  loss_trial_.add_to(report);
   report.answered += society_.answered;
   report.unanswered += society_.unanswered;
   report.undecided_histories += undecided_histories_;

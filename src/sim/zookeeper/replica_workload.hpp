@@ -3,6 +3,7 @@
 // The whole replica, and users who speak ZooKeeper's protocol.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "sim/cluster/workload.hpp"
 #include "sim/zookeeper/capped_neighbour.hpp"
 #include "sim/zookeeper/chronicle.hpp"
+#include "sim/zookeeper/loss_trial.hpp"
 #include "sim/zookeeper/read_only_client.hpp"
 #include "sim/zookeeper/time_checker.hpp"
 #include "sim/zookeeper/user.hpp"
@@ -37,6 +39,7 @@ class ReplicaWorkload final : public Workload {
   [[nodiscard]] std::vector<std::string> unanswered() const override;
   [[nodiscard]] std::int64_t answer_lag_us() const override;
   void judge() override;
+  void go_on_after_loss(bool is_needed, const std::function<void(std::int64_t)>& run_for) override;
   void add_to(Report& report) const override;
 
  private:
@@ -53,6 +56,7 @@ class ReplicaWorkload final : public Workload {
   std::unique_ptr<CappedNeighbour> neighbour_;  // In runs with caps.
   std::vector<std::unique_ptr<ReadOnlyClient>> readers_;
   std::vector<std::unique_ptr<Visitor>> visitors_;
+  LossTrial loss_trial_{around_, servers_, fork(seed_, 424)};
   std::uint64_t undecided_histories_ = 0;
   std::uint64_t keeper_writes_ = 0;
   std::uint64_t subtrees_removed_ = 0;  // With more than one znode.

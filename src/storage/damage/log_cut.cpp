@@ -247,7 +247,12 @@ Result<raft::Loss> finish_cut(DataDirectory& directory, const Recovery& recovery
   }
   Result<void> moved = move_into(directory.disk(), segments, directory.salvage_directory());
   moved = moved ? move_into(directory.disk(), snapshots, directory.salvaged_snapshot_directory()) : moved;
-  const auto old = moved ? list_old_segments(directory, loss) : std::unexpected(moved.error());
+  return moved ? read_loss(directory, recovery) : std::unexpected(moved.error());
+}
+
+Result<raft::Loss> read_loss(const DataDirectory& directory, const Recovery& recovery) {
+  const StoredLoss loss = *directory.loss();
+  const auto old = list_old_segments(directory, loss);
   if (!old) {
     return std::unexpected(old.error());
   }

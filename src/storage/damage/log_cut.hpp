@@ -35,6 +35,8 @@ void resume_cut(const DataDirectory& directory, Recovery& recovery);
 // After Wal::open(), in both cases: moves the old segments and the damaged snapshots, and returns the loss with all
 // entries that those segments hold beyond the committed ones.
 Result<raft::Loss> finish_cut(DataDirectory& directory, const Recovery& recovery);
+// The same loss, without changing anything.
+Result<raft::Loss> read_loss(const DataDirectory& directory, const Recovery& recovery);
 
 // The operator accepts the loss that is recorded now, whether or not the server is running. A later one is not covered.
 Result<void> write_acceptance(const DataDirectory& directory, const StoredLoss& loss);

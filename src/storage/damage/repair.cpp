@@ -55,24 +55,6 @@ Result<bool> votes_with_others(const DataDirectory& directory, const Recovery& r
                              [self](const paxos::Founder& founder) { return founder.seat.id != self; });
 }
 
-// A waiting server has already fetched what the running ones have, so its log ends where the cluster's will.
-std::string describe_acceptance(NodeId self, Index kept, Index ceiling) {
-  std::string text = fmt::format("server {} waits, because damage may have cost it acknowledged entries\n", raw(self));
-  text +=
-      raw(kept) == 0
-          ? "kept: NOTHING. Unless a running server has the data, the cluster starts empty: restore a backup instead\n"
-          : fmt::format("kept: everything up to entry {}, and whatever a running server can still add\n", raw(kept));
-  if (ceiling != raft::unknown_index && ceiling > kept) {
-    text += fmt::format("lost: entries {} to {}, including acknowledged writes; compare with your newest backup\n",
-                        raw(kept) + 1, raw(ceiling));
-  } else {
-    text += fmt::format("lost: any acknowledged write after entry {}; there may be none\n", raw(kept));
-  }
-  return text +
-         "other members that wait follow this decision. An absent server that has a lost write stops with exit code 25 "
-         "when it returns, and has to start empty\n";
-}
-
 class Repair {
  public:
   Repair(DataDirectory& directory, const Recovery& recovery) : directory_(directory), recovery_(recovery) {}
@@ -276,39 +258,6 @@ Result<RepairReport> repair(const formats::ContentFormat& format, Disk& disk, co
     return failure(ErrorCode::corrupt, fmt::format("the repair failed; the removed data is in {}:\n{}",
                                                    repair.quarantine(), describe(*directory, *after)));
   }
-  return report;
-}
-
-Result<RepairReport> accept_loss(const formats::ContentFormat& format, Disk& disk, const Paths& paths, bool act) {
-  auto directory = DataDirectory::peek(format, disk, paths, NodeId{});
-  if (!directory) {
-    return std::unexpected(directory.error());
-  }
-  if (!*directory) {
-    return failure(ErrorCode::not_found, paths.data + " is not a data directory");
-  }
-  const std::optional<StoredLoss> loss = (*directory)->loss();
-  if (!loss) {
-    return failure(ErrorCode::refused,
-                   "this server is not waiting for missing entries. Start a damaged member first, so that it finds out "
-                   "what it has lost. For a standalone server, run this command without --accept-loss");
-  }
-  const Result<Recovery> recovery = recover(**directory, {}, {});
-  if (!recovery) {
-    return std::unexpected(recovery.error());
-  }
-  if (lacks_whole_log(**directory, *recovery)) {
-    return failure(ErrorCode::refused,
-                   fmt::format("{} holds no log: pass its directory (dataLogDir) with --log-dir", paths.log));
-  }
-  RepairReport report{.done = act,
-                      .quarantine = (*directory)->salvage_directory(),
-                      .text = describe_acceptance((*directory)->identity().node, recovery->log.position.last_index,
-                                                  loss->ceiling.index)};
-  if (const Result<void> written = act ? write_acceptance(**directory, *loss) : Result<void>{}; !written) {
-    return std::unexpected(written.error());
-  }
-  report.text += act ? "the loss is accepted; a running server goes on within a few seconds\n" : "";
   return report;
 }
 

@@ -25,8 +25,4 @@ Result<RepairReport> repair(const formats::ContentFormat& format, Disk& disk, co
                             const Executor& executor, bool act, bool is_log_named = false,
                             const formats::SnapshotSink& sink = {});
 
-// `quorate repair --accept-loss`: lets a member whose log is incomplete stop waiting for the others. Its server
-// may be running. Refused where no loss is recorded.
-Result<RepairReport> accept_loss(const formats::ContentFormat& format, Disk& disk, const Paths& paths, bool act);
-
 }  // namespace quorate::storage

@@ -253,7 +253,8 @@ void MemberReporter::report(const admin::Inquiry& inquiry, Receiver receiver) {
         checkup.damage = {.found = repairs.found,
                           .repaired = repairs.repaired,
                           .latest_fault = repairs.latest_fault,
-                          .wait = repairs.wait};
+                          .wait = repairs.wait,
+                          .accepted_loss = repairs.accepted_loss};
         checkup.zookeeper_leader = sources_.zookeeper_leader();
         visit_fronts(inquiry, [found = std::move(checkup), last = std::move(then)](admin::Report report) mutable {
           report.checkup = std::move(found);

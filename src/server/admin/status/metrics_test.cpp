@@ -148,6 +148,7 @@ const std::map<std::string_view, std::string_view> constant = {
     {"ensemble_auth_fail", "the scheme is off here; test/ensemble_auth.py moves it"},
     {"ensemble_auth_skip", "the scheme is off here; test/ensemble_auth.py moves it"},
     {"damage_found", "nothing is damaged here; test/damage.py moves it"},
+    {"loss_accepted", "nothing is damaged here; test/accepted_loss.py moves it"},
     {"damage_repaired", "nothing is damaged here; test/damage.py moves it"},
     {"log_incomplete", "nothing is damaged here; test/damage.py moves it"},
     {"caps", "there is no cap here; test/caps.py moves it"},

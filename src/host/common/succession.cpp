@@ -1,0 +1,144 @@
+#include "host/common/succession.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+#include <variant>
+
+#include "host/common/split_risk.hpp"
+
+namespace quorate::host {
+
+namespace {
+
+using Stance = paxos::LossNote::Stance;
+
+// Members that have just met get so many election timeouts to end the wait without a loss.
+constexpr std::int64_t ready_timeouts = 3;
+constexpr std::int64_t heard_us_max = 3'500'000;  // Three ticks.
+
+raft::LogId last_in(const paxos::LossNote& note) {
+  return {.term = note.last_term, .index = note.last_index};
+}
+
+}  // namespace
+
+void Succession::hear(NodeId from, const paxos::FoundingMessage& message, MonoTime now) {
+  if (const auto* note = std::get_if<paxos::LossNote>(&message.content); note != nullptr && note->cluster == cluster_) {
+    notes_[from] = {.content = *note, .at = now};
+  } else if (const auto* answer = std::get_if<paxos::Answer>(&message.content)) {
+    answers_[from] = {.content = *answer, .at = now};
+  }
+}
+
+void Succession::forget_old(MonoTime now) {
+  const auto is_old = [now](const auto& each) { return elapsed_us(each.second.at, now) > heard_us_max; };
+  std::erase_if(notes_, is_old);
+  std::erase_if(answers_, is_old);
+}
+
+NodeId Succession::find_stance(Stance stance) const {
+  const auto found = std::ranges::find(notes_, stance, [](const auto& each) { return each.second.content.stance; });
+  return found == notes_.end() ? NodeId{} : found->first;
+}
+
+NodeId Succession::find_led_member() const {
+  for (const auto& [id, heard] : answers_) {
+    if (heard.content.is_led && heard.content.cluster && heard.content.cluster->id == cluster_) {
+      return id;
+    }
+  }
+  return NodeId{};
+}
+
+NodeId Succession::find_founder(const View& view) const {
+  for (const auto& [id, heard] : answers_) {
+    const std::optional<paxos::Cluster>& cluster = heard.content.cluster;
+    if (cluster && !cluster->founders.empty() && paxos::is_successor(cluster->id, cluster_)) {
+      return cluster->founders.front().seat.id;
+    }
+  }
+  // The operator has not agreed to lose what a running member has beyond the kept entries.
+  for (const auto& [id, heard] : notes_) {
+    if (heard.content.stance == Stance::has_left && view.last <= last_in(heard.content) && !view.split_risk) {
+      return id;
+    }
+  }
+  return NodeId{};
+}
+
+// A voter counts if it would follow, or has no cluster.
+std::vector<NodeId> Succession::missing_voters(const View& view) const {
+  std::vector<NodeId> missing;
+  for (const NodeId id : view.voters) {
+    const auto answer = answers_.find(id);
+    if (id != self_ && (answer == answers_.end() || (answer->second.content.cluster && !notes_.contains(id)))) {
+      missing.push_back(id);
+    }
+  }
+  return missing;
+}
+
+std::string Succession::find_obstacle(const View& view) const {
+  if (const auto risk = view.split_risk ? view.split_risk : objection_of(find_stance(Stance::objects))) {
+    return "waiting for a rescue, because going on could leave two clusters: " + *risk;
+  }
+  if (const NodeId led = find_led_member(); led != NodeId{}) {
+    return fmt::format("waiting for the leader that server {} follows", raw(led));
+  }
+  for (const auto& [id, heard] : notes_) {
+    if (last_in(heard.content) > view.last) {
+      return fmt::format("waiting for the entries of server {}, which has a longer log", raw(id));
+    }
+  }
+  if (const std::vector<NodeId> missing = missing_voters(view); 2 * missing.size() >= view.voters.size()) {
+    return fmt::format(
+        "waiting for a majority of the listed voters to go on after the accepted loss. Start {} on 0.4.0 or later, "
+        "with an empty data directory where the old one is unusable",
+        servers_named(missing));
+  }
+  return {};
+}
+
+Succession::Step Succession::tick(const View& view, MonoTime now) {
+  forget_old(now);
+  if (view.is_led) {
+    leaderless_since_.reset();
+    ready_since_.reset();
+    return {};
+  }
+  leaderless_since_ = leaderless_since_.value_or(now);
+  if (const NodeId founder = find_founder(view); founder != NodeId{} && find_led_member() == NodeId{}) {
+    return {.follows = founder};
+  }
+  const bool is_voter = std::ranges::binary_search(view.voters, self_);
+  Step step{.objector = find_stance(Stance::objects)};
+  // An ordinary election is over before the first note.
+  if (view.is_incomplete || elapsed_us(*leaderless_since_, now) >= election_us_) {
+    step.note = paxos::LossNote{.cluster = cluster_, .last_term = view.last.term, .last_index = view.last.index};
+    if (view.split_risk) {
+      step.note->stance = Stance::objects;
+    } else if (view.is_accepted && !is_voter) {
+      step.note->stance = Stance::accepts;
+    }
+  }
+  std::string obstacle = find_obstacle(view);
+  if (std::exchange(ready_with_, view.last) != view.last || view.is_fetching || !obstacle.empty()) {
+    ready_since_.reset();
+  } else if (!ready_since_) {
+    ready_since_ = now;
+  }
+  if (view.is_incomplete && (view.is_accepted || find_stance(Stance::accepts) != NodeId{})) {
+    step.founds = is_voter && ready_since_ && elapsed_us(*ready_since_, now) >= ready_timeouts * election_us_;
+    step.wait = obstacle.empty() ? "about to go on after the accepted loss" : std::move(obstacle);
+  } else if (const NodeId left = find_stance(Stance::has_left); left != NodeId{}) {
+    step.wait = fmt::format(
+        "not following server {0}, which has accepted a loss and knows less than this server. Start all members. If "
+        "they elect no leader, empty the data directory of server {0}, and accept the loss on a waiting member or "
+        "rescue this one",
+        raw(left));
+  }
+  return step;
+}
+
+}  // namespace quorate::host

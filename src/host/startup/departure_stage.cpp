@@ -1,0 +1,205 @@
+#include "host/startup/departure_stage.hpp"
+
+#include <cstdlib>
+#include <fmt/format.h>
+#include <utility>
+#include <vector>
+
+#include "base/checksum.hpp"
+#include "host/startup/restored_directory.hpp"
+#include "storage/founding_file.hpp"
+#include "storage/whole_file.hpp"
+
+namespace quorate::host {
+
+namespace {
+
+// Removes the files of `folder` durably. A data directory's own folders stay.
+Result<void> remove_files(storage::Disk& disk, const std::string& folder) {
+  const Result<bool> exists = disk.exists(folder);
+  if (!exists || !*exists) {
+    return exists ? Result<void>() : std::unexpected(exists.error());
+  }
+  const Result<std::vector<std::string>> names = disk.list(folder);
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  for (const std::string& name : *names) {
+    if (name == "log" || name == "snapshots") {
+      continue;
+    }
+    if (Result<void> removed = disk.remove(fmt::format("{}/{}", folder, name)); !removed) {
+      return removed;
+    }
+  }
+  return disk.sync_directory(folder);
+}
+
+}  // namespace
+
+Result<void> DepartureStage::leave() {
+  const Result<std::optional<Departure>> departure = read_departure(disk_, options_.paths.data);
+  if (!departure) {
+    return std::unexpected(departure.error());
+  }
+  departure_ = *departure;
+  const Result<bool> is_staged = disk_.exists(staging_ + "/founding");
+  if (!is_staged) {
+    return std::unexpected(is_staged.error());
+  }
+  if (*is_staged) {
+    return install();
+  }
+  return departure_ && departure_->follows != NodeId{} ? follow() : Result<void>();
+}
+
+Result<void> DepartureStage::follow() {
+  auto directory = storage::DataDirectory::inspect(*options_.format, disk_, options_.paths);
+  if (!directory) {
+    // The start itself deals with an identity that is missing or damaged.
+    const ErrorCode code = directory.error().code;
+    return code == ErrorCode::not_found || code == ErrorCode::corrupt ? Result<void>()
+                                                                      : std::unexpected(directory.error());
+  }
+  if (directory->identity().incarnation_high != departure_->incarnation ||
+      directory->identity().node != options_.node || options_.cluster.is_alone()) {
+    return {};
+  }
+  if (directory->mark().value_or(storage::LogMark{}).last > departure_->last) {
+    // A start that could not read the decision has gone on in the old cluster.
+    return remove_departure(disk_, options_.paths.data);
+  }
+  options_.logger.warning(describe());
+  return directory->begin_anew(environment_.fresh_identity());
+}
+
+bool DepartureStage::must_found(const OpenedData& opened) const {
+  return departure_ && departure_->follows == NodeId{} &&
+         departure_->incarnation == opened.directory->identity().incarnation_high;
+}
+
+Result<void> DepartureStage::found(OpenedData opened) {
+  const raft::Recovered& log = opened.stored.log;
+  const raft::LogId last =
+      log.entries.empty() ? log.snapshot : raft::LogId{log.entries.back().term, log.entries.back().index};
+  if (last != departure_->last || !opened.directory->loss()) {
+    options_.logger.warning("the log has changed since the loss was accepted, so this server asks the others again");
+    return remove_departure(disk_, options_.paths.data);
+  }
+  if (Result<void> cleared = clear_staging(); !cleared) {
+    return cleared;
+  }
+  // Members that go on from the same entry hold copies of one backup, and the election chooses one of them.
+  const paxos::Backup backup{
+      .fingerprint = checksum(fmt::format("{} {}", raw(last.term), raw(last.index)), departure_->cluster.high),
+      .source = departure_->cluster};
+  const storage::Identity fresh = environment_.fresh_identity();
+  const node::NewCluster cluster{
+      .id = paxos::successor_id(backup, fresh.incarnation_high),
+      .voter = {.id = opened.directory->identity().node,
+                .incarnation = {.high = fresh.incarnation_high, .low = fresh.incarnation_low}},
+      .numbers_min = node::numbers_min_for(log, environment_.wall_time())};
+  const Result<void> written = environment_.rescue(
+      std::move(opened.stored), cluster, [&](node::Node& node, const formats::SnapshotHeader& header) {
+        return write_restored(*options_.format, disk_, staging_, node, header, backup);
+      });
+  if (written) {
+    return {};
+  }
+  // The next start decides again, when the other members may have more to offer.
+  const Result<void> cleared = clear_staging();
+  const Result<void> withdrawn = cleared ? remove_departure(disk_, options_.paths.data) : cleared;
+  return failure(written.error().code,
+                 fmt::format("cannot go on after the accepted loss, and the data is unchanged: {}{}",
+                             written.error().message, withdrawn ? "" : "; " + withdrawn.error().message));
+}
+
+Result<void> DepartureStage::install() {
+  const auto staged = storage::DataDirectory::peek(*options_.format, disk_, {.data = staging_, .log = {}}, NodeId{});
+  if (!staged) {
+    return std::unexpected(staged.error());
+  }
+  const auto state = *staged ? storage::read_founding(**staged) : std::nullopt;
+  if (!state) {
+    return std::unexpected(state.error());
+  }
+  if (!*state || !(*state)->restore.backup) {
+    return failure(ErrorCode::refused, staging_ + " is not the directory that this server has prepared: move it away");
+  }
+  // A crash may have come between the old identity and the new one.
+  const storage::Identity& identity = (*staged)->identity();
+  auto directory = storage::DataDirectory::open(*options_.format, disk_, options_.paths, identity);
+  if (!directory) {
+    return std::unexpected(directory.error());
+  }
+  Result<void> done = disk_.sync_directory(staging_);
+  if (done && directory->identity().cluster_high == (*state)->restore.backup->source.high) {
+    if (departure_) {
+      options_.logger.warning(describe());
+    }
+    done = directory->begin_anew(identity);
+  }
+  if (done && directory->identity().incarnation_high == identity.incarnation_high &&
+      directory->identity().starts == 0) {
+    done = move_in(*directory, **staged, **state);
+  }
+  return done ? clear_staging() : done;
+}
+
+Result<void> DepartureStage::move_in(storage::DataDirectory& directory, const storage::DataDirectory& staged,
+                                     const paxos::FoundingState& state) {
+  const Result<std::vector<std::string>> names = staged.names_in(staged.snapshot_directory());
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  for (const std::string& name : *names) {
+    if (Result<void> moved = storage::move_file(disk_, staged.snapshot_directory() + "/" + name,
+                                                directory.snapshot_directory() + "/" + name);
+        !moved) {
+      return moved;
+    }
+  }
+  const Result<void> synced = disk_.sync_directory(directory.snapshot_directory());
+  return synced ? storage::write_founding(directory, state) : synced;
+}
+
+// The bootstrap record goes first, because it says that the rest is complete.
+Result<void> DepartureStage::clear_staging() {
+  const Result<bool> is_staged = disk_.exists(staging_ + "/founding");
+  if (!is_staged) {
+    return std::unexpected(is_staged.error());
+  }
+  Result<void> done;
+  if (*is_staged) {
+    done = disk_.remove(staging_ + "/founding");
+    done = done ? disk_.sync_directory(staging_) : done;
+  }
+  done = done ? remove_files(disk_, staging_ + "/snapshots") : done;
+  return done ? remove_files(disk_, staging_) : done;
+}
+
+std::string DepartureStage::describe() const {
+  const std::string aside = storage::set_aside_paths(options_.paths).data;
+  if (departure_->follows == NodeId{}) {
+    return fmt::format(
+        "the loss was accepted: a new cluster goes on from entry {} of this server, and later writes are lost. The old "
+        "data is kept in {}",
+        raw(departure_->last.index), aside);
+  }
+  return fmt::format(
+      "a loss was accepted: a new cluster goes on from the data of server {}, and this server resyncs. Its old data, "
+      "up "
+      "to entry {}, is kept in {}",
+      raw(departure_->follows), raw(departure_->last.index), aside);
+}
+
+void DepartureStage::report(OpenedData& opened) const {
+  constexpr std::int64_t recent_ms = 24LL * 60 * 60 * 1000;
+  if (departure_ && paxos::is_successor(opened.cluster.id, departure_->cluster) &&
+      std::abs(raw(environment_.wall_time()) - raw(departure_->time)) < recent_ms) {
+    opened.findings.repairs.accepted_loss = describe();
+    opened.findings.repairs.accepted_loss_ends = WallTime{raw(departure_->time) + recent_ms};
+  }
+}
+
+}  // namespace quorate::host

@@ -1,0 +1,103 @@
+#include "node/rescue.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "formats/entry/configuration.hpp"
+
+namespace quorate::node {
+
+namespace {
+
+// No server can have had this id, so the writes of all real members count exactly as they did in the old cluster.
+constexpr paxos::Seat rescuer{.id = NodeId{UINT64_MAX}, .incarnation = {.high = 1}};
+
+raft::Member sole_voter(const paxos::Seat& seat) {
+  return {.id = seat.id, .incarnation_high = seat.incarnation.high, .incarnation_low = seat.incarnation.low};
+}
+
+raft::Configuration led_by_rescuer(raft::Configuration configuration) {
+  configuration.outgoing.clear();
+  configuration.leaves_automatically = false;
+  for (raft::Member& member : configuration.members) {
+    member.role = raft::MemberRole::learner;
+  }
+  configuration.members.push_back(sole_voter(rescuer));
+  return configuration;
+}
+
+}  // namespace
+
+NodeConfig rescuer_config() {
+  NodeConfig config;
+  config.raft.self = rescuer.id;
+  config.raft.incarnation = raft::Incarnation{.high = rescuer.incarnation.high, .low = rescuer.incarnation.low};
+  config.stream = {.server = rescuer.id, .incarnation = rescuer.incarnation.high, .start = 1};
+  return config;
+}
+
+void hand_to_rescuer(raft::Recovered& log, formats::SnapshotHeader& header) {
+  log.configuration = led_by_rescuer(std::move(log.configuration));
+  const raft::ConfigurationCodec codec = formats::configuration_codec();
+  for (raft::Entry& entry : log.entries) {
+    if (entry.kind == raft::EntryKind::configuration) {
+      Result<raft::Configuration> configuration = codec.decode(entry.command.view());
+      ensure(configuration.has_value(), "recovery hands out what can be carried out");
+      entry.command = codec.encode(led_by_rescuer(std::move(*configuration)));
+    }
+  }
+  header.pending_change.reset();
+  // No server is left that could know more.
+  log.may_lack_last = false;
+  log.loss.reset();
+}
+
+// The node gets a single tick, because a leader with time would continue the old cluster's changes of members. It gets
+// no wall time, so that the log's own time holds.
+void replay_alone(Node& node, const std::function<bool()>& apply) {
+  node.tick(after_ms(MonoTime{}, 1000), WallTime{});
+  settle_alone(node, apply);
+}
+
+void settle_alone(Node& node, const std::function<bool()>& apply) {
+  Output output;
+  do {
+    node.take_output(output);
+    if (output.token) {
+      node.persisted(*output.token);
+    }
+    while (apply()) {
+    }
+  } while (node.has_output());
+}
+
+formats::SnapshotHeader first_header(const Node& node, const NewCluster& cluster) {
+  formats::SnapshotHeader header = node.snapshot_header();
+  header.cluster_high = cluster.id.high;
+  header.cluster_low = cluster.id.low;
+  header.configuration = raft::Configuration{.members = {sole_voter(cluster.voter)}};
+  header.configuration_entry = {};
+  header.streams.clear();
+  header.pending_change.reset();
+  return header;
+}
+
+std::uint64_t skip_numbers(std::uint64_t number, const NewCluster& cluster) {
+  constexpr std::uint64_t numbers_skipped = std::uint64_t{1} << 32U;  // No member falls that far behind its cluster.
+  return std::max(number + numbers_skipped, cluster.numbers_min);
+}
+
+// An import, a migration or an earlier rescue may have raised the numbers, and only the lost data knew by how much. The
+// clock outruns every cluster at 2,048 numbers a millisecond, and stays below 2^53, which JSON carries exactly.
+std::uint64_t numbers_min_for(const raft::Recovered& log, WallTime now) {
+  constexpr std::int64_t numbers_a_ms = 2048;
+  constexpr std::int64_t time_max = 4'000'000'000'000;
+  if (log.snapshot.index != Index{} ||
+      std::ranges::count(log.entries, raft::EntryKind::command, &raft::Entry::kind) > 0) {
+    return 0;
+  }
+  return static_cast<std::uint64_t>(std::clamp<std::int64_t>(raw(now), 0, time_max) * numbers_a_ms);
+}
+
+}  // namespace quorate::node

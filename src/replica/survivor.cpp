@@ -1,0 +1,129 @@
+#include "replica/survivor.hpp"
+
+#include <utility>
+#include <vector>
+
+#include "base/ensure.hpp"
+#include "replica/writes/migration_proposer.hpp"
+#include "wire/disk/snapshot_items.hpp"
+#include "wire/migration/step.hpp"
+
+namespace quorate::replica {
+
+namespace {
+
+constexpr std::size_t entries_a_step = 8192;
+
+ReplicaConfig survivor_config(Prng prng) {
+  ReplicaConfig config;
+  static_cast<node::NodeConfig&>(config) = node::rescuer_config();
+  config.term_start.leader = config.raft.self;
+  config.term_start.hash_secret = prng.next_u64();
+  return config;
+}
+
+Restored for_rescuer(Restored restored) {
+  node::hand_to_rescuer(restored.log, restored.header);
+  restored.is_forming = false;
+  return restored;
+}
+
+}  // namespace
+
+Survivor::Survivor(Restored restored, Prng prng)
+    : replica_(survivor_config(prng), for_rescuer(std::move(restored)), prng) {
+  replica_.attach(0, mail_, watches_);
+  node::replay_alone(replica_.node(), [this] { return apply_some(); });
+  ensure(replica_.node().is_serving(), "who votes alone leads");
+  // A copy of ZooKeeper's tree becomes an ordinary one, on which writes can be tried (M-207).
+  if (!replica_.service().owns_tree()) {
+    was_migrating_ = true;
+    is_partial_copy_ = replica_.migration().phase == wire::MigrationPhase::copying;
+    replica_.migration_steps().propose({.kind = wire::MigrationStep::Kind::detach});
+    settle();
+  }
+}
+
+Result<void> Survivor::check_complete() const {
+  if (is_partial_copy_) {
+    return failure(ErrorCode::refused,
+                   "the data is an unfinished copy of ZooKeeper's; use data from a time when quorate migrate status "
+                   "showed the phase following");
+  }
+  return {};
+}
+
+Result<void> Survivor::check_owned() const {
+  if (was_migrating_) {
+    return failure(ErrorCode::refused,
+                   "the remaining log ends during a live migration. If ZooKeeper still serves, empty the data "
+                   "directories of all members and migrate again. Otherwise use quorate rescue");
+  }
+  return {};
+}
+
+bool Survivor::apply_some() {
+  const bool has_more = replica_.apply(entries_a_step);
+  mail_.clear();
+  return has_more;
+}
+
+void Survivor::settle() {
+  node::settle_alone(replica_.node(), [this] { return apply_some(); });
+}
+
+Result<std::size_t> Survivor::end_sessions() {
+  if (const Result<void> complete = check_complete(); !complete) {
+    return std::unexpected(complete.error());
+  }
+  std::vector<tree::Session> sessions;
+  replica_.tree().sessions().for_each([&](const tree::Session& session) { sessions.push_back(session); });
+  for (const tree::Session& session : sessions) {
+    const Submission submission{.kind = wire::CommandKind::client_request,
+                                .session = session.id,
+                                .generation = session.generation,
+                                .opcode = wire::Opcode::close_session,
+                                .request = {}};
+    if (!replica_.submit(0, submission)) {
+      settle();  // As many as may be under way are.
+      if (!replica_.submit(0, submission)) {
+        return failure(ErrorCode::refused, "cannot close the sessions");
+      }
+    }
+  }
+  settle();
+  ensure(replica_.tree().sessions().size() == 0, "every session was asked to end");
+  return sessions.size();
+}
+
+std::vector<tree::SnapshotItem> Survivor::items() {
+  std::vector<tree::SnapshotItem> items;
+  items.reserve(tree().znode_count() + tree().sessions().size() + tree().acls().size() + 2);
+  replica_.tree().begin_snapshot([&items](const tree::SnapshotItem& item) { items.push_back(item); });
+  while (!replica_.tree().step_snapshot(entries_a_step)) {
+  }
+  return items;
+}
+
+formats::SnapshotHeader Survivor::first_header(const node::NewCluster& cluster) const {
+  formats::SnapshotHeader header = node::first_header(replica_.node(), cluster);
+  const std::uint64_t base = node::skip_numbers(static_cast<std::uint64_t>(raw(header.zxid_base)), cluster);
+  header.zxid_base = Zxid{static_cast<std::int64_t>(base)};
+  // The new cluster has no history, and no log from which one could be recorded.
+  header.extensions = wire::encode_snapshot_extensions({.migration = replica_.migration()});
+  return header;
+}
+
+Result<void> rescue_after_loss(Restored restored, Prng prng, const node::NewCluster& cluster,
+                               const node::WriteFirstSnapshot& write) {
+  Survivor survivor(std::move(restored), prng);
+  if (Result<void> owned = survivor.check_owned(); !owned) {
+    return owned;
+  }
+  if (const Result<std::size_t> ended = survivor.end_sessions(); !ended) {
+    return std::unexpected(ended.error());
+  }
+  return write(survivor.node(), survivor.first_header(cluster));
+}
+
+}  // namespace quorate::replica

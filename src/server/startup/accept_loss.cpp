@@ -1,0 +1,151 @@
+#include "server/startup/accept_loss.hpp"
+
+#include <fmt/format.h>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "formats/entry/configuration.hpp"
+#include "host/common/split_risk.hpp"
+#include "host/disk/loss_files.hpp"
+#include "host/startup/open_data.hpp"
+#include "replica/survivor.hpp"
+#include "server/startup/stored_state.hpp"
+#include "storage/damage/log_cut.hpp"
+#include "storage/damage/loss_review.hpp"
+#include "wire/disk/content_format.hpp"
+
+namespace quorate::server {
+
+namespace {
+
+// A waiting server has already fetched what the running ones have, so its log ends where the cluster's will.
+std::string describe_acceptance(NodeId self, Index kept, Index ceiling, const std::vector<NodeId>& voters) {
+  std::string text = fmt::format("server {} waits, because damage may have cost it acknowledged entries\n", raw(self));
+  text +=
+      raw(kept) == 0
+          ? "kept: NOTHING. Unless a running server has the data, the cluster starts empty: restore a backup instead\n"
+          : fmt::format("kept: everything up to entry {}, and whatever a running server can still add\n", raw(kept));
+  if (ceiling != raft::unknown_index && ceiling > kept) {
+    text += fmt::format("lost: entries {} to {}, including acknowledged writes; compare with your newest backup\n",
+                        raw(kept) + 1, raw(ceiling));
+  } else {
+    text += fmt::format("lost: any acknowledged write after entry {}; there may be none\n", raw(kept));
+  }
+  return text +
+         fmt::format(
+             "closed: all sessions and their ephemeral znodes; new zxids lie above all lost ones\n"
+             "next: a new cluster starts from this data once a majority of the listed voters{} runs. Each member "
+             "keeps its old data in damaged/ and resyncs, and so does an absent one when it returns\n"
+             "risk: a change of members among the lost entries may have left no trace here. If there was one, "
+             "two clusters could serve: stop all servers and use quorate rescue instead\n",
+             voters.empty() ? "" : " (" + host::servers_named(voters) + ")");
+}
+
+std::vector<raft::StoredConfiguration> kept_configurations(const raft::Recovered& log) {
+  std::vector<raft::StoredConfiguration> kept{{.id = log.configuration_entry, .configuration = log.configuration}};
+  for (const raft::Entry& entry : log.entries) {
+    if (entry.kind == raft::EntryKind::configuration) {
+      kept.push_back({.id = {.term = entry.term, .index = entry.index},
+                      .configuration = formats::decode_configuration(entry.command.view()).value()});
+    }
+  }
+  return kept;
+}
+
+// Returns the listed voters. If the server has not recorded them, those of the log stand in.
+Result<std::vector<NodeId>> refuse_split(const storage::DataDirectory& directory, const storage::Recovery& recovery) {
+  const Result<raft::Loss> loss = storage::read_loss(directory, recovery);
+  const auto recorded = host::read_repair_peers(directory.disk(), directory.paths().data);
+  if (!loss || !recorded) {
+    return std::unexpected(loss ? recorded.error() : loss.error());
+  }
+  const raft::Recovered& log = recovery.log.recovered;
+  const host::MemberEvidence evidence{.kept = kept_configurations(log),
+                                      .commit = log.commit_hint,
+                                      .last = last_of(log),
+                                      .marked = loss->configuration,
+                                      .salvage = loss->salvage};
+  const host::RepairPeers peers =
+      recorded->value_or(host::RepairPeers{.voters = host::incoming_voters(evidence.kept.back().configuration)});
+  const std::optional<std::string> own = host::find_split_risk(evidence, peers.voters, directory.identity().node);
+  if (const std::optional<std::string> risk = own ? own : host::objection_of(peers.objector)) {
+    return failure(
+        ErrorCode::refused,
+        fmt::format("going on could leave two clusters: {}. Nothing was changed. Start the absent members, or "
+                    "stop all servers and create a new cluster with quorate rescue",
+                    *risk));
+  }
+  return peers.voters;
+}
+
+// What was set aside is never used after an acceptance, so the diagnosis is checked once more before it.
+Result<void> refuse_if_readable(const storage::DataDirectory& directory, storage::Recovery& recovery) {
+  const auto found_end = storage::review_loss(directory, *directory.loss(), recovery);
+  const Index last = recovery.log.position.last_index;
+  const Result<void> added = storage::add_salvaged_entries(directory, recovery);
+  if (!found_end || !added) {
+    return std::unexpected(added ? found_end.error() : added.error());
+  }
+  if (*found_end || recovery.is_snapshot_salvaged || recovery.log.position.last_index > last) {
+    return failure(ErrorCode::refused,
+                   "data that this server could not read at its start is intact now, so the loss may be needless. "
+                   "Restart the server, and run this command again if it still waits");
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<storage::RepairReport> accept_loss(storage::Disk& disk, const storage::Paths& paths, bool act) {
+  auto peeked = storage::DataDirectory::peek(wire::content_format, disk, paths, NodeId{});
+  if (!peeked) {
+    return std::unexpected(peeked.error());
+  }
+  if (!*peeked) {
+    return failure(ErrorCode::not_found, paths.data + " is not a data directory");
+  }
+  storage::DataDirectory& directory = **peeked;
+  const std::optional<storage::StoredLoss> loss = directory.loss();
+  if (!loss) {
+    return failure(ErrorCode::refused,
+                   "this server is not waiting for missing entries. Start a damaged member first, so that it finds out "
+                   "what it has lost. For a standalone server, run this command without --accept-loss");
+  }
+  StopWatch stop(nullptr);
+  tree::Tree tree = tree::Tree::for_loading();
+  MonoTime snapshot_read{};
+  Result<storage::Recovery> recovery = read_state(directory, stop, tree, snapshot_read);
+  if (!recovery) {
+    return std::unexpected(recovery.error());
+  }
+  if (storage::lacks_whole_log(directory, *recovery)) {
+    return failure(ErrorCode::refused,
+                   fmt::format("{} holds no log: pass its directory (dataLogDir) with --log-dir", paths.log));
+  }
+  if (const Result<void> lost = refuse_if_readable(directory, *recovery); !lost) {
+    return std::unexpected(lost.error());
+  }
+  const Result<std::vector<NodeId>> voters = refuse_split(directory, *recovery);
+  if (!voters) {
+    return std::unexpected(voters.error());
+  }
+  storage::RepairReport report{.done = act,
+                               .quarantine = directory.salvage_directory(),
+                               .text = describe_acceptance(directory.identity().node, recovery->log.position.last_index,
+                                                           loss->ceiling.index, *voters)};
+  if (recovery->has_unreadable) {
+    report.text += "warning: the disk reports read errors. If they pass, a restart may bring back every write\n";
+  }
+  const replica::Survivor survivor(with_tree(host::stored_log(directory, paxos::Cluster{}, *recovery), std::move(tree)),
+                                   Prng(0));
+  Result<void> done = survivor.check_owned();
+  if (done && act) {
+    done = storage::write_acceptance(directory, *loss);
+    report.text += "the loss is accepted; the server's log and quorate status say if it still has to wait\n";
+  }
+  return done ? Result<storage::RepairReport>(std::move(report)) : std::unexpected(done.error());
+}
+
+}  // namespace quorate::server

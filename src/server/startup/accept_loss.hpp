@@ -1,0 +1,13 @@
+#pragma once
+
+#include "base/result.hpp"
+#include "storage/damage/repair.hpp"
+
+namespace quorate::server {
+
+// `quorate repair --accept-loss`: lets a member whose log is incomplete go on without the missing entries. It
+// only leaves the decision in the directory, so the server may be running. With `act` false it only returns the plan.
+// Errors: those of reading; refused if no loss is recorded, or if going on could leave two clusters.
+Result<storage::RepairReport> accept_loss(storage::Disk& disk, const storage::Paths& paths, bool act);
+
+}  // namespace quorate::server

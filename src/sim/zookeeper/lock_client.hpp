@@ -1,0 +1,58 @@
+#pragma once
+
+// LockClient is an application that relies on a lock and on zxids as fences. It competes for one ephemeral znode, and
+// believes that it holds it for as long as a server takes its session back. It knows only what the replies say, so its
+// checks also hold across an accepted loss.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/zookeeper/replica_server.hpp"
+#include "sim/zookeeper/user_requests.hpp"
+
+namespace quorate::sim {
+
+// What the resource behind the lock has seen of all clients.
+struct FencedResource {
+  std::int64_t highest_zxid = 0;
+  std::uint64_t grants = 0;
+  std::uint64_t writes = 0;
+  std::uint64_t expired_holders = 0;
+};
+
+class LockClient final : public ClientEnd {
+ public:
+  static constexpr std::int32_t timeout_ms = 6'000;
+
+  LockClient(const Surroundings& around, const std::vector<ReplicaServer*>& servers, FencedResource& resource)
+      : around_(around), servers_(servers), resource_(resource) {}
+
+  // Connects, sends the next request, or gives up on a silent server.
+  void step(Prng& prng);
+
+  void receive(ConnectionId connection, ByteView bytes) override;
+  void hung_up(ConnectionId connection) override;
+  [[nodiscard]] bool outlives_loss() const override { return true; }
+
+ private:
+  void send(std::string frame);
+  void take_session(ByteView frame);
+  void take_reply(ByteView frame);
+
+  Surroundings around_;
+  const std::vector<ReplicaServer*>& servers_;
+  FencedResource& resource_;
+  FencedResource when_asked_;
+  ReplicaServer* server_ = nullptr;
+  ConnectionId connection_{};
+  std::string received_;
+  Credentials credentials_;
+  paxos::ClusterId cluster_;  // That has given the session.
+  MonoTime asked_{};
+  std::int32_t xid_ = 0;     // 0: the handshake is under way.
+  std::uint64_t grant_ = 0;  // Its number, if this client believes that it holds the lock.
+  bool is_waiting_ = false;
+};
+
+}  // namespace quorate::sim
