@@ -313,6 +313,13 @@ TEST_F(Actions, a_child_that_was_added_to_a_moved_subtree_is_a_conflict) {  // H
   EXPECT_THAT(conflicts(), ElementsAre("/m/new/theirs"));
 }
 
+TEST_F(Actions, a_job_that_was_changed_on_its_way_and_then_finished_does_not_return) {  // H-512
+  request(ann, "-/m/old/y +/other/y", 9);
+  request(bob, "-/other/y");
+  EXPECT_EQ(plan_of(action_of("/m/old/y").scope), "");
+  EXPECT_THAT(conflicts(), ElementsAre("/m/old/y"));
+}
+
 TEST_F(Actions, a_command_of_0_3_0_for_deleted_siblings_restores_them_all) {  // H-510
   const std::int64_t before = zxid;
   requests(ann, "-/m/old/x/deep =/m/old/x -/m/old/y");

@@ -52,6 +52,13 @@ class UndoPlanner {
     } else if (is_proven_move(changes, options.path, options.moved_to)) {
       pair_up({.from = options.path, .to = options.moved_to});
     }
+    for (const Node& node : nodes_) {
+      if (is_net_create(*node.net) && node.original == nullptr && node.present == nullptr && !node.net->is_reaped) {
+        vanished_names_.insert(tree::name_of(node.path));
+        vanished_values_.insert(node.net->left()->data);
+      }
+    }
+    vanished_values_.erase("");
   }
 
   UndoPlan plan() {
@@ -210,6 +217,9 @@ class UndoPlanner {
       add_conflict(node, "a client has deleted it since");
     } else if (!is_gone && is_copy_gone && !copy->net->is_reaped) {
       add_conflict(node, "a client has deleted it at its new place");
+    } else if (!is_gone && copy == nullptr &&
+               (vanished_names_.contains(tree::name_of(node.path)) || vanished_values_.contains(node.target->data))) {
+      add_conflict(node, "a client has deleted a znode that may have taken its place");
     } else if ((is_gone || is_copy_gone) && !node.is_needed && !is_forced()) {
       keep(node, reaped);
     }
@@ -312,6 +322,10 @@ class UndoPlanner {
 
   const PlanOptions& options_;
   std::vector<Node> nodes_;  // It never grows beyond what was reserved, because nodes point to each other.
+  // Of the znodes that the scope has created without a proven move, and that clients have deleted since. A resemblance
+  // is not enough to delete a znode, but it is enough to ask before restoring one.
+  std::set<std::string_view> vanished_names_;
+  std::set<std::string_view> vanished_values_;
   UndoPlan plan_;
 };
 
