@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 #include <fmt/format.h>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -14,8 +15,8 @@ namespace quorate::host {
 
 namespace {
 
-// Removes the files of `folder` durably. A data directory's own folders stay.
-Result<void> remove_files(storage::Disk& disk, const std::string& folder) {
+// Durably removes the files of `folder` whose names begin with `prefix`. A data directory's own folders stay.
+Result<void> remove_files(storage::Disk& disk, const std::string& folder, std::string_view prefix = {}) {
   const Result<bool> exists = disk.exists(folder);
   if (!exists || !*exists) {
     return exists ? Result<void>() : std::unexpected(exists.error());
@@ -25,7 +26,7 @@ Result<void> remove_files(storage::Disk& disk, const std::string& folder) {
     return std::unexpected(names.error());
   }
   for (const std::string& name : *names) {
-    if (name == "log" || name == "snapshots") {
+    if (name == "log" || name == "snapshots" || !name.starts_with(prefix)) {
       continue;
     }
     if (Result<void> removed = disk.remove(fmt::format("{}/{}", folder, name)); !removed) {
@@ -33,6 +34,12 @@ Result<void> remove_files(storage::Disk& disk, const std::string& folder) {
     }
   }
   return disk.sync_directory(folder);
+}
+
+// An acceptance names a segment, and the new log numbers its segments from the beginning.
+Result<void> set_aside(storage::DataDirectory& directory, const storage::Identity& fresh) {
+  const Result<void> removed = remove_files(directory.disk(), directory.salvage_directory(), "accept-loss-");
+  return removed ? directory.begin_anew(fresh) : removed;
 }
 
 }  // namespace
@@ -70,7 +77,7 @@ Result<void> DepartureStage::follow() {
     return remove_departure(disk_, options_.paths.data);
   }
   options_.logger.warning(describe());
-  return directory->begin_anew(environment_.fresh_identity());
+  return set_aside(*directory, environment_.fresh_identity());
 }
 
 bool DepartureStage::must_found(const OpenedData& opened) const {
@@ -137,7 +144,7 @@ Result<void> DepartureStage::install() {
     if (departure_) {
       options_.logger.warning(describe());
     }
-    done = directory->begin_anew(identity);
+    done = set_aside(*directory, identity);
   }
   if (done && directory->identity().incarnation_high == identity.incarnation_high &&
       directory->identity().starts == 0) {
@@ -153,8 +160,8 @@ Result<void> DepartureStage::move_in(storage::DataDirectory& directory, const st
     return std::unexpected(names.error());
   }
   for (const std::string& name : *names) {
-    if (Result<void> moved = storage::move_file(disk_, staged.snapshot_directory() + "/" + name,
-                                                directory.snapshot_directory() + "/" + name);
+    if (Result<void> moved = storage::move_file(disk_, fmt::format("{}/{}", staged.snapshot_directory(), name),
+                                                fmt::format("{}/{}", directory.snapshot_directory(), name));
         !moved) {
       return moved;
     }

@@ -81,14 +81,16 @@ Result<std::vector<NodeId>> refuse_split(const storage::DataDirectory& directory
 }
 
 // What was set aside is never used after an acceptance, so the diagnosis is checked once more before it.
-Result<void> refuse_if_readable(const storage::DataDirectory& directory, storage::Recovery& recovery) {
+Result<void> refuse_if_readable(const storage::DataDirectory& directory, storage::Recovery recovery) {
   const auto found_end = storage::review_loss(directory, *directory.loss(), recovery);
   const Index last = recovery.log.position.last_index;
   const Result<void> added = storage::add_salvaged_entries(directory, recovery);
   if (!found_end || !added) {
     return std::unexpected(added ? found_end.error() : added.error());
   }
-  if (*found_end || recovery.is_snapshot_salvaged || recovery.log.position.last_index > last) {
+  const storage::Wal::Position& end = recovery.log.position;
+  const bool has_more = end.last_index > last && end.last_term <= end.hard_state.term;
+  if (*found_end || recovery.is_snapshot_salvaged || has_more) {
     return failure(ErrorCode::refused,
                    "data that this server could not read at its start is intact now, so the loss may be needless. "
                    "Restart the server, and run this command again if it still waits");

@@ -51,7 +51,11 @@ void LossTrial::run(bool is_needed, const std::function<void(std::int64_t)>& run
     stage_loss();
   }
   are_clients_active_ = true;
-  if (pass(10, 3, [this] { return is_served(); }) || !accept()) {
+  const bool has_healed = pass(10, 5, [this] { return is_served(); });
+  if (std::ranges::any_of(listed_, [](const Server* each) { return departure_of(*each).has_value(); })) {
+    fail("a member leaves, and no loss was accepted");
+  }
+  if (has_healed || !accept()) {
     return;
   }
   await_successor();
