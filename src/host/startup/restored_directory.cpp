@@ -40,11 +40,11 @@ Result<void> give_up_backup(const Logger& logger, storage::DataDirectory& direct
 
 Result<void> write_first_snapshot(storage::DataDirectory& directory, node::Node& node,
                                   const formats::SnapshotHeader& header) {
-  constexpr std::size_t items_a_step = 64;
+  constexpr std::size_t items_a_call = 64;
   storage::SnapshotWriter writer(directory, header);
   node.begin_snapshot([&writer](ByteView item) { writer.add(item); });
   for (bool is_written = false; !is_written;) {
-    is_written = node.application().step_snapshot(items_a_step);
+    is_written = node.application().step_snapshot(items_a_call);
     if (!node.application().is_intact()) {
       return failure(ErrorCode::refused, "the state is not intact");
     }
