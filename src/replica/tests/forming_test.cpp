@@ -134,6 +134,7 @@ TEST_F(FormingCluster, commits_only_with_a_majority_of_the_listed_voters) {
   join(3);
   ASSERT_TRUE(add_voters());
   cluster_.settle();
+  cluster_.run_until([this] { return origin().node().clock().knows_time(); });
   Client client = Client::with_session(cluster_.server(1), 30000);
   cluster_.cut(3);
   client.send(request_frame(1, wire::Opcode::create, create_body("/a")));

@@ -43,7 +43,6 @@ class OneRegister final : public node::Application {
   void install(const formats::SnapshotHeader& /*header*/, node::DetachedState& state) override {
     std::swap(store, static_cast<RegisterStore&>(state));
   }
-  bool step_check(std::size_t /*items*/) override { return false; }  // Only a snapshot finds a wrong state.
   [[nodiscard]] bool is_intact() const override { return !is_wrong; }
 
   RegisterStore store{1};
@@ -175,7 +174,8 @@ std::unique_ptr<HostMachine> follower_with_a_write() {
   leader.write(7);
   auto follower = std::make_unique<HostMachine>(2, 3, 3);
   raft::LogId before;
-  for (const raft::Entry& entry : leader.appended) {
+  for (raft::Entry entry : {leader.appended.front(), leader.appended.back()}) {
+    entry.index = next(before.index);  // The configuration between them names only one voter.
     follower->receive(
         NodeId{1},
         raft::AppendRequest{
@@ -233,11 +233,11 @@ TEST(HostRules, a_snapshot_of_a_wrong_state_is_not_kept) {  // R-127
   HostMachine machine(1, 1, 1);
   machine.write(7);
   machine.settle(/*wants_snapshot=*/true);
-  ASSERT_TRUE(machine.disk.holds(storage::snapshot_path(machine.files->directory(), Index{2})));
+  ASSERT_TRUE(machine.disk.holds(storage::snapshot_path(machine.files->directory(), Index{3})));
   machine.write(8);
   machine.application.is_wrong = true;
   machine.settle(/*wants_snapshot=*/true);
-  EXPECT_FALSE(machine.disk.holds(storage::snapshot_path(machine.files->directory(), Index{3})));
+  EXPECT_FALSE(machine.disk.holds(storage::snapshot_path(machine.files->directory(), Index{4})));
   EXPECT_TRUE(machine.member->has_diverged());
 }
 
@@ -266,7 +266,7 @@ TEST(HostRules, the_leaders_snapshot_is_not_used_while_the_log_has_no_space) {  
   const raft::LogId point = leader.member->core().log().last();
   const std::string bytes = leader.disk.contents(storage::snapshot_path(leader.files->directory(), point.index));
   const raft::SnapshotChunk whole{.term = point.term,
-                                  .id = {.point = point, .configuration = {}},
+                                  .id = {.point = point, .configuration = leader.member->state().configuration_entry()},
                                   .total = bytes.size(),
                                   .bytes = Blob::copy(bytes)};
 
