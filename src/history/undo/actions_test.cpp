@@ -180,6 +180,13 @@ TEST_F(Actions, a_create_within_the_subtree_ends_a_delete_and_the_plan_names_the
   EXPECT_THAT(left_out(), ElementsAre("/m/old/y"));
 }
 
+TEST_F(Actions, a_plan_names_the_siblings_that_hidden_authors_have_deleted) {
+  hides_authors = true;
+  requests(ann, "-/other -/m/old/x/deep -/m/old/x -/m/old/y");
+  EXPECT_EQ(plan_of(action_of("/m/old/y").scope), "+/m/old/y");
+  EXPECT_THAT(left_out(), ElementsAre("/m/old/x"));
+}
+
 TEST_F(Actions, a_point_within_a_delete_is_named) {
   const std::int64_t within = request(ann, "-/m/old/y");
   requests(ann, "-/m/old/x/deep -/m/old/x -/m/old");

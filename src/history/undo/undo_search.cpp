@@ -7,6 +7,7 @@
 
 #include "base/text.hpp"
 #include "history/undo/moves.hpp"
+#include "tree/common/path.hpp"
 
 namespace quorate::history {
 namespace {
@@ -219,7 +220,7 @@ bool UndoSearch::count_in(Groups& groups, const Transaction& transaction, const 
 }
 
 // The session's other deletes may be the rest of a command that was not recognized, such as an unproven move. Those of
-// hidden authors may be anybody's, so they are named only within the path, or where they follow a create.
+// hidden authors may be anybody's, so they are named only near the path, or where they follow a create.
 void UndoSearch::notice_nearby(const Action& action) {
   const Burst& burst = finder_.burst();
   const std::pair extent(burst.transactions.front().zxid, burst.transactions.back().zxid);
@@ -228,12 +229,14 @@ void UndoSearch::notice_nearby(const Action& action) {
   if (std::exchange(noticed_burst_, extent) == extent) {
     return;
   }
+  const bool has_siblings = action.kind == Action::Kind::removal && scope_.path.rfind('/') > 0;
+  const std::string_view vicinity = has_siblings ? tree::parent_of(scope_.path) : scope_.path;
   UndoScope wider = scope_;
   wider.only = zk::ChangeType::deleted;
   for (const Transaction& each : burst.transactions) {
     const bool is_later = each.zxid > scope_.to;
     if (each.session != burst.session || !each.is_all(zk::ChangeType::deleted) || !(is_later || scope_.through) ||
-        !(burst.session || scope_.has_path(each.top()) || (may_be_a_copy && is_later)) ||
+        !(burst.session || is_within(each.top(), vicinity) || (may_be_a_copy && is_later)) ||
         examined_.contains(each.zxid) || !noticed_.insert(each.zxid).second) {
       continue;
     }
