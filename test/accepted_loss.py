@@ -2,14 +2,16 @@
 """What clients and members see after `quorate repair --accept-loss` (R-424)."""
 
 import os
+import shutil
 
 from kazoo.client import KazooClient
 
-from damage import QUICK, incomplete, run, run_together, serves_nobody, start, stop
+from damage import QUICK, has_all, incomplete, run, run_together, serves_nobody, start, stop
 from harness import protocol, servers, waiting
 from harness.cases import check, same
-from harness.cluster import Cluster, figures, running, synced
+from harness.cluster import Cluster, figures, role, running, synced
 from harness.segments import BLOCK, flip_a_bit, newest_segment
+from passing_faults import STAGES, attempt_with_errors, filled, unmounted, volume
 
 HOLDER = b"<<first holder>>"
 EPHEMERAL, NO_NODE = 1, -101
@@ -48,8 +50,9 @@ def lose_a_lock(cluster):
 
 
 def locks_and_fences(options):
-    with running(Cluster(options, 4, QUICK, observers=[4])) as cluster:
+    with running(Cluster(options, 4, {**QUICK, "history.enabled": "true"}, observers=[4])) as cluster:
         absent, damaged, behind, session, fence = lose_a_lock(cluster)
+        journals = list(behind.data.glob("history/*.journal"))
         launch_waiting(damaged)
         accept(options, damaged)
         cluster.members[4].launch()
@@ -70,6 +73,7 @@ def locks_and_fences(options):
             same([figures(server)[name] for name in ("loss_accepted", "damage_repaired")], ["1", "0"], "the metrics")
         check(any(b"/lost" in path.read_bytes() for path in (absent.data / "damaged/log").iterdir()),
               "the returning member has not kept its old log")
+        check(journals and all(path.exists() for path in journals), "a follower has deleted the old journal")
 
 
 def the_absent_member_returns_in_time(options):
@@ -81,6 +85,38 @@ def the_absent_member_returns_in_time(options):
         damaged.wait_until_serving(60)
         same(synced(damaged).get("/lost").error, 0, "the write that only one member had")
         same(figures(damaged)["loss_accepted"], "0", "loss_accepted")
+
+
+def the_followers_volumes_arrive_in_time(options):
+    """They are mounted under the running servers, and the loss is accepted on the third one."""
+    with filled(options, crashes=False, has_volume=True) as group:
+        shutil.rmtree(volume(group[0]) / "log")
+        with unmounted(group[1:]):
+            for server in group:
+                launch_waiting(server)
+            waiting.until(lambda: all("operator" in incomplete(server) for server in group), 30, "all wait")
+        done = run(options, "repair", group[0].data, "--accept-loss", "--yes", "--log-dir", volume(group[0]))
+        check(done.returncode == 0 and "is not mounted" in done.stdout, done)
+
+        def all_serve():
+            for server in group:
+                if not server.is_running():  # It has noticed the mount by itself.
+                    server.launch()
+            return all(map(role, group))
+
+        waiting.until(all_serve, 90, "all serve")
+        for server in group:
+            has_all(server, STAGES)
+
+
+def rescue_takes_what_was_set_aside(options):
+    with filled(options, crashes=False) as group:
+        def kept():
+            return run(options, "rescue", group[0].data, group[0].data / "new").stdout.split("kept: ")[1].split(",")[0]
+
+        before = kept()
+        attempt_with_errors(group[:1], ".snapshot")
+        same(kept(), before, "what a rescue keeps")
 
 
 def everything_is_lost_twice(options):
@@ -136,8 +172,11 @@ def a_lost_change_of_members_needs_a_rescue(options, is_readable):
 
 def main():
     options = servers.arguments(__doc__).parse_args()
+    options.make_samples = False
     todo = [("locks and fences", locks_and_fences),
             ("the absent member returns in time", the_absent_member_returns_in_time),
+            ("the followers' volumes arrive in time", the_followers_volumes_arrive_in_time),
+            ("rescue takes what was set aside", rescue_takes_what_was_set_aside),
             ("everything is lost twice", everything_is_lost_twice),
             ("a lost change of members can be read", a_lost_change_of_members_needs_a_rescue, True),
             ("only the mark shows a change of members", a_lost_change_of_members_needs_a_rescue, False)]

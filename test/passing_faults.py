@@ -185,11 +185,16 @@ def small_repairs_are_logged(options):
 
 # The stored directories of 0.3.0, and whether they hold every write. Each had a crash before its fault.
 STORED = {"unreadable-snapshots": True, "unreadable-log": True, "late-volume": True, "late-volume-restarted": True,
-          "zeroed-end": False, "deleted-segment": False}
+          "late-volume-busy": True, "zeroed-end": False, "deleted-segment": False}
 
 
 def make_sample(options, name):
     with filled(options, crashes=True, has_volume=True) as group:
+        if name == "late-volume-busy":  # More than half of the last segment is used.
+            start(group)
+            for stage in "abcde":
+                write(group, stage)
+            end(group, crashes=True)
         if name.startswith("unreadable"):
             attempt_with_errors(group, ".log" if name == "unreadable-log" else ".snapshot")
         elif name.startswith("late"):
@@ -217,6 +222,14 @@ def unpacked(options, name):
         for server in group:
             shutil.copytree(group[0].home / str(server.number), server.home, dirs_exist_ok=True)
             use_volume(server)
+        # An archive does not keep the order in which the two starts made these folders.
+        for parent in ("data", "volume") if name == "late-volume-busy" else ():
+            waiting.let_pass(1.2)
+            for folder in (server.home / parent / "salvage" for server in group):
+                former = folder.rename(folder.with_name("former"))
+                folder.mkdir()
+                for path in list(former.iterdir()):
+                    path.rename(folder / path.name)
         yield group
 
 

@@ -16,6 +16,7 @@ using Stance = paxos::LossNote::Stance;
 // Members that have just met get so many election timeouts to end the wait without a loss.
 constexpr std::int64_t ready_timeouts = 3;
 constexpr std::int64_t heard_us_max = 3'500'000;  // Three ticks.
+constexpr std::int64_t fresh_us_max = 1'500'000;
 
 raft::LogId last_in(const paxos::LossNote& note) {
   return {.term = note.last_term, .index = note.last_index};
@@ -123,13 +124,18 @@ Succession::Step Succession::tick(const View& view, MonoTime now) {
     }
   }
   std::string obstacle = find_obstacle(view);
-  if (std::exchange(ready_with_, view.last) != view.last || view.is_fetching || !obstacle.empty()) {
+  const bool is_accepted = view.is_accepted || find_stance(Stance::accepts) != NodeId{};
+  if (std::exchange(ready_with_, view.last) != view.last || !is_accepted || view.is_fetching || !obstacle.empty()) {
     ready_since_.reset();
   } else if (!ready_since_) {
     ready_since_ = now;
   }
-  if (view.is_incomplete && (view.is_accepted || find_stance(Stance::accepts) != NodeId{})) {
-    step.founds = is_voter && ready_since_ && elapsed_us(*ready_since_, now) >= ready_timeouts * election_us_;
+  if (view.is_incomplete && is_accepted) {
+    // A server that has missed the last note either answers again or is forgotten before this one leaves.
+    const bool are_answers_fresh = std::ranges::all_of(
+        answers_, [now](const auto& each) { return elapsed_us(each.second.at, now) <= fresh_us_max; });
+    step.founds = is_voter && are_answers_fresh && ready_since_ &&
+                  elapsed_us(*ready_since_, now) >= ready_timeouts * election_us_;
     step.wait = obstacle.empty() ? "about to go on after the accepted loss" : std::move(obstacle);
   } else if (const NodeId left = find_stance(Stance::has_left); left != NodeId{}) {
     step.wait = fmt::format(

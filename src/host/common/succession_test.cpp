@@ -99,6 +99,16 @@ TEST_F(Leaving, the_accepting_member_stays_while_another_one_knows_more) {
   EXPECT_TRUE(after_a_minute().founds);
 }
 
+TEST_F(Leaving, a_member_that_stopped_just_before_the_acceptance_does_not_count) {
+  view_.is_accepted = false;
+  notes(2, 10);
+  after_a_minute();
+  view_.is_accepted = true;
+  for (std::int64_t second = 1; second < 10; ++second) {
+    EXPECT_FALSE(succession_.tick(view_, after_ms(now_, 1000 * second)).founds);
+  }
+}
+
 TEST_F(Leaving, a_member_follows_only_a_server_that_has_kept_all_its_entries) {
   view_.is_accepted = false;
   notes(2, 9, Stance::has_left);

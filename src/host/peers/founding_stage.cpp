@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "host/disk/loss_files.hpp"
 #include "host/peers/founding_lane.hpp"
 #include "host/startup/founding_desk.hpp"
 #include "net/clock.hpp"
@@ -22,8 +23,16 @@ constexpr std::int64_t elections = 10;
 // Says how things stand when that changes, and now and then.
 class StandingLines {
  public:
+  explicit StandingLines(bool is_after_loss = false) : is_after_loss_(is_after_loss) {}
+
   void tell(const Logger& logger, const paxos::Report& report, MonoTime now) {
     std::string text = paxos::describe(report);
+    // The advice for a restore is to empty the others, which may hold the only copy of the lost writes.
+    if (is_after_loss_ && report.standing == paxos::Standing::restoring) {
+      text =
+          "this server has left its cluster after an accepted loss, and waits for a majority of the listed voters to "
+          "follow. Start them all with their data; one that does not follow says why in its log";
+    }
     if (now < next_ || (text == said_ && now < repeat_)) {
       return;
     }
@@ -35,6 +44,7 @@ class StandingLines {
   }
 
  private:
+  bool is_after_loss_;
   std::string said_;
   MonoTime next_{};
   MonoTime repeat_{};
@@ -42,8 +52,7 @@ class StandingLines {
 
 // Speaks with the others until `is_over(now)`.
 template <class IsOver>
-Started<void> speak(const Logger& logger, FoundingDesk& desk, FoundingLane& lane, IsOver is_over) {
-  StandingLines lines;
+Started<void> speak(const Logger& logger, FoundingDesk& desk, FoundingLane& lane, StandingLines lines, IsOver is_over) {
   std::vector<PeerPort::FoundingReceived> received;
   std::vector<paxos::FoundingEnvelope> outgoing;
   for (MonoTime now = net::monotonic_now(); !is_over(now);) {
@@ -81,7 +90,9 @@ Started<paxos::Cluster> find_cluster(const PeerOptions& options, storage::DataDi
   identity.cluster_high = identity.cluster_low = 0;
   FoundingLane lane(options, identity, std::move(listeners), hooks);
   FoundingDesk desk(options, directory, state);
-  const Started<void> found = speak(options.logger, desk, lane, [&](MonoTime /*now*/) {
+  const StandingLines lines(
+      read_departure(directory.disk(), directory.paths().data).value_or(std::nullopt).has_value());
+  const Started<void> found = speak(options.logger, desk, lane, lines, [&](MonoTime /*now*/) {
     return desk.cluster() != nullptr || options.cluster.has_new_lines();
   });
   if (!found) {
@@ -103,7 +114,7 @@ Started<bool> avoid_second_cluster(const PeerOptions& options, storage::DataDire
   const MonoTime began = net::monotonic_now();
   bool has_met = false;
   bool has_grown = false;
-  const Started<void> done = speak(options.logger, desk, lane, [&, began](MonoTime now) {
+  const Started<void> done = speak(options.logger, desk, lane, StandingLines(), [&, began](MonoTime now) {
     const paxos::Report report = desk.report();
     const bool is_another = report.objection == paxos::Objection::two_clusters;
     // A member of one that was lost, and has no leader, keeps nobody from its successor. Who has one may be

@@ -298,7 +298,10 @@ void PeerService::tell_other_cluster(MonoTime now) {
     return;
   }
   look_for_others_ = after_ms(now, difference_patience_ms);
-  if (const paxos::Report report = founding_.report(); report.objection == paxos::Objection::two_clusters) {
+  const paxos::Report report = founding_.report();
+  const auto is_successor = [this](const auto& told) { return paxos::is_successor(told.second, self_.cluster); };
+  const bool will_follow = !is_led(now) && std::ranges::any_of(report.told, is_successor);
+  if (report.objection == paxos::Objection::two_clusters && !will_follow) {
     options_.logger.error(paxos::describe(report));
   }
 }

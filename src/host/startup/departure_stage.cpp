@@ -8,6 +8,7 @@
 
 #include "base/checksum.hpp"
 #include "host/startup/restored_directory.hpp"
+#include "storage/damage/loss_review.hpp"
 #include "storage/founding_file.hpp"
 #include "storage/whole_file.hpp"
 
@@ -57,10 +58,12 @@ Result<void> DepartureStage::leave() {
   if (*is_staged) {
     return install();
   }
-  return departure_ && departure_->follows != NodeId{} ? follow() : Result<void>();
+  return departure_ ? review() : Result<void>();
 }
 
-Result<void> DepartureStage::follow() {
+// The running member knew only what its start had read. A volume may have arrived since, or a read error passed
+//
+Result<void> DepartureStage::review() {
   auto directory = storage::DataDirectory::inspect(*options_.format, disk_, options_.paths);
   if (!directory) {
     // The start itself deals with an identity that is missing or damaged.
@@ -72,12 +75,26 @@ Result<void> DepartureStage::follow() {
       directory->identity().node != options_.node || options_.cluster.is_alone()) {
     return {};
   }
-  if (directory->mark().value_or(storage::LogMark{}).last > departure_->last) {
-    // A start that could not read the decision has gone on in the old cluster.
-    return remove_departure(disk_, options_.paths.data);
+  Result<storage::Recovery> recovery = storage::recover(*directory, {}, {});
+  const Result<bool> has_more = recovery ? storage::would_find_more(*directory, std::move(*recovery), departure_->last)
+                                         : std::unexpected(recovery.error());
+  if (!has_more) {
+    return std::unexpected(has_more.error());
+  }
+  if (*has_more) {
+    return withdraw();
+  }
+  if (departure_->follows == NodeId{}) {
+    return {};
   }
   options_.logger.warning(describe());
   return set_aside(*directory, environment_.fresh_identity());
+}
+
+Result<void> DepartureStage::withdraw() {
+  options_.logger.warning("the data has changed since the loss was accepted, so this server asks the others again");
+  departure_.reset();
+  return remove_departure(disk_, options_.paths.data);
 }
 
 bool DepartureStage::must_found(const OpenedData& opened) const {
@@ -90,8 +107,7 @@ Result<void> DepartureStage::found(OpenedData opened) {
   const raft::LogId last =
       log.entries.empty() ? log.snapshot : raft::LogId{log.entries.back().term, log.entries.back().index};
   if (last != departure_->last || !opened.directory->loss()) {
-    options_.logger.warning("the log has changed since the loss was accepted, so this server asks the others again");
-    return remove_departure(disk_, options_.paths.data);
+    return withdraw();
   }
   if (Result<void> cleared = clear_staging(); !cleared) {
     return cleared;

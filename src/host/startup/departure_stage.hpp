@@ -29,7 +29,8 @@ class DepartureStage {
   void report(OpenedData& opened) const;
 
  private:
-  Result<void> follow();
+  Result<void> review();
+  Result<void> withdraw();
   Result<void> install();
   Result<void> move_in(storage::DataDirectory& directory, const storage::DataDirectory& staged,
                        const paxos::FoundingState& state);

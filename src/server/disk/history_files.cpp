@@ -30,7 +30,9 @@ void HistoryFiles::begin(const history::StoredReplayRules& rules, history::Final
   const Result<void> made = disk_.make_directory(directory_);
   note(made ? journal::write_replay_rules(disk_, directory_, rules) : made);
   worker_.post([this, acls_config, done = std::move(done)]() mutable {
-    history::FinalAcls acls = is_usable_ ? journal_.load_index(now_, acls_config) : history::FinalAcls(acls_config);
+    // Another cluster's files age from now on. The log's time may be far behind, and an empty log has none.
+    const std::int64_t now = std::max<std::int64_t>(now_, raw(net::wall_now()));
+    history::FinalAcls acls = is_usable_ ? journal_.load_index(now, acls_config) : history::FinalAcls(acls_config);
     inbox_.post([then = std::move(done), loaded = std::move(acls)]() mutable { then(std::move(loaded)); });
   });
   write({});

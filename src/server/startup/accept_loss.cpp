@@ -73,29 +73,42 @@ Result<std::vector<NodeId>> refuse_split(const storage::DataDirectory& directory
   if (const std::optional<std::string> risk = own ? own : host::objection_of(peers.objector)) {
     return failure(
         ErrorCode::refused,
-        fmt::format("going on could leave two clusters: {}. Nothing was changed. Start the absent members, or "
-                    "stop all servers and create a new cluster with quorate rescue",
+        fmt::format("going on could leave two clusters: {}. Nothing was changed. If the server lines are out of date, "
+                    "correct them and restart. Otherwise start the absent members, or stop all servers and create a "
+                    "new cluster with quorate rescue",
                     *risk));
   }
   return peers.voters;
 }
 
 // What was set aside is never used after an acceptance, so the diagnosis is checked once more before it.
-Result<void> refuse_if_readable(const storage::DataDirectory& directory, storage::Recovery recovery) {
-  const auto found_end = storage::review_loss(directory, *directory.loss(), recovery);
-  const Index last = recovery.log.position.last_index;
-  const Result<void> added = storage::add_salvaged_entries(directory, recovery);
-  if (!found_end || !added) {
-    return std::unexpected(added ? found_end.error() : added.error());
+Result<void> refuse_if_readable(const storage::DataDirectory& directory, const storage::Recovery& recovery) {
+  const Result<bool> has_more = storage::would_find_more(directory, recovery, last_of(recovery.log.recovered));
+  if (!has_more) {
+    return std::unexpected(has_more.error());
   }
-  const storage::Wal::Position& end = recovery.log.position;
-  const bool has_more = end.last_index > last && end.last_term <= end.hard_state.term;
-  if (*found_end || recovery.is_snapshot_salvaged || has_more) {
+  if (*has_more) {
     return failure(ErrorCode::refused,
                    "data that this server could not read at its start is intact now, so the loss may be needless. "
                    "Restart the server, and run this command again if it still waits");
   }
   return {};
+}
+
+// Reasons to look again before the loss is accepted.
+std::string describe_doubts(const storage::DataDirectory& directory, const storage::Recovery& recovery) {
+  std::string text;
+  if (recovery.has_unreadable) {
+    text += "warning: the disk reports read errors. If they pass, a restart may bring back every write\n";
+  }
+  if (const auto old = storage::list_old_segments(directory, *directory.loss()); old && old->empty()) {
+    text += fmt::format("warning: {} held no log. If its volume is not mounted, mount it and restart instead\n",
+                        directory.paths().log);
+  }
+  if (!host::read_repair_peers(directory.disk(), directory.paths().data).value_or(std::nullopt)) {
+    text += "note: a server older than 0.4.0 ignores this decision until it is restarted with this version\n";
+  }
+  return text;
 }
 
 }  // namespace
@@ -123,8 +136,8 @@ Result<storage::RepairReport> accept_loss(storage::Disk& disk, const storage::Pa
     return std::unexpected(recovery.error());
   }
   if (storage::lacks_whole_log(directory, *recovery)) {
-    return failure(ErrorCode::refused,
-                   fmt::format("{} holds no log: pass its directory (dataLogDir) with --log-dir", paths.log));
+    return failure(ErrorCode::refused, fmt::format("{} holds no log: pass its directory (dataLogDir) with --log-dir",
+                                                   directory.paths().log));
   }
   if (const Result<void> lost = refuse_if_readable(directory, *recovery); !lost) {
     return std::unexpected(lost.error());
@@ -137,9 +150,7 @@ Result<storage::RepairReport> accept_loss(storage::Disk& disk, const storage::Pa
                                .quarantine = directory.salvage_directory(),
                                .text = describe_acceptance(directory.identity().node, recovery->log.position.last_index,
                                                            loss->ceiling.index, *voters)};
-  if (recovery->has_unreadable) {
-    report.text += "warning: the disk reports read errors. If they pass, a restart may bring back every write\n";
-  }
+  report.text += describe_doubts(directory, *recovery);
   const replica::Survivor survivor(with_tree(host::stored_log(directory, paxos::Cluster{}, *recovery), std::move(tree)),
                                    Prng(0));
   Result<void> done = survivor.check_owned();

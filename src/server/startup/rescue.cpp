@@ -16,6 +16,7 @@
 #include "server/process/worker.hpp"
 #include "server/startup/stored_state.hpp"
 #include "storage/backup_file.hpp"
+#include "storage/damage/loss_review.hpp"
 #include "storage/damage/verify.hpp"
 #include "storage/whole_file.hpp"
 #include "wire/disk/content_format.hpp"
@@ -216,6 +217,9 @@ Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std
   auto recovery = read_state(*directory, stop, tree, snapshot_read);
   if (!recovery) {
     return std::unexpected(recovery.error());
+  }
+  if (const Result<void> added = storage::add_salvaged_entries(*directory, *recovery); !added) {
+    return std::unexpected(added.error());
   }
   if (Result<void> possible = refuse_to_rescue(*directory, *recovery); !possible) {
     return std::unexpected(possible.error());

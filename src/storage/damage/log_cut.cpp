@@ -20,8 +20,9 @@ namespace {
 
 constexpr std::uint64_t rewritten_bytes_max = std::uint64_t{2} << 30U;  // They go into one segment.
 
+// Release 0.3.0 looks for the number without leading zeros. It must not find it, because it would keep the sessions.
 std::string acceptance_name(const StoredLoss& loss) {
-  return fmt::format("accept-loss-{}", loss.first_segment);
+  return fmt::format("accept-loss-{:020}", loss.first_segment);
 }
 
 // What a later start needs to make the ceiling exact. It has room for one unknown end.
@@ -277,7 +278,7 @@ Result<void> write_acceptance(const DataDirectory& directory, const StoredLoss& 
 }
 
 bool is_accepted(const DataDirectory& directory, const StoredLoss& loss) {
-  return directory.disk().exists(directory.salvage_directory() + "/" + acceptance_name(loss)).value_or(false);
+  return directory.accepted_before().value_or(0) == loss.first_segment;
 }
 
 }  // namespace quorate::storage

@@ -100,4 +100,16 @@ Result<void> add_salvaged_entries(const DataDirectory& directory, Recovery& reco
   return {};
 }
 
+Result<bool> would_find_more(const DataDirectory& directory, Recovery recovery, raft::LogId last) {
+  const std::optional<StoredLoss> loss = directory.loss();
+  const auto found_end = loss ? review_loss(directory, *loss, recovery) : std::optional<FoundEnd>();
+  const Result<void> added = found_end ? add_salvaged_entries(directory, recovery) : std::unexpected(found_end.error());
+  if (!added) {
+    return std::unexpected(added.error());
+  }
+  const raft::LogId now{.term = recovery.log.position.last_term, .index = recovery.log.position.last_index};
+  const Term term = directory.mark().value_or(LogMark{}).hard_state.term;  // Later entries were never acknowledged.
+  return *found_end || recovery.is_snapshot_salvaged || (now > last && now.term <= term);
+}
+
 }  // namespace quorate::storage

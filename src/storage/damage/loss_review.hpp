@@ -29,4 +29,7 @@ Result<std::optional<FoundEnd>> review_loss(const DataDirectory& directory, cons
 // far as they verify and follow it. A start leaves that to the Raft core, and cannot open the log from this result.
 Result<void> add_salvaged_entries(const DataDirectory& directory, Recovery& recovery);
 
+// Whether a start would now find more than `last`, or the end of the old log. Ask before a loss is made final.
+Result<bool> would_find_more(const DataDirectory& directory, Recovery recovery, raft::LogId last);
+
 }  // namespace quorate::storage

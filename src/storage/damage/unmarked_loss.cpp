@@ -39,6 +39,18 @@ Result<SegmentStart> read_segment_start(const DataDirectory& directory, const Ol
   return reader->access() ? Result<SegmentStart>(start) : std::unexpected(reader->access().error());
 }
 
+// A cut makes the folder `salvage` in both directories. If the log's is much younger, the first cut after this segment
+// was begun did not see its volume. In a copy, a file is younger than its folder, so that shows nothing.
+bool was_cut_elsewhere(const DataDirectory& directory, const OldSegment& segment, const SegmentStart& start) {
+  constexpr std::uint64_t ms_ns = 1'000'000;
+  constexpr std::uint64_t restart_ns_min = 1000 * ms_ns;
+  Disk& disk = directory.disk();
+  const std::uint64_t file = disk.birth_of(segment.folder + "/" + segment_name(segment.sequence));
+  const std::uint64_t first_cut = disk.birth_of(directory.salvaged_snapshot_directory());
+  return file != 0 && file < first_cut && start.header.starts < first_cut / ms_ns &&
+         first_cut + restart_ns_min < disk.birth_of(directory.salvage_directory());
+}
+
 // Whether the missing segments after this one were written to the mount point, and served no leader. A start that had
 // seen this segment would have shortened it, and a running server would have filled it.
 bool was_mounted_late(const DataDirectory& directory, const OldSegment& segment, const SegmentStart& start,
@@ -51,7 +63,8 @@ bool was_mounted_late(const DataDirectory& directory, const OldSegment& segment,
                         recovery.log.recovered.snapshot <= salvage.end().last;
   const Term term = salvage.hard_state().term;
   const raft::HardState& now = recovery.log.recovered.hard_state;  // A former leader has left its term.
-  return directory.paths().log != directory.paths().data && (was_left_in_place || was_open) &&
+  return directory.paths().log != directory.paths().data &&
+         (was_left_in_place || was_open || was_cut_elsewhere(directory, segment, start)) &&
          recovery.log.mark->last.term <= term &&
          (now.term == term || now == raft::HardState{.term = next(term), .vote = NodeId{}});
 }
