@@ -138,7 +138,7 @@ long_sanitize() {
 }
 long_threads() { ./check threads && ctest --test-dir build/tsan --output-on-failure --no-tests=error -L process -LE sample -j2; }
 long_undo() { QUORATE_UNDO_SEEDS=20000 build/release/history_test --gtest_filter='UndoProperty.*'; }
-long_crash() { QUORATE_CRASH_SEEDS=3000 build/release/sim_test --gtest_filter='Storage*.many_lives*'; }
+long_crash() { QUORATE_CRASH_SEEDS=3000 QUORATE_EVERY_CALL=1 build/release/sim_test --gtest_filter='Storage*.many_lives*:FailedCalls.*'; }
 long_mutants() { python3 tools/mutants.py --table test/mutants/README.md; }
 long_headers() { tools/check_headers.sh; }
 long_analyze() {

@@ -2,6 +2,7 @@
 // invariant checkers see to it that every acknowledged write is there. StorageJournal has the same test for the
 // history.
 
+#include <cstdlib>
 #include <gtest/gtest.h>
 #include <set>
 
@@ -26,13 +27,14 @@ Plan plan_of_restart(std::uint64_t seed, Fault::Kind cause) {
 }
 
 void fail_each_call(Plan plan) {
+  const std::size_t stride = std::getenv("QUORATE_EVERY_CALL") != nullptr ? 1 : 13;  // `./check --long crash` sets it.
   std::set<ErrorCode> tried;  // EACCES and EMFILE have the same one.
   for (std::size_t error = 0; error < passing_errnos.size(); ++error) {
     if (!tried.insert(storage::code_of_errno(passing_errnos.at(error))).second) {
       continue;
     }
-    std::size_t call = 0;
-    for (bool has_failed = true; has_failed; ++call) {
+    std::size_t call = error % stride;
+    for (bool has_failed = true; has_failed; call += stride) {
       SCOPED_TRACE(::testing::Message() << "errno " << passing_errnos.at(error) << ", call " << call);
       plan.faults.back().amount = static_cast<std::int64_t>(call * passing_errnos.size() + error);
       const Report report = run(plan);
@@ -42,7 +44,6 @@ void fail_each_call(Plan plan) {
       has_failed = report.goals.at("single calls on a disk that failed") > 0;
     }
     EXPECT_GT(call, 100U);
-    ::testing::Test::RecordProperty("calls", static_cast<int>(call));
   }
 }
 
