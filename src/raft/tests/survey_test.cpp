@@ -8,17 +8,18 @@
 namespace quorate::raft {
 namespace {
 
-// Server 1 of three has entries 1 to 5 left, and so has server 2. Both others are intact.
+// Server 1 has entries 1 to 5 left. The four others are intact, and all but server 3 have the same. Among three voters,
+// a longer log would keep the doubt for another reason: with server 1 it may have been a majority.
 bool survey_ends_doubt(LogId last_of_third) {
   const NodeId surveyor{1};
   const LogId kept{.term = Term{1}, .index = Index{5}};
   StoredConfiguration stored;
-  for (std::uint64_t number = 1; number <= 3; ++number) {
+  for (std::uint64_t number = 1; number <= 5; ++number) {
     stored.configuration.members.push_back({.id = NodeId{number}, .incarnation_high = number});
   }
   LogRepair repair{Timing{}};
   repair.begin({.ceiling = {.term = Term{2}, .index = Index{UINT64_MAX}}, .configuration = {}}, 1);
-  EXPECT_EQ(repair.take_due(stored, surveyor, MonoTime{}).size(), 2U);
+  EXPECT_EQ(repair.take_due(stored, surveyor, MonoTime{}).size(), 4U);
   const auto answer = [&](std::uint64_t number, LogId last) {
     repair.note(NodeId{number},
                 {.term = Term{2}, .attempt = repair.attempt(), .incarnation = number, .last = last, .ceiling = last},
@@ -28,6 +29,8 @@ bool survey_ends_doubt(LogId last_of_third) {
     EXPECT_FALSE(repair.is_complete(kept, Index{}, stored, surveyor));
     answer(2, kept);
     answer(3, last_of_third);
+    answer(4, kept);
+    answer(5, kept);
   }
   return repair.is_complete(kept, Index{}, stored, surveyor);
 }
