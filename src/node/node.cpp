@@ -189,9 +189,9 @@ Result<void> Node::receive(NodeId from, raft::Message&& message) {
     if (disk_.trim(*append)) {
       if (append->term == core_.term()) {
         contact_.note_committed(append->commit);  // This server falls behind, and so do its clients' reads.
-      }
-      if (append->entries.empty()) {
-        return {};  // The leader will retry.
+        if (append->entries.empty()) {
+          return {};  // The leader will retry. A new term has to reach the core even without entries.
+        }
       }
     }
   } else if (auto* found = std::get_if<raft::RepairEntries>(&message)) {
