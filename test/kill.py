@@ -17,7 +17,7 @@ import time
 from harness import cases, power, protocol, servers, waiting
 from harness.cases import check
 from harness.full_disk import FullDisk, may_mount
-from harness.segments import has_spare, newest_segment
+from harness.segments import has_spare, newest_segment, records
 from harness.writer import Writer
 
 WRITERS = 4
@@ -220,7 +220,7 @@ def damage(server, options):
         used = len(content.rstrip(b"\0"))
         if used < 64 * 1024:
             continue
-        at = next(i for i in range(used // 2, used) if content[i])
+        at = max(each for each in records(segment)[:-1] if each <= used // 2) + 16  # Padding has no checksum.
         copy = pathlib.Path(tempfile.mkdtemp(prefix="quorate-test-damage-")) / "data"
         try:
             shutil.copytree(server.data, copy)

@@ -192,7 +192,7 @@ def make_sample(options, name):
     with filled(options, crashes=True, has_volume=True) as group:
         if name == "late-volume-busy":  # More than half of the last segment is used.
             start(group)
-            for stage in "abcde":
+            for stage in "abcdefghijklmnopqr":
                 write(group, stage)
             end(group, crashes=True)
         if name.startswith("unreadable"):

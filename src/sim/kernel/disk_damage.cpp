@@ -44,7 +44,10 @@ Result<void> Disk::begin_call(std::string_view path) {
   if (!passing_) {
     return {};
   }
-  const bool is_due = passing_->call > 0 && --passing_->call == 0;
+  const bool is_due = passing_->call == 1;
+  if (passing_->call > 0) {
+    --passing_->call;
+  }
   if (is_due ||
       std::ranges::any_of(passing_->endings, [path](const std::string& end) { return path.ends_with(end); })) {
     return failure(passing_->code, fmt::format("a passing error of the simulated disk {}", path));
