@@ -139,7 +139,7 @@ Succession::Step Succession::tick(const View& view, MonoTime now) {
     step.wait = obstacle.empty() ? "about to go on after the accepted loss" : std::move(obstacle);
   } else if (const NodeId left = find_stance(Stance::has_left); left != NodeId{}) {
     step.wait = fmt::format(
-        "not following server {0}, which has accepted a loss and knows less than this server. Start all members. If "
+        "not following server {0}, which has accepted a loss and knows less than this server. Restart all members. If "
         "they elect no leader, empty the data directory of server {0}, and accept the loss on a waiting member or "
         "rescue this one",
         raw(left));
