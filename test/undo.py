@@ -191,8 +191,8 @@ def what_can_be_restored_is_restored(options):
         at.fill("/app", 1)
         at.client.create("/app/keys", b"secret")
         at("mv /app /moved")
-        done = at.shell(printed("to undo", at("history /app")) + " --yes")
-        check("history.exclude covers" in done and "or more" in done, done)
+        done = at.shell(printed("to undo", at("history /app")) + " --yes", code=1)
+        check("partly done" in done and "history.exclude covers" in done and "or more" in done, done)
         same([at.client.get(path).body[0] for path in ("/app/n0", "/moved/keys")], [b"x", b"secret"], "the values")
 
         at.fill("/mixed", 1)

@@ -6,6 +6,7 @@
 #include "base/text.hpp"
 #include "history/login_text.hpp"
 #include "history/paths.hpp"
+#include "tree/common/path.hpp"
 #include "wire/zookeeper/client/changes.hpp"
 
 namespace quorate::history {
@@ -18,18 +19,22 @@ bool is_of_ephemeral(const zk::Change& change) {
   return (change.after ? change.after : change.before)->kind == zk::ZnodeKind::ephemeral;
 }
 
+// Deleted siblings say nothing about the rest of their parent's subtree. A deleted top does, and so does a multi.
 bool is_below_top(const Run& run, const zk::Change& change) {
-  return run.top != "/" && change.path != run.top && is_within(change.path, run.top);
+  return (run.is_top_deleted || run.newest.position.ordinal > 0 || change.position.zxid == run.first.zxid) &&
+         run.top != "/" && change.path != run.top && is_within(change.path, run.top);
 }
 
-// A recursive delete that was cut short has deleted only some znodes below its top.
+// Beyond one transaction, only siblings that never had children are joined. Deletes under different parents may be a
+// recursive delete that was cut short, but just as well a mistake and finished work.
 bool may_widen(const Run& run, const zk::Change& change) {
   if (change.position.zxid == run.newest.position.zxid) {
     return true;
   }
   const bool is_whole = run.is_top_deleted && (run.count > 1 || run.newest.before->counter > 0);
   const bool is_alike = change.author && change.cause == zk::ChangeCause::request &&
-                        is_of_ephemeral(change) == is_of_ephemeral(run.newest);
+                        is_of_ephemeral(change) == is_of_ephemeral(run.newest) && change.before->counter == 0 &&
+                        tree::parent_of(change.path) == tree::parent_of(run.newest.path);
   return !is_whole && (is_alike || change.position.zxid == run.first.zxid) && !is_within(run.top, change.path) &&
          common_top(run.top, change.path).size() > run.fence;
 }

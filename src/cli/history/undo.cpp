@@ -263,7 +263,11 @@ std::optional<history::UndoOutcome> checked_outcome(past::HistoryReader& reader,
 
 void print_outcome(const history::UndoOutcome& outcome, const UndoSearch& search, const znodes::Arguments& arguments) {
   print_remainder("checked", outcome.remainder, search.scope());
-  const bool is_partial = (!search.plan().conflicts.empty() && !arguments.force) || !search.check_permitted();
+  const std::string& moved_to = search.scope().moved_to;
+  const bool leaves_copy = !moved_to.empty() && std::ranges::count(search.plan().left_alone, std::string_view(moved_to),
+                                                                   &history::UndoNote::path) > 0;
+  const bool is_partial =
+      leaves_copy || (!search.plan().conflicts.empty() && !arguments.force) || !search.check_permitted();
   std::string lead = is_partial ? "partly done" : "done";
   if (outcome.take_back.empty()) {
     print_line(lead);

@@ -177,7 +177,7 @@ class CommandMatcher {
     UndoScope both_ends = move.scope;
     both_ends.path = move.moved_from = from;
     both_ends.moved_to = move.moved_to = *to;
-    if (!(is_atomic ? does_nothing_else(move) : is_one_command(move, copies)) || !proves_(both_ends)) {
+    if (!(is_atomic ? does_nothing_else(move) : is_one_command(move, copies, gone)) || !proves_(both_ends)) {
       return std::nullopt;
     }
     // A transaction that has also created parents is taken back whole.
@@ -196,7 +196,7 @@ class CommandMatcher {
   }
 
   // An equal subtree may also be a twin that was made along with the deleted one, or somebody else's backup.
-  [[nodiscard]] static bool is_one_command(const Action& move, const Copies& copies) {
+  [[nodiscard]] static bool is_one_command(const Action& move, const Copies& copies, const Gone& gone) {
     const auto source = copies.find(move.moved_from);
     if (source != copies.end() && source->second.position >= copies.at(move.moved_to).position) {
       return false;
@@ -204,7 +204,9 @@ class CommandMatcher {
     constexpr std::size_t large_move_changes = 5000;  // `mv` takes several requests from here on.
     const bool is_large =
         move.changes >= large_move_changes || std::ranges::any_of(move.transactions, &Transaction::is_full);
-    return is_large || (move.scope.session && source == copies.end());
+    // Empty skeletons are equal without being copies.
+    const bool has_value = std::ranges::any_of(gone, [](const Footprint* each) { return each->data_length > 0; });
+    return is_large || (has_value && move.scope.session && source == copies.end());
   }
 
   [[nodiscard]] Copies copies_in(std::size_t first, std::size_t last) const {

@@ -12,14 +12,6 @@ namespace {
 
 using Image = zk::ZnodeImage;
 
-// Whether it looks as an interrupted undo leaves a znode: with a temporary ACL entry, or still without a large value.
-bool is_half_restored(const Image& present, const Image& target) {
-  constexpr std::size_t large_bytes = 4096;
-  return present.version == 0 && present.aversion == 0 && present.acl.size() >= target.acl.size() &&
-         std::equal(target.acl.begin(), target.acl.end(), present.acl.begin()) && !has_other_kind(present, target) &&
-         (present.data == target.data || (present.data.empty() && target.data.size() >= large_bytes));
-}
-
 // Whether the caller has seen too little to replace the one by the other.
 bool is_withheld(const Image* present, const Image* target) {
   if ((present != nullptr && !present->has_data) || (target != nullptr && !target->has_data)) {
@@ -53,6 +45,9 @@ class UndoPlanner {
       pair_up({.from = options.path, .to = options.moved_to});
     }
     for (const Node& node : nodes_) {
+      if (node.path == options.path) {
+        is_path_absent_as_left_ = is_net_delete(*node.net) && node.present == nullptr && !node.net->is_reaped;
+      }
       if (is_net_create(*node.net) && node.original == nullptr && node.present == nullptr && !node.net->is_reaped) {
         vanished_names_.insert(tree::name_of(node.path));
         vanished_values_.insert(node.net->left()->data);
@@ -186,7 +181,8 @@ class UndoPlanner {
       node.target = nullptr;
       node.reason = "it was ephemeral";
     } else if (is_wanted && net.is_uncertain) {
-      add_conflict(node, "an ACL hides whether this session has changed it");
+      add_conflict(node, is_at_other_end(node) ? "another session may have written this copy"
+                                               : "an ACL hides whether this session has changed it");
     } else if (node.is_created()) {
       check_absent(node);
     } else if (is_wanted && !is_as_left(node)) {
@@ -198,21 +194,26 @@ class UndoPlanner {
   [[nodiscard]] static bool is_as_left(const Node& node) {
     const Image* left = node.net->left();
     if (left == nullptr) {
-      return is_half_restored(*node.present, *node.target);
+      return false;
     }
     const bool restores_only_acl = !node.must_go() && !has_other_data(*node.present, *node.target);
     return restores_only_acl ? left->acl == node.present->acl : !differs(left, node.present);
   }
 
-  // What was deleted later must not return, whether it was the znode itself, its restored self or its moved self.
+  // What was deleted later must not return, whether it was the znode itself, a successor or its moved self.
   void check_absent(Node& node) const {
     const NetChange& net = *node.net;
     const Node* copy = node.copy;
     const bool is_copy_gone = copy != nullptr && copy->present == nullptr;
-    const bool is_moved_again = copy != nullptr && !is_copy_gone && copy->present->czxid > net.restored_zxid;
+    const Image* successor = net.is_contested && !is_ephemeral_image(net.deleted.get()) ? net.deleted.get() : nullptr;
+    const std::int64_t returned_zxid =
+        std::max(net.restored_zxid, successor == nullptr || is_path_absent_as_left_ ? 0 : successor->czxid);
+    const bool is_moved_again = copy != nullptr && !is_copy_gone && copy->present->czxid > returned_zxid;
     // Clients create empty parents as they need them, which restores nothing.
-    const bool is_mere_parent = node.is_needed && node.target->data.empty();
-    const bool is_gone = net.left() != nullptr || (net.restored_zxid != 0 && !is_moved_again && !is_mere_parent);
+    const bool is_mere_parent =
+        node.is_needed &&
+        (node.target->data.empty() || (net.restored_zxid == 0 && successor != nullptr && successor->data.empty()));
+    const bool is_gone = net.left() != nullptr || (returned_zxid != 0 && !is_moved_again && !is_mere_parent);
     if (is_gone && !net.is_reaped) {
       add_conflict(node, "a client has deleted it since");
     } else if (!is_gone && is_copy_gone && !copy->net->is_reaped) {
@@ -245,13 +246,14 @@ class UndoPlanner {
     }
   }
 
-  void check_removal(Node& node) const {
+  void check_removal(Node& node) {
     const Node* original = node.original;
     if (node.must_go()) {
       if (original != nullptr && differs(original->target, address_of(original->net->before))) {
         keep(node, "it was moved here, and its original is not restored");
       } else if (!is_at_other_end(node) && options_.has_hidden_deletes && !is_forced()) {
-        keep(node, "it may be the only copy of a znode that the history does not show");
+        keep(node, "it may be the only copy of a znode that the history does not show; only a forced undo deletes it");
+        plan_.withheld = node.path;
       } else if (options_.above_exclusions.contains(node.path)) {
         keep(node, "history.exclude covers a path below it");
       }
@@ -326,6 +328,9 @@ class UndoPlanner {
   // is not enough to delete a znode, but it is enough to ask before restoring one.
   std::set<std::string_view> vanished_names_;
   std::set<std::string_view> vanished_values_;
+  // The scope has deleted its whole path, and nothing is there now. That is also the state after a replacement was
+  // undone, so successors with other data are then no conflict.
+  bool is_path_absent_as_left_ = false;
   UndoPlan plan_;
 };
 

@@ -84,9 +84,10 @@ TEST(Undo, of_a_delete_has_a_conflict_only_with_a_znode_that_somebody_else_has_m
     return plan_undo(changes).conflicts.size();
   };
   EXPECT_EQ(conflicts_with(image_with("new")), 1U);
-  zk::ZnodeImage interrupted = image_with("old");
-  interrupted.acl.push_back({.scheme = "digest", .id = "ann:hash"});
-  EXPECT_EQ(conflicts_with(interrupted), 0U);
+  EXPECT_EQ(conflicts_with(image_with("old")), 0U);
+  zk::ZnodeImage shared = image_with("old");
+  shared.acl.push_back({.scheme = "digest", .id = "ann:hash"});
+  EXPECT_EQ(conflicts_with(shared), 1U);
 }
 
 TEST(Runs, joins_the_deletes_of_one_session_across_those_of_another) {

@@ -1,6 +1,7 @@
 #include "history/undo/scope_reader.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <ranges>
 
 #include "base/text.hpp"
@@ -9,6 +10,60 @@
 #include "wire/zookeeper/client/changes.hpp"
 
 namespace quorate::history {
+namespace {
+
+// Whether a change from `query.from` up to the zxid `through` may be hidden. An incomplete page that reaches further
+// does not tell, so it is read again in smaller ones.
+zk::Result<bool> hides_changes(const PageSource& pages, const std::string& path, zk::ChangeQuery query,
+                               std::int64_t through) {
+  while (query.from->zxid <= through) {
+    const zk::Result<zk::ChangePage> page = pages(path, query);
+    if (!page) {
+      return std::unexpected(page.error());
+    }
+    if (page->state == zk::ChangePage::State::not_kept || page->next == query.from) {
+      return true;
+    }
+    if (!page->is_incomplete) {
+      query.from = page->next;
+    } else if (page->next <= zk::Position{through + 1}) {
+      return true;
+    } else if (query.max_bytes > 1) {
+      query.max_bytes = std::max(query.max_bytes / 16, 1);
+    } else {
+      return !page->changes.empty();  // Its one change is shown, so an exclusion has made it incomplete.
+    }
+  }
+  return false;
+}
+
+// Whether a new znode exists that is neither the copy of a proven move nor an empty parent of one.
+bool has_unproven_create(const NetChanges& changes) {
+  std::set<std::string_view, PathOrder> copies;
+  for (const ProvenMove& move : find_moves(changes)) {
+    copies.insert(move.to);
+  }
+  return std::ranges::any_of(changes.paths(), [&copies](const auto& each) {
+    const auto& [path, net] = each;
+    const auto next = copies.upper_bound(path);
+    const bool is_copy = next != copies.begin() && is_within(path, *std::prev(next));
+    const bool is_parent = next != copies.end() && is_within(*next, path);
+    return is_net_create(net) && net.after && !is_copy && (!is_parent || !net.after->data.empty());
+  });
+}
+
+// The zxid of the first delete that counts, or 0.
+std::int64_t first_delete_of(const NetChanges& changes) {
+  std::int64_t first = 0;
+  for (const NetChange& net : std::views::values(changes.paths())) {
+    if (is_net_delete(net) && (first == 0 || net.last_zxid < first)) {
+      first = net.last_zxid;
+    }
+  }
+  return first;
+}
+
+}  // namespace
 
 zk::Result<bool> ScopeReader::scan(const std::string& path, zk::ChangeQuery& query, std::int64_t through,
                                    const Visit& visit, const std::function<bool()>& is_enough) const {
@@ -39,9 +94,15 @@ zk::Result<bool> ScopeReader::scan(const std::string& path, zk::ChangeQuery& que
 zk::Result<void> ScopeReader::add(const std::string& path, bool is_recursive, zk::Position from, bool may_narrow) {
   zk::ChangeQuery query{.recursive = is_recursive, .with_data = true, .from = from};
   std::size_t later_bytes = 0;
+  // A move's proof needs the other end as it was when the delete began, whoever had written to it (H-511).
+  const std::int64_t copied_before = path == scope_.moved_to ? first_delete_of(changes_) : 0;
   const auto visit = [&](zk::Change& change) {
     later_bytes += change.position.zxid > scope_.through.value_or(now_) ? wire::reply_bytes_of(change) : 0;
-    const Selected selected = scope_.selects(change);
+    Selected selected = scope_.selects(change);
+    if (selected == Selected::no && change.position.zxid < copied_before && change.cause == zk::ChangeCause::request &&
+        differs(change.before, change.after)) {
+      selected = Selected::uncertain;
+    }
     changes_.add(std::move(change), selected);
   };
   const zk::Result<bool> is_incomplete =
@@ -104,7 +165,7 @@ ScopeReader::Areas ScopeReader::areas_of(bool (*fits)(const NetChange&)) const {
 
 zk::Result<void> ScopeReader::read_surroundings() {
   const zk::Result<void> result = read_ancestors();
-  return result && has_hidden_ ? examine_hidden() : result;
+  return result ? examine_hidden() : result;
 }
 
 zk::Result<void> ScopeReader::read_ancestors() {
@@ -133,17 +194,26 @@ bool ScopeReader::may_have_exclusion(const std::string& path) const {
 }
 
 zk::Result<void> ScopeReader::examine_hidden() {
-  for (const auto& [path, is_recursive] : areas_of(is_net_delete)) {
-    zk::ChangeQuery query{.recursive = is_recursive, .from = zk::Position{scope_.to + 1}};
+  Areas sources = has_hidden_ ? areas_of(is_net_delete) : Areas();
+  // A new znode may have been moved here although no delete is shown. If the path itself is new, its source would be
+  // outside it. The root is not searched for that, or any exclusion would concern every top-level znode.
+  const auto own = changes_.paths().find(scope_.path);
+  const bool is_new = own != changes_.paths().end() && is_net_create(own->second);
+  if (scope_.moved_to.empty() && (is_new ? scope_.path.rfind('/') > 0 : has_hidden_) && has_unproven_create(changes_)) {
+    sources = {{is_new ? std::string(tree::parent_of(scope_.path)) : scope_.path, true}};
+  }
+  for (const auto& [path, is_recursive] : sources) {
     const zk::Result<bool> is_incomplete =
-        scan(path, query, std::min(now_, scope_.through.value_or(now_)), [](zk::Change&) {});
+        hides_changes(pages_, path, {.recursive = is_recursive, .from = zk::Position{scope_.to + 1}},
+                      std::min(now_, scope_.through.value_or(now_)));
     if (!is_incomplete) {
       return std::unexpected(is_incomplete.error());
     }
     has_hidden_deletes_ = has_hidden_deletes_ || *is_incomplete;
   }
-  has_exclusion_ =
-      std::ranges::any_of(scope_.tops(), [this](const std::string& top) { return may_have_exclusion(top); });
+  has_exclusion_ = has_hidden_ && std::ranges::any_of(scope_.tops(), [this](const std::string& top) {
+                     return may_have_exclusion(top);
+                   });
   std::string_view clear;  // The last subtree that was found to have no exclusion.
   std::set<std::string_view> asked_parents;
   for (const auto& [path, net] : changes_.paths()) {

@@ -91,12 +91,13 @@ zk::Result<void> UndoSearch::run(std::int64_t now) {
 }
 
 zk::Result<void> UndoSearch::check_permitted() const {
-  const bool may_lack_changes = scope_.through ? reader_->has_hidden_deletes() : reader_->has_hidden();
+  const bool may_lack_changes = reader_->has_hidden() && (!scope_.through || reader_->has_hidden_deletes());
   if (plan_.withheld.empty() && (!may_lack_changes || reader_->has_exclusion())) {
     return {};
   }
-  return zk::error(zk::Code::no_auth, std::string(plan_.withheld.empty() ? scope_.path : plan_.withheld) +
-                                          ": some of the changes are hidden by an ACL, so the undo is incomplete");
+  return zk::error(zk::Code::no_auth,
+                   std::string(plan_.withheld.empty() ? scope_.path : plan_.withheld) +
+                       ": some of the changes are hidden by an ACL or history.exclude, so the undo is incomplete");
 }
 
 // A pause, a create or a new session may have cut a recursive delete in two.
@@ -272,10 +273,11 @@ void UndoSearch::examine(const Action& action) {
   if (action.may_be_partial) {
     doubts_.insert(action.summary() + " may be only a part of a command, whose rest is not in the history");
   }
-  if (finder_.burst().has_hidden) {
+  // What is hidden within the path has its own note. Elsewhere it matters if it may be the source of a move.
+  if (finder_.burst().has_hidden && scope_.moved_to.empty() && !plan_.removals.empty()) {
     doubts_.insert(
-        "an ACL or history.exclude hides some changes of that time, and they may belong to the same transaction or "
-        "command");
+        "an ACL or history.exclude hides some changes of that time, so a znode to delete may have been moved here "
+        "and be the only copy");
   }
 }
 
