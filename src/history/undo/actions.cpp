@@ -132,7 +132,8 @@ class CommandMatcher {
   // Appends the changes below the top, which `run` ends with, until the session does something else to that subtree.
   void extend(Positions& run, zk::ChangeType type, bool is_backwards, std::optional<std::int64_t>& session) const {
     const Footprint& top = all_[run.back()].changes.back();
-    for (std::size_t at = run.back(); (is_backwards ? at-- > 0 : ++at < all_.size()) && is_close(at, run.back());) {
+    const auto step = [is_backwards](std::size_t from) { return is_backwards ? from - 1 : from + 1; };  // 0 wraps.
+    for (std::size_t at = step(run.back()); at < all_.size() && is_close(at, run.back()); at = step(at)) {
       const Transaction& each = all_[at];
       if (!each.may_be_of(session)) {
         continue;
