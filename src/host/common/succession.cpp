@@ -91,6 +91,13 @@ std::string Succession::find_obstacle(const View& view) const {
     if (last_in(heard.content) > view.last) {
       return fmt::format("waiting for the entries of server {}, which has a longer log", raw(id));
     }
+    // Two different copies would block the election.
+    if (heard.content.stance == Stance::has_left) {
+      return fmt::format(
+          "waiting for the operator to empty the data directory of server {}, which has accepted the loss with fewer "
+          "entries",
+          raw(id));
+    }
   }
   if (const std::vector<NodeId> missing = missing_voters(view); 2 * missing.size() >= view.voters.size()) {
     return fmt::format(
