@@ -26,6 +26,7 @@ CappedNeighbour::CappedNeighbour(Society& society, Prng prng, std::function<bool
 
 void CappedNeighbour::pulse() {
   if (society_.is_over && was_served_ && !is_user_waiting_()) {
+    has_left_ = true;
     leave();
     return;
   }

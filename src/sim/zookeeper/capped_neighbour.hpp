@@ -27,6 +27,8 @@ class CappedNeighbour final : public ClientEnd {
 
   void receive(ConnectionId connection, ByteView bytes) override;
   void hung_up(ConnectionId connection) override;
+  // Without a session it may still be about to ask for one.
+  [[nodiscard]] bool has_left() const { return has_left_; }
 
  private:
   void pulse();
@@ -45,6 +47,7 @@ class CappedNeighbour final : public ClientEnd {
   bool has_session_ = false;
   std::size_t answers_ = 0;  // On this connection.
   bool was_served_ = false;  // One connection has had a whole pipeline answered. It does not leave before that.
+  bool has_left_ = false;
   std::string unread_;
   std::int32_t last_xid_ = 0;
   std::deque<std::int32_t> unanswered_;

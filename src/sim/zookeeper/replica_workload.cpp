@@ -92,6 +92,9 @@ std::string ReplicaWorkload::what_waits() const {
   if (waiting > 0) {
     return fmt::format("{} users wait", waiting);
   }
+  if (neighbour_ != nullptr && !neighbour_->has_left()) {
+    return "the capped client waits";
+  }
   if (changes_members()) {
     return "a change of the members that a user asked for goes on";
   }
