@@ -316,8 +316,8 @@ void add_repair(CLI::App& app, int& exit_code) {
   CLI::App* command =
       app.add_subcommand("repair",
                          "Give up the writes that a damaged log has lost. For a standalone server, it truncates the "
-                         "log after its last valid entry, and keeps the rest in quarantine-<n>. The members of a "
-                         "cluster repair each other, so start them all first. If they still wait, use --accept-loss "
+                         "log after its last valid entry, and keeps the rest in quarantine-<n>. A cluster member "
+                         "is repaired by the others, so start them all. If they still wait, use --accept-loss "
                          "on one waiting member: a new cluster goes on from its data, all sessions end, and the other "
                          "members follow. Acknowledged writes may be lost. Without --yes, only show the plan");
   auto options = std::make_shared<RepairOptions>();
