@@ -170,6 +170,8 @@ void World::heal() {
   // when it lost its disk is waited for.
   std::int64_t deadline_us = 100 * plan_.knobs.timing.election_us + 10'000'000;
   deadline_us += plan_.knobs.spares > 0 ? plan_.knobs.timing.catch_up_us : 0;
+  // A user's change of members may be queued behind that wait, and then wait for the same server.
+  deadline_us += workload_->changes_members() ? plan_.knobs.timing.catch_up_us : 0;
   constexpr std::int64_t asking_us = 1'000'000;  // Who is no member and stands still may ask to join when it wakes.
   MonoTime awake{};
   for (const auto& server : servers_) {
