@@ -90,6 +90,14 @@ void Nemesis::watch_repairs() {
     led_ = now;
   } else if (elapsed_us(led_, now) > patience_timeouts * around_.knobs.timing.election_us && guard_.needs_operator()) {
     awaits_operator_ = true;
+    // A good copy of every entry is left, so the log that the operator would keep must have them all.
+    const raft::LogId committed = around_.judges.committed_id(around_.judges.committed());
+    const auto has_all = [committed](const auto& each) {
+      return each->is_serving() && each->core().log().last() >= committed;
+    };
+    if (std::ranges::none_of(servers_, has_all)) {
+      around_.judges.violate("R-126", "the servers wait for the operator without an entry that a disk still holds");
+    }
     led_ = now;
   }
 }
