@@ -52,9 +52,9 @@ def keeper_requests() -> Iterator[bytes]:
     create = path + struct.pack(">iiii5si6si", 0, 1, 31, 5, b"world", 6, b"anyone", 0)
     number = path + struct.pack(">i", -1)
     writes = {501: number, 502: create, 503: number, 504: number + b"\xff" * 68, 505: number}
-    writes[7005] = create + struct.pack(">qqqi", -1, 1, 2, 3)  # importZnode, for a move from Keeper.
+    imports = {7005: create + struct.pack(">qqqi", -1, 1, 2, 3)}  # Apart, because a seed's frame has under 256 bytes.
     reads = {3: path + b"\1", 12: path + b"\0", 500: path + b"\1\2", 506: path + b"\0\1\1\1", 507: number}
-    for container, bodies in ((14, writes), (22, reads)):
+    for container, bodies in ((14, writes), (14, imports), (22, reads)):
         yield from (struct.pack(">ii", 1, opcode) + body for opcode, body in bodies.items())
         elements = b"".join(struct.pack(">i?i", opcode, False, -1) + body for opcode, body in bodies.items())
         yield struct.pack(">ii", 1, container) + elements + struct.pack(">i?i", -1, True, -1)

@@ -134,12 +134,21 @@ void pass_fields(auto& io, Is<paxos::ImportNote> auto& note) {
   io.blob(note.bytes);
 }
 
+void pass_stance(FieldWriter& io, paxos::LossNote::Stance stance) {
+  io.number(stance);
+}
+void pass_stance(FieldReader& io, paxos::LossNote::Stance& stance) {
+  std::uint64_t number = 0;
+  io.number(number);
+  io.require(number <= std::to_underlying(paxos::LossNote::Stance::has_left));
+  stance = static_cast<paxos::LossNote::Stance>(number);
+}
+
 void pass_fields(auto& io, Is<paxos::LossNote> auto& note) {
   pass_fields(io, note.cluster);
   io.number(note.last_term);
   io.number(note.last_index);
-  io.number(note.stance);
-  io.require(note.stance <= paxos::LossNote::Stance::has_left);
+  pass_stance(io, note.stance);
 }
 
 void pass_fields(auto& io, Is<paxos::Deliberation> auto& deliberation);
