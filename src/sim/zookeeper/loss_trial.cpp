@@ -259,9 +259,10 @@ void LossTrial::check_successor(const Server& server) {
   if (2 * remaining >= std::ssize(voters_)) {
     fail("the successor starts before a majority has left");
   }
-  const std::optional<host::Departure> kept =
-      departure_of(*servers_[raw(server.cluster().founders.front().seat.id) - 1]);
-  if (!kept || kept->last < promised_ || server.core().log().last().index < kept->last.index) {
+  const Server& founder = *servers_[raw(server.cluster().founders.front().seat.id) - 1];
+  const std::optional<host::Departure> kept = departure_of(founder);
+  if (!kept || kept->last < promised_ || !founder.is_serving() ||
+      founder.core().log().last().index < kept->last.index) {
     fail("the successor lacks entries that the operator was promised");
   }
   for (const Server* voter : voters_) {
