@@ -42,7 +42,7 @@ set(QUORATE_FUZZED "^client_[0-9]")
 # Files that are compiled alone.
 set(QUORATE_ALONE
   # The canary and test/next replace them.
-  raft/election paxos/founding formats/feature_level
+  raft/basic/election paxos/founding formats/feature_level
   # The installed client library takes them from their modules.
   tree/common/path wire/zookeeper/errors wire/zookeeper/jute wire/zookeeper/opcodes formats/server_line
   wire/zookeeper/client/changes wire/zookeeper/client/lock_line wire/zookeeper/client/pages wire/zookeeper/client/replies wire/zookeeper/client/requests

@@ -158,10 +158,10 @@ def write_broken(mutant, directory):
 class Build:
     """The release tree, and mutants beside it."""
 
-    def __init__(self, directory, ninja_jobs, mutants):
+    def __init__(self, directory, ninja_jobs, mutants, simulates):
         self.directory = directory
         targets = {TESTS[room][0] for mutant in mutants for room in mutant.rooms()}
-        targets = sorted(targets | {mutant.simulator() for mutant in mutants})
+        targets = sorted(targets | {mutant.simulator() for mutant in mutants if simulates})
         if not (directory / "build.ninja").is_file():
             subprocess.run(["cmake", "--preset", "release"], cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
         subprocess.run(["ninja", "-C", directory, "-j", str(ninja_jobs), *targets], check=True, stdout=subprocess.DEVNULL)
@@ -182,15 +182,15 @@ class Build:
         return re.sub(r"^: && (.*) && :$", r"\1", listed[-1])
 
     def sources(self, mutant, scratch):
-        """What has to be compiled anew: the broken sources, and all of a folder whose header is broken."""
+        """What has to be compiled anew: the broken sources, and all of a module whose header is broken."""
         sources = {}
         for file in mutant.files():
             path = ROOT / file
             if path.suffix == ".cpp":
                 sources[path] = scratch / file
             else:
-                for user in sorted(path.parent.glob("*.cpp")):
-                    if not re.search(r"_(test|bench|fuzz)\.cpp$", user.name):
+                for user in sorted((ROOT / "src" / pathlib.Path(file).parts[1]).rglob("*.cpp")):
+                    if not re.search(r"_(test|bench|fuzz)\.cpp$|/testing/", str(user.relative_to(ROOT))):
                         sources.setdefault(user, user)
         return sources
 
@@ -468,7 +468,7 @@ def sample_of(mutants, count):
 
 
 def run_all(mutants, options):
-    build = Build(options.build, options.jobs, mutants)
+    build = Build(options.build, options.jobs, mutants, options.seeds > 0)
     limits = {} if options.no_tests else check_sound(build, mutants)
     verdicts = []
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:

@@ -40,7 +40,7 @@ CASES = [
     ("include/quorate/a.hpp", "#pragma once\nstd::vector<int> a();\n", "std::vector without <vector>"),
     ("src/tree/planted.cpp", "#include <chrono>\n", "in the pure room tree"),
     ("src/raft/planted.cpp", "long f() { return std::chrono::steady_clock::now(); }\n", "in the pure room raft"),
-    ("src/tree/planted.cpp", '#include "raft/types.hpp"\n', "tree may not include raft"),
+    ("src/tree/planted.cpp", '#include "raft/common/types.hpp"\n', "tree may not include raft"),
     ("src/base/planted.cpp", '#include "nowhere.hpp"\n', "not rooted at src/"),
     ("src/sim/kernel/planted.cpp", '#include "sim/world.hpp"\n', "may not include sim/world.hpp, which is in a higher subfolder"),
     ("src/sim/nowhere/planted.cpp", "int f();\n", "sim/nowhere is not listed"),
@@ -122,7 +122,7 @@ def main():
         for name in ("tidy.py", "cpp_outline.py", "layers.txt", "std_names.py"):
             shutil.copy(ROOT / "tools" / name, scratch / "tools" / name)
         (scratch / "tools/large_classes.txt").write_text("base/large.hpp Large 27 members\n")
-        for header in ("base/ids.hpp", "raft/types.hpp", "sim/world.hpp", "sim/kernel/clock.hpp", *(f"paxos/{n}.hpp" for n in range(45))):
+        for header in ("base/ids.hpp", "raft/common/types.hpp", "sim/world.hpp", "sim/kernel/clock.hpp", *(f"paxos/{n}.hpp" for n in range(45))):
             (scratch / "src" / header).parent.mkdir(parents=True, exist_ok=True)
             (scratch / "src" / header).write_text("#pragma once\n")
         (scratch / "src/base/text.hpp").write_text("#pragma once\n#include <string>\n")

@@ -31,7 +31,7 @@
 #include "net/clock.hpp"
 #include "net/poller.hpp"
 #include "node/common/server_list.hpp"
-#include "raft/quorum.hpp"
+#include "raft/common/quorum.hpp"
 #include "replica/front/front.hpp"
 #include "replica/state/reconfiguration.hpp"
 #include "server/process/exit_codes.hpp"

@@ -33,7 +33,7 @@
 #include "node/members/peer_list.hpp"
 #include "node/node.hpp"
 #include "paxos/cluster.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 
 namespace quorate::node {
 

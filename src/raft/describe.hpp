@@ -1,11 +1,11 @@
 #pragma once
 
-// One notation for everything that appears in a failure, a trace or a scenario.
+// The text notation for states and messages, which test failures, traces and scenarios all use.
 
 #include <string>
 
+#include "raft/common/messages.hpp"
 #include "raft/core.hpp"
-#include "raft/messages.hpp"
 
 namespace quorate::raft {
 

@@ -31,9 +31,10 @@ TEST(Page, has_a_row_for_each_file) {  // RAFT-45
     named.insert((*found)[1].str());
   }
   std::set<std::string> present;
-  for (const auto& entry : std::filesystem::directory_iterator(this_room())) {
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(this_room())) {
     const std::string stem = entry.path().stem().string();
-    if (entry.is_regular_file() && !stem.ends_with("_test") && !stem.ends_with("_bench")) {
+    const bool is_source = entry.path().extension() == ".hpp" && entry.path().parent_path().filename() != "testing";
+    if (is_source) {
       present.insert(stem);
     }
   }

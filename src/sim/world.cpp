@@ -324,7 +324,7 @@ bool World::has_converged() {
   }
   nemesis_->rest();
   const raft::Core& leader = nemesis_->leader()->core();
-  return !std::get<raft::Leader>(leader.role_state()).change && !raft::is_joint(leader.configuration()) &&
+  return !leader.change() && !raft::is_joint(leader.configuration()) &&
          leader.configuration_id().index <= leader.commit_index();
 }
 
@@ -439,7 +439,7 @@ std::string World::unrest() const {
   if (leader.uncommitted_bytes() > 0) {
     return "something is left uncommitted";
   }
-  if (std::get<raft::Leader>(leader.role_state()).rounds.size() > 0) {
+  if (leader.unconfirmed_reads() > 0) {
     return "reads wait for a round";
   }
   for (const NodeId id : company()) {

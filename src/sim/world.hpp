@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 #include "sim/checkers/judges.hpp"
 #include "sim/checkers/report.hpp"
 #include "sim/cluster/network.hpp"

@@ -8,7 +8,7 @@
 #include "formats/disk/log_format.hpp"
 #include "formats/entry/batch.hpp"
 #include "formats/entry/configuration.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 
 namespace quorate::storage {
 

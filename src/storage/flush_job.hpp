@@ -15,7 +15,7 @@
 #include "base/limits.hpp"
 #include "base/result.hpp"
 #include "formats/disk/log_format.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "storage/segment.hpp"
 #include "storage/wal.hpp"
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "raft/entry.hpp"
+#include "raft/common/entry.hpp"
 
 namespace quorate::storage {
 

@@ -2,7 +2,7 @@
 
 // Reads the log's segments and judges what does not check. Private to this room.
 
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "storage/recovery.hpp"
 
 namespace quorate::storage {

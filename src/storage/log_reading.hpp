@@ -13,7 +13,7 @@
 
 #include "base/bytes.hpp"
 #include "formats/disk/log_format.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "storage/evidence.hpp"
 #include "storage/log_map.hpp"
 #include "storage/log_reader.hpp"

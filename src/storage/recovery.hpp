@@ -11,7 +11,7 @@
 
 #include "base/result.hpp"
 #include "formats/disk/snapshot_format.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/snapshots.hpp"
 #include "storage/wal.hpp"

@@ -14,7 +14,7 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "formats/disk/log_format.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "storage/data_directory.hpp"
 
 namespace quorate::storage {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "raft/messages.hpp"
-#include "raft/types.hpp"
+#include "raft/common/messages.hpp"
+#include "raft/common/types.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/snapshots.hpp"
 

@@ -17,7 +17,7 @@
 #include "base/result.hpp"
 #include "formats/disk/snapshot_format.hpp"
 #include "formats/entry/content_format.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "storage/data_directory.hpp"
 
 namespace quorate::storage {

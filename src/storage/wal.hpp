@@ -19,7 +19,7 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/log_map.hpp"
 #include "storage/segment.hpp"

@@ -17,7 +17,7 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "formats/packing.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "storage/flush_job.hpp"
 #include "storage/log_map.hpp"
 #include "storage/wal.hpp"

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/text.hpp"
-#include "raft/quorum.hpp"
+#include "raft/common/quorum.hpp"
 
 namespace quorate::cli::up {
 

@@ -17,7 +17,7 @@
 #include "base/result.hpp"
 #include "formats/entry/command_header.hpp"
 #include "formats/feature_level.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 
 namespace quorate::formats {
 

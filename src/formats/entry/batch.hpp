@@ -11,7 +11,7 @@
 #include "base/bytes.hpp"
 #include "base/limits.hpp"
 #include "base/result.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 
 namespace quorate::formats {
 

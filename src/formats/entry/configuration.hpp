@@ -10,7 +10,7 @@
 
 #include "base/bytes.hpp"
 #include "base/result.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 
 namespace quorate::formats {
 

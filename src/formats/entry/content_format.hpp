@@ -10,7 +10,7 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "formats/entry/command_header.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 
 namespace quorate::formats {
 

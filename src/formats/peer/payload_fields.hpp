@@ -18,7 +18,7 @@
 #include "base/ids.hpp"
 #include "base/limits.hpp"
 #include "formats/packing.hpp"
-#include "raft/entry.hpp"
+#include "raft/common/entry.hpp"
 
 namespace quorate::formats {
 

@@ -13,7 +13,7 @@
 #include "base/ids.hpp"
 #include "base/time_skip.hpp"
 #include "formats/entry/command_header.hpp"
-#include "raft/messages.hpp"
+#include "raft/common/messages.hpp"
 
 namespace quorate::formats {
 

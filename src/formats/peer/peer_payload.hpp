@@ -9,7 +9,7 @@
 #include "base/result.hpp"
 #include "formats/peer/peer_frame.hpp"
 #include "formats/peer/peer_message.hpp"
-#include "raft/entry.hpp"
+#include "raft/common/entry.hpp"
 
 namespace quorate::formats {
 

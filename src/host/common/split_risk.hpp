@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "raft/membership.hpp"
-#include "raft/types.hpp"
+#include "raft/common/membership.hpp"
+#include "raft/common/types.hpp"
 
 namespace quorate::host {
 

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "paxos/founding.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 
 namespace quorate::host {
 

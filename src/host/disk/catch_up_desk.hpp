@@ -18,7 +18,7 @@
 #include "host/disk/snapshotter.hpp"
 #include "host/disk/storage_options.hpp"
 #include "node/node.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/snapshot_transfer.hpp"
 #include "storage/wal.hpp"

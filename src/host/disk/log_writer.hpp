@@ -17,7 +17,7 @@
 #include "host/disk/storage_options.hpp"
 #include "node/common/node_types.hpp"
 #include "node/common/pump.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "storage/wal.hpp"
 
 namespace quorate::host {

@@ -10,7 +10,7 @@
 
 #include "base/result.hpp"
 #include "paxos/cluster.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "storage/disk.hpp"
 
 namespace quorate::host {

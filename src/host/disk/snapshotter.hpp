@@ -16,7 +16,7 @@
 #include "host/disk/disk_environment.hpp"
 #include "host/disk/storage_options.hpp"
 #include "node/node.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/snapshots.hpp"
 

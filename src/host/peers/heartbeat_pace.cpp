@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <variant>
 
-#include "raft/messages.hpp"
+#include "raft/common/messages.hpp"
 
 namespace quorate::host {
 

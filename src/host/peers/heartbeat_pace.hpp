@@ -4,7 +4,7 @@
 
 #include "base/ids.hpp"
 #include "formats/peer/peer_message.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 
 namespace quorate::host {
 

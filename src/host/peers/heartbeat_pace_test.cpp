@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "raft/messages.hpp"
+#include "raft/common/messages.hpp"
 
 namespace quorate::host {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "host/common/cluster_options.hpp"
 #include "paxos/founding.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 #include "storage/data_directory.hpp"
 
 namespace quorate::host {

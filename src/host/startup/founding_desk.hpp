@@ -13,7 +13,7 @@
 #include "formats/peer/peer_hello.hpp"
 #include "host/common/peer_options.hpp"
 #include "paxos/founding.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 #include "storage/data_directory.hpp"
 
 namespace quorate::host {

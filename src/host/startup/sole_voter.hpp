@@ -5,7 +5,7 @@
 
 #include "base/result.hpp"
 #include "host/startup/start_options.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 #include "storage/data_directory.hpp"
 
 namespace quorate::host {

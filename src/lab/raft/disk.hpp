@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
-#include "raft/membership.hpp"
-#include "raft/messages.hpp"
-#include "raft/types.hpp"
+#include "raft/common/membership.hpp"
+#include "raft/common/messages.hpp"
+#include "raft/common/types.hpp"
 
 namespace quorate::lab::raft_lab {
 

@@ -1,4 +1,4 @@
-#include "lab/raft/messages.hpp"
+#include "lab/raft/common/messages.hpp"
 
 #include <variant>
 

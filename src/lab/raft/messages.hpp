@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "lab/framework/node.hpp"
-#include "raft/messages.hpp"
+#include "raft/common/messages.hpp"
 
 namespace quorate::lab::raft_lab {
 

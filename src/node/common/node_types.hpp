@@ -9,7 +9,7 @@
 
 #include "base/histogram.hpp"
 #include "formats/disk/snapshot_format.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 
 namespace quorate::node {
 

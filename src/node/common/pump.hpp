@@ -13,8 +13,8 @@
 #include "base/ids.hpp"
 #include "formats/peer/peer_message.hpp"
 #include "node/common/node_types.hpp"
+#include "raft/common/types.hpp"
 #include "raft/core.hpp"
-#include "raft/types.hpp"
 
 namespace quorate::node {
 

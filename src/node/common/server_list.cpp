@@ -10,7 +10,7 @@
 #include "base/limits.hpp"
 #include "base/text.hpp"
 #include "formats/entry/configuration.hpp"
-#include "raft/quorum.hpp"
+#include "raft/common/quorum.hpp"
 
 namespace quorate::node {
 namespace {

@@ -17,7 +17,7 @@
 #include "base/result.hpp"
 #include "base/text.hpp"
 #include "formats/server_line.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 
 namespace quorate::node {
 

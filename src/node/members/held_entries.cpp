@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "raft/progress.hpp"
+#include "raft/common/progress.hpp"
 
 namespace quorate::node {
 

@@ -5,7 +5,7 @@
 
 #include "base/ids.hpp"
 #include "node/members/restart_check.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 #include "raft/core.hpp"
 
 namespace quorate::node {

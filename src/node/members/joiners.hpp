@@ -17,7 +17,7 @@
 #include "base/ids.hpp"
 #include "formats/server_line.hpp"
 #include "paxos/cluster.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 
 namespace quorate::node {
 

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 #include <span>
 
-#include "raft/membership.hpp"
+#include "raft/common/membership.hpp"
 
 namespace quorate::node {
 namespace {

@@ -21,7 +21,7 @@
 #include "formats/server_line.hpp"
 #include "node/members/joiners.hpp"
 #include "paxos/cluster.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 
 namespace quorate::node {
 

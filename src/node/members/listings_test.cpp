@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <gtest/gtest.h>
 
-#include "raft/membership.hpp"
+#include "raft/common/membership.hpp"
 
 namespace quorate::node {
 namespace {

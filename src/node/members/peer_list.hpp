@@ -11,8 +11,8 @@
 #include "node/common/server_list.hpp"
 #include "node/members/address_matcher.hpp"
 #include "paxos/cluster.hpp"
-#include "raft/configuration.hpp"
-#include "raft/progress.hpp"
+#include "raft/common/configuration.hpp"
+#include "raft/common/progress.hpp"
 
 namespace quorate::node {
 

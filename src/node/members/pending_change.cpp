@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "raft/membership.hpp"
+#include "raft/common/membership.hpp"
 
 namespace quorate::node {
 

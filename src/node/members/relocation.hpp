@@ -10,7 +10,7 @@
 #include "base/ids.hpp"
 #include "node/members/address_matcher.hpp"
 #include "node/members/peer_list.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 
 namespace quorate::node {
 

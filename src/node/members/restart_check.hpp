@@ -9,7 +9,7 @@
 
 #include "base/ids.hpp"
 #include "formats/peer/peer_hello.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 
 namespace quorate::node {
 

@@ -12,7 +12,7 @@
 
 #include "base/ids.hpp"
 #include "formats/peer/peer_message.hpp"
-#include "raft/quorum.hpp"
+#include "raft/common/quorum.hpp"
 
 namespace quorate::node {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "formats/disk/snapshot_format.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 
 namespace quorate::node {
 

@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "base/ids.hpp"
-#include "raft/membership.hpp"
+#include "raft/common/membership.hpp"
 
 namespace quorate::node {
 

@@ -15,7 +15,7 @@
 #include "formats/peer/peer_message.hpp"
 #include "node/state/streams.hpp"
 #include "node/writes/own_stream.hpp"
-#include "raft/proposal_room.hpp"
+#include "raft/common/proposal_room.hpp"
 
 namespace quorate::node {
 

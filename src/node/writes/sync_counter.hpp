@@ -3,7 +3,7 @@
 #include <map>
 
 #include "base/ids.hpp"
-#include "raft/progress.hpp"
+#include "raft/common/progress.hpp"
 
 namespace quorate::node {
 

@@ -133,10 +133,10 @@ struct Reader {
       return ReadRequest{.term = term(), .attempt = 1};
     }
     const auto* follower = std::get_if<Follower>(&to.role_state());
-    const bool waits = follower != nullptr && !follower->reads.empty() && !has("late");
+    const bool waits = follower != nullptr && !to.reads().forwarded().empty() && !has("late");
     const std::string index = has("refused") ? "0" : after("t" + std::to_string(raw(term())));
     return ReadReply{.term = term(),
-                     .attempt = waits ? follower->reads.front().attempt : 0,
+                     .attempt = waits ? to.reads().forwarded().front().attempt : 0,
                      .index = Index{number(index)},
                      .is_refused = has("refused")};
   }

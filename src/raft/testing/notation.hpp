@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
+#include "raft/common/entry.hpp"
+#include "raft/common/messages.hpp"
 #include "raft/core.hpp"
-#include "raft/entry.hpp"
-#include "raft/messages.hpp"
 
 namespace quorate::raft::testing {
 

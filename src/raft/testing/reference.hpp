@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "raft/messages.hpp"
+#include "raft/common/messages.hpp"
 
 namespace quorate::raft::testing {
 

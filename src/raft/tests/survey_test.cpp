@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <gtest/gtest.h>
 
-#include "raft/log_repair.hpp"
+#include "raft/extensions/log_repair.hpp"
 
 namespace quorate::raft {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "formats/disk/snapshot_format.hpp"
 #include "node/common/node_types.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "replica/common/audit.hpp"
 #include "replica/common/replica_stats.hpp"
 #include "tree/tree.hpp"

@@ -6,7 +6,7 @@
 #include <span>
 #include <vector>
 
-#include "raft/entry.hpp"
+#include "raft/common/entry.hpp"
 #include "tree/path_prefetch.hpp"
 #include "wire/entry/command.hpp"
 

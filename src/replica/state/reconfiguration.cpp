@@ -5,7 +5,7 @@
 
 #include "base/limits.hpp"
 #include "base/text.hpp"
-#include "raft/quorum.hpp"
+#include "raft/common/quorum.hpp"
 #include "tree/acl/address.hpp"
 
 namespace quorate::replica {

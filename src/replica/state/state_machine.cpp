@@ -9,7 +9,7 @@
 #include "base/ensure.hpp"
 #include "formats/entry/configuration.hpp"
 #include "node/members/pending_change.hpp"
-#include "raft/membership.hpp"
+#include "raft/common/membership.hpp"
 #include "tree/acl/scheme_ids.hpp"
 #include "tree/mirror.hpp"
 #include "wire/disk/snapshot_items.hpp"

@@ -5,8 +5,8 @@
 #include <map>
 
 #include "base/limits.hpp"
-#include "raft/quorum.hpp"
-#include "raft/types.hpp"
+#include "raft/common/quorum.hpp"
+#include "raft/common/types.hpp"
 
 namespace quorate::server {
 

@@ -11,7 +11,7 @@
 
 #include "base/ids.hpp"
 #include "host/common/line_limit.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "replica/front/front.hpp"
 #include "replica/replica.hpp"
 #include "server/process/disconnect_cause.hpp"

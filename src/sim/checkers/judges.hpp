@@ -21,8 +21,8 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "raft/common/types.hpp"
 #include "raft/core.hpp"
-#include "raft/types.hpp"
 #include "sim/checkers/log_model.hpp"
 
 namespace quorate::sim {

@@ -51,14 +51,12 @@ void Judges::judge_bounds(const raft::Core& core) {
     }
     judge_limit(id, "bytes in memory that are applied", applied_bytes, limits.tail_bytes_max);
   }
-  if (const auto* follower = std::get_if<raft::Follower>(&core.role_state())) {
-    judge_limit(id, "reads on their way", follower->reads.size(), limits.waiting_reads_max);
-  }
+  judge_limit(id, "reads on their way", core.reads().forwarded().size(), limits.waiting_reads_max);
   const auto* leader = std::get_if<raft::Leader>(&core.role_state());
   if (leader == nullptr) {
     return;
   }
-  judge_limit(id, "reads that wait for a round", leader->rounds.size(), limits.waiting_reads_max);
+  judge_limit(id, "reads that wait for a round", core.unconfirmed_reads(), limits.waiting_reads_max);
   // A configuration may stand beside the commands; and one command is taken whatever its size.
   const std::size_t uncommitted = raw(last) - raw(std::max(core.commit_index(), leader->term_start));
   judge_limit(id, "uncommitted entries", uncommitted, limits.uncommitted_entries_max + 1);

@@ -42,8 +42,7 @@ bool LeaderConduct::answers(const raft::Core& core, NodeId peer, MonoTime at) co
 
 void LeaderConduct::ticks(const raft::Core& core, MonoTime now) {
   decided_ = std::exchange(tick_, now);
-  const auto* leader = std::get_if<raft::Leader>(&core.role_state());
-  if (leader == nullptr || !leader->change) {
+  if (!core.change()) {
     log_.clear();
     return;
   }
@@ -185,8 +184,8 @@ void LeaderConduct::rests(const raft::Core& core, MonoTime now) {
   for (const raft::Progress& progress : leader->peers) {
     judge_flow(core, progress);
   }
-  judge_handover(core, *leader);
-  judge_rule(core, *leader);
+  judge_handover(core);
+  judge_rule(core);
   judge_departed(core);
   commit_ = core.commit_index();
   if (core.config().has_leases) {
@@ -253,8 +252,8 @@ void LeaderConduct::judge_flow(const raft::Core& core, const raft::Progress& pro
 }
 
 // whoever takes over has everything.
-void LeaderConduct::judge_handover(const raft::Core& core, const raft::Leader& leader) {
-  if (!leader.transfer) {
+void LeaderConduct::judge_handover(const raft::Core& core) {
+  if (!core.transfer()) {
     handed_over_.reset();
     return;
   }
@@ -267,7 +266,7 @@ void LeaderConduct::judge_handover(const raft::Core& core, const raft::Leader& l
 
 // ---- Members.
 
-void LeaderConduct::judge_rule(const raft::Core& core, const raft::Leader& leader) {
+void LeaderConduct::judge_rule(const raft::Core& core) {
   if (core.configuration_id() == rule_.id) {
     return;
   }
@@ -276,7 +275,7 @@ void LeaderConduct::judge_rule(const raft::Core& core, const raft::Leader& leade
   std::size_t sound = 0;
   bool is_switch = voters_of(before.configuration) != voters_of(rule_.configuration);
   // a sole voter promotes all listed voters at once. Only a majority of them has to be present.
-  const bool is_first = leader.change && leader.change->is_forced && voters_of(before.configuration) == 1;
+  const bool is_first = core.change() && core.change()->is_forced && voters_of(before.configuration) == 1;
   for (const raft::Member& member : rule_.configuration.members) {
     departed_.erase(member.id);
     const bool is_new = !has_vote(before.configuration, member.id);
@@ -289,7 +288,7 @@ void LeaderConduct::judge_rule(const raft::Core& core, const raft::Leader& leade
       judge_promotion(core, *progress);
     }
   }
-  const bool is_free = leader.change && !leader.change->is_forced && !raft::is_joint(before.configuration);
+  const bool is_free = core.change() && !core.change()->is_forced && !raft::is_joint(before.configuration);
   if (is_switch && (is_free || is_first) && sound <= voters_of(rule_.configuration) / 2) {
     violate(core, "R-414", "gives the cluster to voters of whom a majority is not there");
   }

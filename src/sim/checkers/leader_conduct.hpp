@@ -67,8 +67,8 @@ class LeaderConduct {
   bool judge_refused(const raft::Core& core, NodeId from, const raft::AppendReply& reply);
   bool note_snapshot(NodeId from, const raft::SnapshotReply& reply);
   void judge_flow(const raft::Core& core, const raft::Progress& progress);
-  void judge_handover(const raft::Core& core, const raft::Leader& leader);
-  void judge_rule(const raft::Core& core, const raft::Leader& leader);
+  void judge_handover(const raft::Core& core);
+  void judge_rule(const raft::Core& core);
   void judge_promotion(const raft::Core& core, const raft::Progress& progress) const;
   void judge_departed(const raft::Core& core) const;
   void judge_departure(const raft::Core& core);

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "raft/entry.hpp"
+#include "raft/common/entry.hpp"
 
 namespace quorate::sim {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 
 namespace quorate::sim {
 

@@ -139,10 +139,8 @@ bool DamageGuard::has_majority() const {
 // A change of the members could make any loss a majority's, so none may be under way.
 bool DamageGuard::may_lose(const Server& server) const {
   const std::vector<const raft::Configuration*> open = configurations();
-  const bool is_changing = std::ranges::any_of(servers_, [](const auto& each) {
-    const auto* leader = each->is_serving() ? std::get_if<raft::Leader>(&each->core().role_state()) : nullptr;
-    return leader != nullptr && leader->change;
-  });
+  const bool is_changing =
+      std::ranges::any_of(servers_, [](const auto& each) { return each->is_serving() && each->core().change(); });
   if (open.size() > 1 || raft::is_joint(*open.front()) || is_changing || has_passing_fault() ||
       workload_.changes_members()) {
     return false;

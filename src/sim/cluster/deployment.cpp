@@ -2,7 +2,7 @@
 
 #include <bit>
 
-#include "raft/quorum.hpp"
+#include "raft/common/quorum.hpp"
 
 namespace quorate::sim {
 

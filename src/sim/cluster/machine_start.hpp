@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "host/startup/start_options.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 
 namespace quorate::sim {
 

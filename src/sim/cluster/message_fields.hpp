@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "formats/peer/peer_message.hpp"
-#include "raft/messages.hpp"
+#include "raft/common/messages.hpp"
 
 namespace quorate::sim {
 

@@ -105,7 +105,7 @@ void Nemesis::relocate(Server& server) {
 // The leader may still take a lost joiner for a healthy one, and give it its vote: the others have to be able to do
 // without it then.
 bool Nemesis::may_join_lost(const raft::Core& leading) const {
-  const auto& change = std::get<raft::Leader>(leading.role_state()).change;
+  const auto& change = leading.change();
   std::ptrdiff_t voters = 0;
   std::ptrdiff_t sound = 0;
   for (const raft::Member& member : change ? change->target : leading.configuration().members) {
@@ -183,8 +183,7 @@ bool Nemesis::strike_rivals(const Fault& fault) {
     return false;
   }
   const Server* first = leader();
-  if (first == nullptr || first->core().role() != raft::Role::leader ||
-      !std::get<raft::Leader>(first->core().role_state()).change) {
+  if (first == nullptr || first->core().role() != raft::Role::leader || !first->core().change()) {
     return false;
   }
   const std::vector<raft::Member> wanted = draw_members(*first, static_cast<std::uint64_t>(fault.amount) + 1);

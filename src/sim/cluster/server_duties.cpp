@@ -43,7 +43,7 @@ void Server::judge_duties() {
   const MonoTime now = around_.scheduler.now();
   const auto* leader = std::get_if<raft::Leader>(&core().role_state());
   const Index durable = core().log().durable();
-  if (leader == nullptr || !leader->transfer) {
+  if (!core().transfer()) {
     process.served = now;
   }
   if (leader == nullptr || durable > process.durable || durable == core().log().last().index) {
@@ -62,7 +62,8 @@ void Server::judge_duties() {
   });
   // Longer where it was elected with a disk that was slow then, and has been since.
   const std::int64_t slow_us =
-      leader == nullptr ? 0 : std::min(2 * leader->flush_us, raft::slow_disk_timeouts_max * timing.election_us);
+      leader == nullptr ? 0
+                        : std::min(2 * core().health().flush_us(), raft::slow_disk_timeouts_max * timing.election_us);
   if (has_heirs && is_over(process.written, 4 * timing.election_us + std::max(timing.stall_us, slow_us))) {
     around_.judges.violate("R-113", fmt::format("server {} leads, and its disk takes nothing", raw(id_)));
   }

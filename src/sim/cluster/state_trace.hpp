@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/ids.hpp"
-#include "raft/entry.hpp"
+#include "raft/common/entry.hpp"
 #include "sim/cluster/trace.hpp"
 
 namespace quorate::sim {

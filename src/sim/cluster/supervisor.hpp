@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 #include "sim/cluster/deployment.hpp"
 #include "sim/cluster/server.hpp"
 

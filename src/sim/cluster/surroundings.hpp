@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "base/prng.hpp"
-#include "raft/messages.hpp"
+#include "raft/common/messages.hpp"
 #include "sim/checkers/judges.hpp"
 #include "sim/cluster/network.hpp"
 #include "sim/cluster/trace.hpp"

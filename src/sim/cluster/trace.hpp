@@ -11,7 +11,7 @@
 
 #include "base/ids.hpp"
 #include "formats/peer/peer_message.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "sim/kernel/scheduler.hpp"
 
 namespace quorate::sim {

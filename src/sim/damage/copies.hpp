@@ -5,7 +5,7 @@
 #include <set>
 
 #include "formats/entry/content_format.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "sim/kernel/disk.hpp"
 #include "storage/data_directory.hpp"
 

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "base/ids.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "sim/kernel/disk.hpp"
 
 namespace quorate::sim {

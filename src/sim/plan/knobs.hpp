@@ -7,7 +7,7 @@
 
 #include "base/ids.hpp"
 #include "base/prng.hpp"
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 
 namespace quorate::sim {
 

@@ -15,7 +15,7 @@
 #include "base/result.hpp"
 #include "formats/entry/content_format.hpp"
 #include "node/application.hpp"
-#include "raft/entry.hpp"
+#include "raft/common/entry.hpp"
 
 namespace quorate::sim {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "raft/entry.hpp"
+#include "raft/common/entry.hpp"
 #include "sim/registers/register_store.hpp"
 
 namespace quorate::sim {

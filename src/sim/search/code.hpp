@@ -10,10 +10,10 @@
 #include <utility>
 
 #include "base/ids.hpp"
-#include "raft/configuration.hpp"
-#include "raft/entry.hpp"
-#include "raft/messages.hpp"
-#include "raft/types.hpp"
+#include "raft/common/configuration.hpp"
+#include "raft/common/entry.hpp"
+#include "raft/common/messages.hpp"
+#include "raft/common/types.hpp"
 
 namespace quorate::sim::search {
 

@@ -14,7 +14,6 @@ namespace {
 
 void put_role(Code& code, const raft::Follower& follower) {
   code.put(follower.leader, follower.verified, follower.acknowledged, follower.leader_flushed);
-  ensure(follower.reads.empty(), "no scope of the search reads");
 }
 
 void put_role(Code& code, const raft::Candidate& candidate) {
@@ -25,13 +24,16 @@ void put_role(Code& code, const raft::Candidate& candidate) {
 }
 
 void put_role(Code& code, const raft::Leader& leader) {
-  ensure(!leader.transfer, "no scope of the search transfers leadership");
-  code.put(leader.term_start, leader.announced, leader.change.has_value());
-  if (!leader.change) {
+  code.put(leader.term_start, leader.announced);
+}
+
+void put_change(Code& code, const std::optional<raft::MemberChange>& change) {
+  code.put(change.has_value());
+  if (!change) {
     return;
   }
-  code.put(leader.change->is_switching, leader.change->target);
-  for (const raft::CatchUp& learner : leader.change->joining) {
+  code.put(change->is_switching, change->target);
+  for (const raft::CatchUp& learner : change->joining) {
     code.put(learner.id, learner.slow_rounds, learner.goal, learner.is_done);
   }
 }
@@ -73,6 +75,9 @@ std::string Server::code() const {
   code.put(core_.log().range(Index{1}, core_.log().last().index));
   code.put(core_.role_state().index());
   std::visit([&code](const auto& role) { put_role(code, role); }, core_.role_state());
+  ensure(core_.reads().forwarded().empty(), "no scope of the search reads");
+  ensure(!core_.transfer(), "no scope of the search transfers leadership");
+  put_change(code, core_.change());
   for (const raft::Progress& peer : core_.peers()) {
     put_peer(code, peer, core_.config().limits);
     const Course* course = find_course(peer.id());

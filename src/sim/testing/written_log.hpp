@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "raft/entry.hpp"
+#include "raft/common/entry.hpp"
 #include "sim/zookeeper/chronicle.hpp"
 #include "wire/entry/command.hpp"
 

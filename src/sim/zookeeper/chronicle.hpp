@@ -15,7 +15,7 @@
 
 #include "base/ids.hpp"
 #include "formats/disk/snapshot_format.hpp"
-#include "raft/entry.hpp"
+#include "raft/common/entry.hpp"
 #include "sim/checkers/judges.hpp"
 #include "sim/zookeeper/members_model.hpp"
 #include "tree/testing/tree_model.hpp"

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "raft/membership.hpp"
-#include "raft/quorum.hpp"
+#include "raft/common/membership.hpp"
+#include "raft/common/quorum.hpp"
 
 namespace quorate::sim {
 namespace {

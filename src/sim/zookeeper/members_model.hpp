@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "base/ids.hpp"
-#include "raft/configuration.hpp"
+#include "raft/common/configuration.hpp"
 #include "tree/common/status.hpp"
 #include "wire/entry/command.hpp"
 #include "wire/zookeeper/requests.hpp"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "raft/types.hpp"
+#include "raft/common/types.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/evidence.hpp"
 

@@ -189,7 +189,7 @@ bool ClusterDesk::hand_over_before_stop(MonoTime now) {
     log_info(fmt::format("stopping: transferring leadership to server {}", raw(successor)));
   }
   // If the transfer fails, for example because the successor's disk is full, another follower is tried.
-  if (!leader->transfer && hand_over(successor, admin::LeaderCause::shutdown)) {
+  if (!replica_.core().transfer() && hand_over(successor, admin::LeaderCause::shutdown)) {
     last_successor_ = successor;
   }
   return now < *stop_deadline_;
@@ -221,8 +221,8 @@ void ClusterDesk::watch_leader(MonoTime now) {
   }
   if (!raft::is_voter(core.configuration(), config_.node)) {
     abdicate(admin::LeaderCause::removed, NodeId{});
-  } else if (leader->transfer && log_.space() != node::DiskSpace::enough) {
-    abdicate(admin::LeaderCause::full_disk, leader->transfer->target);
+  } else if (core.transfer() && log_.space() != node::DiskSpace::enough) {
+    abdicate(admin::LeaderCause::full_disk, core.transfer()->target);
   } else if (core.flush_wait_us() > core.config().timing.stall_us) {
     abdicate(admin::LeaderCause::stalled_disk, NodeId{});
   }

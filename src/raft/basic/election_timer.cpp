@@ -1,0 +1,117 @@
+#include "raft/basic/election_timer.hpp"
+
+#include <algorithm>
+
+#include "base/ensure.hpp"
+
+namespace quorate::raft {
+namespace {
+
+constexpr unsigned doublings_max = 20;
+// A low priority stops delaying a server after this many lost campaigns, because the preferred servers may be down.
+constexpr unsigned delayed_campaigns = 3;
+
+}  // namespace
+
+std::int64_t ElectionTimer::draw_below(std::int64_t bound_us) {
+  ensure(bound_us > 0, "a timeout has a range to be drawn from");
+  return static_cast<std::int64_t>(prng_.below(static_cast<std::uint64_t>(bound_us)));
+}
+
+// Returns how much longer this server waits than one with the default priority, which waits for about `wait_us`.
+std::int64_t ElectionTimer::priority_delay_us(std::int64_t wait_us) const {
+  ensure(wait_us > 0, "the delay is a share of a real wait");
+  const unsigned priority = state_->config.priority;
+  if (priority >= priority_default || lost_campaigns_ >= delayed_campaigns) {
+    return 0;
+  }
+  return 2 * wait_us * (priority_default - priority) / priority_default * (delayed_campaigns - lost_campaigns_) /
+         delayed_campaigns;
+}
+
+MonoTime ElectionTimer::draw_deadline() {
+  const Timing& timing = state_->timing();
+  // A fast failover waits only for the votes. They take a round trip and a disk write, whose duration is unknown.
+  const std::int64_t fast_us = timing.heartbeat_us << std::min(doublings_, doublings_max);
+  if (stickiness_->is_leader_dead() && fast_us < timing.election_us) {
+    const std::int64_t spread_us = doublings_ == 0 ? timing.heartbeat_us / 5 : fast_us;
+    return after_us(state_->now, fast_us + priority_delay_us(fast_us) + draw_below(spread_us + 1));
+  }
+  const std::int64_t wait_us =
+      timing.election_us + priority_delay_us(timing.election_us) + draw_below(timing.election_us);
+  ensure(wait_us >= timing.election_us, "no server waits for less than an election timeout (R-203)");
+  return after_us(state_->now, wait_us);
+}
+
+void ElectionTimer::tick(std::int64_t passed_us) {
+  ensure(passed_us >= 0, "monotonic time does not go back");
+  const bool is_first = !stickiness_->has_ticked();
+  const bool has_heard = stickiness_->tick();
+  Follower* const follower = state_->as_follower();
+  if (follower == nullptr) {
+    return;
+  }
+  if (is_first) {
+    follower->deadline = draw_deadline();
+  }
+  // A long gap between two ticks means that this process was paused, which says nothing about the leader. So a gap
+  // counts as at most half a timeout of silence. It does not count at all if the leader was heard during it.
+  const bool is_leader_alive = has_heard && !stickiness_->is_leader_dead();
+  const std::int64_t pause_us = is_leader_alive ? passed_us : passed_us - state_->timing().election_us / 2;
+  if (pause_us > 0) {
+    follower->deadline = after_us(follower->deadline, pause_us);
+  }
+}
+
+void ElectionTimer::on_leader_heard(NodeId leader) {
+  ensure(state_->role() == Role::follower, "only a follower has a leader");
+  end_fast_failover();
+  lost_campaigns_ = 0;
+  stickiness_->note_leader(leader);
+  state_->as_follower()->deadline = draw_deadline();
+}
+
+// With leases there is no fast failover. A wrong proof of death would then allow stale reads, and not only cost an
+// election.
+void ElectionTimer::on_process_gone(NodeId peer) {
+  ensure(peer != state_->self(), "this process is alive (R-221)");
+  Follower* const follower = state_->as_follower();
+  if (follower == nullptr || follower->leader != peer || peer == NodeId{} || state_->config.has_leases) {
+    return;
+  }
+  stickiness_->note_dead_leader(peer);
+  const std::int64_t heartbeat_us = state_->timing().heartbeat_us;
+  const std::int64_t wait_us = priority_delay_us(heartbeat_us) + draw_below(heartbeat_us / 5 + 1);
+  follower->deadline = std::min(follower->deadline, after_us(state_->now, wait_us));
+}
+
+void ElectionTimer::on_campaign_lost(bool may_be_too_short) {
+  ensure(state_->role() == Role::candidate, "only a candidate loses a campaign");
+  ++lost_campaigns_;
+  if (may_be_too_short) {
+    ++doublings_;
+  }
+}
+
+// The fast failover does not end yet. A second candidate that won its pre-vote just before this election ended can
+// still depose the winner, and may be unable to win itself. The winner should then campaign again quickly.
+void ElectionTimer::on_campaign_won() {
+  ensure(state_->role() == Role::candidate, "only a candidate wins a campaign");
+  lost_campaigns_ = 0;
+  ++doublings_;
+}
+
+void ElectionTimer::tick_leader(bool is_transferring) {
+  const MonoTime elected = state_->as_leader()->since;
+  ensure(elected <= state_->now, "a leader was not elected in the future");
+  if (is_transferring || elapsed_us(elected, state_->now) >= state_->timing().election_us) {
+    end_fast_failover();
+  }
+}
+
+void ElectionTimer::end_fast_failover() {
+  stickiness_->forget_dead_leader();
+  doublings_ = 0;
+}
+
+}  // namespace quorate::raft

@@ -1,0 +1,78 @@
+#pragma once
+
+// The list of members that a configuration entry carries (dissertation chapter 4).
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "base/result.hpp"
+
+namespace quorate::raft {
+
+// The last two roles occur only in a joint configuration. They mark old voters that are not among the new ones.
+enum class MemberRole : std::uint8_t {
+  voter = 1,
+  learner = 2,           // It receives all entries, but does not vote or count toward a commit.
+  learner_to_voter = 3,  // Only the stored format has this. The core uses `learner` until the promotion.
+  voter_to_learner = 4,  // It becomes a learner when the joint configuration ends.
+  leaving = 5,           // It is removed when the joint configuration ends.
+};
+
+struct Member {
+  NodeId id{};
+  // The random identity of the member's data directory. Both halves are 0 for a learner that has never run. Any
+  // directory may take that place, which is safe because a learner has no vote.
+  std::uint64_t incarnation_high = 0;
+  std::uint64_t incarnation_low = 0;
+  MemberRole role = MemberRole::voter;
+  std::string address = {};  // The host uses this to reach the member. It may be empty.
+
+  friend bool operator==(const Member&, const Member&) = default;
+};
+
+// A tombstone. A data directory that has been removed can never be a member again.
+struct RemovedMember {
+  NodeId id{};
+  std::uint64_t incarnation_high = 0;
+  std::uint64_t incarnation_low = 0;
+
+  friend auto operator<=>(const RemovedMember&, const RemovedMember&) = default;
+};
+
+// In a joint configuration, `outgoing` holds the old voters, all of which are in `members` too. Otherwise it is empty.
+// Each list is sorted, and has no duplicates.
+struct Configuration {
+  std::vector<Member> members;
+  std::vector<NodeId> outgoing = {};
+  std::vector<RemovedMember> removed = {};
+  bool leaves_automatically = false;  // The leader ends this joint configuration as soon as it is committed.
+
+  friend bool operator==(const Configuration&, const Configuration&) = default;
+};
+
+[[nodiscard]] inline bool is_joint(const Configuration& configuration) {
+  return !configuration.outgoing.empty();
+}
+// The low half of the incarnation, with a high half of 0, of a voter that was added before it had ever run. It counts
+// in the size of a majority, but no server can vote or acknowledge as it until an entry names a real incarnation.
+inline constexpr std::uint64_t vacant_incarnation_low = UINT64_MAX;
+// Returns whether the member has never run. The first data directory with its id takes its place.
+[[nodiscard]] inline bool is_awaited(const Member& member) {
+  return member.incarnation_high == 0 && (member.incarnation_low == vacant_incarnation_low ||
+                                          (member.role == MemberRole::learner && member.incarnation_low == 0));
+}
+[[nodiscard]] const Member* find_member(const Configuration& configuration, NodeId id);
+// Returns whether the server is among the new voters or the old ones.
+[[nodiscard]] bool is_voter(const Configuration& configuration, NodeId id);
+
+// Converts between a configuration and the bytes of its entry. The host supplies it, because the module `formats`
+// depends on this one.
+struct ConfigurationCodec {
+  Blob (*encode)(const Configuration& configuration) = nullptr;
+  Result<Configuration> (*decode)(ByteView bytes) = nullptr;
+};
+
+}  // namespace quorate::raft

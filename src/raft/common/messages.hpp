@@ -1,0 +1,191 @@
+#pragma once
+
+// The messages between servers. The paper's RPCs are pairs of one-way messages here, and any of them may be lost,
+// repeated or delayed. Every message carries a term. The host knows the sender from the connection.
+
+#include <cstdint>
+#include <optional>
+#include <variant>
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "raft/common/entry.hpp"
+
+namespace quorate::raft {
+
+// The RequestVote RPC. In a pre-vote, `term` is the one that the sender would use, and has not adopted yet.
+struct VoteRequest {
+  Term term{};
+  LogId last;                  // lastLogIndex and lastLogTerm.
+  std::uint64_t campaign = 0;  // Each campaign has its own number, which the reply repeats.
+  bool is_pre = false;
+  bool is_transfer = false;  // The leader has asked for this election, so stickiness does not apply.
+
+  friend bool operator==(const VoteRequest&, const VoteRequest&) = default;
+};
+
+// A granted pre-vote repeats the proposed term. Every other reply carries the voter's own term.
+struct VoteReply {
+  Term term{};
+  std::uint64_t campaign = 0;
+  bool is_pre = false;
+  bool is_granted = false;
+
+  friend bool operator==(const VoteReply&, const VoteReply&) = default;
+};
+
+// The AppendEntries RPC.
+struct AppendRequest {
+  Term term{};
+  LogId previous;  // prevLogIndex and prevLogTerm.
+  Index commit{};  // leaderCommit.
+  // The leader numbers its appends to each follower, and a rejection repeats the number. An append with the number 0
+  // only delivers `commit`, and needs no reply.
+  std::uint64_t sequence = 0;
+  Entries entries;
+
+  friend bool operator==(const AppendRequest&, const AppendRequest&) = default;
+};
+
+struct AppendReply {
+  Term term{};
+  bool is_accepted = false;
+  Index match{};               // If accepted: the follower has the leader's log on disk up to here.
+  std::uint64_t sequence = 0;  // If rejected: the number of the request.
+  LogId hint;                  // If rejected: the newest entry at which the two logs may match.
+
+  friend bool operator==(const AppendReply&, const AppendReply&) = default;
+};
+
+// The host sends heartbeats on a connection of their own, so that large appends cannot delay them.
+struct Heartbeat {
+  Term term{};
+  Index commit{};           // This is never above the receiver's matchIndex.
+  std::uint64_t round = 0;  // The leader numbers its rounds of heartbeats. See ReadRounds.
+
+  friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
+};
+
+struct HeartbeatReply {
+  Term term{};
+  std::uint64_t round = 0;
+
+  friend bool operator==(const HeartbeatReply&, const HeartbeatReply&) = default;
+};
+
+// Identifies a snapshot in a transfer. Ids are ordered by the sender's term first, and then by the last entry.
+struct SnapshotId {
+  Term sender_term{};
+  LogId point;          // The last entry that it includes.
+  LogId configuration;  // The entry from which its configuration came.
+
+  friend auto operator<=>(const SnapshotId&, const SnapshotId&) = default;
+};
+
+// The InstallSnapshot RPC, which carries one chunk of the snapshot.
+struct SnapshotChunk {
+  Term term{};
+  SnapshotId id;
+  std::uint64_t offset = 0;
+  std::uint64_t total = 0;
+  Blob bytes;
+
+  friend bool operator==(const SnapshotChunk&, const SnapshotChunk&) = default;
+};
+
+struct SnapshotReply {
+  Term term{};
+  SnapshotId id;
+  std::uint64_t offset = 0;  // The next byte that is wanted.
+  bool is_refused = false;   // The snapshot is invalid or cannot be stored. The leader starts again later.
+
+  friend bool operator==(const SnapshotReply&, const SnapshotReply&) = default;
+};
+
+// Tells the target of a leadership transfer to start an election at once.
+struct TimeoutNow {
+  Term term{};
+
+  friend bool operator==(const TimeoutNow&, const TimeoutNow&) = default;
+};
+
+// A follower asks the leader for a read index.
+struct ReadRequest {
+  Term term{};
+  std::uint64_t attempt = 0;  // Every request has a new number, which the reply repeats.
+
+  friend bool operator==(const ReadRequest&, const ReadRequest&) = default;
+};
+
+struct ReadReply {
+  Term term{};
+  std::uint64_t attempt = 0;
+  Index index{};
+  bool is_refused = false;
+
+  friend bool operator==(const ReadReply&, const ReadReply&) = default;
+};
+
+// Says how far the sender's log goes. A damaged server sends it as an inquiry, and each peer answers with its own.
+struct LogReport {
+  Term term{};
+  std::uint64_t attempt = 0;      // An answer repeats the number of its inquiry.
+  std::uint64_t incarnation = 0;  // The two halves of the sender's incarnation, combined by exclusive or.
+  LogId last{};
+  Index commit{};
+  LogId ceiling{};        // The highest entry that it may have acknowledged. Without a doubt, this is `last`.
+  LogId configuration{};  // The newest configuration entry that it has stored.
+  bool is_inquiry = false;
+  bool accepts_loss = false;  // Only 0.3.0 sets it. It is ignored, because a loss ends the cluster.
+
+  friend bool operator==(const LogReport&, const LogReport&) = default;
+};
+
+// Asks a server that need not lead for the entries after `after`, or for the next part of a snapshot.
+struct RepairRequest {
+  Term term{};
+  LogId after{};
+  std::optional<SnapshotId> snapshot{};
+  std::uint64_t offset = 0;
+
+  friend bool operator==(const RepairRequest&, const RepairRequest&) = default;
+};
+
+// These are the two possible answers to a RepairRequest. Their sender is not a leader, and they are not acknowledged.
+struct RepairEntries {
+  AppendRequest part;
+  LogId last{};  // The last entry of the sender's log.
+
+  friend bool operator==(const RepairEntries&, const RepairEntries&) = default;
+};
+struct RepairChunk {
+  SnapshotChunk part;
+
+  friend bool operator==(const RepairChunk&, const RepairChunk&) = default;
+};
+
+// The leader's log is on its disk up to `index`. A voter that holds those entries durably may commit them.
+struct LeaderFlushed {
+  Term term{};
+  Index index{};
+
+  friend bool operator==(const LeaderFlushed&, const LeaderFlushed&) = default;
+};
+
+using Message = std::variant<VoteRequest, VoteReply, AppendRequest, AppendReply, Heartbeat, HeartbeatReply,
+                             SnapshotChunk, SnapshotReply, TimeoutNow, ReadRequest, ReadReply, LogReport, RepairRequest,
+                             RepairEntries, RepairChunk, LeaderFlushed>;
+
+// Returns whether this is one of the four messages of a repair.
+[[nodiscard]] bool is_for_repair(const Message& message);
+
+[[nodiscard]] Term term_of(const Message& message);
+
+struct Envelope {
+  NodeId to{};
+  Message message;
+
+  friend bool operator==(const Envelope&, const Envelope&) = default;
+};
+
+}  // namespace quorate::raft

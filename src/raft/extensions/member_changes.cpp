@@ -1,0 +1,221 @@
+#include "raft/extensions/member_changes.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/ensure.hpp"
+
+namespace quorate::raft {
+namespace {
+
+constexpr std::string_view no_quorum_left =
+    "fewer than a majority of these voters answer and have caught up (R-414): start the others first; whoever is lost "
+    "for good is removed first";
+
+bool becomes_voter(const Configuration& current, const Member& member) {
+  const Member* known = find_member(current, member.id);
+  return member.role == MemberRole::voter && (known == nullptr || known->role != MemberRole::voter);
+}
+
+std::vector<CatchUp> joining_voters(const Configuration& current, const std::vector<Member>& target) {
+  std::vector<CatchUp> joining;
+  for (const Member& member : target) {
+    if (becomes_voter(current, member)) {
+      joining.push_back(CatchUp{.id = member.id});
+    }
+  }
+  ensure(joining.size() <= voters_max, "the target was checked (R-414)");
+  return joining;
+}
+
+// Returns the current members, and the future voters as learners. A server that will stay a learner is added only by
+// the final entry, so that a change which is given up leaves nothing that clients can see.
+Configuration with_learners(const Configuration& current, const std::vector<Member>& target) {
+  Configuration grown = current;
+  for (const Member& member : target) {
+    const auto known = std::ranges::find(grown.members, member.id, &Member::id);
+    if (known == grown.members.end() && member.role == MemberRole::voter) {
+      grown.members.push_back(member);
+      grown.members.back().role = MemberRole::learner;
+    } else if (known != grown.members.end() && is_awaited(*known)) {
+      // This member was added before it had ever run, and the target names its data directory.
+      known->incarnation_high = member.incarnation_high;
+      known->incarnation_low = member.incarnation_low;
+    }
+  }
+  std::ranges::sort(grown.members, {}, &Member::id);
+  ensure(grown.members.size() >= current.members.size(), "learners are added before any member leaves (R-406)");
+  return grown;
+}
+
+}  // namespace
+
+Result<void> MemberChanges::may_start() const {
+  ensure(!change_ || state_->role() == Role::leader, "a change ends with the leadership");
+  if (state_->role() != Role::leader) {
+    return failure(ErrorCode::refused, "this server is not the leader");
+  }
+  // Another server may hold an uncommitted change of an earlier leader, whose majorities need not overlap those of this
+  // change. Once this leader has committed an entry of its term, that server can no longer be elected.
+  if (!state_->has_committed_in_term()) {
+    return failure(ErrorCode::refused, "this leader has not committed an entry of its own term yet; try again");
+  }
+  // The previous change also counts until the host has taken its outcome.
+  if (change_ || outcome_ || !state_->is_configuration_committed() || is_joint(state_->configuration())) {
+    return failure(ErrorCode::refused, "another change of the members is under way");
+  }
+  if (transfer_->is_active()) {
+    return failure(ErrorCode::refused, "leadership is moving to another server");
+  }
+  return {};
+}
+
+// A change that leaves no working majority stops the cluster, and cannot be undone without one. A voter counts
+// if it answers and lacks only entries that are in memory. A new voter counts too, because it is promoted only when it
+// has caught up.
+bool MemberChanges::has_healthy_majority(const std::vector<Member>& target) const {
+  std::size_t voters = 0;
+  std::size_t healthy = 0;
+  for (const Member& member : target) {
+    if (member.role != MemberRole::voter) {
+      continue;
+    }
+    ++voters;
+    const Progress* peer = state_->find_peer(member.id);
+    const bool is_current = peer != nullptr && peer->match() > Index{} && state_->is_responsive(*peer) &&
+                            peer->match() >= state_->log.start().index;
+    if (member.id == state_->self() || becomes_voter(state_->configuration(), member) || is_current) {
+      ++healthy;
+    }
+  }
+  ensure(voters > 0, "the target has a voter (R-414)");
+  return healthy > voters / 2;
+}
+
+Result<void> MemberChanges::start(std::vector<Member> target, bool is_forced) {
+  if (Result<void> allowed = may_start(); !allowed) {
+    return allowed;
+  }
+  const Configuration current = state_->configuration();
+  if (Result<void> valid = check_target(current, target); !valid) {
+    return valid;
+  }
+  if (!is_forced && !has_healthy_majority(target)) {
+    return failure(ErrorCode::refused, std::string(no_quorum_left));
+  }
+  ensure(!change_ && state_->is_configuration_committed(), "only one change runs at a time (R-403)");
+  std::ranges::sort(target, {}, &Member::id);
+  change_ = MemberChange{.target = std::move(target), .is_forced = is_forced};
+  change_->joining = joining_voters(current, change_->target);
+  const Configuration grown = with_learners(current, change_->target);
+  if (!change_->joining.empty() && grown != current) {
+    append(grown);
+  }
+  advance();
+  return {};
+}
+
+Result<void> MemberChanges::start_at_once(std::vector<Member> target) {
+  if (Result<void> allowed = may_start(); !allowed) {
+    return allowed;
+  }
+  if (Result<void> valid = check_target(state_->configuration(), target); !valid) {
+    return valid;
+  }
+  const auto is_current_voter = [this](const Member& member) {
+    const Progress* peer = state_->find_peer(member.id);
+    const bool is_current = peer != nullptr && state_->is_responsive(*peer) && peer->match() >= state_->commit;
+    return member.role == MemberRole::voter && (member.id == state_->self() || is_current);
+  };
+  const auto voters = std::ranges::count(target, MemberRole::voter, &Member::role);
+  ensure(voters > 0, "the target has a voter (R-414)");
+  if (std::ranges::count_if(target, is_current_voter) <= voters / 2) {
+    return failure(ErrorCode::refused, "waiting for " + std::to_string(voters / 2 + 1) + " of the " +
+                                           std::to_string(voters) + " voters to have the data");
+  }
+  std::ranges::sort(target, {}, &Member::id);
+  change_ = MemberChange{.target = std::move(target), .is_forced = true};
+  advance();
+  return {};
+}
+
+void MemberChanges::advance() {
+  if (!change_ || !state_->is_configuration_committed()) {
+    return;
+  }
+  ensure(state_->has_committed_in_term(), "a change begins after a commit in the own term (R-403)");
+  if (change_->is_switching) {
+    if (!is_joint(state_->configuration())) {
+      end(true);
+    }
+    return;
+  }
+  // One more entry here would make the log of the transfer's target too short to win the election.
+  if (transfer_->is_active()) {
+    return;
+  }
+  if (!have_learners_caught_up()) {
+    return;
+  }
+  // Servers may have failed while the learners caught up.
+  if (!change_->is_forced && !has_healthy_majority(change_->target)) {
+    end(false, no_quorum_left);
+    return;
+  }
+  change_->is_switching = true;
+  append(first_step(state_->configuration(), change_->target));
+}
+
+// It ends the change if a learner has to be given up.
+bool MemberChanges::have_learners_caught_up() {
+  ensure(change_ && !change_->is_switching, "learners catch up before the switch (R-406)");
+  for (CatchUp& learner : change_->joining) {
+    if (const std::optional<std::string_view> reason = learner.update(*state_)) {
+      end(false, *reason);
+      return false;
+    }
+  }
+  return std::ranges::all_of(change_->joining, [this](const CatchUp& learner) { return learner.is_ready(*state_); });
+}
+
+void MemberChanges::leave_joint() {
+  ensure(state_->role() == Role::leader, "only a leader changes the members");
+  const Configuration& current = state_->configuration();
+  const bool is_committed = state_->is_configuration_committed() && state_->has_committed_in_term();
+  if (is_committed && !transfer_->is_active() && is_joint(current) && current.leaves_automatically) {
+    append(after_joint(current));
+  }
+}
+
+// The new configuration is in force from this moment, so its own commit is already counted by the new voters.
+void MemberChanges::append(const Configuration& configuration) {
+  ensure(state_->is_configuration_committed(), "at most one configuration is uncommitted (R-403, I-108)");
+  const Blob encoded = state_->config.codec.encode(configuration);
+  state_->append(EntryKind::configuration, {&encoded, 1}, state_->newest_time);
+  state_->configurations.append(state_->log.last(), configuration);
+  state_->update_electorate();
+  state_->update_peers();
+  reads_->restart_lease();  // The servers that granted the lease may no longer be a quorum.
+  ensure(state_->configurations.effective_id() == state_->log.last(), "a configuration counts from its append (R-401)");
+}
+
+void MemberChanges::abandon() {
+  if (change_) {
+    end(false, "leadership was lost on the way; look, and try again");
+  }
+  ensure(!change_, "a change ends with the leadership (R-214)");
+}
+
+void MemberChanges::end(bool is_done, std::string_view reason) {
+  ensure(change_.has_value(), "a change ends once");
+  ensure(!outcome_.has_value(), "only one change runs at a time (R-403)");
+  change_.reset();
+  outcome_ = ChangeOutcome{.done = is_done, .reason = reason};
+}
+
+void MemberChanges::take_outcome(Output& into) {
+  into.change = std::exchange(outcome_, std::nullopt);
+}
+
+}  // namespace quorate::raft

@@ -1,0 +1,218 @@
+#include "raft/extensions/read_index.hpp"
+
+#include <algorithm>
+
+#include "base/ensure.hpp"
+
+namespace quorate::raft {
+
+void ReadIndex::start(std::uint64_t id, MonoTime now, bool by_lease) {
+  ensure(state_->applied <= state_->commit, "the state machine is not ahead of the commit index (R-702)");
+  ensure(now >= state_->now, "the clock is read after the request has arrived (R-707)");
+  const ReadWaiter own{.from = NodeId{}, .id = id};
+  const std::size_t reads_max = state_->limits().waiting_reads_max;
+  if (indexed_.size() < reads_max && by_lease && holds_lease(now)) {
+    ++reads_by_lease_;
+    answer(own, state_->commit);
+    return;
+  }
+  if (state_->leader() == NodeId{} || indexed_.size() + rounds_.size() + forwarded_.size() >= reads_max) {
+    refused_.push_back(id);
+    return;
+  }
+  if (Leader* const leader = state_->as_leader()) {
+    rounds_.add(own, read_point());
+    leader->must_replicate = true;
+    return;
+  }
+  ask_leader(forwarded_.emplace_back(Forwarded{.id = id}));
+}
+
+// Delivers a read's index to the follower that asked, or to this server's own read. Without an index, the read is
+// refused, and its client tries again.
+void ReadIndex::answer(const ReadWaiter& waiter, std::optional<Index> index) {
+  ensure(waiter.from != state_->self(), "this server's own reads have no sender");
+  if (waiter.from != NodeId{}) {
+    outbox_->send(waiter.from, ReadReply{.term = state_->term(),
+                                         .attempt = waiter.id,
+                                         .index = index.value_or(Index{}),
+                                         .is_refused = !index.has_value()});
+  } else if (!index) {
+    refused_.push_back(waiter.id);
+  } else if (*index <= state_->applied) {
+    ready_.push_back(waiter.id);
+  } else {
+    indexed_.push_back(Indexed{.id = waiter.id, .index = *index});
+  }
+}
+
+void ReadIndex::on_applied() {
+  ensure(state_->applied <= state_->commit, "a read sees only committed entries (R-702)");
+  std::erase_if(indexed_, [this](const Indexed& read) {
+    const bool is_ready = read.index <= state_->applied;
+    if (is_ready) {
+      ready_.push_back(read.id);
+    }
+    return is_ready;
+  });
+}
+
+// A read that already has its index stays valid, whichever server leads next.
+void ReadIndex::abandon() {
+  ensure(forwarded_.empty() || rounds_.size() == 0, "a server does not lead and follow at once");
+  for (const Forwarded& read : forwarded_) {
+    refused_.push_back(read.id);
+  }
+  forwarded_.clear();
+  std::vector<ReadWaiter> waiters;
+  rounds_.take_all(waiters);
+  for (const ReadWaiter& waiter : waiters) {
+    answer(waiter, std::nullopt);
+  }
+  rounds_ = ReadRounds{};
+  has_given_up_lease_ = false;
+}
+
+void ReadIndex::take_results(Output& into) {
+  ensure(indexed_.empty() || indexed_.front().index > state_->applied, "no read waits for an applied index (R-702)");
+  into.reads.swap(ready_);
+  into.refused_reads.swap(refused_);
+}
+
+// ---- On the leader.
+
+// A follower's request always gets a round. A lease is checked against the time at which a read arrived, and the core
+// knows that time only for its own reads.
+void ReadIndex::on_request(NodeId from, const ReadRequest& request) {
+  ensure(from != state_->self(), "requests come from other servers");
+  Leader* const leader = state_->as_leader();
+  if (leader == nullptr || request.term != state_->term() || rounds_.size() >= state_->limits().waiting_reads_max) {
+    refuse_request(from, request);
+    return;
+  }
+  rounds_.add(ReadWaiter{.from = from, .id = request.attempt}, read_point());
+  leader->must_replicate = true;
+}
+
+void ReadIndex::refuse_request(NodeId from, const ReadRequest& request) {
+  ensure(from != NodeId{}, "a request has a sender");
+  answer(ReadWaiter{.from = from, .id = request.attempt}, std::nullopt);
+}
+
+// A follower may have committed, and acknowledged to a client, everything that this leader has announced. So a read
+// has to wait for those entries too (see EarlyCommit).
+std::optional<Index> ReadIndex::read_point() const {
+  if (!state_->has_committed_in_term()) {
+    return std::nullopt;
+  }
+  const Index announced = state_->as_leader()->announced;
+  ensure(announced <= state_->log.last().index, "a leader never truncates its own log (I-103)");
+  return std::max(state_->commit, announced);
+}
+
+std::uint64_t ReadIndex::begin_round() {
+  const std::uint64_t round = rounds_.begin(state_->now);
+  ensure(!rounds_.wants_round(), "a round covers all waiting reads (R-704)");
+  return round;
+}
+
+// Returns the newest round that a quorum has answered. Only the followers that hold the entry at `held` count.
+std::uint64_t ReadIndex::round_of_quorum(Index held) const {
+  const auto round = state_->electorate.quorum_value<std::uint64_t>([this, held](NodeId voter) {
+    if (voter == state_->self()) {
+      return rounds_.newest();
+    }
+    const Progress* peer = state_->find_peer(voter);
+    return peer == nullptr || peer->match() < held ? std::uint64_t{0} : peer->confirmed_round;
+  });
+  ensure(round <= rounds_.newest(), "no follower answers a round that was never sent (R-703)");
+  return round;
+}
+
+// A read whose index is announced but not committed keeps waiting. If this leader were deposed, its successor's log
+// might never reach that index.
+void ReadIndex::confirm_rounds() {
+  const std::uint64_t round = round_of_quorum(Index{});
+  // The term's first entry turns leases on, so a follower without that entry may not protect a lease yet.
+  const std::uint64_t leased = state_->config.has_leases ? round_of_quorum(state_->as_leader()->term_start) : 0;
+  confirmed_.clear();
+  rounds_.confirm(round, confirmed_, leased, state_->commit);
+  ensure(confirmed_.empty() || state_->has_committed_in_term(), "no index before a commit in the own term (R-702)");
+  for (const ConfirmedRead& read : confirmed_) {
+    ensure(read.index <= state_->commit, "a read's index is committed (R-702)");
+    answer(read.waiter, read.index);
+  }
+}
+
+void ReadIndex::on_commit(bool is_first) {
+  ensure(state_->role() == Role::leader, "only a leader has rounds");
+  if (is_first) {
+    rounds_.fix(state_->commit);
+  } else if (rounds_.size() > 0) {
+    confirm_rounds();
+  }
+}
+
+bool ReadIndex::holds_lease(MonoTime now) const {
+  const Config& config = state_->config;
+  if (!config.has_leases || !config.has_stickiness || !config.has_check_quorum) {
+    return false;
+  }
+  // A leader that is being removed may leave a single voter behind. That voter elects itself at once after a restart,
+  // without waiting for any lease to end.
+  if (!state_->electorate.contains(state_->self())) {
+    return false;
+  }
+  if (has_given_up_lease_ || !state_->has_committed_in_term() || !rounds_.confirmed_at()) {
+    return false;
+  }
+  const std::int64_t election_us = config.timing.election_us;
+  const std::int64_t drift_us = election_us * config.lease.drift_ppm / 1'000'000;
+  const std::int64_t lease_us = election_us - drift_us - config.lease.margin_us;
+  ensure(lease_us < election_us, "a lease ends before another server can lead (R-707)");
+  return elapsed_us(*rounds_.confirmed_at(), now) < lease_us;
+}
+
+// ---- On a follower.
+
+// Every request gets a new number. The answer to an earlier request may carry an index from before the read arrived.
+void ReadIndex::ask_leader(Forwarded& read) {
+  ensure(state_->role() == Role::follower, "only a follower asks for a read index (R-705)");
+  read.attempt = state_->next_request_id();
+  read.deadline = after_us(state_->now, state_->timing().election_us);
+  outbox_->send(state_->leader(), ReadRequest{.term = state_->term(), .attempt = read.attempt});
+}
+
+void ReadIndex::on_reply(const ReadReply& reply) {
+  const auto found = std::ranges::find(forwarded_, reply.attempt, &Forwarded::attempt);
+  if (found == forwarded_.end()) {
+    return;
+  }
+  ensure(reply.attempt <= state_->last_request_id, "only a request that was sent is answered (R-009)");
+  const ReadWaiter own{.from = NodeId{}, .id = found->id};
+  forwarded_.erase(found);
+  answer(own, reply.is_refused ? std::nullopt : std::optional(reply.index));
+}
+
+void ReadIndex::on_connected(NodeId peer) {
+  ensure(forwarded_.empty() || state_->leader() != NodeId{}, "a forwarded read has a leader (R-705)");
+  if (peer != state_->leader()) {
+    return;
+  }
+  for (Forwarded& read : forwarded_) {
+    ask_leader(read);
+  }
+}
+
+void ReadIndex::expire_forwarded() {
+  ensure(forwarded_.empty() || state_->leader() != NodeId{}, "a forwarded read has a leader (R-705)");
+  std::erase_if(forwarded_, [this](const Forwarded& read) {
+    const bool is_late = state_->now >= read.deadline;
+    if (is_late) {
+      refused_.push_back(read.id);
+    }
+    return is_late;
+  });
+}
+
+}  // namespace quorate::raft

@@ -1,0 +1,80 @@
+#include "raft/extensions/read_rounds.hpp"
+
+#include "base/ensure.hpp"
+
+namespace quorate::raft {
+namespace {
+
+// The times of further unanswered rounds are not kept. That is safe, because a lease then counts from an earlier round.
+constexpr std::size_t sent_rounds_max = 64;
+
+}  // namespace
+
+void ReadRounds::add(ReadWaiter waiter, std::optional<Index> commit) {
+  ensure(waiting_.empty() || waiting_.back().index.has_value() <= commit.has_value(), "once fixed, always fixed");
+  waiting_.push_back(Waiting{.waiter = waiter, .index = commit});
+  uncovered_ += commit ? 1U : 0U;
+}
+
+void ReadRounds::fix(Index commit) {
+  for (Waiting& waiting : waiting_) {
+    if (!waiting.index) {
+      ensure(waiting.round == 0, "no round covers a read without an index (R-702)");
+      waiting.index = commit;
+      ++uncovered_;
+    }
+  }
+}
+
+std::uint64_t ReadRounds::begin(MonoTime now) {
+  ++newest_;
+  for (Waiting& waiting : waiting_) {
+    if (waiting.index && waiting.round == 0) {
+      ensure(uncovered_ > 0, "what has no round yet was counted");
+      waiting.round = newest_;
+      --uncovered_;
+    }
+  }
+  ensure(uncovered_ == 0, "a round covers all that wait with an index");
+  if (sent_.size() < sent_rounds_max) {
+    sent_.push_back(Sent{.round = newest_, .at = now});
+  }
+  return newest_;
+}
+
+void ReadRounds::confirm(std::uint64_t round, std::vector<ConfirmedRead>& into, std::uint64_t leased, Index commit) {
+  ensure(round <= newest_, "no follower answers a round that was never sent");
+  auto sent = sent_.begin();
+  for (; sent != sent_.end() && sent->round <= round; ++sent) {
+    if (sent->round >= first_for_lease_ && sent->round <= leased) {
+      confirmed_at_ = sent->at;
+    }
+  }
+  sent_.erase(sent_.begin(), sent);
+  auto waiting = waiting_.begin();
+  for (; waiting != waiting_.end() && waiting->round != 0 && waiting->round <= round; ++waiting) {
+    ensure(waiting->index.has_value(), "what a round covers has an index (R-702)");
+    if (*waiting->index > commit) {
+      break;
+    }
+    into.push_back(ConfirmedRead{.waiter = waiting->waiter, .index = *waiting->index});
+  }
+  waiting_.erase(waiting_.begin(), waiting);
+}
+
+void ReadRounds::restart_lease() {
+  ensure(first_for_lease_ <= newest_ + 1, "only rounds to come count for a lease (R-707)");
+  first_for_lease_ = newest_ + 1;
+  confirmed_at_.reset();
+}
+
+void ReadRounds::take_all(std::vector<ReadWaiter>& into) {
+  ensure(uncovered_ <= waiting_.size(), "only a waiting read lacks a round");
+  for (const Waiting& waiting : waiting_) {
+    into.push_back(waiting.waiter);
+  }
+  waiting_.clear();
+  uncovered_ = 0;
+}
+
+}  // namespace quorate::raft

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <vector>
+
+#include "base/ids.hpp"
+#include "raft/common/disk_queue.hpp"
+#include "raft/common/outbox.hpp"
+#include "raft/common/part_ref.hpp"
+#include "raft/common/state.hpp"
+
+namespace quorate::raft {
+
+// Gives entries and snapshots to a damaged peer while there is no leader. Repairer is the other side.
+//
+// It remembers only for which peers the host is reading the disk, so that it can tell those reads from a leader's.
+class RepairSource {
+ public:
+  RepairSource(State& state, DiskQueue& disk, Outbox& outbox) : state_(state), disk_(disk), outbox_(outbox) {}
+
+  void on_request(NodeId from, const RepairRequest& request);
+
+  [[nodiscard]] bool is_reading_for(NodeId peer) const;
+  // These take the host's answers to the reads for a peer for which is_reading_for() is true.
+  void on_log_read(NodeId peer, LogId before, const Entries& entries);
+  void on_log_unavailable(NodeId peer);
+  void on_chunk_read(NodeId peer, SnapshotChunk chunk);
+  void end_read(NodeId peer);
+  // Call this when the server becomes the leader, which repairs its peers by ordinary replication.
+  void abandon() { reading_for_.clear(); }
+
+ private:
+  void send_entries(NodeId to, LogId before, Entries entries);
+
+  PartRef<State> state_;
+  PartRef<DiskQueue> disk_;
+  PartRef<Outbox> outbox_;
+  std::vector<NodeId> reading_for_;
+};
+
+}  // namespace quorate::raft

@@ -1,0 +1,59 @@
+#include "raft/extensions/stickiness.hpp"
+
+#include <utility>
+
+#include "base/ensure.hpp"
+
+namespace quorate::raft {
+
+// A message that arrives between two ticks gets the time of the later one. An earlier time could let this server vote
+// while the leader's lease still runs.
+bool Stickiness::tick() {
+  ensure(heard_at_ <= state_->now, "no leader was heard in the future");
+  if (!first_tick_) {
+    first_tick_ = state_->now;
+  }
+  const bool was_heard = std::exchange(was_heard_since_tick_, false);
+  if (was_heard) {
+    heard_at_ = state_->now;
+  }
+  return was_heard;
+}
+
+void Stickiness::note_leader(NodeId leader) {
+  ensure(leader != state_->self(), "a server does not follow itself");
+  heard_leader_ = leader;
+  heard_at_ = state_->now;
+  was_heard_since_tick_ = true;
+}
+
+bool Stickiness::is_recent(MonoTime time) const {
+  ensure(time <= state_->now, "the time is not in the future");
+  return elapsed_us(time, state_->now) < state_->timing().election_us;
+}
+
+bool Stickiness::may_support_lease() const {
+  return state_->config.has_leases && heard_leader_ != NodeId{} && is_recent(heard_at_);
+}
+
+bool Stickiness::ignores(NodeId candidate) const {
+  ensure(candidate != state_->self(), "requests come from other servers");
+  // A restart forgets which leader was heard, so that leader's lease is waited out first.
+  if (state_->config.has_leases && (!first_tick_ || is_recent(*first_tick_))) {
+    return true;
+  }
+  if (may_support_lease() && heard_leader_ != candidate) {
+    return true;
+  }
+  if (!state_->config.has_stickiness) {
+    return false;
+  }
+  if (state_->role() == Role::leader) {
+    return state_->has_live_quorum();
+  }
+  // A leader that campaigns itself has stepped down, so it needs no protection.
+  const NodeId leader = state_->leader();
+  return leader != NodeId{} && leader != candidate && leader != dead_leader_ && is_recent(heard_at_);
+}
+
+}  // namespace quorate::raft

@@ -1,0 +1,76 @@
+#pragma once
+
+#include <cstdint>
+
+#include "base/ids.hpp"
+#include "base/result.hpp"
+#include "raft/basic/apply_queue.hpp"
+#include "raft/basic/follower_log.hpp"
+#include "raft/basic/role_changes.hpp"
+#include "raft/common/outbox.hpp"
+#include "raft/common/part_ref.hpp"
+#include "raft/common/state.hpp"
+#include "raft/extensions/doubt.hpp"
+#include "raft/extensions/incoming_snapshot.hpp"
+#include "raft/extensions/log_repair.hpp"
+#include "raft/extensions/stickiness.hpp"
+
+namespace quorate::raft {
+
+// Repairs a damaged log while there is no leader. This is an extension of Raft.
+//
+// If there is a leader, a damaged server is an ordinary follower that lags. But a damaged server neither campaigns nor
+// votes freely (see Doubt), so damage on two of three servers can prevent every election, although each entry still
+// exists somewhere. The damaged server therefore repeats these steps:
+// 1. It takes back the intact entries that were found behind the damage on its own disk, once they connect to its log.
+// 2. It asks all peers how far their logs go. This is the "survey".
+// 3. It fetches entries, or a snapshot, from a peer that has more. RepairSource is that peer's side.
+// LogRepair keeps the results, and decides when the log is complete.
+class Repairer {
+ public:
+  Repairer(State& state, Outbox& outbox, RoleChanges& roles, FollowerLog& follower_log, ApplyQueue& apply_queue,
+           LogRepair& repair, Doubt& doubt, IncomingSnapshot& incoming, Stickiness& stickiness)
+      : state_(state),
+        outbox_(outbox),
+        roles_(roles),
+        follower_log_(follower_log),
+        apply_queue_(apply_queue),
+        repair_(repair),
+        doubt_(doubt),
+        incoming_(incoming),
+        stickiness_(stickiness) {}
+
+  // Starts the repair of the loss that was found at startup.
+  void begin(Loss loss);
+  void tick();
+  // Ends the repair if the log is complete and on disk.
+  void end_if_complete();
+
+  // Answers another server's survey, or notes the answer to this server's.
+  void on_report(NodeId from, const LogReport& report);
+  Result<void> on_entries(NodeId from, const RepairEntries& found);
+
+  // Returns whether this server is fetching from `peer` now.
+  [[nodiscard]] bool accepts_from(NodeId peer) const { return is_leaderless() && repair_->is_fetching_from(peer); }
+  // A chunk of a snapshot has been stored. If it came from a fetch, this asks for the next one.
+  void on_chunk_stored();
+
+ private:
+  [[nodiscard]] bool is_leaderless() const;
+  [[nodiscard]] LogReport own_report(std::uint64_t attempt, bool is_inquiry) const;
+  void take_salvage();
+  Result<bool> merge(const RepairEntries& found);
+  void request(LogId after);
+
+  PartRef<State> state_;
+  PartRef<Outbox> outbox_;
+  PartRef<RoleChanges> roles_;
+  PartRef<FollowerLog> follower_log_;
+  PartRef<ApplyQueue> apply_queue_;
+  PartRef<LogRepair> repair_;
+  PartRef<Doubt> doubt_;
+  PartRef<IncomingSnapshot> incoming_;
+  PartRef<Stickiness> stickiness_;
+};
+
+}  // namespace quorate::raft
