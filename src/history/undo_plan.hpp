@@ -52,6 +52,8 @@ struct UndoPlan {
   std::vector<UndoNote> differences{};        // What will still differ from the point, in PathOrder.
   // A znode that is left alone because the caller may not see its data or a hash in its ACL. Empty if there is none.
   std::string_view withheld{};
+  // Some change of the scope is not taken back. Ephemeral and reaped znodes that are gone do not count.
+  bool is_partial = false;
   std::vector<std::shared_ptr<const zk::ZnodeImage>> merged{};  // Targets that combine an old and a present znode.
 
   struct Counts {

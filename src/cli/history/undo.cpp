@@ -120,7 +120,7 @@ void print_plan(const UndoSearch& search, const subtree::Undo::Forecast& forecas
   print_remainder("after this plan", search.remainder(), search.scope());
   const UndoPlan::Counts counts = plan.counts();
   if (counts.all() == 0) {
-    const bool is_blocked = !plan.conflicts.empty() || !search.check_permitted();
+    const bool is_blocked = plan.is_partial || !plan.conflicts.empty() || !search.check_permitted();
     print_line(is_blocked ? "no znode can be taken back" : fmt::format("nothing to undo since {}", hex_id(to)));
     return;
   }
@@ -263,11 +263,7 @@ std::optional<history::UndoOutcome> checked_outcome(past::HistoryReader& reader,
 
 void print_outcome(const history::UndoOutcome& outcome, const UndoSearch& search, const znodes::Arguments& arguments) {
   print_remainder("checked", outcome.remainder, search.scope());
-  const std::string& moved_to = search.scope().moved_to;
-  const bool leaves_copy = !moved_to.empty() && std::ranges::count(search.plan().left_alone, std::string_view(moved_to),
-                                                                   &history::UndoNote::path) > 0;
-  const bool is_partial =
-      leaves_copy || (!search.plan().conflicts.empty() && !arguments.force) || !search.check_permitted();
+  const bool is_partial = search.plan().is_partial || !search.check_permitted();
   std::string lead = is_partial ? "partly done" : "done";
   if (outcome.take_back.empty()) {
     print_line(lead);

@@ -138,6 +138,12 @@ class CommandMatcher {
       if (!each.may_be_of(session)) {
         continue;
       }
+      // A command that deletes in batches does not begin with single small deletes. Unless the session says otherwise,
+      // those are another client's, such as a worker that has finished some jobs.
+      if (!session && type == zk::ChangeType::deleted && all_[run.back()].changes.size() > 1 && each.is_all(type) &&
+          each.changes.size() == 1 && !each.is_full()) {
+        continue;
+      }
       if (each.is_all(type) && is_within(each.top(), top.path) && !has_change_of(each, top.path) &&
           each.changes.back().acl_checksum == top.acl_checksum) {
         run.push_back(at);

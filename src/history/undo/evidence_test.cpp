@@ -69,6 +69,41 @@ TEST_F(UndoEvidence, the_only_copy_of_a_wholly_hidden_source_stays) {
   }
 }
 
+TEST_F(UndoEvidence, the_only_copy_stays_if_its_hidden_source_has_another_parent) {
+  server.request(ann, {{"/s/old/out", server.get("/s/secret")}, {.path = "/s/secret"}});
+  for (const bool excludes : {false, true}) {
+    is_excluded = excludes;
+    for (const char* path : {"/s/old", "/s/old/out"}) {
+      EXPECT_EQ(plan_of({.path = path, .to = start, .through = start + 1}).removals.size(), 0U) << path;
+      EXPECT_FALSE(search->check_permitted());
+    }
+  }
+}
+
+TEST_F(UndoEvidence, a_hidden_change_in_another_transaction_does_not_keep_a_create) {
+  put(ann, {"/s/old/new"});
+  put(bob, {"/s/secret"}, "later");
+  EXPECT_EQ(plan_of({.path = "/s/old", .to = start}).removals.size(), 1U);
+  EXPECT_FALSE(search->plan().is_partial);
+}
+
+TEST_F(UndoEvidence, jobs_that_were_finished_before_a_delete_in_one_transaction_are_no_part_of_it) {
+  server.is_admin = false;
+  remove(bob, {"/s/jobs/1"});
+  server.request(ann, {{.path = "/s/jobs/2"}, {.path = "/s/jobs"}});
+  const Command command = newest_command();
+  EXPECT_EQ(command.to, start + 1);
+  EXPECT_EQ(plan_of(command).counts().creates, 2U);
+}
+
+TEST_F(UndoEvidence, a_create_that_has_to_stay_makes_the_undo_partial) {
+  put(ann, {"/s/new"});
+  put(bob, {"/s/new/child"});
+  const UndoPlan& plan = plan_of({.path = "/s/new", .to = start, .through = start + 1});
+  EXPECT_EQ(plan.counts().all(), 0U);
+  EXPECT_TRUE(plan.is_partial);
+}
+
 TEST_F(UndoEvidence, a_proven_move_with_a_new_parent_goes_back_beside_an_exclusion) {
   is_excluded = true;
   server.request(ann, {{"/s/new", ModelServer::Znode{}}, {"/s/new/x", server.get("/s/x")}, {.path = "/s/x"}});

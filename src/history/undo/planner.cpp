@@ -102,6 +102,7 @@ class UndoPlanner {
   };
   static constexpr std::size_t no_write = SIZE_MAX;
   static constexpr std::string_view reaped = "the servers have deleted it as an empty container or after its TTL";
+  static constexpr std::string_view was_ephemeral = "it was ephemeral";
 
   [[nodiscard]] bool is_forced() const { return options_.on_conflict == OnConflict::force; }
   [[nodiscard]] bool is_at_other_end(const Node& node) const {
@@ -174,12 +175,12 @@ class UndoPlanner {
     } else if (is_at_other_end(node) && node.original == nullptr) {
       keep(node, is_wanted ? "its subtree is not an equal copy of the deleted one" : "");
     } else if (is_ephemeral_image(node.target) && (node.present == nullptr || net.is_contested || net.is_uncertain)) {
-      keep(node, "it was ephemeral");
+      keep(node, was_ephemeral);
     } else if (is_withheld(node.present, node.target)) {
       withhold(node);
     } else if (is_ephemeral_image(node.target)) {
       node.target = nullptr;
-      node.reason = "it was ephemeral";
+      node.reason = was_ephemeral;
     } else if (is_wanted && net.is_uncertain) {
       add_conflict(node, is_at_other_end(node) ? "another session may have written this copy"
                                                : "an ACL hides whether this session has changed it");
@@ -307,6 +308,9 @@ class UndoPlanner {
       }
     } else if (!node.reason.empty()) {
       plan_.left_alone.push_back({node.path, node.reason});
+    }
+    if (!node.reason.empty() && node.reason != reaped && node.reason != was_ephemeral) {
+      plan_.is_partial = true;
     }
     if (node.is_ancestor && node.is_created()) {
       plan_.ancestors.push_back(node.path);

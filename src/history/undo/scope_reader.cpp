@@ -193,14 +193,43 @@ bool ScopeReader::may_have_exclusion(const std::string& path) const {
   return !page || page->is_incomplete;
 }
 
+// A move is usually one transaction, whose source may be anywhere in the tree. An exclusion makes every page above it
+// incomplete, so where there is one, only the scope's top-level znode is searched.
+zk::Result<bool> ScopeReader::creates_beside_hidden_change() const {
+  constexpr std::size_t searches_max = 16;  // The server reads its journal once for each.
+  std::set<std::int64_t> creates;
+  for (const NetChange& net : std::views::values(changes_.paths())) {
+    if (is_net_create(net) && net.after) {
+      creates.insert(net.left()->czxid);
+    }
+  }
+  const std::string top = may_have_exclusion("/") ? scope_.path.substr(0, scope_.path.find('/', 1)) : "/";
+  const bool is_one_range = creates.size() > searches_max;
+  for (const std::int64_t zxid : creates) {
+    zk::Result<bool> hides = hides_changes(pages_, top, {.recursive = true, .from = zk::Position{zxid}},
+                                           is_one_range ? *creates.rbegin() : zxid);
+    if (!hides || *hides || is_one_range) {
+      return hides;
+    }
+  }
+  return false;
+}
+
 zk::Result<void> ScopeReader::examine_hidden() {
   Areas sources = has_hidden_ ? areas_of(is_net_delete) : Areas();
   // A new znode may have been moved here although no delete is shown. If the path itself is new, its source would be
   // outside it. The root is not searched for that, or any exclusion would concern every top-level znode.
   const auto own = changes_.paths().find(scope_.path);
   const bool is_new = own != changes_.paths().end() && is_net_create(own->second);
-  if (scope_.moved_to.empty() && (is_new ? scope_.path.rfind('/') > 0 : has_hidden_) && has_unproven_create(changes_)) {
-    sources = {{is_new ? std::string(tree::parent_of(scope_.path)) : scope_.path, true}};
+  if (scope_.moved_to.empty() && has_unproven_create(changes_)) {
+    if (is_new ? scope_.path.rfind('/') > 0 : has_hidden_) {
+      sources = {{is_new ? std::string(tree::parent_of(scope_.path)) : scope_.path, true}};
+    }
+    const zk::Result<bool> may_be_moved = creates_beside_hidden_change();
+    if (!may_be_moved) {
+      return std::unexpected(may_be_moved.error());
+    }
+    has_hidden_deletes_ = *may_be_moved;
   }
   for (const auto& [path, is_recursive] : sources) {
     const zk::Result<bool> is_incomplete =

@@ -49,6 +49,7 @@ class ScopeReader {
   [[nodiscard]] Areas areas_of(bool (*fits)(const NetChange&)) const;
   [[nodiscard]] zk::Result<void> read_ancestors();
   [[nodiscard]] zk::Result<void> examine_hidden();
+  [[nodiscard]] zk::Result<bool> creates_beside_hidden_change() const;
   [[nodiscard]] bool may_have_exclusion(const std::string& path) const;
 
   PageSource pages_;
