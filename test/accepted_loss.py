@@ -30,6 +30,7 @@ def launch_waiting(server):
 def accept(options, server):
     done = run(options, "repair", server.data, "--accept-loss", "--yes")
     check(done.returncode == 0 and "risk: a change of members" in done.stdout, done)
+    check("risk: a voter that runs with an empty data directory" in done.stdout, done)
 
 
 def lose_a_lock(cluster):

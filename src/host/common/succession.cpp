@@ -68,7 +68,8 @@ NodeId Succession::find_founder(const View& view) const {
   return NodeId{};
 }
 
-// A voter counts if it would follow, or has no cluster.
+// A voter counts if it would follow, or has no cluster. A lost disk looks the same as a volume that is not mounted, so
+// the command asks the operator to rule the latter out.
 std::vector<NodeId> Succession::missing_voters(const View& view) const {
   std::vector<NodeId> missing;
   for (const NodeId id : view.voters) {
@@ -101,8 +102,8 @@ std::string Succession::find_obstacle(const View& view) const {
   }
   if (const std::vector<NodeId> missing = missing_voters(view); 2 * missing.size() >= view.voters.size()) {
     return fmt::format(
-        "waiting for a majority of the listed voters to go on after the accepted loss. Start {} on 0.4.0 or later, "
-        "with an empty data directory where the old one is unusable",
+        "waiting for a majority of the listed voters to go on after the accepted loss. Start {} on 0.4.0 or later. "
+        "Use an empty data directory only where the old one can never return",
         servers_named(missing));
   }
   return {};

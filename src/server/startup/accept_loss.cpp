@@ -39,7 +39,9 @@ std::string describe_acceptance(NodeId self, Index kept, Index ceiling, const st
              "next: a new cluster starts from this data once a majority of the listed voters{} runs. Each member "
              "keeps its old data in damaged/ and resyncs, and so does an absent one when it returns\n"
              "risk: a change of members among the lost entries may have left no trace here. If there was one, "
-             "two clusters could serve: stop all servers and use quorate rescue instead\n",
+             "two clusters could serve: stop all servers and use quorate rescue instead\n"
+             "risk: a voter that runs with an empty data directory counts toward that majority. If its volume is only "
+             "not mounted, mount it first: should its old data return later, two clusters could serve\n",
              voters.empty() ? "" : " (" + host::servers_named(voters) + ")");
 }
 
