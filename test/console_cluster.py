@@ -223,6 +223,15 @@ def transfer(_leader, follower):
     waiting.until(takes_over, 60, "the follower takes over", every=0.2)
 
 
+def drain(leader, follower):
+    web.command(leader, "set_degradation?level=drained", web.SUPER, "POST")
+    try:
+        former = (None, str(leader.number))
+        until(follower, "cluster", lambda each: each["leader"] not in former, "another one leads")
+    finally:
+        web.command(leader, "set_degradation?level=normal", web.SUPER, "POST")
+
+
 def pause(leader, follower):
     leader.pause()
     try:
@@ -266,6 +275,7 @@ def main():
     for name, case, *arguments in [
         ("everything from one member", everything_from_one_member),
         ("a transfer", explains, "requested", transfer),
+        ("a leader that is drained", explains, "drained", drain),
         ("a leader that stops", explains, "shutdown", lambda leader, _: leader.stop()),
         ("a leader that is killed", explains, "process_ended", lambda leader, _: leader.kill()),
         ("a leader that is paused", explains, "paused", pause),

@@ -80,8 +80,9 @@ class MemberBase {
  public:
   MemberBase(MemberBase&& other) noexcept;
   MemberBase& operator=(MemberBase&& other) noexcept;
-  // Stops the member and waits for its threads. Calls under way end as `refused` or `unknown`. From a callback it does
-  // not wait. A member that was moved from may only be destroyed or assigned to.
+  // Stops the member and waits for its threads. A leader first hands over to another voter, and tries that for at most
+  // three election timeouts. Calls under way end as `refused` or `unknown`. From a callback it does not wait. A member
+  // that was moved from may only be destroyed or assigned to.
   ~MemberBase();
 
   // Has every member apply `command`, and returns the reply of this member's apply(). By then the command is on the

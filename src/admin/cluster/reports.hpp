@@ -28,6 +28,7 @@ enum class LeaderCause : std::uint8_t {
   removed,
   shutdown,
   requested,
+  drained,
 };
 
 struct LeaderChange {

@@ -14,7 +14,6 @@ namespace quorate::rsm {
 
 namespace {
 
-constexpr std::size_t entries_a_row = 64;  // Between two looks at the clock.
 constexpr std::int64_t apply_ms_max = 10;  // A leader that is silent for too long loses its leadership.
 constexpr std::int64_t busy_wait_ms = 10;  // While calls are open, whose deadlines must be noticed.
 constexpr std::int64_t idle_wait_ms = 500;
@@ -75,7 +74,7 @@ std::optional<Result<MemberLoop::Sequel>> MemberLoop::find_end() {
     return error(Code::failed, "a write to the disk has failed; check the disk. " + failure->message);
   }
   if (shared_.must_stop) {
-    return Sequel::stop;
+    return is_handing_over() ? std::nullopt : std::optional(Result<Sequel>(Sequel::stop));
   }
   if (storage_.loss().must_restart()) {
     return Sequel::start_again;
@@ -84,6 +83,15 @@ std::optional<Result<MemberLoop::Sequel>> MemberLoop::find_end() {
     return Sequel::begin_anew;
   }
   return divergence_ || node_.is_outdated() ? std::optional(Result<Sequel>(Sequel::start_again)) : std::nullopt;
+}
+
+// A member whose state has diverged must not run another turn, so it stops without a handover.
+bool MemberLoop::is_handing_over() {
+  return !divergence_ && stop_handover_.must_wait(node_.core(), peers_, now_, [this](NodeId successor) {
+    const bool has_begun = node_.core().transfer_leadership(successor).has_value();
+    has_work_ = has_work_ || has_begun;
+    return has_begun;
+  });
 }
 
 //
@@ -111,7 +119,9 @@ void MemberLoop::seal() {
 void MemberLoop::turn() {
   wait();
   peers_.receive(now_);
-  machine_.take_calls(shared_.calls, net::monotonic_now());
+  if (!shared_.must_stop) {
+    machine_.take_calls(shared_.calls, net::monotonic_now());
+  }
   pump();
   if (storage_.report_durable()) {
     pump();  // Votes and acknowledgements leave as soon as they are durable.
@@ -172,7 +182,7 @@ void MemberLoop::apply() {
   const MonoTime end = after_ms(now_, apply_ms_max);
   bool has_more = node_.can_apply();
   while (has_more && !machine_.failure()) {
-    has_more = node_.apply(entries_a_row);
+    has_more = node_.apply(1);  // The user's apply() may be slow, so the clock is read after each entry.
     if (has_more && net::monotonic_now() >= end) {
       has_work_ = true;
       return;

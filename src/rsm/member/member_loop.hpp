@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "host/peers/peer_service.hpp"
+#include "host/peers/stop_handover.hpp"
 #include "host/threads/threaded_storage.hpp"
 #include "net/poller.hpp"
 #include "rsm/machine/replicated_machine.hpp"
@@ -51,6 +52,7 @@ class MemberLoop {
   void publish_refusal();
   void tick();
   [[nodiscard]] std::optional<Result<Sequel>> find_end();
+  [[nodiscard]] bool is_handing_over();
   Result<Sequel> heal(const node::Divergence& divergence);
   void seal();
 
@@ -63,6 +65,7 @@ class MemberLoop {
   host::LastWords last_words_{node_.core()};
   host::ThreadedStorage storage_;
   host::PeerService peers_;
+  host::StopHandover stop_handover_{settings_.start.cluster.election_ms};
   node::Output output_;
   std::optional<node::Divergence> divergence_;
   std::optional<raft::LogId> published_members_;

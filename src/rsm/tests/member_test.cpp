@@ -27,6 +27,9 @@ struct Lines : StateMachine {
     if (command.bytes == "throw") {
       throw std::runtime_error("as ordered");
     }
+    if (command.bytes == "slow") {
+      ::poll(nullptr, 0, 50);
+    }
     lines.emplace_back(command.bytes);
     return std::to_string(lines.size());
   }
@@ -172,6 +175,36 @@ TEST_F(Group, a_call_without_a_majority_is_refused_or_unknown) {
   const std::vector<std::string> lines = lines_at(1);
   EXPECT_EQ(std::ranges::count(lines, "never"), 0);
   EXPECT_LE(std::ranges::count(lines, "perhaps"), perhaps.error().code == Code::unknown ? 1 : 0);
+}
+
+// One of two voters cannot win a pre-vote alone, so only a handover can raise its term.
+TEST_F(Group, a_leader_that_is_closed_hands_over) {
+  open_all(list({1, 2}));
+  write_many(1, 1);
+  write_many(2, 1);
+  const Status before = at(1).status();
+  ASSERT_NE(before.leader, 0U);
+  members_.erase(before.leader);
+  EXPECT_TRUE(becomes_true([&] { return at(3 - before.leader).status().term > before.term; }));
+}
+
+// The member serves its peers and runs its callbacks in the same turn, so a callback shows when a turn has ended.
+TEST_F(Group, a_slow_apply_ends_the_turn_after_one_command) {
+  open_all(list({1}));
+  write_many(1, 1);
+  std::vector<std::uint64_t> applied;
+  const auto note_applied = [&](const Result<std::string>& /*reply*/) { applied.push_back(at(1).status().applied); };
+  // While this read runs on the member's thread, the writes can only queue up, so they are committed together.
+  const auto queue_writes = [&](const Lines& /*state*/) {
+    for (int each = 0; each < 5; ++each) {
+      EXPECT_TRUE(at(1).write_async("slow", note_applied, 60s));
+    }
+    return true;
+  };
+  ASSERT_TRUE(at(1).read(queue_writes, 60s));
+  write_many(1, 1);
+  ASSERT_EQ(applied.size(), 5U);
+  EXPECT_EQ(std::ranges::adjacent_find(applied), applied.end()) << "two slow commands were applied in one turn";
 }
 
 TEST_F(Group, members_are_added_and_removed_and_a_removed_one_can_return) {

@@ -25,6 +25,7 @@ const STATES: Record<Cluster["state"], [title: string, tone: string]> = {
 
 const CAUSES: Record<string, [title: string, tone: string]> = {
   requested: ["transfer", "accent"],
+  drained: ["drained", "accent"],
   shutdown: ["shutdown", "accent"],
   removed: ["removed", "accent"],
   process_ended: ["crash", "bad"],

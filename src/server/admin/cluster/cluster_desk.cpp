@@ -178,21 +178,13 @@ Result<void> ClusterDesk::hand_over(NodeId successor, admin::LeaderCause cause) 
 }
 
 bool ClusterDesk::hand_over_before_stop(MonoTime now) {
-  constexpr std::int64_t election_timeouts_max = 3;
-  const auto* leader = std::get_if<raft::Leader>(&replica_.core().role_state());
-  const NodeId successor = peers_ && leader != nullptr ? peers_->successor(last_successor_) : NodeId{};
-  if (successor == NodeId{}) {
-    return false;
-  }
-  if (!stop_deadline_) {
-    stop_deadline_ = after_ms(now, election_timeouts_max * config_.cluster.election_ms);
-    log_info(fmt::format("stopping: transferring leadership to server {}", raw(successor)));
-  }
-  // If the transfer fails, for example because the successor's disk is full, another follower is tried.
-  if (!replica_.core().transfer() && hand_over(successor, admin::LeaderCause::shutdown)) {
-    last_successor_ = successor;
-  }
-  return now < *stop_deadline_;
+  return peers_ && stop_handover_.must_wait(replica_.core(), *peers_, now, [this](NodeId successor) {
+    const bool has_begun = hand_over(successor, admin::LeaderCause::shutdown).has_value();
+    if (has_begun) {
+      log_info(fmt::format("stopping: transferring leadership to server {}", raw(successor)));
+    }
+    return has_begun;
+  });
 }
 
 void ClusterDesk::abdicate(admin::LeaderCause cause, NodeId successor) {

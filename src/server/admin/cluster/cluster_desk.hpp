@@ -15,6 +15,7 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "host/peers/peer_service.hpp"
+#include "host/peers/stop_handover.hpp"
 #include "replica/replica.hpp"
 #include "server/admin/cluster/member_reporter.hpp"
 #include "server/admin/cluster/outage_watch.hpp"
@@ -80,11 +81,10 @@ class ClusterDesk {
   std::uint64_t last_number_;
   std::size_t reports_for_peers_ = 0;  // In progress.
   std::vector<std::move_only_function<bool()>> awaited_;
-  MonoTime explained_until_{};             // The other members know why this leader is handing over.
-  std::optional<MonoTime> stop_deadline_;  // A stop waits no longer for another leader.
-  NodeId last_successor_{};                // The server that was last asked to take over before the stop.
-  Term announced_term_{};                  // The leader of this term was told this server's priority,
-  MonoTime announce_again_{};              // and is told again then.
+  host::StopHandover stop_handover_{config_.cluster.election_ms};
+  MonoTime explained_until_{};  // The other members know why this leader is handing over.
+  Term announced_term_{};       // The leader of this term was told this server's priority,
+  MonoTime announce_again_{};   // and is told again then.
   MonoTime ask_clocks_again_{};
 };
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "formats/server_line.hpp"
+#include "server/admin/cluster/cluster_desk.hpp"
 #include "server/admin/http/admin_router.hpp"
 #include "server/admin/http/drop_history.hpp"
 #include "server/config/config_values.hpp"
@@ -110,7 +111,7 @@ void hand_over_leadership(LoopView& loop) {
   const bool leads = loop.peers != nullptr && loop.replica.core().role() == raft::Role::leader;
   const NodeId successor = leads ? loop.peers->successor(NodeId{}) : NodeId{};
   if (successor != NodeId{}) {
-    const Result<void> begun = loop.replica.node().core().transfer_leadership(successor);
+    const Result<void> begun = loop.cluster.hand_over(successor, admin::LeaderCause::drained);
     log_info(fmt::format("draining: transferring leadership to server {}{}", raw(successor),
                          begun ? "" : " was refused: " + begun.error().message));
   }
