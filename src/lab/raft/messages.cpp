@@ -1,4 +1,4 @@
-#include "lab/raft/common/messages.hpp"
+#include "lab/raft/messages.hpp"
 
 #include <variant>
 

@@ -4,7 +4,7 @@
 #include <variant>
 
 #include "base/text.hpp"
-#include "lab/raft/common/messages.hpp"
+#include "lab/raft/messages.hpp"
 #include "lab/raft/refusals.hpp"
 #include "raft/describe.hpp"
 #include "raft/testing/cluster.hpp"
