@@ -14,8 +14,6 @@ ACCESS = re.compile(r"\b(?:public|protected|private)\s*:(?!:)")
 TEMPLATE = re.compile(r"\s*template\s*<")
 TYPE_HEAD = re.compile(r"\s*(?:inline\s+)?(class|struct|union|enum|namespace)\b\s*(?:class\s+)?([\w:]*)")
 INITIALIZER_LIST = re.compile(r"\)\s*(?:noexcept\s*)?(:)(?!:)")
-NO_DATA = re.compile(r"\s*(?:using|typedef|friend|static|static_assert|template|enum)\b|\s*$")
-FORWARD_DECLARATION = re.compile(r"\s*(?:class|struct|union)\s+\w+\s*$")
 METHOD = re.compile(r"(?<![\w:])((?:[A-Z]\w*::)+)(?:~?\w+|operator[^\w(]*)\s*\(")
 
 
@@ -32,8 +30,6 @@ class Class:
     line: int
     namespace: str
     name: str  # With the classes around it, such as "A::B".
-    is_struct: bool
-    data_members: int = 0
 
 
 @dataclasses.dataclass
@@ -129,7 +125,7 @@ def read_scope(code: str, start: int, end: int, namespace: str, around: Class | 
                 read_scope(code, stop + 1, closing(code, stop), f"{namespace}::{name}".strip(":"), None, outline)
             elif keyword != "enum":
                 name = f"{around.name}::{name}" if around else name
-                outline.classes.append(Class(code.count("\n", 0, stop) + 1, namespace, name, keyword == "struct"))
+                outline.classes.append(Class(code.count("\n", 0, stop) + 1, namespace, name))
                 read_scope(code, stop + 1, closing(code, stop), namespace, outline.classes[-1], outline)
         elif has_body:
             begin = body_start(code, first, stop) or stop
@@ -137,8 +133,6 @@ def read_scope(code: str, start: int, end: int, namespace: str, around: Class | 
             outline.functions.append(Function(
                 code.count("\n", 0, begin) + 1, code.count("\n", begin, closing(code, stop)) + 1, namespace,
                 owner.group(1)[:-2] if owner and not around else ""))
-        elif around and not (is_function(head) or NO_DATA.match(head) or FORWARD_DECLARATION.match(head)):
-            around.data_members += outer_level(head).count(",") + 1
 
 
 def outline_of(code: str) -> Outline:

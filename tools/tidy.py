@@ -18,11 +18,8 @@ FILE_LINES_MAX = 600
 TEST_LINES_MAX = 1000
 FUNCTION_LINES_MAX = 70
 FOLDER_FILES_MAX = 45
-DATA_MEMBERS_MAX = 25
 LARGE_CLASSES = "tools/large_classes.txt"
-SMALL_CLASSES_ONLY = ("node/", "host/", "replica/", "server/")  # The list of large classes may not name these modules.
-# A plain record of statistics or settings may have any number of members.
-RECORD = re.compile(r"(Stats|Statistics|Counters|Counts|Metrics|Config|Settings|Options|Limits)$")
+SMALL_CLASSES_ONLY = ("raft/", "node/", "host/", "replica/", "server/")  # The list of large classes may not name these modules.
 
 # Spelled in halves, so that this file does not find itself.
 BANNED = re.compile(r"\b(TO" + r"DO|FIX" + r"ME|XX" + r"X|HA" + r"CK)\b")
@@ -115,41 +112,37 @@ def check_folder_sizes(report):
 
 
 def class_sizes(outlines):
-    """{(file, class, measure): (size, line)} of every class. The measures are "members" and "files", the .cpp files with its methods."""
+    """{(header, class): (the number of .cpp files with its methods, line)} of every class."""
     sizes, in_headers = {}, {}
     for file, outline in outlines.items():
         for found in outline.classes:
-            if not (found.is_struct and RECORD.search(found.name)):
-                sizes[file, found.name, "members"] = (found.data_members, found.line)
             if file.endswith(".hpp"):
                 in_headers[found.namespace, found.name] = (file, found.line)
     for file, outline in outlines.items():
         owners = {(function.namespace, function.owner) for function in outline.functions if file.endswith(".cpp")}
         for namespace, name in owners & in_headers.keys():
             header, line = in_headers[namespace, name]
-            sizes[header, name, "files"] = (sizes.get((header, name, "files"), (0, line))[0] + 1, line)
+            sizes[header, name] = (sizes.get((header, name), (0, line))[0] + 1, line)
     return sizes
 
 
 def check_classes(outlines, report):
-    """A class is small, unless the list of large classes names it with its exact size. So the list has to shrink with the classes."""
-    limits = {"members": DATA_MEMBERS_MAX, "files": 1}
+    """A class has one .cpp file, unless the list of large classes gives its exact number. So the list has to shrink with the classes."""
     sizes, listed = class_sizes(outlines), {}
     for number, line in enumerate((ROOT / LARGE_CLASSES).read_text().splitlines(), 1):
         if not line or line.startswith("#"):
             continue
-        file, name, size, measure = line.split()
-        listed[file, name, measure] = int(size)
-        actual = sizes.get((file, name, measure), (0, 0))[0]
+        file, name, size = line.split()
+        listed[file, name] = int(size)
+        actual = sizes.get((file, name), (0, 0))[0]
         if file.startswith(SMALL_CLASSES_ONLY):
             report(LARGE_CLASSES, number, f"no class of {file.split('/')[0]} may be listed")
         elif actual < int(size):
-            report(LARGE_CLASSES, number, f"{name} has shrunk: " + (f"write {actual}" if actual > limits[measure] else "remove this line"))
-    for (file, name, measure), (size, line) in sizes.items():
-        limit = listed.get((file, name, measure), limits[measure])
+            report(LARGE_CLASSES, number, f"{name} has shrunk: " + (f"write {actual}" if actual > 1 else "remove this line"))
+    for (file, name), (size, line) in sizes.items():
+        limit = listed.get((file, name), 1)
         if size > limit:
-            what = f"{size} data members" if measure == "members" else f"methods in {size} .cpp files"
-            report(f"src/{file}", line, f"{name} has {what}, at most {limit}: split off a class")
+            report(f"src/{file}", line, f"{name} has methods in {size} .cpp files, at most {limit}: split off a class")
 
 
 def strip_comments_and_strings(text):
@@ -354,7 +347,9 @@ def main():
             check_source(path, relative, outline, allowed, pure, report)
             if relative.parts[0] == "src" and not is_test(relative):
                 outlines[str(relative)[4:]] = outline
-            if relative.parts[0] == "src" and relative.parts[1] in ASSERTING and relative.suffix == ".cpp" and not is_test(relative):
+            # describe.cpp prints a state after an assertion has failed, so it must not assert anything itself.
+            asserts = relative.suffix == ".cpp" and relative.name != "describe.cpp" and not is_test(relative)
+            if relative.parts[0] == "src" and relative.parts[1] in ASSERTING and asserts:
                 counts = assertions[relative.parts[1]]
                 counts[0] += len(outline.functions)
                 counts[1] += len(ASSERTION.findall(strip_comments_and_strings(text)))

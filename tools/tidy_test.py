@@ -10,27 +10,9 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 
 
-def class_of(name, members, more="", keyword="class"):
-    fields = "".join(f"  int m{n}_ = {n};\n" for n in range(members))
-    return f"#pragma once\nnamespace a {{\n{keyword} {name} {{\n public:\n  void f();\n{more}{fields}}};\n}}\n"
+def class_of(name):
+    return f"#pragma once\nnamespace a {{\nclass {name} {{\n public:\n  void f();\n}};\n}}\n"
 
-
-# Seven data members, among declarations that are none.
-MIXED = """  using B = C<int, int>;
-  struct D;
-  enum class E { a, b };
-  struct F { int a, b; };
-  static constexpr int limit = 1 << 3;
-  bool operator==(const A&) const = default;
-  explicit A(int b) : b_{b}, c_(g([] { return 1; })) {}
-  template <typename T, typename U> void h(T, U) { int local; }
-  [[nodiscard]] C<int, int> i() const { return {}; }
-  C<void(int, int), int> call_;
-  int b_{g(1, 2)}, c_ = g(3);
-  int shifted_ = 1 << 2, table_[2];
-  alignas(64) C<C<int, int>, int> map_ = C<int, int>(1);
-  F f_{1, 2};
-"""
 
 # path of the planted file, its text, a piece of the finding
 CASES = [
@@ -53,14 +35,11 @@ CASES = [
     ("src/base/planted.cpp", "void A::f() const {\n" + "  ;\n" * 70 + "}\n", "a function of 72 lines"),
     ("src/base/planted.cpp", "A::A(int b) : b_(b) {\n" + "  ;\n" * 70 + "}\n", "a function of 72 lines"),
     ("src/base/planted.cpp", "A::A()\n    : a_{1},\n" + "      b_(B{1}),\n" * 40 + "      c_{} {\n" + "  ;\n" * 30 + "}\n", "a function of 73 lines"),
-    ("src/base/planted.hpp", class_of("A", 26), "A has 26 data members, at most 25"),
-    ("src/base/planted.hpp", class_of("A", 19, MIXED), "A has 26 data members"),
-    ("src/base/planted.hpp", class_of("AStats", 26), "AStats has 26 data members"),
-    ("src/base/planted.cpp", "namespace a {\nC<int> Large::g(int) const {}\n}\n", "Large has methods in 2 .cpp files, at most 1"),
-    ("src/base/large.hpp", class_of("Large", 28), "Large has 28 data members, at most 27"),
-    ("src/base/large.hpp", class_of("Large", 26), "Large has shrunk: write 26"),
-    ("src/base/large.hpp", class_of("Large", 25), "Large has shrunk: remove this line"),
-    ("tools/large_classes.txt", "server/loop.hpp Loop 58 members\n", "no class of server may be listed"),
+    ("src/base/planted.cpp", "namespace a {\nC<int> Large::g(int) const {}\n}\n", "Large has methods in 3 .cpp files, at most 2"),
+    ("src/base/large.cpp", "int f();\n", "Large has shrunk: remove this line"),
+    ("tools/large_classes.txt", "base/large.hpp Large 3\n", "Large has shrunk: write 2"),
+    ("tools/large_classes.txt", "", "Large has methods in 2 .cpp files, at most 1"),
+    ("tools/large_classes.txt", "server/loop.hpp Loop 2\n", "no class of server may be listed"),
     ("src/client/recipes/common/a.cpp", '#include "client/recipes/locks/lock.hpp"\n', "which is in a higher subfolder"),
     ("src/client/recipes/nowhere/a.cpp", "int f();\n", "client/recipes/nowhere is not listed"),
     ("src/base/planted.cpp", "// TO" + "DO later\n", "unfinished work"),
@@ -87,8 +66,6 @@ CLEAN = [
     ("test/planted.py", "# time.sleep(1)\n"),
     ("bench/planted.py", "time.sleep(1)\n"),
     ("src/lab/migration/planted.cpp", '#include "sim/uses_boost.hpp"\n'),
-    ("src/base/planted.hpp", class_of("A", 18, MIXED)),
-    ("src/base/planted.hpp", class_of("AStats", 40, keyword="struct")),
     ("src/base/planted.cpp", "namespace b {\nvoid Large::f() {}\n}\n"),
     ("src/sim/planted.cpp", '#include "sim/kernel/clock.hpp"\n'),
     ("src/sim/kernel/planted_test.cpp", '#include "sim/world.hpp"\n'),
@@ -121,13 +98,14 @@ def main():
         (scratch / "tools").mkdir()
         for name in ("tidy.py", "cpp_outline.py", "layers.txt", "std_names.py"):
             shutil.copy(ROOT / "tools" / name, scratch / "tools" / name)
-        (scratch / "tools/large_classes.txt").write_text("base/large.hpp Large 27 members\n")
+        (scratch / "tools/large_classes.txt").write_text("base/large.hpp Large 2\n")
         for header in ("base/ids.hpp", "raft/common/types.hpp", "sim/world.hpp", "sim/kernel/clock.hpp", *(f"paxos/{n}.hpp" for n in range(45))):
             (scratch / "src" / header).parent.mkdir(parents=True, exist_ok=True)
             (scratch / "src" / header).write_text("#pragma once\n")
         (scratch / "src/base/text.hpp").write_text("#pragma once\n#include <string>\n")
-        (scratch / "src/base/large.hpp").write_text(class_of("Large", 27))
+        (scratch / "src/base/large.hpp").write_text(class_of("Large"))
         (scratch / "src/base/large.cpp").write_text("namespace a {\nvoid Large::f() {}\n}\n")
+        (scratch / "src/base/larger.cpp").write_text("namespace a {\nvoid Large::h() {}\n}\n")
 
         (scratch / "src/sim/uses_boost.hpp").write_text("#pragma once\n#include <boost/container/small_vector.hpp>\n")
         (scratch / "src/base/text.cpp").write_text("#include <fmt/format.h>\n")

@@ -115,7 +115,7 @@ ExitCode Loop::run(LoopLink& link) {
       flushed.wait_for(std::chrono::seconds(1));
     }
   }
-  if (divergence_.found) {
+  if (divergence_) {
     record_divergence();
   }
   return exit_code();
@@ -174,7 +174,7 @@ bool Loop::replay_log() {
 }
 
 void Loop::announce_service() {
-  if (start_.was_forming) {
+  if (was_forming_) {
     storage_.post([this] { end_forming(storage_.directory()); });
   }
   service_log_.announce();
@@ -340,7 +340,7 @@ void Loop::pump() {
     end_barrier(barrier, false);
   }
   if (output_.divergence) {
-    divergence_.found = output_.divergence;
+    divergence_ = output_.divergence;
   }
 }
 
@@ -446,7 +446,7 @@ void Loop::tick() {
     clients_.follow_port(peers_->may_reconfig_move() ? peers_->client_port() : std::uint16_t{0});
   }
   // The log that the start replayed was in memory all at once, and the allocator would keep that space for good.
-  if (service_log_.has_announced() && !std::exchange(start_.has_trimmed, true)) {
+  if (service_log_.has_announced() && !std::exchange(has_trimmed_, true)) {
     (void)::malloc_trim(0);
   }
   degradation_.tick(now_);
@@ -459,7 +459,7 @@ void Loop::ask_to_stop() {
 }
 
 Sequel Loop::sequel() const {
-  if (!stop_asked_ && divergence_.remedy != host::Remedy::stop) {
+  if (!stop_asked_ && remedy_ != host::Remedy::stop) {
     return Sequel::heal;
   }
   if (!stop_asked_ && storage_.loss().must_restart()) {
@@ -478,7 +478,7 @@ Sequel Loop::sequel() const {
 }
 
 bool Loop::is_over() {
-  if (disk_failure() || divergence_.found || sequel() != Sequel::none) {
+  if (disk_failure() || divergence_ || sequel() != Sequel::none) {
     return true;
   }
   return stop_asked_ && !cluster_.hand_over_before_stop(now_);
@@ -488,7 +488,7 @@ bool Loop::is_over() {
 void Loop::finish() {
   host::LogWriter& log = storage_.log();
   clients_.stop_accepting();
-  if (disk_failure() || divergence_.found) {
+  if (disk_failure() || divergence_) {
     clients_.loops().stop();  // No reply may rest on this state any more.
     if (!disk_failure()) {
       // The next start reaches the same state, because everything that was applied is on disk.
@@ -518,18 +518,18 @@ void Loop::finish() {
 }
 
 void Loop::record_divergence() {
-  const Result<host::Remedy> remedy = host::mark_diverged(storage_.directory(), *divergence_.found, net::wall_now());
+  const Result<host::Remedy> remedy = host::mark_diverged(storage_.directory(), *divergence_, net::wall_now());
   if (!remedy) {
     log_error("cannot record the divergence on disk; do not restart this server with its current data: " +
               remedy.error().message);
     return;
   }
-  divergence_.remedy = *remedy;
+  remedy_ = *remedy;
   if (*remedy != host::Remedy::stop) {
     log_error(
         fmt::format("this server's state is wrong: {}. It {}, and stops if this happens again within a day. Test "
                     "the machine's memory",
-                    divergence_.found->reason,
+                    divergence_->reason,
                     *remedy == host::Remedy::reload ? "reloads the state from its disk" : "resyncs from the leader"));
   }
 }
@@ -544,11 +544,11 @@ ExitCode Loop::exit_code() {
                           storage_.log().failed() ? "log" : "snapshot", failure->message));
     return ExitCode::disk_failed;
   }
-  if (divergence_.found && divergence_.remedy == host::Remedy::stop) {
+  if (divergence_ && remedy_ == host::Remedy::stop) {
     log_error(
         fmt::format("stopping: this server's state has diverged from the cluster's: {}. Keep {} for analysis (quorate "
                     "rescue can read it), and start this server with an empty data directory",
-                    divergence_.found->reason, config_.data_directory));
+                    divergence_->reason, config_.data_directory));
     return ExitCode::diverged;
   }
   return ExitCode::stopped;

@@ -101,17 +101,13 @@ class Loop {
   AdminDesk admin_;
   ClusterDesk cluster_;
 
-  struct {
-    bool was_forming = false;
-    bool has_trimmed = false;  // The memory that the start needed has been returned to the system.
-  } start_{.was_forming = replica_.node().is_forming()};
+  const bool was_forming_ = replica_.node().is_forming();
+  bool has_trimmed_ = false;  // The memory that the start needed has been returned to the system.
   MonoTime next_tick_{};
   MonoTime idle_from_{};    // The server counts as idle from then on, unless more than heartbeats arrive.
   bool work_left_ = false;  // The next turn must not wait.
-  struct {
-    std::optional<node::Divergence> found;
-    host::Remedy remedy = host::Remedy::stop;
-  } divergence_;
+  std::optional<node::Divergence> divergence_;
+  host::Remedy remedy_ = host::Remedy::stop;
   node::Output output_;
   std::vector<net::Ready> ready_;
   std::vector<Task> tasks_;

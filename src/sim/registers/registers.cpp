@@ -120,12 +120,12 @@ bool Registers::execute(const node::Committed& committed) {
 
 // With a flipped bit the snapshot does not load.
 void Registers::begin_snapshot(formats::ItemWriter write) {
-  store_.write_items(write, flips_.state);
+  store_.write_items(write, state_flips_);
   (void)step_check(0);
 }
 
 bool Registers::step_check(std::size_t /*items*/) {
-  flips_.is_found = flips_.state != 0;
+  is_flip_found_ = state_flips_ != 0;
   return true;
 }
 

@@ -44,8 +44,8 @@ class Registers final : private node::Application {
 
   void answer_reads(const node::Output& output);
   // A bit flips in a part of the state that no client reads, or in the digest.
-  void flip(bool is_in_digest) { (is_in_digest ? flips_.digest : flips_.state) ^= 1U; }
-  void mend() { flips_.digest = flips_.state = 0; }
+  void flip(bool is_in_digest) { (is_in_digest ? digest_flips_ : state_flips_) ^= 1U; }
+  void mend() { digest_flips_ = state_flips_ = 0; }
   [[nodiscard]] std::uint64_t true_digest() const { return store_.digest(); }
   // Traces the writes that the output proposes.
   void note_proposals(const node::Output& output);
@@ -61,25 +61,23 @@ class Registers final : private node::Application {
     Reply reply;
   };
   bool execute(const node::Committed& committed) override;
-  [[nodiscard]] std::uint64_t digest() const override { return store_.digest() ^ flips_.digest; }
+  [[nodiscard]] std::uint64_t digest() const override { return store_.digest() ^ digest_flips_; }
   [[nodiscard]] node::StateSize size() const override { return {}; }
   [[nodiscard]] Settings settings() const override {
     return {.last_time = store_.time(), .has_leases = around_.knobs.has_leases};
   }
   void begin_snapshot(formats::ItemWriter write) override;
   bool step_check(std::size_t items) override;
-  [[nodiscard]] bool is_intact() const override { return !flips_.is_found; }
+  [[nodiscard]] bool is_intact() const override { return !is_flip_found_; }
   [[nodiscard]] std::unique_ptr<node::DetachedState> load() const override;
   void install(const formats::SnapshotHeader& header, node::DetachedState& state) override;
 
   Surroundings around_;
   Counters& counters_;
   RegisterStore store_;
-  struct {
-    std::uint64_t state = 0;
-    std::uint64_t digest = 0;
-    bool is_found = false;
-  } flips_;
+  std::uint64_t state_flips_ = 0;
+  std::uint64_t digest_flips_ = 0;
+  bool is_flip_found_ = false;
   node::Node node_;
   boost::unordered_flat_map<std::uint64_t, WaitingWrite> writes_;  // By mark.
   boost::unordered_flat_map<std::uint64_t, WaitingRead> reads_;
