@@ -26,6 +26,7 @@ endif()
 set(QUORATE_NO_COVERAGE -fno-sanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table,stack-depth)
 
 add_custom_target(benchmarks)  # Builds the benchmarks of all modules, which the target `all` leaves out.
+add_custom_target(fuzzers)     # Builds the fuzz targets of all modules.
 
 function(quorate_room name)
   cmake_parse_arguments(ROOM "PURE;BUSY;SEPARATE" "BINARY;TEST_PARTS" "DEPENDS;LINK" ${ARGN})
@@ -115,6 +116,7 @@ function(quorate_room name)
     foreach(fuzzer ${fuzzers})
       get_filename_component(stem ${fuzzer} NAME_WE)
       add_executable(${name}_${stem} ${fuzzer})
+      add_dependencies(fuzzers ${name}_${stem})
       target_link_libraries(${name}_${stem} PRIVATE quorate_${name} -fsanitize=fuzzer)
       # The first directory takes what is found, the second has the seeds.
       set(corpus ${CMAKE_BINARY_DIR}/corpus/${name}_${stem})

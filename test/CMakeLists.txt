@@ -1,7 +1,7 @@
 # Whole processes: real servers, real clients, kill -9. Each test is also a program of its own, see README.md here.
 # They need Debian's python3 with python3-kazoo, zookeeper, libzookeeper-mt-dev and a C compiler.
 
-# The tests that also run against a binary with sanitizers (./check --long sanitize and threads), and the samples of the strict tier.
+# The tests that also run against a binary with sanitizers (./check --long sanitize and threads), and their samples.
 set(address_sample history top console_api console_cluster monitoring tls)
 set(address_tests ${address_sample}
   commands everyday command_input connecting subtrees undo wrappers backups backup_restore doctor why migration import_files up rescue
@@ -172,10 +172,11 @@ foreach(label IN LISTS quick)
   set_property(TEST process_${label} APPEND PROPERTY LABELS quick)
 endforeach()
 
-# These keep ZooKeeper or several clusters busy for minutes, and most of them repeat a test of the strict tier in another setting.
+# These keep ZooKeeper, a compiler or several clusters busy for minutes, and most of them repeat a test of the strict tier in another setting.
 # ./check --long differential runs them.
 set(long everyday_zookeeper wrappers_zookeeper large_directories_zookeeper ensemble_auth_zookeeper history_zookeeper
-  commands_zookeeper differential_loops certificate_rules live_layouts scaling)
+  commands_zookeeper differential_loops differential_cluster certificate_rules live_layouts scaling examples connecting
+  large_directories client_zookeeper)
 foreach(label IN LISTS long)
   set_property(TEST process_${label} APPEND PROPERTY LABELS long)
 endforeach()

@@ -34,6 +34,29 @@ def exempt_files() -> set[str]:
     return {line for line in (ROOT / EXEMPT).read_text().splitlines() if line and not line.startswith("#")}
 
 
+def changed_since(commit: str, present: set[str]) -> set[str]:
+    """The files that differ from this commit, and the source of each such header. Without the commit: all files."""
+    def git(*words: str) -> set[str]:
+        return set(subprocess.check_output(["git", *words], cwd=ROOT, text=True, stderr=subprocess.PIPE).split("\0"))
+
+    try:
+        changed = git("diff", "-z", "--name-only", commit, "--") | (present - git("ls-files", "-z"))
+    except subprocess.CalledProcessError:
+        return present
+    if ".clang-tidy" in changed:
+        return present
+    headers = {name for name in changed & present if name.endswith(".hpp")}
+    changed |= {name.removesuffix(".hpp") + ".cpp" for name in headers}
+    # A header without a source of its own is checked with one source that includes it.
+    sources = sorted((name for name in present if CPP.match(name)),
+                     key=lambda name: (bool(CPP_TEST.match(name)), name not in changed, name))
+    for header in headers:
+        if header.removesuffix(".hpp") + ".cpp" not in present:
+            line = f'#include "{header.removeprefix("src/")}"'
+            changed.add(next((name for name in sources if line in (ROOT / name).read_text()), header))
+    return changed
+
+
 def is_script(name: str, suffix: str, interpreter: str) -> bool:
     """Whether the file has this suffix, or a first line that names this interpreter."""
     if name.endswith(suffix):
@@ -112,6 +135,7 @@ def main() -> int:
     which.add_argument("--no-clang", action="store_true", help="run flake8, mypy and shellcheck")
     which.add_argument("--only-clang", metavar="TREE", type=pathlib.Path, help="run clang-tidy with this tree's flags")
     parser.add_argument("--checks", default="", help="clang-tidy checks to add to those of .clang-tidy")
+    parser.add_argument("--since", metavar="COMMIT", help="check only what has changed since this commit")
     parser.add_argument("files", nargs="*", help="check only these files")
     options = parser.parse_args()
 
@@ -119,6 +143,8 @@ def main() -> int:
     for name in sorted(exempt - present):
         print(f"{EXEMPT}: {name} does not exist; if it has moved, write its new path there")
     files = sorted(present.intersection(options.files or present))
+    if options.since:
+        files = sorted(changed_since(options.since, present).intersection(files))
     if options.no_clang:
         is_clean = lint_scripts([name for name in files if name not in exempt])
     else:

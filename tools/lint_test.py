@@ -20,10 +20,10 @@ CASES = [
 ]
 
 
-def lint(scratch, path, exempt):
+def lint(scratch, path, exempt, *options):
     (scratch / "tools/lint_exempt.txt").write_text("".join(f"{name}\n" for name in ["tools/lint.py", *exempt]))
     which = ["--only-clang", "tree"] if path.endswith(".cpp") else ["--no-clang"]
-    return subprocess.run([sys.executable, "tools/lint.py", *which], cwd=scratch, capture_output=True,
+    return subprocess.run([sys.executable, "tools/lint.py", *which, *options], cwd=scratch, capture_output=True,
                           text=True)
 
 
@@ -44,6 +44,25 @@ def problems(scratch):
         yield "a stale line of the exemption list was not reported"
 
 
+def problems_with_since(scratch):
+    def commit():
+        subprocess.run(["git", "add", "."], cwd=scratch, check=True)
+        subprocess.run(["git", "-c", "user.name=a", "-c", "user.email=a@example.com", "commit", "-qm", "a"],
+                       cwd=scratch, check=True)
+
+    def finds(since):
+        return "F401" in lint(scratch, "", [], "--since", since).stdout
+
+    commit()
+    (scratch / "test/planted.py").write_text("import os\n")
+    if not finds("HEAD"):
+        yield "--since skipped a file that is not committed"
+    commit()
+    for since, is_checked in [("HEAD", False), ("HEAD~", True), ("nowhere", True)]:
+        if finds(since) != is_checked:
+            yield f"--since {since} {'skipped' if is_checked else 'checked'} the committed file"
+
+
 def main():
     with tempfile.TemporaryDirectory() as directory:
         scratch = pathlib.Path(directory).resolve()
@@ -52,7 +71,7 @@ def main():
         (scratch / "tree").mkdir()
         for name in ("tools/lint.py", ".clang-tidy", ".gitignore"):
             shutil.copy(ROOT / name, scratch / name)
-        found = list(problems(scratch))
+        found = [*problems(scratch), *problems_with_since(scratch)]
     print(*found, f"lint_test: {len(CASES)} cases, {len(found)} failed", sep="\n")
     return 1 if found else 0
 
