@@ -39,6 +39,13 @@ bool may_widen(const Run& run, const zk::Change& change) {
          common_top(run.top, change.path).size() > run.fence;
 }
 
+// A command that deletes in batches does not begin with single deletes. If no author says otherwise, those are another
+// client's, such as a worker that has finished some jobs.
+bool is_single_before_batch(const Run& run, const zk::Change& change) {
+  return !change.author && change.position.ordinal == 0 && change.position.zxid != run.first.zxid &&
+         run.newest.position.ordinal > 0;
+}
+
 }  // namespace
 
 RunGrouper::Key RunGrouper::key_of(const zk::Change& change) {
@@ -88,7 +95,8 @@ Run* RunGrouper::join(const zk::Change& change) {
     const auto found = std::ranges::find_if(runs, [&](const Run* run) {
       const bool is_lock = run->count > 1 && is_of_ephemeral(run->newest) && !is_of_ephemeral(change) &&
                            change.position.zxid != run->first.zxid;
-      return run->first_time_ms - change.time_ms <= run_pause_ms_max && !is_lock && fits(*run, change);
+      return run->first_time_ms - change.time_ms <= run_pause_ms_max && !is_lock &&
+             !is_single_before_batch(*run, change) && fits(*run, change);
     });
     if (found != runs.end()) {
       std::rotate(runs.begin(), found, found + 1);

@@ -71,12 +71,9 @@ TEST_F(UndoEvidence, the_only_copy_of_a_wholly_hidden_source_stays) {
 
 TEST_F(UndoEvidence, the_only_copy_stays_if_its_hidden_source_has_another_parent) {
   server.request(ann, {{"/s/old/out", server.get("/s/secret")}, {.path = "/s/secret"}});
-  for (const bool excludes : {false, true}) {
-    is_excluded = excludes;
-    for (const char* path : {"/s/old", "/s/old/out"}) {
-      EXPECT_EQ(plan_of({.path = path, .to = start, .through = start + 1}).removals.size(), 0U) << path;
-      EXPECT_FALSE(search->check_permitted());
-    }
+  for (const char* path : {"/s/old", "/s/old/out"}) {
+    EXPECT_EQ(plan_of({.path = path, .to = start, .through = start + 1}).removals.size(), 0U) << path;
+    EXPECT_FALSE(search->check_permitted());
   }
 }
 

@@ -194,7 +194,7 @@ bool ScopeReader::may_have_exclusion(const std::string& path) const {
 }
 
 // A move is usually one transaction, whose source may be anywhere in the tree. An exclusion makes every page above it
-// incomplete, so where there is one, only the scope's top-level znode is searched.
+// incomplete, so the search covers the largest subtree around the scope that has none.
 zk::Result<bool> ScopeReader::creates_beside_hidden_change() const {
   constexpr std::size_t searches_max = 16;  // The server reads its journal once for each.
   std::set<std::int64_t> creates;
@@ -203,7 +203,13 @@ zk::Result<bool> ScopeReader::creates_beside_hidden_change() const {
       creates.insert(net.left()->czxid);
     }
   }
-  const std::string top = may_have_exclusion("/") ? scope_.path.substr(0, scope_.path.find('/', 1)) : "/";
+  std::string top = "/";
+  while (may_have_exclusion(top)) {
+    if (top == scope_.path) {
+      return false;
+    }
+    top = scope_.path.substr(0, scope_.path.find('/', top.size() + 1));
+  }
   const bool is_one_range = creates.size() > searches_max;
   for (const std::int64_t zxid : creates) {
     zk::Result<bool> hides = hides_changes(pages_, top, {.recursive = true, .from = zk::Position{zxid}},
