@@ -26,7 +26,7 @@ endif()
 set(QUORATE_NO_COVERAGE -fno-sanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table,stack-depth)
 
 add_custom_target(benchmarks)  # Builds the benchmarks of all modules, which the target `all` leaves out.
-add_custom_target(fuzzers)     # Builds the fuzz targets of all modules.
+add_custom_target(decoder_fuzzers)  # Builds the fuzz targets that need neither the server nor the simulator.
 
 function(quorate_room name)
   cmake_parse_arguments(ROOM "PURE;BUSY;SEPARATE" "BINARY;TEST_PARTS" "DEPENDS;LINK" ${ARGN})
@@ -116,7 +116,6 @@ function(quorate_room name)
     foreach(fuzzer ${fuzzers})
       get_filename_component(stem ${fuzzer} NAME_WE)
       add_executable(${name}_${stem} ${fuzzer})
-      add_dependencies(fuzzers ${name}_${stem})
       target_link_libraries(${name}_${stem} PRIVATE quorate_${name} -fsanitize=fuzzer)
       # The first directory takes what is found, the second has the seeds.
       set(corpus ${CMAKE_BINARY_DIR}/corpus/${name}_${stem})
@@ -125,6 +124,10 @@ function(quorate_room name)
         COMMAND ${name}_${stem} ${corpus} ${CMAKE_BINARY_DIR}/seeds/${name}_${stem}
                 -max_total_time=5 -rss_limit_mb=2048 -timeout=10)
       set_tests_properties(${name}_${stem} PROPERTIES LABELS fuzz TIMEOUT 120 FIXTURES_REQUIRED fuzz_seeds)
+      if(NOT name MATCHES "^(server|sim)$")
+        add_dependencies(decoder_fuzzers ${name}_${stem})
+        set_property(TEST ${name}_${stem} APPEND PROPERTY LABELS decoder)
+      endif()
     endforeach()
   endif()
   if(ROOM_BINARY AND EXISTS ${folder}/main.cpp)

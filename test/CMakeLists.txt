@@ -25,8 +25,6 @@ function(quorate_process_test name label timeout)
     if(label IN_LIST ${sanitizer}_sample)
       list(APPEND labels sample)
     endif()
-  elseif(label IN_LIST address_sample AND NOT label STREQUAL "console_api")  # The sanitizer trees lack the pages.
-    list(APPEND labels covered)  # The strict tier runs it with sanitizers only.
   endif()
   add_test(NAME process_${label}
     COMMAND /usr/bin/python3 ${runner} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py --quorate $<TARGET_FILE:quorate> ${ARGN})
@@ -176,7 +174,7 @@ endforeach()
 # ./check --long differential runs them.
 set(long everyday_zookeeper wrappers_zookeeper large_directories_zookeeper ensemble_auth_zookeeper history_zookeeper
   commands_zookeeper differential_loops differential_cluster certificate_rules live_layouts scaling examples connecting
-  large_directories client_zookeeper)
+  large_directories client_zookeeper live_migration)
 foreach(label IN LISTS long)
   set_property(TEST process_${label} APPEND PROPERTY LABELS long)
 endforeach()

@@ -11,6 +11,7 @@
 #   ./check --long migration       50 live migrations from ZooKeeper 3.8 and 3.9, under load and with faults
 #   ./check --long containers      live migrations from ZooKeeper containers on Podman, in three layouts; it needs root
 #   ./check --long kubernetes      the built image on Podman, and the Helm chart on a real Kubernetes; it needs root
+#   ./check --long package         the Debian packages, with lintian, and `cmake --install` from a clone
 #   ./check --long playground      the static playground, built with Emscripten: its size, its traces and the browser tests
 #   ./check --long hostile         clients that break the rules, ten times as many
 #   ./check --long fuzz            20 minutes for each fuzz target
@@ -26,8 +27,8 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-all_parts=(sim explore kill cluster soak differential systems migration containers kubernetes playground hostile fuzz sanitize threads crash undo mutants headers analyze upgrade bench)
-usage() { sed -n '2,23p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
+all_parts=(sim explore kill cluster soak differential systems migration containers kubernetes package playground hostile fuzz sanitize threads crash undo mutants headers analyze upgrade bench)
+usage() { sed -n '2,24p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
 
 # Names are judged before anything is installed or built.
 parts=("$@")
@@ -46,7 +47,7 @@ quorate=build/release/quorate
 # Each part builds only what it needs.
 prepare() {  # part
   case $1 in
-    kubernetes | threads | analyze) ;;
+    kubernetes | package | threads | analyze) ;;
     explore) tools/build.sh release explore ;;
     undo) tools/build.sh release history_test ;;
     crash) tools/build.sh release sim_test ;;
@@ -112,6 +113,7 @@ long_systems() {
 long_migration() { /usr/bin/python3 test/live_migration.py --quorate "$quorate" --long; }
 long_containers() { /usr/bin/python3 test/live_containers.py --quorate "$quorate"; }
 long_kubernetes() { /usr/bin/python3 test/kubernetes.py; }
+long_package() { ./check package; }
 long_playground() {
   local folder
   folder=$(packaging/build-playground) &&
@@ -134,7 +136,7 @@ long_sanitize() {
   for test in build/asan-ubsan/*_test; do
     [ "$test" = build/asan-ubsan/client_live_test ] || "$test" --gtest_brief=1 || return 1
   done
-  ctest --test-dir build/asan-ubsan --output-on-failure --no-tests=error -L process -j2
+  ./check sanitize && ctest --test-dir build/asan-ubsan --output-on-failure --no-tests=error -L process -LE sample -j2
 }
 long_threads() { ./check threads && ctest --test-dir build/tsan --output-on-failure --no-tests=error -L process -LE sample -j2; }
 long_undo() { QUORATE_UNDO_SEEDS=20000 build/release/history_test --gtest_filter='UndoProperty.*'; }
