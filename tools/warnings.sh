@@ -5,7 +5,7 @@ cd "$1" || exit 2
 objects=$(ninja -t targets all | sed -n 's/\(\.o\|\.gch\|\.pch\): .*/\1/p') || exit 2
 status=0
 while read -r object; do
-  [ -f "$object.warnings" ] || continue
+  [ -s "$object.warnings" ] || continue  # An interrupted compiler leaves an empty one.
   cat "$object.warnings"
   status=1
 done <<<"$objects"
