@@ -30,7 +30,7 @@ class ApplyQueue {
   // A snapshot of this server's state at `point` is durable, so the entries up to it are no longer needed.
   void compacted(LogId point);
 
-  // Returns whether so much is waiting to be applied that the log should take no more entries for now.
+  // Returns whether so much is waiting to be applied that the log must take no further entries.
   [[nodiscard]] bool has_backlog() const;
 
  private:
