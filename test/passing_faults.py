@@ -3,10 +3,12 @@
 
 import concurrent.futures
 import contextlib
+import ctypes
 import errno
 import resource
 import shutil
 import tarfile
+import tempfile
 
 import damage
 from damage import has_all, incomplete, run, start, stop, write
@@ -74,6 +76,13 @@ def attempt_with_errors(group, files, error=errno.EIO, crashes=False):
         server.wrapper = ()
 
 
+def exchange(one, other):
+    at_cwd, rename_exchange = -100, 2
+    libc = ctypes.CDLL(None, use_errno=True)
+    if libc.renameat2(at_cwd, bytes(one), at_cwd, bytes(other), rename_exchange) != 0:
+        raise OSError(ctypes.get_errno(), f"cannot exchange {one} and {other}")
+
+
 @contextlib.contextmanager
 def unmounted(group):
     for server in group:
@@ -81,8 +90,9 @@ def unmounted(group):
         volume(server).mkdir()
     yield
     for server in group:
-        shutil.rmtree(volume(server))
-        (server.home / "away").rename(volume(server))
+        # Like a mount, this hides the directory in one step, and a running server keeps the files that it has open.
+        exchange(server.home / "away", volume(server))
+        (server.home / "away").rename(tempfile.mkdtemp(prefix="hidden-", dir=server.home))
 
 
 def contents(group, pattern):

@@ -450,6 +450,8 @@ def zkcli(site):
 def commands_against_zookeeper(site):
     with site.running({"serverCnxnFactory": "org.apache.zookeeper.server.NettyServerCnxnFactory"},
                       NettyZooKeeper) as server:
+        # On a busy machine, the JVM's first handshake takes longer than a command waits for one.
+        waiting.until(lambda: "Mode:" in site.word(server.secure_port, "srvr", site.alice), 120, "ZooKeeper speaks TLS")
         commands_speak_tls(site, server)
 
 
