@@ -40,7 +40,7 @@ SERVER_ID_MISUSE = re.compile(
 ASSERTION = re.compile(r"\b(?:ensure|fail)\(")
 ASSERTING = {"raft"}  # Rooms with at least one assertion a function on average, in their .cpp files.
 THREADS = re.compile(r"\bstd::j?thread\b")
-THREAD_HOMES = ("src/server/", "src/cli/", "src/client/io/", "src/client/api/", "src/net/name_lookup.cpp", "src/host/threads", "src/rsm/member")
+THREAD_HOMES = ("src/server/", "src/cli/", "src/client/io/", "src/client/api/", "src/net/name_lookup.cpp", "src/host/posix", "src/rsm/member")
 # What would bring the client's threads and sockets into its pure folders, and the files there that are shells.
 IMPURE_OF_CLIENT = re.compile(r'#include (<quorate/client\.hpp>|"client/runtime\.hpp"|"net/(?!address)\w+\.hpp"|<unordered_)')
 SHELLS = ("src/client/runtime.hpp",)

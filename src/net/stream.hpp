@@ -11,17 +11,9 @@
 #include "base/result.hpp"
 #include "net/address.hpp"
 #include "net/descriptor.hpp"
+#include "net/transfer.hpp"
 
 namespace quorate::net {
-
-// What one read or one send came to.
-struct Transfer {
-  std::size_t bytes = 0;
-  bool blocked = false;    // There is no more for now: nothing to read, or no room to write.
-  bool ended = false;      // The other side has finished (read) or is gone (send), or the connection broke.
-  bool broken = false;     // Then nothing reaches the other side any more: it has not only finished.
-  bool timed_out = false;  // It broke because what was sent did not arrive (give_up_after()).
-};
 
 // What Stream::read() and Stream::send() do in plaintext.
 Transfer read_socket(int socket, std::span<char> into);

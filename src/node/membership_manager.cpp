@@ -230,8 +230,8 @@ Result<void> MembershipManager::propose(Round& round, Change::Kind kind, std::ve
         ErrorCode::refused,
         "a server id of 0 or above 254 needs feature level 2; upgrade every member and start those that are down");
   }
-  Result<void> accepted = kind == Change::Kind::first_voters ? node_.core().change_members_at_once(target)
-                                                             : node_.core().change_members(target);
+  Result<void> accepted = kind == Change::Kind::first_voters ? node_.mutable_core().change_members_at_once(target)
+                                                             : node_.mutable_core().change_members(target);
   round.changes.push_back({.kind = kind, .target = std::move(target), .is_accepted = accepted.has_value()});
   return accepted;
 }

@@ -98,9 +98,10 @@ class Node {
   [[nodiscard]] Index applied() const { return state_.applied(); }
   [[nodiscard]] const NodeStats& stats() const { return stats_; }
 
-  // ---- The parts. What needs no decision of the node goes straight to the core: lost links, answers from the disk,
-  // transfers of leadership and changes of members.
-  [[nodiscard]] raft::Core& core() { return core_; }
+  // ---- The parts.
+  // The inputs that need no decision of the node go straight to the core: lost links, answers from the disk, transfers
+  // of leadership and changes of members. Only the modules node and host may use this, which tools/tidy.py checks.
+  [[nodiscard]] raft::Core& mutable_core() { return core_; }
   [[nodiscard]] const raft::Core& core() const { return core_; }
   [[nodiscard]] Application& application() const { return application_; }
   [[nodiscard]] AppliedState& state() { return state_; }

@@ -164,7 +164,7 @@ TEST(Members, who_goes_without_a_clients_asking_is_remembered_by_all) {  // R-11
   std::vector<raft::Member> target = cluster.replica(leader).core().configuration().members;
   const std::string address = std::ranges::find(target, lost, &raft::Member::id)->address;
   std::erase_if(target, [lost](const raft::Member& member) { return member.id == lost; });
-  ASSERT_TRUE(cluster.replica(leader).node().core().change_members(target));
+  ASSERT_TRUE(cluster.replica(leader).node().mutable_core().change_members(target));
   cluster.run_ms(100);
   for (const unsigned id : {leader, stays}) {
     EXPECT_EQ(cluster.replica(id).node().changes().departed(), (std::map<NodeId, std::string>{{lost, address}})) << id;
@@ -187,12 +187,12 @@ TEST(Members, a_whole_list_does_not_expel_who_is_coming_back) {  // R-118
   std::vector<raft::Member> target = cluster.replica(leader).core().configuration().members;
   raft::Member former = *std::ranges::find(target, lost, &raft::Member::id);
   std::erase_if(target, [lost](const raft::Member& member) { return member.id == lost; });
-  ASSERT_TRUE(cluster.replica(leader).node().core().change_members(target));
+  ASSERT_TRUE(cluster.replica(leader).node().mutable_core().change_members(target));
   cluster.run_ms(100);
   former.incarnation_high += 1;
   former.role = raft::MemberRole::learner;
   target.push_back(former);
-  ASSERT_TRUE(cluster.replica(leader).node().core().change_members(target));
+  ASSERT_TRUE(cluster.replica(leader).node().mutable_core().change_members(target));
   cluster.run_ms(100);
   cluster.replica(leader).node().changes().set_candidate(NodeId{4}, {.high = Server::incarnation, .low = 0});
   Client client = super_client(cluster.server(leader));
@@ -334,7 +334,7 @@ TEST(Members, change_although_another_server_never_catches_up) {
   const std::string line = line_of(9);
   members.push_back(raft::Member{
       .id = NodeId{9}, .incarnation_high = Server::incarnation, .address = line.substr(line.find('=') + 1)});
-  ASSERT_TRUE(cluster.replica(leader).node().core().change_members(members));
+  ASSERT_TRUE(cluster.replica(leader).node().mutable_core().change_members(members));
   cluster.run_ms(100);
   Client client = super_client(cluster.server(leader));
   client.post(Opcode::reconfig, reconfig_body(null_bytes, std::to_string(cluster.follower())));
@@ -699,7 +699,7 @@ TEST(Members, a_change_that_does_not_know_of_a_new_member_is_refused) {
   const std::string line = line_of(4);
   members.push_back(raft::Member{
       .id = NodeId{4}, .incarnation_high = Server::incarnation, .address = line.substr(line.find('=') + 1)});
-  ASSERT_TRUE(cluster.replica(leader).node().core().change_members(members));
+  ASSERT_TRUE(cluster.replica(leader).node().mutable_core().change_members(members));
   cluster.run_until([&] { return raft::is_voter(cluster.replica(leader).core().configuration(), NodeId{4}); });
   for (unsigned id = 1; id <= 3; ++id) {  // Whom the change waits for comes after all.
     cluster.replica(id).node().changes().set_candidate(NodeId{5},
@@ -736,7 +736,7 @@ TEST(Members, a_change_knows_who_is_new_in_joint_consensus) {  // R-408, R-413
     if (brings_observer) {
       members.push_back(observer(6));
     }
-    ASSERT_TRUE(cluster.replica(leader).node().core().change_members(members));
+    ASSERT_TRUE(cluster.replica(leader).node().mutable_core().change_members(members));
     cluster.run_until([&] { return !raft::is_voter(cluster.replica(leader).core().configuration(), NodeId{leaves}); });
     cluster.replica(leader).node().changes().set_candidate(NodeId{5},
                                                            raft::Incarnation{.high = Server::incarnation, .low = 0});
@@ -752,7 +752,7 @@ TEST(Members, an_address_changes_by_an_entry_like_anything_else) {  // R-417
   const unsigned moves = cluster.follower();
   std::vector<raft::Member> members = cluster.replica(leader).core().configuration().members;
   members[moves - 1].address = "elsewhere:2888:3888:participant;elsewhere:2181";
-  ASSERT_TRUE(cluster.replica(leader).node().core().change_members(members));
+  ASSERT_TRUE(cluster.replica(leader).node().mutable_core().change_members(members));
   cluster.run_ms(100);
   for (unsigned id = 1; id <= 3; ++id) {
     EXPECT_EQ(cluster.replica(id).core().configuration().members, members) << id;
@@ -771,7 +771,7 @@ TEST(Members, two_swap_their_addresses_while_clients_write) {  // R-417
   Client writer = super_client(cluster.server(cluster.follower()));
   for (int write = 0; write < 100; ++write) {
     if (write == 50) {
-      ASSERT_TRUE(cluster.replica(leader).node().core().change_members(members));
+      ASSERT_TRUE(cluster.replica(leader).node().mutable_core().change_members(members));
     }
     writer.post(Opcode::create, create_body("/" + std::to_string(write)));
     EXPECT_EQ(wait_for_reply(cluster, writer)[0].error, 0) << write;

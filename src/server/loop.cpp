@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "net/clock.hpp"
 #include "net/http/limits.hpp"
 #include "replica/sessions/session_expirer.hpp"
@@ -28,11 +28,9 @@ constexpr std::size_t entries_a_turn = 8192;
 // While a snapshot's buffer is full, changes may go on only as fast as it empties (design chapter 7).
 constexpr std::size_t entries_a_turn_slowed = 16;
 constexpr std::size_t entries_a_row = 64;  // Between two checks of the clock and of the snapshot's buffer.
-// One entry may delete thousands of znodes, and a leader that is silent for too long loses its leadership.
-constexpr std::int64_t apply_ms_max = 10;
+constexpr std::int64_t last_apply_ms = 10;  // At a stop, replies leave after each slice of this length.
 constexpr std::int64_t busy_wait_ms = replica::Front::touch_report_ms;
 constexpr std::int64_t idle_wait_ms = 500;
-constexpr std::int64_t busy_ms = 6 * busy_wait_ms;  // Long enough to pass on touches and to mark the end of the log.
 constexpr std::int64_t vitals_interval_ms = 50;
 constexpr std::uint64_t fronts_max = 256;  // The replica knows a read barrier as id * fronts_max + front.
 constexpr std::uint32_t snapshot_order_front = fronts_max - 1;  // No client loop has this number.
@@ -67,6 +65,8 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                  ask_barrier(snapshot_order_front, {.id = id, .by_lease = false});
                  work_left_ = true;
                }),
+      transport_(config_.cluster.is_alone() ? nullptr : std::make_unique<host::SocketTransport>(poller_, std::move(peers), peer_options(config_).security)),
+      member_({replica_.node(), storage_, storage_, *this, last_words_, transport_.get()}, peer_options(config_), data.cluster),
       degradation_(config_, replica_, storage_.log(), clients_),
       service_log_(config_, replica_, data.figures),
       migration_(config_.migration
@@ -78,17 +78,14 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
       cluster_(config_,
                {replica_, storage_.log(), storage_.repairs(), storage_.history(), degradation_, admin_, inbox_,
                 [this] { return migration_ ? migration_->old_leader() : ""; }},
-               peers_) {
+               member_) {
   ensure(poller_.add(inbox_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
          "the inbox is watched before anything else");
   if (signals_ != nullptr) {
     ensure(poller_.add(signals_->number(), net::Interest::input_level, make_tag(TagKind::signals)).has_value(),
            "signals are watched before clients come");
   }
-  if (!config_.cluster.is_alone()) {
-    peers_ = std::make_unique<host::PeerService>(peer_options(config_), storage_, data.cluster, poller_,
-                                                 std::move(peers), replica_.node(), last_words_);
-  } else {
+  if (!peers_) {
     replica_.node().levels().set_common_level(formats::level_to_use(
         formats::known_feature_level(), false, config_.sasl_scheme || config_.x509_scheme, config_.keeper_extensions));
   }
@@ -102,23 +99,21 @@ ExitCode Loop::run(LoopLink& link) {
   if (begin_service()) {
     link.attach(view());
     for (MonoTime next_vitals{}; !is_over();) {
-      turn();
+      member_.turn(wait());
       if (now_ >= next_vitals) {
         next_vitals = after_ms(now_, vitals_interval_ms);
         link.report(view());
       }
     }
     link.enter(admin::Stage::stopping);
-    finish();
+    clients_.stop_accepting();
+    member_.finish();
     // The next start would record the same again, but the journal may be read before that, as by restore --to.
     if (const std::future<void> flushed = storage_.history().flush(); flushed.valid()) {
       flushed.wait_for(std::chrono::seconds(1));
     }
   }
-  if (divergence_) {
-    record_divergence();
-  }
-  return exit_code();
+  return report_end();
 }
 
 // False: the disk has failed, or a stop was requested. A cluster member accepts connections before it has caught up,
@@ -129,7 +124,6 @@ bool Loop::begin_service() {
   if (!peers_ && !replay_log()) {
     return false;
   }
-  next_tick_ = after_ms(now_, 1000);
   clients_.start();
   if (!peers_) {
     announce_service();
@@ -140,9 +134,7 @@ bool Loop::begin_service() {
 // A standalone server makes its new term durable, and then applies its whole log before it accepts a client.
 bool Loop::replay_log() {
   host::LogWriter& log = storage_.log();
-  pump();
-  storage_.flush_all();
-  storage_.report_durable();
+  member_.commit_alone();
   MonoTime next_line = after_ms(now_, 1000);
   while (!log.failed() && replica_.apply(entries_a_turn)) {
     storage_.history().step();
@@ -191,71 +183,36 @@ LoopView Loop::view() {
           .snapshot_order = storage_.snapshot_order(),
           .history = storage_.history(),
           .directory = storage_.directory(),
-          .peers = peers_.get(),
+          .member = member_,
+          .peers = peers_,
           .migration = migration_.get(),
           .inbox = inbox_,
           .now = now_,
           .admit_client = [this](NewClient&& client) { return clients_.admit(std::move(client)); }};
 }
 
-void Loop::turn() {
-  wait();
-  dispatch();
-  if (peers_) {
-    peers_->receive(now_);
+bool Loop::is_over() {
+  if (stop_asked_) {
+    member_.request_stop();
   }
-  work_left_ = false;
-  ClientLoop* const local = clients_.loops().local();
-  if (local != nullptr) {
-    local->read(now_);
-    local->serve();
-    local->hand_over();
-  }
-  pump();
-  // What is on disk is applied below, while the next batch may already be under way.
-  storage_.log().flush(replica_.core().peers().empty());
-  if (storage_.report_durable() && peers_) {
-    pump();  // Votes and acknowledgments leave as soon as they are durable.
-  }
-  apply();
-  const bool wants_snapshot = storage_.snapshot_order().step(now_) || output_.start_snapshot;
-  work_left_ = storage_.step_snapshot(wants_snapshot, now_) || work_left_;
-  if (local != nullptr) {
-    local->end_turn();
-  }
-  if (peers_) {
-    peers_->flush();
-  }
-  end_turn();
+  return member_.is_over();
 }
 
-void Loop::wait() {
+host::Member::Wakeup Loop::wait() {
+  using enum host::Member::Wakeup;
   now_ = net::monotonic_now();
-  const ClientLoop* const local = clients_.loops().local();
-  const bool has_work = work_left_ || (local != nullptr && local->has_work()) || (peers_ && peers_->has_work());
-  poller_.wait(now_, has_work ? now_ : deadline(), ready_);
+  poller_.wait(now_, member_.next_turn(now_), ready_);
   now_ = net::monotonic_now();
-  if (has_work || was_woken_by_work()) {
-    idle_from_ = after_ms(now_, busy_ms);
+  dispatch();
+  if (ready_.empty()) {
+    return timeout;
   }
+  return was_woken_by_work() ? other : peer_traffic;
 }
 
 // The peers' connections do not count, because heartbeats wake an idle server too.
 bool Loop::was_woken_by_work() const {
   return std::ranges::any_of(ready_, [](const net::Ready& each) { return kind_of(each.tag) != TagKind::peer_link; });
-}
-
-MonoTime Loop::deadline() const {
-  const bool is_busy = was_woken_by_work() || (migration_ && migration_->is_busy());
-  const MonoTime regular = after_ms(now_, is_busy ? busy_wait_ms : idle_wait_ms);
-  MonoTime next = std::min(regular, admin_.deadline().value_or(regular));
-  if (const ClientLoop* const local = clients_.loops().local()) {
-    next = local->deadline(now_, next);
-  }
-  if (replica_.node().is_ready_leader()) {
-    next = replica_.expirer().next_deadline(next);
-  }
-  return peers_ ? std::min(next, peers_->deadline(now_, now_ >= idle_from_)) : next;
 }
 
 void Loop::dispatch() {
@@ -272,12 +229,37 @@ void Loop::dispatch() {
       case TagKind::peer_listener:
       case TagKind::peer_link:
       case TagKind::peer_names:
-        peers_->on_ready(ready, now_);
+        member_.on_event(transport_->take_event(ready), now_);
         break;
       default:
         clients_.on_ready(ready);
         break;
     }
+  }
+}
+
+bool Loop::has_work() const {
+  const ClientLoop* const local = clients_.loops().local();
+  return work_left_ || (local != nullptr && local->has_work());
+}
+
+MonoTime Loop::deadline(MonoTime now) const {
+  const bool is_busy = was_woken_by_work() || (migration_ && migration_->is_busy());
+  const MonoTime regular = after_ms(now, is_busy ? busy_wait_ms : idle_wait_ms);
+  MonoTime next = std::min(regular, admin_.deadline().value_or(regular));
+  if (const ClientLoop* const local = clients_.loops().local()) {
+    next = local->deadline(now, next);
+  }
+  return replica_.node().is_ready_leader() ? replica_.expirer().next_deadline(next) : next;
+}
+
+void Loop::take_requests(MonoTime now) {
+  now_ = now;
+  work_left_ = false;
+  if (ClientLoop* const local = clients_.loops().local()) {
+    local->read(now);
+    local->serve();
+    local->hand_over();
   }
 }
 
@@ -309,38 +291,20 @@ void Loop::transfer_leadership(std::optional<NodeId> leader) {
   if (!leader || *leader == replica_.core().self()) {
     return;
   }
-  const Result<void> begun = cluster_.hand_over(*leader, admin::LeaderCause::requested);
+  const Result<void> begun = member_.hand_over(*leader, host::HandoverCause::requested);
   log_info(fmt::format("leadership transfer to server {} requested{}", raw(*leader),
                        begun ? "" : ", but refused: " + begun.error().message));
 }
 
-// Carries out the replica's output in order: the log takes what has to be durable, and the messages that do not
-// depend on it are sent while the disk writes.
-void Loop::pump() {
-  // The turn may have begun before a pause, which the wall clock and the peers' messages already include.
-  const WallTime wall = net::wall_now();
-  now_ = net::monotonic_now();
-  replica_.node().tick(now_, wall);
-  replica_.node().take_output(output_);
-  storage_.log().stage(output_);
-  if (!replica_.core().peers().empty()) {
-    storage_.log().flush(false);  // The leader writes to its own disk in parallel with replication.
-  }
-  // A sole voter may run without server lines. Its observers catch up when it has them again.
-  if (peers_) {
-    peers_->send(output_.send);
-    storage_.catch_up()->obey(output_);
-  }
+void Loop::on_output(const node::Output& output, MonoTime now) {
+  now_ = now;
   const raft::Core& core = replica_.core();
   work_left_ = clients_.loops().set_led_term(core.leader() == NodeId{} ? Term{} : core.term()) || work_left_;
-  for (const std::uint64_t barrier : output_.reads) {
+  for (const std::uint64_t barrier : output.reads) {
     end_barrier(barrier, true);
   }
-  for (const std::uint64_t barrier : output_.refused_reads) {
+  for (const std::uint64_t barrier : output.refused_reads) {
     end_barrier(barrier, false);
-  }
-  if (output_.divergence) {
-    divergence_ = output_.divergence;
   }
 }
 
@@ -358,26 +322,22 @@ void Loop::end_barrier(std::uint64_t id, bool has_passed) {
   }
 }
 
-void Loop::apply() {
+bool Loop::apply(std::int64_t budget_ms) {
   // Back-pressure: nothing is applied while the local loop needs several turns to drain its mailbox.
   ClientLoop* const local = clients_.loops().local();
-  const bool more = (local != nullptr && !local->mail().empty()) || apply_under_lock();
-  work_left_ = work_left_ || (more && !storage_.snapshotter().is_full()) || replica_.node().has_batch();
+  const bool more = (local != nullptr && !local->mail().empty()) || apply_under_lock(budget_ms);
+  work_left_ = work_left_ || (more && !storage_.snapshotter().is_full());
   if (local == nullptr || !local->has_news()) {
-    return;
+    return false;
   }
   // Replies are queued, and what waited behind them or a barrier is answered or becomes the next batch.
   local->serve();
-  if (!local->hand_over()) {
-    return;
-  }
-  pump();
-  work_left_ = work_left_ || !storage_.log().is_busy();  // Replies leave before the next flush, which may be inline.
+  return local->hand_over();
 }
 
 // The client loops get their replies and events under the same lock under which the tree changes, so that no read sees
 // data whose event is still on its way. True: more entries can be applied.
-bool Loop::apply_under_lock() {
+bool Loop::apply_under_lock(std::int64_t budget_ms) {
   ClientLoops& loops = clients_.loops();
   if (loops.is_full() || (!replica_.can_apply() && !loops.has_pending())) {
     return false;
@@ -385,7 +345,7 @@ bool Loop::apply_under_lock() {
   bool more = false;
   {
     const TreeLock::Writing writing(loops.lock());
-    more = loops.deliver() && apply_entries();
+    more = loops.deliver() && apply_entries(budget_ms);
     loops.note_news();
   }
   loops.wake();
@@ -393,12 +353,12 @@ bool Loop::apply_under_lock() {
 }
 
 // A small change may cost a running snapshot the copy of a large znode, which waits in memory to be written.
-bool Loop::apply_entries() {
+bool Loop::apply_entries(std::int64_t budget_ms) {
   const host::Snapshotter& snapshotter = storage_.snapshotter();
   if (snapshotter.is_overfull()) {
     return false;
   }
-  const MonoTime end = after_ms(net::monotonic_now(), apply_ms_max);  // The wait for the lock does not count.
+  const MonoTime end = after_ms(net::monotonic_now(), budget_ms);  // The wait for the lock does not count.
   std::size_t done = snapshotter.is_running() ? entries_a_turn_slowed : entries_a_row;
   const Index before = replica_.applied();
   bool more = replica_.apply(done);
@@ -411,13 +371,18 @@ bool Loop::apply_entries() {
   return more;
 }
 
-void Loop::end_turn() {
+// Writing to the sockets runs no code of a user, and takes a bounded amount from each.
+void Loop::deliver(MonoTime /*until*/) {
+  if (ClientLoop* const local = clients_.loops().local()) {
+    local->end_turn();
+  }
+}
+
+void Loop::end_turn(MonoTime /*now*/) {
   work_left_ = (migration_ && migration_->turn(now_)) || work_left_;
   work_left_ = storage_.history().step() || work_left_;
   work_left_ = admin_.answer_words(now_) || work_left_;
   work_left_ = work_left_ || (clients_.loops().has_pending() && !clients_.loops().is_full());
-  // Heartbeats may be all that wakes an idle server.
-  storage_.end_turn(!work_left_ && (ready_.empty() || now_ >= idle_from_));
   if (peers_) {
     const bool lacks_space = storage_.log().space() != node::DiskSpace::enough && replica_.node().is_serving();
     const bool is_evicting =
@@ -429,19 +394,12 @@ void Loop::end_turn() {
     }
   }
   cluster_.turn(now_);
-  if (now_ >= next_tick_) {
-    next_tick_ = after_ms(now_, 1000);
-    tick();
-  }
 }
 
-// Once a second.
-void Loop::tick() {
+void Loop::tick(MonoTime /*now*/) {
   clients_.door().tick();
-  storage_.tick(now_);
   storage_.history().tick(now_);
   if (peers_) {
-    peers_->tick(now_);
     // Where a reconfig may move members, the port that clients read in /zookeeper/config counts, and not the file's.
     clients_.follow_port(peers_->may_reconfig_move() ? peers_->client_port() : std::uint16_t{0});
   }
@@ -458,97 +416,41 @@ void Loop::ask_to_stop() {
   inbox_.post([] {});
 }
 
-Sequel Loop::sequel() const {
-  if (!stop_asked_ && remedy_ != host::Remedy::stop) {
-    return Sequel::heal;
-  }
-  if (!stop_asked_ && storage_.loss().must_restart()) {
-    return Sequel::leave;
-  }
-  if (stop_asked_ || !peers_) {
-    return Sequel::none;
-  }
-  if (peers_->must_begin_anew()) {
-    return Sequel::begin_anew;
-  }
-  if (peers_->must_restart_with_new_lines()) {
-    return Sequel::new_lines;
-  }
-  return replica_.node().is_outdated() ? Sequel::start_again : Sequel::none;
-}
-
-bool Loop::is_over() {
-  if (disk_failure() || divergence_ || sequel() != Sequel::none) {
-    return true;
-  }
-  return stop_asked_ && !cluster_.hand_over_before_stop(now_);
-}
-
-// Flushes the log, applies what is committed, and sends the replies as far as the sockets take them.
+// Applies what is committed, and sends the replies as far as the sockets take them.
 void Loop::finish() {
-  host::LogWriter& log = storage_.log();
-  clients_.stop_accepting();
-  if (disk_failure() || divergence_) {
-    clients_.loops().stop();  // No reply may rest on this state any more.
-    if (!disk_failure()) {
-      // The next start reaches the same state, because everything that was applied is on disk.
-      log.idle(replica_.applied());
-      storage_.flush_all();
-      (void)storage_.seal();
-    }
-    return;
-  }
-  storage_.flush_all();
-  storage_.report_durable();
-  storage_.snapshotter().abandon();  // Applying would wait for it, and no turn continues it any more.
   do {
     clients_.loops().has_room();  // The inbox, where a client loop would report that, is not read any more.
-    apply_under_lock();
+    apply_under_lock(last_apply_ms);
     if (ClientLoop* const local = clients_.loops().local()) {
       local->finish();  // It delivers its mail, and may be called again.
     }
   } while (replica_.can_apply());
   clients_.loops().finish();
-  log.idle(replica_.core().commit_index());
-  storage_.flush_all();  // On a slow disk idle() leaves the write to a thread, which nothing else waits for.
-  if (const Result<void> sealed = storage_.seal(); !sealed) {
-    log_warning("cannot record the end of the log, so the next start treats this stop as a crash: " +
-                sealed.error().message);
-  }
 }
 
-void Loop::record_divergence() {
-  const Result<host::Remedy> remedy = host::mark_diverged(storage_.directory(), *divergence_, net::wall_now());
-  if (!remedy) {
+ExitCode Loop::report_end() const {
+  const std::optional<node::Divergence>& divergence = member_.divergence();
+  const host::Remedy remedy = member_.remedy().value_or(host::Remedy::stop);
+  if (!member_.remedy()) {
     log_error("cannot record the divergence on disk; do not restart this server with its current data: " +
-              remedy.error().message);
-    return;
-  }
-  remedy_ = *remedy;
-  if (*remedy != host::Remedy::stop) {
+              member_.remedy().error().message);
+  } else if (divergence && remedy != host::Remedy::stop) {
     log_error(
         fmt::format("this server's state is wrong: {}. It {}, and stops if this happens again within a day. Test "
                     "the machine's memory",
-                    divergence_->reason,
-                    *remedy == host::Remedy::reload ? "reloads the state from its disk" : "resyncs from the leader"));
+                    divergence->reason,
+                    remedy == host::Remedy::reload ? "reloads the state from its disk" : "resyncs from the leader"));
   }
-}
-
-const std::optional<Error>& Loop::disk_failure() {
-  return peers_ && peers_->failed() && !storage_.log().failed() ? peers_->failed() : storage_.failure();
-}
-
-ExitCode Loop::exit_code() {
-  if (const std::optional<Error>& failure = disk_failure()) {
+  if (const std::optional<Error>& failure = member_.disk_failure()) {
     log_error(fmt::format("stopping: cannot write the {}, so its contents on disk are uncertain; check the disk. {}",
                           storage_.log().failed() ? "log" : "snapshot", failure->message));
     return ExitCode::disk_failed;
   }
-  if (divergence_ && remedy_ == host::Remedy::stop) {
+  if (divergence && remedy == host::Remedy::stop) {
     log_error(
         fmt::format("stopping: this server's state has diverged from the cluster's: {}. Keep {} for analysis (quorate "
                     "rescue can read it), and start this server with an empty data directory",
-                    divergence_->reason, config_.data_directory));
+                    divergence->reason, config_.data_directory));
     return ExitCode::diverged;
   }
   return ExitCode::stopped;

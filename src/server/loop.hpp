@@ -1,11 +1,8 @@
 #pragma once
 
-// The main loop of a server. It waits for events, decides the order of the steps within a turn, and decides when and
-// how the server stops. It is the only thread that touches the replica, the log and the peers.
-//
-// The order of a turn carries the replica's guarantees: session activity reaches the replica before it looks for
-// expired sessions, its output reaches the log before anything is sent, and it learns that an entry is
-// durable only after the flush.
+// Loop is the main loop of a server. It waits for events, and runs a host::Member whose application is ZooKeeper: the
+// clients, the tree, the history and the admin interfaces. It is the only thread that touches the replica, the log and
+// the peers.
 
 #include <atomic>
 #include <cstddef>
@@ -15,8 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "host/peers/peer_service.hpp"
-#include "host/startup/divergence_mark.hpp"
+#include "host/member/member.hpp"
+#include "host/posix/last_words.hpp"
+#include "host/posix/socket_transport.hpp"
 #include "net/listener.hpp"
 #include "net/poller.hpp"
 #include "replica/members/full_disk_eviction.hpp"
@@ -34,13 +32,13 @@
 
 namespace quorate::server {
 
-class Loop {
+class Loop final : private host::MemberApplication {
  public:
   // `peers` are the listeners for the other servers, and empty on a standalone server. `signals` may be null.
   Loop(const Config& config, OpenedData data, std::vector<net::Listener> clients, SecurePort secure,
        std::vector<net::Listener> peers, Signals* signals, std::size_t descriptors_max);
   // The disk's threads end first, because their last reports may refer to any member.
-  ~Loop();
+  ~Loop() override;
 
   // Serves until a stop is requested, the disk fails or the server has to start again. `link` is attached meanwhile.
   ExitCode run(LoopLink& link);
@@ -49,7 +47,7 @@ class Loop {
   [[nodiscard]] const std::vector<net::Listener>& listeners() const { return clients_.door().listeners(); }
   [[nodiscard]] Index applied() const { return replica_.applied(); }
   // What has to follow after run() has returned; see Server.
-  [[nodiscard]] Sequel sequel() const;
+  [[nodiscard]] Sequel sequel() const { return stop_asked_ ? Sequel::none : member_.sequel(); }
 
  private:
   // Startup.
@@ -58,42 +56,49 @@ class Loop {
   void announce_service();
   [[nodiscard]] LoopView view();
 
-  // A turn.
-  void turn();
-  void wait();
+  // Waiting for events.
+  [[nodiscard]] bool is_over();
+  [[nodiscard]] host::Member::Wakeup wait();
   [[nodiscard]] bool was_woken_by_work() const;
-  [[nodiscard]] MonoTime deadline() const;
   void dispatch();
+
+  // The application's part of a turn.
+  [[nodiscard]] bool has_work() const override;
+  [[nodiscard]] MonoTime deadline(MonoTime now) const override;
+  void take_requests(MonoTime now) override;
   void take_front_output(std::uint32_t front, replica::FrontOutput& output);
   void transfer_leadership(std::optional<NodeId> leader);
-  void pump();
+  void on_output(const node::Output& output, MonoTime now) override;
   void ask_barrier(std::uint32_t front, const replica::ReadBarrier& barrier);
   void end_barrier(std::uint64_t id, bool has_passed);
-  void apply();
-  bool apply_under_lock();
-  bool apply_entries();
-  void end_turn();
-  void tick();
+  bool apply(std::int64_t budget_ms) override;
+  bool apply_under_lock(std::int64_t budget_ms);
+  bool apply_entries(std::int64_t budget_ms);
+  [[nodiscard]] bool wants_snapshot(MonoTime now) override { return storage_.snapshot_order().step(now); }
+  void deliver(MonoTime until) override;
+  void end_turn(MonoTime now) override;
+  void tick(MonoTime now) override;
 
   // Shutdown.
-  [[nodiscard]] bool is_over();
-  void finish();
-  void record_divergence();
-  [[nodiscard]] const std::optional<Error>& disk_failure();
-  [[nodiscard]] ExitCode exit_code();
+  void on_handover(NodeId successor, host::HandoverCause cause) override { cluster_.explain_handover(successor, cause); }
+  void finish() override;
+  void abort() override { clients_.loops().stop(); }
+  [[nodiscard]] ExitCode report_end() const;
 
   const Config config_;
   net::Poller poller_;
   Inbox inbox_;
   Signals* signals_;
   std::atomic<bool> stop_asked_{false};
-  MonoTime now_{};  // When the current turn began.
+  MonoTime now_{};  // The time of the current turn.
 
   replica::Replica replica_;
   host::LastWords last_words_{replica_.core()};
   ClientService clients_;
   ServerStorage storage_;
-  std::unique_ptr<host::PeerService> peers_;  // Null on a standalone server.
+  std::unique_ptr<host::SocketTransport> transport_;  // It is null on a standalone server.
+  host::Member member_;
+  host::PeerService* const peers_ = member_.peers();  // So is this.
   replica::FullDiskEviction eviction_;
   DegradationControl degradation_;
   ServiceLog service_log_;
@@ -103,12 +108,7 @@ class Loop {
 
   const bool was_forming_ = replica_.node().is_forming();
   bool has_trimmed_ = false;  // The memory that the start needed has been returned to the system.
-  MonoTime next_tick_{};
-  MonoTime idle_from_{};    // The server counts as idle from then on, unless more than heartbeats arrive.
   bool work_left_ = false;  // The next turn must not wait.
-  std::optional<node::Divergence> divergence_;
-  host::Remedy remedy_ = host::Remedy::stop;
-  node::Output output_;
   std::vector<net::Ready> ready_;
   std::vector<Task> tasks_;
 };

@@ -17,7 +17,7 @@
 #include "cli/migrate/cluster_admin.hpp"
 #include "cli/migrate/commands.hpp"
 #include "cli/migrate/forwarder.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "migrate/io/zookeeper_host.hpp"
 #include "net/clock.hpp"
 #include "server/config/config.hpp"

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "cli/input/input_file.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "net/descriptor.hpp"
 
 namespace quorate::cli::up {

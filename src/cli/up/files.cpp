@@ -7,7 +7,7 @@
 #include <iterator>
 
 #include "cli/input/input_file.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "storage/posix_disk.hpp"
 #include "storage/whole_file.hpp"
 

@@ -9,7 +9,7 @@
 
 #include "cli/connect/progress.hpp"
 #include "cli/connect/terminal.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "replica/front/auth/digest.hpp"
 
 namespace quorate::cli::znodes {

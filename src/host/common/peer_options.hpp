@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/bytes.hpp"
+#include "formats/feature_level.hpp"
 #include "host/common/cluster_options.hpp"
 #include "host/common/logger.hpp"
 #include "paxos/founding.hpp"
@@ -31,6 +32,7 @@ struct PeerOptions {
   bool reconfig_enabled = false;                      // These three are those of node::MembershipSettings.
   bool has_acl_schemes = false;
   bool has_keeper_extensions = false;
+  std::uint32_t supported_level = formats::known_feature_level();  // The simulator lowers it to run an older release.
   std::function<std::uint64_t()> random = nullptr;  // Different in every process. It must be set.
   std::function<ImportDecision(const storage::DataDirectory&)> read_import = nullptr;
   Logger logger = {};

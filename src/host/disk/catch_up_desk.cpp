@@ -55,7 +55,7 @@ void CatchUpDesk::obey(node::Output& output) {
 void CatchUpDesk::tick(MonoTime now) {
   now_ = now;
   if (is_refusal_due()) {
-    tools_.node.core().snapshot_failed(refusal_->id);
+    tools_.node.mutable_core().snapshot_failed(refusal_->id);
     refusal_.reset();
   }
   const bool is_wanted = std::ranges::any_of(tools_.node.core().peers(), [](const raft::Progress& peer) {
@@ -80,19 +80,19 @@ void CatchUpDesk::read_log(const raft::LogRead& wanted) {
                                    .entries_max = log_part_entries};
   std::optional<storage::Wal::Read> read = tools_.wal.take_read(wanted.bound, wanted.up_to, limits);
   if (!read) {
-    tools_.node.core().log_unavailable(wanted.peer);
+    tools_.node.mutable_core().log_unavailable(wanted.peer);
     return;
   }
   environment_.run_on(DiskThread::catch_up, [this, peer = wanted.peer, read = std::move(*read)]() mutable {
     Result<void> done = read.run();
     environment_.run_on_loop([this, peer, read = std::move(read), done = std::move(done)]() mutable {
       if (done) {
-        tools_.node.core().log_read(peer, read.before(), read.take_entries());
+        tools_.node.mutable_core().log_read(peer, read.before(), read.take_entries());
       } else {
         options_.logger.error(fmt::format("cannot read the log for server {}, so it gets a snapshot instead: {}",
                                           raw(peer), done.error().message));
         unreadable_ = tools_.node.applied();
-        tools_.node.core().log_unavailable(peer);
+        tools_.node.mutable_core().log_unavailable(peer);
       }
       tools_.wal.finish(std::move(read));
     });
@@ -107,7 +107,7 @@ void CatchUpDesk::read_snapshot(const raft::SnapshotRead& wanted) {
     auto part = sender_.read(wanted, options_.snapshot_part_bytes);
     environment_.run_on_loop([this, peer = wanted.peer, part = std::move(part)]() mutable {
       if (part && *part) {
-        tools_.node.core().snapshot_chunk(peer, std::move(**part));
+        tools_.node.mutable_core().snapshot_chunk(peer, std::move(**part));
         return;
       }
       if (!wants_snapshot()) {
@@ -115,7 +115,7 @@ void CatchUpDesk::read_snapshot(const raft::SnapshotRead& wanted) {
                                           raw(peer), part ? "no snapshot exists" : part.error().message));
         unreadable_ = tools_.node.applied();
       }
-      tools_.node.core().snapshot_unavailable(peer);
+      tools_.node.mutable_core().snapshot_unavailable(peer);
     });
   });
 }
@@ -134,7 +134,7 @@ void CatchUpDesk::write_snapshot(raft::SnapshotWrite&& part) {
 
 void CatchUpDesk::wrote(const raft::SnapshotId& id, const Result<std::uint64_t>& stored) {
   if (stored) {
-    tools_.node.core().snapshot_stored(id, *stored);
+    tools_.node.mutable_core().snapshot_stored(id, *stored);
   } else if (stored.error().code == ErrorCode::invalid || storage::is_environmental(stored.error())) {
     if (!refusal_ || refusal_->id != id) {  // The parts that were queued behind a failed one fail too.
       put_off(id, stored.error(), false);
@@ -170,7 +170,7 @@ void CatchUpDesk::give_up(const raft::SnapshotId& id, const Error& error) {
   environment_.on_snapshot_refused(error);
   options_.logger.warning(fmt::format("cannot accept the leader's snapshot at index {}; the leader will resend it: {}",
                                       raw(id.point.index), error.message));
-  tools_.node.core().snapshot_failed(id);
+  tools_.node.mutable_core().snapshot_failed(id);
 }
 
 void CatchUpDesk::verify(const raft::SnapshotId& id) {

@@ -60,7 +60,7 @@ void StorageService::release_segments() {
 
 void StorageService::end_turn(bool is_idle) {
   node_.disk().set_disk_space(log_.space(), wal_->room());
-  node_.core().set_overwrites_fail(wal_->overwrites_fail());
+  node_.mutable_core().set_overwrites_fail(wal_->overwrites_fail());
   if (!node_.core().is_in_doubt()) {
     wal_->end_doubt();
   }

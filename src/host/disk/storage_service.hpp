@@ -55,6 +55,7 @@ class StorageService {
   [[nodiscard]] const RepairStats& repairs() const { return repairs_; }
   [[nodiscard]] storage::DataDirectory& directory() { return *directory_; }
   [[nodiscard]] LogWriter& log() { return log_; }
+  [[nodiscard]] const LogWriter& log() const { return log_; }
   [[nodiscard]] Snapshotter& snapshotter() { return snapshotter_; }
   [[nodiscard]] LossWatch& loss() { return loss_watch_; }
   [[nodiscard]] const LossWatch& loss() const { return loss_watch_; }

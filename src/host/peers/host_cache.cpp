@@ -20,10 +20,10 @@ std::optional<std::vector<std::string>> HostCache::addresses_of(const std::strin
   Entry& entry = place->second;
   entry.used = now;
   if (is_new || (!entry.lookup && now >= after_ms(entry.started, host_refresh_ms))) {
-    entry.lookup.emplace(host, 0, nullptr, resolve_);
+    entry.lookup = transport_.look_up(host, 0);
     entry.started = now;
   }
-  const net::NameLookup::Addresses* const answer = entry.lookup ? entry.lookup->answer() : nullptr;
+  const Lookup::Addresses* const answer = entry.lookup ? entry.lookup->answer() : nullptr;
   if (answer != nullptr && *answer) {
     entry.addresses.emplace();
     for (const net::Address& address : **answer) {

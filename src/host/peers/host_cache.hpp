@@ -5,26 +5,26 @@
 // bounded by that of the servers. It runs on one event loop and never blocks.
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "base/ids.hpp"
-#include "net/name_lookup.hpp"
+#include "host/peers/transport.hpp"
 
 namespace quorate::host {
 
 class HostCache {
  public:
-  explicit HostCache(net::NameLookup::Resolve resolve = net::resolve) : resolve_(std::move(resolve)) {}
+  explicit HostCache(Transport& transport) : transport_(transport) {}
 
   // See node::HostLookup. While the name service fails, the last answer stays.
   [[nodiscard]] std::optional<std::vector<std::string>> addresses_of(const std::string& host, MonoTime now);
 
  private:
   struct Entry {
-    std::optional<net::NameLookup> lookup;  // In progress.
+    std::unique_ptr<Lookup> lookup;  // In progress.
     MonoTime started{};                     // Of the latest lookup.
     MonoTime used{};
     std::optional<std::vector<std::string>> addresses;
@@ -32,7 +32,7 @@ class HostCache {
 
   void forget_unused(MonoTime now);
 
-  net::NameLookup::Resolve resolve_;
+  Transport& transport_;
   std::map<std::string, Entry> entries_;
 };
 

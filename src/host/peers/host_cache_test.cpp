@@ -6,6 +6,7 @@
 #include <memory>
 #include <thread>
 
+#include "host/posix/socket_transport.hpp"
 #include "net/clock.hpp"
 
 namespace quorate::host {
@@ -22,7 +23,9 @@ bool comes_to_answer(HostCache& cache, MonoTime now, const HostTexts& expected) 
 }
 
 TEST(HostCache, gives_addresses_one_spelling_without_a_lookup) {
-  HostCache cache;
+  net::Poller poller;
+  SocketTransport transport(poller, {});
+  HostCache cache(transport);
   EXPECT_EQ(cache.addresses_of("0:0:0:0:0:0:0:1", MonoTime{}), HostTexts{"::1"});
   EXPECT_EQ(cache.addresses_of("::ffff:10.0.0.1", MonoTime{}), HostTexts{"10.0.0.1"});
 }
@@ -30,10 +33,13 @@ TEST(HostCache, gives_addresses_one_spelling_without_a_lookup) {  // R-808
 TEST(HostCache, waits_for_a_limited_time_and_follows_a_name_that_moves) {
   std::promise<void> release;
   const auto lookups = std::make_shared<std::atomic<int>>(0);
-  HostCache cache([lookups, released = release.get_future().share()](std::string_view /*host*/, std::uint16_t port) {
+  const auto resolve = [lookups, released = release.get_future().share()](std::string_view /*host*/, std::uint16_t port) {
     released.wait();
     return net::NameLookup::Addresses({*net::parse_address("10.0.0." + std::to_string(++*lookups), port)});
-  });
+  };
+  net::Poller poller;
+  SocketTransport transport(poller, {}, {}, resolve);
+  HostCache cache(transport);
   const MonoTime start{};
   EXPECT_EQ(cache.addresses_of("zk1", start), std::nullopt);
   EXPECT_EQ(cache.addresses_of("zk1", after_ms(start, 3000)), HostTexts{});

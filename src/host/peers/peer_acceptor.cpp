@@ -2,10 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/ensure.hpp"
 #include "formats/server_line.hpp"
-#include "host/peers/loop_tags.hpp"
-#include "net/tls/session.hpp"
 
 namespace quorate::host {
 
@@ -17,64 +14,38 @@ constexpr std::size_t stranger_lanes_max = 32;  // Inbound bootstrap lanes, beyo
 
 }  // namespace
 
-PeerAcceptor::PeerAcceptor(const PeerPortConfig& config, const PeerClock& clock, net::Poller& poller, PeerTable& table,
-                           PeerPortStats& stats, std::vector<net::Listener> listeners)
-    : config_(config), clock_(clock), poller_(poller), table_(table), stats_(stats), listeners_(std::move(listeners)) {
-  for (std::size_t position = 0; position < listeners_.size(); ++position) {
-    const net::Tag tag = make_tag(TagKind::peer_listener, static_cast<std::uint32_t>(position));
-    ensure(poller_.add(listeners_[position].number(), net::Interest::input_level, tag).has_value(),
-           "listeners are watched before clients can exhaust anything");
-  }
-}
-
-std::vector<net::Listener> PeerAcceptor::take_listeners() {
-  for (const net::Listener& listener : listeners_) {
-    poller_.remove(listener.number());
-  }
-  return std::exchange(listeners_, {});
-}
-
-void PeerAcceptor::accept(std::size_t position) {
-  for (int count = 0; position < listeners_.size() && count < peer_accepts_per_turn; ++count) {
-    net::Listener::Accepted accepted;
-    const net::Listener::Outcome outcome = listeners_[position].accept(accepted);
-    if (outcome == net::Listener::Outcome::refused) {
+void PeerAcceptor::accept(std::uint32_t listener) {
+  for (int count = 0; count < peer_accepts_per_turn; ++count) {
+    Transport::Accepted accepted = transport_.accept(listener);
+    if (accepted.was_refused) {
       table_.warn(NodeId{}, false, "refused a connection to the peer port: out of file descriptors; raise ulimit -n");
       continue;
     }
-    if (outcome == net::Listener::Outcome::exhausted) {
-      watch_listeners(net::Interest::input_edge);  // Otherwise the loop would spin until the next tick.
+    if (accepted.is_exhausted) {
+      transport_.pause_listeners(true);  // Otherwise the loop would spin until the next tick.
       is_paused_ = true;
     }
-    if (outcome != net::Listener::Outcome::accepted) {
+    if (accepted.connection == nullptr) {
       return;
     }
     limit_pending_links();
-    const bool is_protected = config_.security != nullptr;
-    Link* const link = table_.add_link(std::move(accepted.stream), false,
-                                       is_protected ? net::Interest::input_or_output : net::Interest::input_edge);
+    const bool is_protected = transport_.handshake_ways() > 0;
+    Link* const link = table_.add_link(std::move(accepted.connection), /*is_outbound=*/false, is_protected);
     if (link == nullptr) {
       continue;
     }
-    link->address = accepted.peer;
+    link->address = accepted.source;
     link->deadline = after_ms(clock_.now, peer_handshake_timeout_ms);
     if (is_protected) {
       link->stage = PeerTable::Stage::securing;
-      link->handshake = config_.security->accept(handshake_limit_, accepted.peer);
+      link->handshake = transport_.handshake_inbound(accepted.source);
     }
   }
 }
 
 void PeerAcceptor::tick() {
   if (std::exchange(is_paused_, false)) {
-    watch_listeners(net::Interest::input_level);
-  }
-}
-
-void PeerAcceptor::watch_listeners(net::Interest interest) {
-  for (std::size_t position = 0; position < listeners_.size(); ++position) {
-    poller_.change(listeners_[position].number(), interest,
-                   make_tag(TagKind::peer_listener, static_cast<std::uint32_t>(position)));
+    transport_.pause_listeners(false);
   }
 }
 
@@ -105,8 +76,8 @@ void PeerAcceptor::refuse(Link& link, std::string_view why) {
 // S-302: a certificate must be valid for the host of the server that its holder claims to be. Names are never looked up
 // in reverse.
 Result<void> PeerAcceptor::check_certificate(const Link& link, NodeId claimed) const {
-  const net::Stream& stream = link.pipe.stream();
-  if (!stream.is_encrypted() || !config_.security->verifies_client_host() || !net::tls::established(stream).subject) {
+  const Connection& connection = link.pipe.connection();
+  if (!connection.must_verify_host()) {
     return {};
   }
   const std::string source = link.address.host();
@@ -114,8 +85,8 @@ Result<void> PeerAcceptor::check_certificate(const Link& link, NodeId claimed) c
     const bool may_be_source =
         formats::is_wildcard(neighbour.peer.host) ||
         std::ranges::find(neighbour.addresses, source, &net::Address::host) != neighbour.addresses.end();
-    return !neighbour.peer.host.empty() && (net::tls::peer_matches_host(stream, neighbour.peer.host) ||
-                                            (may_be_source && net::tls::peer_matches_host(stream, source)));
+    return !neighbour.peer.host.empty() && (connection.is_certified_for(neighbour.peer.host) ||
+                                            (may_be_source && connection.is_certified_for(source)));
   };
   const PeerTable::Neighbour* const known = table_.find(claimed);
   if (known != nullptr && !known->peer.host.empty()) {
@@ -179,7 +150,7 @@ bool PeerAcceptor::read_hello(Link& link) {
   }
   if (!greeting) {
     constexpr char tls_handshake_record = 0x16;
-    const bool is_tls = link.pipe.greeting().front() == tls_handshake_record && !link.pipe.stream().is_encrypted();
+    const bool is_tls = link.pipe.greeting().front() == tls_handshake_record && !link.pipe.connection().is_encrypted();
     refuse(link, is_tls ? "it uses TLS, but this server has neither clusterSecretFile nor sslQuorum"
                         : greeting.error().message);
     return false;
@@ -193,7 +164,7 @@ bool PeerAcceptor::read_hello(Link& link) {
   formats::encode_hello_answer(
       link.pipe.outgoing(),
       formats::HelloAnswer{
-          .versions = formats::known_versions, .sender = config_.self, .verdict = verdict, .origin = config_.origin});
+          .versions = formats::known_versions, .feature_level = config_.supported_level, .sender = config_.self, .verdict = verdict, .origin = config_.origin});
   if (verdict != formats::Verdict::welcome) {
     ++stats_.refused;
     // Connections of one process often arrive out of order when a partition heals, which deserves no warning.

@@ -1,8 +1,6 @@
 #pragma once
 
 #include "host/peers/peer_table.hpp"
-#include "net/listener.hpp"
-#include "net/tls/handshake_limit.hpp"
 
 namespace quorate::host {
 
@@ -14,14 +12,14 @@ class PeerAcceptor {
  public:
   using Link = PeerTable::Link;
 
-  // `poller` reports the listeners with the tag `peer_listener` and their position.
-  PeerAcceptor(const PeerPortConfig& config, const PeerClock& clock, net::Poller& poller, PeerTable& table,
-               PeerPortStats& stats, std::vector<net::Listener> listeners);
+  PeerAcceptor(const PeerPortConfig& config, const PeerClock& clock, Transport& transport, PeerTable& table,
+               PeerPortStats& stats)
+      : config_(config), clock_(clock), transport_(transport), table_(table), stats_(stats) {}
 
   // Sets the removed incarnations whose ids a membership change asks for. Their refusal says so.
   void set_wanted(paxos::Seats seats) { wanted_ = std::move(seats); }
-  // Accepts a bounded number of connections from the listener at `position`.
-  void accept(std::size_t position);
+  // Accepts a bounded number of connections from the listener with this number.
+  void accept(std::uint32_t listener);
   // Resumes accepting if the system had run out of memory for connections.
   void tick();
   // Answers the hello if the link's input holds all of it. Returns false if it has closed the link.
@@ -29,23 +27,16 @@ class PeerAcceptor {
   // Closes, counts and logs a link that has not been admitted.
   void refuse(Link& link, std::string_view why);
 
-  [[nodiscard]] const std::vector<net::Listener>& listeners() const { return listeners_; }
-  // Stops accepting. New connections wait in the listeners' backlog.
-  [[nodiscard]] std::vector<net::Listener> take_listeners();
-
  private:
-  void watch_listeners(net::Interest interest);
   void limit_pending_links();
   [[nodiscard]] Result<void> check_certificate(const Link& link, NodeId claimed) const;
   [[nodiscard]] formats::Verdict admit(const formats::Hello& hello);
 
   const PeerPortConfig& config_;
   const PeerClock& clock_;
-  net::Poller& poller_;
+  Transport& transport_;
   PeerTable& table_;
   PeerPortStats& stats_;
-  std::vector<net::Listener> listeners_;
-  net::tls::HandshakeLimit handshake_limit_{10};
   paxos::Seats wanted_;
   bool is_paused_ = false;
 };

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "base/ensure.hpp"
-#include "host/peers/loop_tags.hpp"
 
 namespace quorate::host {
 
@@ -17,16 +15,14 @@ constexpr std::int64_t lookup_reuse_ms = 1000;    // Attempts this close togethe
 }  // namespace
 
 // Connection numbers start from the clock, so that they keep rising when a process replaces its port.
-PeerDialer::PeerDialer(const PeerPortConfig& config, PeerClock& clock, net::Poller& poller, PeerTable& table,
+PeerDialer::PeerDialer(const PeerPortConfig& config, PeerClock& clock, Transport& transport, PeerTable& table,
                        PeerPortStats& stats)
     : config_(config),
       clock_(clock),
+      transport_(transport),
       table_(table),
       stats_(stats),
-      last_connection_(static_cast<std::uint64_t>(raw(clock.now))) {
-  ensure(poller.add(lookup_waker_->number(), net::Interest::input_level, make_tag(TagKind::peer_names)).has_value(),
-         "answers are watched before clients can exhaust anything");
-}
+      last_connection_(static_cast<std::uint64_t>(raw(clock.now))) {}
 
 bool PeerDialer::needs_link(const Neighbour& neighbour, formats::Lane lane) const {
   if (neighbour.peer.host.empty() || neighbour.outbound[lane] != nullptr) {
@@ -59,13 +55,13 @@ void PeerDialer::dial(Neighbour& neighbour, formats::Lane lane) {
   if (!address) {
     return;
   }
-  Result<net::Stream> stream = net::Stream::connect(*address);
-  if (!stream) {
-    on_connect_failed(neighbour, lane, *address, stream.error());
+  Result<std::unique_ptr<Connection>> connection = transport_.connect(*address);
+  if (!connection) {
+    on_connect_failed(neighbour, lane, *address, connection.error());
     redial.back_off(clock_);
     return;
   }
-  Link* const link = table_.add_link(std::move(*stream), true, net::Interest::input_or_output);
+  Link* const link = table_.add_link(std::move(*connection), /*is_outbound=*/true, /*watches_output=*/true);
   if (link == nullptr) {
     redial.back_off(clock_, Redial::backoff_ms_max);
     return;
@@ -108,7 +104,7 @@ std::optional<net::Address> PeerDialer::next_address(Neighbour& neighbour, Redia
 
 void PeerDialer::start_lookup(Neighbour& neighbour) {
   if (!neighbour.lookup) {
-    neighbour.lookup.emplace(neighbour.peer.host, neighbour.peer.port, lookup_waker_, config_.resolve);
+    neighbour.lookup = transport_.look_up(neighbour.peer.host, neighbour.peer.port);
     neighbour.lookup_host = neighbour.peer.host;
     neighbour.lookup_started = clock_.now;
   }
@@ -128,7 +124,6 @@ void PeerDialer::redial_now(NodeId peer) {
 }
 
 void PeerDialer::on_lookups_finished() {
-  lookup_waker_->drain();
   for (auto& [id, neighbour] : table_.neighbours()) {
     if (!neighbour.lookup || neighbour.lookup->answer() == nullptr) {
       continue;
@@ -143,7 +138,7 @@ void PeerDialer::on_lookups_finished() {
   }
 }
 
-void PeerDialer::use_addresses(Neighbour& neighbour, const net::NameLookup::Addresses& addresses) {
+void PeerDialer::use_addresses(Neighbour& neighbour, const Lookup::Addresses& addresses) {
   const NodeId id = neighbour.peer.id;
   if (!addresses) {
     table_.warn(id, true,
@@ -185,12 +180,7 @@ void PeerDialer::on_connect_failed(Neighbour& neighbour, formats::Lane lane, con
 
 bool PeerDialer::finish_connect(Link& link) {
   Neighbour& neighbour = *table_.find(link.peer);
-  const net::Stream& stream = link.pipe.stream();
-  Result<void> outcome = stream.connect_outcome();
-  // A TCP self-connection: nothing listens there, and the kernel chose the destination port as the source port.
-  if (outcome && stream.local_address() == stream.peer_address()) {
-    outcome = failure(ErrorCode::refused, "connection refused");
-  }
+  const Result<void> outcome = link.pipe.connection().connect_outcome();
   if (!outcome) {
     const formats::Lane lane = link.lane;
     const net::Address address = link.address;
@@ -199,11 +189,11 @@ bool PeerDialer::finish_connect(Link& link) {
     return false;
   }
   link.deadline = after_ms(clock_.now, peer_handshake_timeout_ms);
-  if (config_.security == nullptr) {
+  if (transport_.handshake_ways() == 0) {
     return true;
   }
   link.stage = PeerTable::Stage::securing;
-  link.handshake = config_.security->connect(neighbour.redial[link.lane].way, neighbour.peer.host, link.address);
+  link.handshake = transport_.handshake_outbound(neighbour.redial[link.lane].way, neighbour.peer.host, link.address);
   table_.want_read(link);
   return false;
 }
@@ -216,7 +206,7 @@ void PeerDialer::fail_handshake(Link& link, std::string_view why) {
   if (redial.way == 0) {
     table_.warn_cannot_connect(link.peer, link.address, why);
   }
-  redial.way = (redial.way + 1) % config_.security->outbound_ways();
+  redial.way = (redial.way + 1) % transport_.handshake_ways();
   if (redial.way == 0 && link.lane == formats::Lane::founding) {
     neighbour.waiting.clear();
   }
@@ -225,6 +215,7 @@ void PeerDialer::fail_handshake(Link& link, std::string_view why) {
 
 void PeerDialer::send_hello(Link& link) {
   formats::encode_hello(link.pipe.outgoing(), formats::Hello{.versions = formats::known_versions,
+ .feature_level = config_.supported_level,
                                                              .sender = config_.self,
                                                              .receiver = link.peer,
                                                              .lane = link.lane,
@@ -249,8 +240,8 @@ bool PeerDialer::read_answer(Link& link) {
     verdict = table_.check_restart(answer.sender, link.lane, answer.origin);
   }
   if (verdict == formats::Verdict::welcome) {
-    if (link.lane == formats::Lane::control && config_.security != nullptr && config_.security->outbound_ways() > 1 &&
-        !link.pipe.stream().is_encrypted()) {
+    if (link.lane == formats::Lane::control && transport_.handshake_ways() > 1 &&
+        !link.pipe.connection().is_encrypted()) {
       config_.logger.warning(fmt::format(
           "server {} did not accept the cluster secret, so the connection is plaintext (portUnification=true)",
           raw(link.peer)));

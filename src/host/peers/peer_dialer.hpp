@@ -20,8 +20,7 @@ class PeerDialer {
     bool is_copy = false;
   };
 
-  // Finished DNS lookups are reported by `poller` with the tag `peer_names`.
-  PeerDialer(const PeerPortConfig& config, PeerClock& clock, net::Poller& poller, PeerTable& table,
+  PeerDialer(const PeerPortConfig& config, PeerClock& clock, Transport& transport, PeerTable& table,
              PeerPortStats& stats);
 
   // While set, control lanes are also dialed to peers that are not members.
@@ -49,15 +48,15 @@ class PeerDialer {
   void dial(Neighbour& neighbour, formats::Lane lane);
   [[nodiscard]] std::optional<net::Address> next_address(Neighbour& neighbour, Redial& redial);
   void start_lookup(Neighbour& neighbour);
-  void use_addresses(Neighbour& neighbour, const net::NameLookup::Addresses& addresses);
+  void use_addresses(Neighbour& neighbour, const Lookup::Addresses& addresses);
   void on_connect_failed(Neighbour& neighbour, formats::Lane lane, const net::Address& address, const Error& error);
   void give_up(Link& link, std::string_view why);
 
   const PeerPortConfig& config_;
   PeerClock& clock_;
+  Transport& transport_;
   PeerTable& table_;
   PeerPortStats& stats_;
-  std::shared_ptr<net::Waker> lookup_waker_ = std::make_shared<net::Waker>();
   std::uint64_t last_connection_;
   bool is_probing_ = false;
   Refusals refusals_;

@@ -20,7 +20,7 @@ void PeerLink::begin_frames(std::size_t greeting_bytes, formats::Lane lane, std:
   ensure(!reader_ && greeting_bytes <= greeting_.size(), "frames begin once, behind a greeting");
   reader_.emplace(lane, connection);
   counter_.connection = connection;
-  // Who has answered may go on at once.
+  // The other side may have sent frames directly after its greeting.
   const ByteView early = ByteView(greeting_).substr(greeting_bytes);
   std::ranges::copy(early, reader_->room(early.size()).begin());
   reader_->received(early.size());
@@ -31,18 +31,18 @@ net::Transfer PeerLink::receive() {
   if (reader_) {
     std::span<char> room = reader_->room(read_bytes_min);
     room = room.first(std::min(room.size(), read_bytes_max));
-    net::Transfer got = stream_.read(room);
+    net::Transfer got = connection_->read(room);
     // Under TLS one read brings less than a turn's share.
-    for (std::size_t last = got.bytes; stream_.is_encrypted() && last > 0 && !got.blocked && got.bytes < room.size();) {
+    for (std::size_t last = got.bytes; connection_->is_encrypted() && last > 0 && !got.blocked && got.bytes < room.size();) {
       const std::size_t before = got.bytes;
-      got = stream_.read(room.subspan(before));
+      got = connection_->read(room.subspan(before));
       last = std::exchange(got.bytes, before + got.bytes);
     }
     reader_->received(got.bytes);
     return got;
   }
   std::array<char, formats::hello_bytes_max> bytes;
-  const net::Transfer got = stream_.read(bytes);
+  const net::Transfer got = connection_->read(bytes);
   greeting_.append(bytes.data(), got.bytes);
   return got;
 }
@@ -52,7 +52,7 @@ Result<std::optional<formats::Frame>> PeerLink::next_frame() {
 }
 
 net::Transfer PeerLink::flush() {
-  const net::Transfer done = stream_.send(ByteView(outgoing_).substr(sent_));
+  const net::Transfer done = connection_->send(ByteView(outgoing_).substr(sent_));
   sent_ += done.bytes;
   left_bytes_ += done.bytes;
   if (sent_ == outgoing_.size()) {

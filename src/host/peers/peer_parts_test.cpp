@@ -11,9 +11,10 @@ struct PortParts {
   PeerPortConfig config{.self = identity_of(1)};
   PeerClock clock{.now = MonoTime{1'000'000}};
   net::Poller poller;
+  SocketTransport transport{poller, {}};
   PeerInbox inbox;
   PeerPortStats stats;
-  PeerTable table{config, clock, poller, inbox};
+  PeerTable table{config, clock, transport, inbox};
   net::Listener remote = any_listener();  // Where server 2 is listed. It never answers.
 
   PortParts() {
@@ -26,7 +27,7 @@ struct PortParts {
 
   PeerTable::Link& open_inbound(const formats::PeerIdentity& other, formats::Lane lane) {
     PeerTable::Link& link =
-        *table.add_link(std::move(*net::Stream::connect(remote.address())), false, net::Interest::input_edge);
+        *table.add_link(std::move(*transport.connect(remote.address())), false, false);
     link.peer = other.server;
     link.lane = lane;
     table.open(link, 0, other, 1, formats::known_versions);
@@ -74,7 +75,7 @@ TEST(peer_table, a_later_start_closes_the_old_links_and_discards_their_messages)
 
 TEST(peer_dialer, dials_each_lane_once_and_doubles_the_backoff_up_to_a_second) {
   PortParts parts;
-  PeerDialer dialer(parts.config, parts.clock, parts.poller, parts.table, parts.stats);
+  PeerDialer dialer(parts.config, parts.clock, parts.transport, parts.table, parts.stats);
   dialer.dial_due(parts.neighbour());
   dialer.dial_due(parts.neighbour());
   EXPECT_EQ(parts.table.links().size(), 2U);
@@ -94,11 +95,13 @@ TEST(peer_acceptor, evicts_the_oldest_pending_link_beyond_the_limit) {  // R-801
   PortParts parts;
   std::vector<net::Listener> listeners;
   listeners.push_back(any_listener());
-  PeerAcceptor acceptor(parts.config, parts.clock, parts.poller, parts.table, parts.stats, std::move(listeners));
+  const net::Address address = listeners.front().address();
+  SocketTransport transport(parts.poller, std::move(listeners));
+  PeerAcceptor acceptor(parts.config, parts.clock, transport, parts.table, parts.stats);
   std::vector<net::Stream> clients;
   clients.reserve(33);
   for (int count = 0; count < 33; ++count) {
-    clients.push_back(std::move(*net::Stream::connect(acceptor.listeners().front().address())));
+    clients.push_back(std::move(*net::Stream::connect(address)));
     ASSERT_TRUE(parts.await(TagKind::peer_listener));
     acceptor.accept(0);
   }

@@ -4,9 +4,6 @@
 
 #include "formats/peer/founding_payload.hpp"
 #include "formats/peer/listed_payload.hpp"
-#include "host/peers/loop_tags.hpp"
-#include "net/clock.hpp"
-#include "net/tls/session.hpp"
 
 namespace quorate::host {
 
@@ -37,14 +34,14 @@ std::size_t peer_descriptors(std::size_t peers) {
   return descriptors_of_port + peers * descriptors_per_peer;
 }
 
-PeerPort::PeerPort(PeerPortConfig config, net::Poller& poller, std::vector<net::Listener> listeners)
+PeerPort::PeerPort(PeerPortConfig config, Transport& transport)
     : config_(std::move(config)),
-      poller_(poller),
-      clock_{.now = net::monotonic_now()},
+      transport_(transport),
+      clock_{.now = transport.now()},
       last_turn_(clock_.now),
-      table_(config_, clock_, poller, inbox_),
-      acceptor_(config_, clock_, poller, table_, stats_, std::move(listeners)),
-      dialer_(config_, clock_, poller, table_, stats_) {}
+      table_(config_, clock_, transport, inbox_),
+      acceptor_(config_, clock_, transport, table_, stats_),
+      dialer_(config_, clock_, transport, table_, stats_) {}
 
 void PeerPort::set_peers(std::vector<Peer> peers, paxos::Seats removed, MonoTime now) {
   clock_.now = now;
@@ -60,35 +57,34 @@ void PeerPort::set_listed(std::vector<NodeId> ids) {
   }
 }
 
-void PeerPort::on_ready(const net::Ready& ready, MonoTime now) {
+void PeerPort::on_event(const TransportEvent& event, MonoTime now) {
   clock_.now = now;
-  const std::uint32_t number = slot_of(ready.tag);
-  if (kind_of(ready.tag) == TagKind::peer_listener) {
-    acceptor_.accept(number);
+  if (event.kind == TransportEvent::Kind::listener) {
+    acceptor_.accept(event.number);
     return;
   }
-  if (kind_of(ready.tag) == TagKind::peer_names) {
+  if (event.kind == TransportEvent::Kind::lookup) {
     dialer_.on_lookups_finished();
     return;
   }
-  Link* const link = table_.find_link(number);
+  Link* const link = table_.find_link(event.number);
   if (link == nullptr) {
     return;  // It was closed earlier in this turn.
   }
   if (link->stage == Stage::connecting) {
-    if ((ready.output || ready.hangup) && dialer_.finish_connect(*link)) {
+    if ((event.output || event.hangup) && dialer_.finish_connect(*link)) {
       begin_greeting(*link);
       flush_link(*link);
     }
     return;
   }
-  link->io.hangup = link->io.hangup || ready.hangup;
-  if (ready.input || link->stage == Stage::securing) {
+  link->io.hangup = link->io.hangup || event.hangup;
+  if (event.input || link->stage == Stage::securing) {
     table_.want_read(*link);
   }
-  if (ready.output && link->io.is_blocked) {
+  if (event.output && link->io.is_blocked) {
     link->io.is_blocked = false;
-    poller_.change(link->pipe.stream().number(), net::Interest::input_edge, ready.tag);
+    link->pipe.connection().watch_output(false);
     flush_link(*link);
   }
 }
@@ -129,8 +125,8 @@ void PeerPort::read_link(Link& link) {
     close_undelivered(link);
   } else if (got.ended) {
     // In TLS 1.3 the connecting side learns only now that its certificate was refused.
-    const std::string why = net::tls::failure_of(link.pipe.stream());
-    if (link.is_outbound && link.stage == Stage::greeting && config_.security != nullptr) {
+    const std::string why = link.pipe.connection().encryption_failure();
+    if (link.is_outbound && link.stage == Stage::greeting && transport_.handshake_ways() > 0) {
       dialer_.fail_handshake(link, why.empty() ? "it closed the connection during the handshake; see its log"
                                                : "the TLS handshake failed: " + why);
     } else {
@@ -151,7 +147,7 @@ bool PeerPort::secure_link(Link& link) {
   }
   if (is_done) {
     if (link.handshake->is_waiting()) {
-      clock_.tick_by(net::tls::HandshakeLimit::next_turn(clock_.now));
+      clock_.tick_by(link.handshake->next_attempt(clock_.now));
       table_.warn(
           NodeId{}, false,
           fmt::format("connections from {} to the peer port are delayed, because too many handshakes have failed",
@@ -171,7 +167,7 @@ bool PeerPort::secure_link(Link& link) {
 
 void PeerPort::begin_greeting(Link& link) {
   link.stage = Stage::greeting;
-  poller_.change(link.pipe.stream().number(), net::Interest::input_edge, make_tag(TagKind::peer_link, link.number));
+  link.pipe.connection().watch_output(false);
   if (link.is_outbound) {
     dialer_.send_hello(link);
   }
@@ -338,7 +334,7 @@ void PeerPort::flush() {
 
 void PeerPort::flush_link(Link& link) {
   if (link.io.is_blocked) {
-    return;  // The poller reports when there is room.
+    return;  // The transport reports when there is room.
   }
   const net::Transfer sent = link.pipe.flush();
   if (sent.timed_out) {
@@ -347,8 +343,7 @@ void PeerPort::flush_link(Link& link) {
     table_.close(link, "the peer is gone");
   } else if (sent.blocked) {
     link.io.is_blocked = true;
-    poller_.change(link.pipe.stream().number(), net::Interest::input_or_output,
-                   make_tag(TagKind::peer_link, link.number));
+    link.pipe.connection().watch_output(true);
   } else if (std::exchange(link.io.is_choked, false)) {
     table_.update_connected(*table_.find(link.peer));
   }
@@ -385,7 +380,11 @@ void PeerPort::tick(MonoTime now) {
     Link& link = (place++)->second;  // The checks may close it.
     link.last_input = std::min(after_us(link.last_input, stall_us), now);
     link.deadline = after_us(link.deadline, stall_us);
-    link.stage == Stage::open ? check_open_link(link) : check_pending_link(link);
+    if (link.stage == Stage::open) {
+      check_open_link(link);
+    } else {
+      check_pending_link(link);
+    }
   }
   for (auto& [id, neighbour] : table_.neighbours()) {
     dialer_.dial_due(neighbour);
@@ -410,7 +409,9 @@ void PeerPort::check_open_link(Link& link) {
   // On a slow link the ping may wait behind megabytes, so a peer whose TCP acknowledges data counts as alive.
   if (link.is_pinged && link.lane != formats::Lane::control) {
     const std::uint64_t arrived = link.pipe.arrived_bytes();
-    link.last_input = std::exchange(link.arrived, arrived) < arrived ? clock_.now : link.last_input;
+    if (std::exchange(link.arrived, arrived) < arrived) {
+      link.last_input = clock_.now;
+    }
   }
   const std::int64_t timeout_ms = config_.silence_timeout_ms(link.lane);
   if (link.is_pinged && after_ms(link.last_input, timeout_ms) <= clock_.now) {
@@ -471,7 +472,7 @@ std::uint64_t PeerPort::bytes_queued_for(NodeId peer) const {
   std::uint64_t bytes = 0;
   for (const formats::Lane lane : {formats::Lane::control, formats::Lane::bulk}) {
     if (const Link* const link = neighbour != nullptr ? neighbour->route(lane) : nullptr) {
-      bytes += link->pipe.unsent_bytes() + link->pipe.stream().unacknowledged();
+      bytes += link->pipe.unsent_bytes() + link->pipe.connection().unacknowledged();
     }
   }
   return bytes;

@@ -7,7 +7,7 @@
 
 namespace quorate::host {
 
-// The transport between servers (R-8xx). It reads and writes frames on the links that PeerDialer and PeerAcceptor put
+// Connects this server with its peers (R-8xx). It reads and writes frames on the links that PeerDialer and PeerAcceptor put
 // into the PeerTable, and closes links that fall silent. It runs on one event loop and never blocks.
 //
 // Each server dials every other member twice: a control lane, and a bulk lane so that heartbeats never wait behind
@@ -21,8 +21,8 @@ class PeerPort {
   using FoundingReceived = std::pair<NodeId, paxos::FoundingMessage>;
   using StatusReceived = std::pair<NodeId, Blob>;
 
-  // Starts accepting. The poller must outlive the port; `listeners` may be empty.
-  PeerPort(PeerPortConfig config, net::Poller& poller, std::vector<net::Listener> listeners);
+  // The transport must outlive the port.
+  PeerPort(PeerPortConfig config, Transport& transport);
   PeerPort(const PeerPort&) = delete;
   PeerPort& operator=(const PeerPort&) = delete;
 
@@ -53,8 +53,7 @@ class PeerPort {
 
   // A turn of the event loop calls the functions from here to flush() in this order.
 
-  // Handles a report whose tag is of the kind peer_listener, peer_link or peer_names.
-  void on_ready(const net::Ready& ready, MonoTime now);
+  void on_event(const TransportEvent& event, MonoTime now);
   // Reads a bounded amount from every link that has input, bulk lanes last.
   void read(MonoTime now);
   // Dials, pings and closes what is due. It follows read(), so that unread input is not mistaken for silence.
@@ -111,9 +110,6 @@ class PeerPort {
   // Sets the counts of every peer's traffic to 0.
   void reset_traffic();
   [[nodiscard]] const PeerPortStats& stats() const { return stats_; }
-  [[nodiscard]] const std::vector<net::Listener>& listeners() const { return acceptor_.listeners(); }
-  // Hands the listeners to the port that replaces this one. New connections wait in their backlog meanwhile.
-  [[nodiscard]] std::vector<net::Listener> take_listeners() { return acceptor_.take_listeners(); }
 
  private:
   using Link = PeerTable::Link;
@@ -139,7 +135,7 @@ class PeerPort {
   void check_open_link(Link& link);
 
   PeerPortConfig config_;
-  net::Poller& poller_;
+  Transport& transport_;
   PeerClock clock_;
   MonoTime last_turn_;
   PeerInbox inbox_;

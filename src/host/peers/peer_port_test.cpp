@@ -518,15 +518,14 @@ TEST(peer_port, goes_on_hearing_a_stranger_whose_double_has_gone) {
 TEST(peer_port, resolves_names_without_waiting_for_them) {
   const auto released = std::make_shared<std::promise<void>>();
   const std::shared_future<void> release = released->get_future().share();
-  PeerPortConfig config{.self = identity_of(1)};
-  config.resolve = [release](std::string_view host, std::uint16_t port) -> Result<std::vector<net::Address>> {
+  const auto resolve = [release](std::string_view host, std::uint16_t port) -> Result<std::vector<net::Address>> {
     if (host == "hangs") {
       release.wait();
     }
     return host == "fails" ? failure(ErrorCode::not_found, "no such name")
                            : Result<std::vector<net::Address>>({*net::parse_address("127.0.0.1", port)});
   };
-  PeerNode one(std::move(config));
+  PeerNode one(PeerPortConfig{.self = identity_of(1)}, 0, resolve);
   PeerNode two(identity_of(2));
   PeerNode three(identity_of(3));
   PeerNode four(identity_of(4));
@@ -548,12 +547,11 @@ TEST(peer_port, resolves_names_without_waiting_for_them) {
 // it answered once, and is gone when the peer has to be found again.
 TEST(peer_port, goes_on_with_old_addresses_without_a_name_service) {
   const auto is_gone = std::make_shared<std::atomic<bool>>(false);
-  PeerPortConfig config{.self = identity_of(1)};
-  config.resolve = [is_gone](std::string_view, std::uint16_t port) -> Result<std::vector<net::Address>> {
+  const auto resolve = [is_gone](std::string_view, std::uint16_t port) -> Result<std::vector<net::Address>> {
     return *is_gone ? failure(ErrorCode::not_found, "no such name")
                     : Result<std::vector<net::Address>>({*net::parse_address("127.0.0.1", port)});
   };
-  PeerNode one(std::move(config));
+  PeerNode one(PeerPortConfig{.self = identity_of(1)}, 0, resolve);
   Peer unreachable = one.as_peer();
   unreachable.host.clear();  // So that only the one side connects.
   std::uint16_t port = 0;

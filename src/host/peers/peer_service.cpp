@@ -8,7 +8,6 @@
 
 #include "host/peers/host_cache.hpp"
 #include "host/startup/cluster_record.hpp"
-#include "net/clock.hpp"
 #include "node/members/relocation.hpp"
 
 namespace quorate::host {
@@ -36,14 +35,14 @@ paxos::FoundingState member_of(const paxos::Cluster& cluster) {
   return state;
 }
 
-node::MembershipSettings membership_settings(const PeerOptions& options, const storage::DataDirectory& directory) {
-  const auto lookup = [cache = std::make_shared<HostCache>()](const std::string& host) {
-    return cache->addresses_of(host, net::monotonic_now());
+node::MembershipSettings membership_settings(const PeerOptions& options, const storage::DataDirectory& directory, Transport& transport) {
+  const auto lookup = [&transport, cache = std::make_shared<HostCache>(transport)](const std::string& host) {
+    return cache->addresses_of(host, transport.now());
   };
   return {.self = {.id = options.node, .incarnation = identity_of(directory.identity()).incarnation},
           .listed = options.cluster.servers,
           .election_ms = options.cluster.election_ms,
-          .supported_level = formats::known_feature_level(),
+          .supported_level = options.supported_level,
           .reconfig_enabled = options.reconfig_enabled,
           .reconfig_moves = options.cluster.reconfig_moves,
           .allows_single_voter = options.cluster.allows_single_voter,
@@ -56,16 +55,17 @@ node::MembershipSettings membership_settings(const PeerOptions& options, const s
 }  // namespace
 
 PeerService::PeerService(PeerOptions options, StorageService& storage, const paxos::Cluster& cluster,
-                         net::Poller& poller, std::vector<net::Listener> listeners, node::Node& node,
-                         LastWords& last_words)
+                         Transport& transport, node::Node& node,
+                         MemberObserver& observer)
     : options_(std::move(options)),
       node_(node),
-      last_words_(last_words),
+      observer_(observer),
       loss_(storage.loss()),
       self_(identity_of(storage.directory().identity())),
       listed_(options_.cluster.servers),
       port_(PeerPortConfig{.self = self_,
                            .feature_level = node::MembershipManager::required_level(node),
+ .supported_level = options_.supported_level,
                            .election_ms = options_.cluster.election_ms,
                            .origin = {.address = node::listed_address(options_.cluster.servers, options_.node),
                                       .last_index = node.core().log().last().index,
@@ -74,11 +74,10 @@ PeerService::PeerService(PeerOptions options, StorageService& storage, const pax
                            .incumbent_of = [this](NodeId id) { return membership_.incumbent_of(id); },
                            .listed = options_.reconfig_enabled ? std::vector<NodeId>()
                                                                : node::listed_ids(options_.cluster.servers),
-                           .security = options_.security,
                            .logger = options_.logger},
-            poller, std::move(listeners)),
+            transport),
       founding_(options_, storage.directory(), member_of(cluster)),
-      membership_(membership_settings(options_, storage.directory()), founders_configuration(cluster), node, links_),
+      membership_(membership_settings(options_, storage.directory(), transport), founders_configuration(cluster), node, links_),
       pace_(options_.cluster.heartbeat_ms) {
   loss_.set_listed(listed_);
 }
@@ -96,7 +95,10 @@ void PeerService::receive(MonoTime now) {
   if (now >= next_round_) {
     next_round_ = after_ms(now, node::MembershipManager::round_ms);
     founding_.follow(node_.core().configuration_at(node_.core().commit_index()).configuration);
-    port_.set_wanted(membership_.manage(now).recalled);
+    observer_.before_round();
+    node::MembershipManager::Round round = membership_.manage(now);
+    observer_.after_round(round);
+    port_.set_wanted(std::move(round.recalled));
     write_log_lines();
   }
   if (!port_.has_work()) {
@@ -104,6 +106,7 @@ void PeerService::receive(MonoTime now) {
   }
   port_.take_events(events_);
   for (const LinkEvent& event : events_) {
+    observer_.before_link_event(event);
     membership_.note_progress();
     switch (event.change) {
       case LinkChange::connected:
@@ -112,10 +115,10 @@ void PeerService::receive(MonoTime now) {
         break;
       case LinkChange::lost:
       case LinkChange::undelivered:
-        node_.core().unreachable(event.peer, event.change == LinkChange::undelivered);
+        node_.mutable_core().unreachable(event.peer, event.change == LinkChange::undelivered);
         break;
       case LinkChange::gone:
-        node_.core().process_is_gone(event.peer);
+        node_.mutable_core().process_is_gone(event.peer);
         ended_processes_.insert(event.peer);
         hurries_until_ = after_ms(now, options_.cluster.election_ms);
         break;
@@ -123,9 +126,11 @@ void PeerService::receive(MonoTime now) {
   }
   port_.take_messages(messages_);
   for (PeerPort::Received& received : messages_) {
-    last_words_.heard(received.from, received.message, now);
+    observer_.before_message(received.from, received.message, now);
     pace_.received(received.message, now);
-    if (const Result<void> taken = node_.step(received.from, std::move(received.message)); !taken) {
+    const Result<void> taken = node_.step(received.from, std::move(received.message));
+    observer_.after_message(taken);
+    if (!taken) {
       port_.reject(received.from, taken.error().message);
     }
   }
@@ -163,12 +168,17 @@ node::PeerLinks::State PeerService::PortLinks::state_of(NodeId peer) const {
 
 void PeerService::set_peers(node::PeerList list, MonoTime now) {
   write_log_lines();
+  observer_.on_peers(list);
   port_.set_peers(std::move(list.peers), std::move(list.removed), now);
 }
 
 void PeerService::write_log_lines() {
   for (const node::MembershipManager::LogLine& line : membership_.take_log_lines()) {
-    line.is_warning ? options_.logger.warning(line.text) : options_.logger.info(line.text);
+    if (line.is_warning) {
+      options_.logger.warning(line.text);
+    } else {
+      options_.logger.info(line.text);
+    }
   }
 }
 
@@ -292,7 +302,7 @@ void PeerService::tell_difference(MonoTime now) {
   }
 }
 
-// F-704: who serves already goes on, and whoever runs it has to know.
+// A server that finds a second cluster while it serves goes on serving, but the operator has to know (F-704).
 void PeerService::tell_other_cluster(MonoTime now) {
   if (now < look_for_others_) {
     return;

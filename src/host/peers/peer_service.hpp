@@ -17,11 +17,9 @@
 #include "host/common/peer_options.hpp"
 #include "host/disk/storage_service.hpp"
 #include "host/peers/heartbeat_pace.hpp"
-#include "host/peers/last_words.hpp"
+#include "host/peers/member_observer.hpp"
 #include "host/peers/peer_port.hpp"
 #include "host/startup/founding_desk.hpp"
-#include "net/listener.hpp"
-#include "net/poller.hpp"
 #include "node/membership_manager.hpp"
 #include "paxos/cluster.hpp"
 
@@ -29,32 +27,31 @@ namespace quorate::host {
 
 class PeerService {
  public:
-  // All that is referred to outlives the desk.
-  PeerService(PeerOptions options, StorageService& storage, const paxos::Cluster& cluster, net::Poller& poller,
-              std::vector<net::Listener> listeners, node::Node& node, LastWords& last_words);
+  // The references must outlive the service.
+  PeerService(PeerOptions options, StorageService& storage, const paxos::Cluster& cluster, Transport& transport, node::Node& node, MemberObserver& observer);
 
   // ---- Once a turn, in this order.
-  void on_ready(const net::Ready& ready, MonoTime now) { port_.on_ready(ready, now); }
-  // Reads the links and hands the node what came.
+  void on_event(const TransportEvent& event, MonoTime now) { port_.on_event(event, now); }
+  // Reads the links, and passes what has arrived to the node.
   void receive(MonoTime now);
-  // At once, with one system call a link. If they are only commit notices, and a few entries are about to be applied
-  // whose replies this server's own clients wait for, they stay queued until flush().
+  // Sends the messages at once. There is one exception: messages that only carry the commit index wait for flush() if
+  // this server is about to answer its own clients.
   void send(const std::vector<formats::PeerEnvelope>& messages);
-  // After the replies of the turn have left.
+  // Call this after the replies to clients have left.
   void flush() { port_.flush(); }
 
-  // See PeerPort. It is sent at once.
+  // Sends a status frame at once. See PeerPort::send_status().
   bool send_status(NodeId to, ByteView payload);
   [[nodiscard]] std::vector<PeerPort::StatusReceived> take_status() { return port_.take_status(); }
   // The servers whose processes were found to have ended since the last call.
   [[nodiscard]] std::set<NodeId> take_ended_processes() { return std::exchange(ended_processes_, {}); }
 
-  // Once a second: who the peers are, and who is missing.
+  // Call this once a second. It updates the list of peers, and asks for absent servers.
   void tick(MonoTime now);
 
   [[nodiscard]] bool has_work() const { return port_.has_work(); }
-  // By when the next turn has to come: heartbeats and elections count on the loop's ticks.
-  // `is_idle`: nothing but the peers' links has had anything to do of late.
+  // Returns when the next turn has to start, so that heartbeats and elections are on time. `is_idle` says that nothing
+  // but heartbeats has happened recently.
   [[nodiscard]] MonoTime deadline(MonoTime now, bool is_idle) const;
   [[nodiscard]] const PeerPort& port() const { return port_; }
   void reset_traffic() { port_.reset_traffic(); }
@@ -65,15 +62,16 @@ class PeerService {
   [[nodiscard]] const PeerPortStats& link_stats() const { return port_.stats(); }
   // Whether the log, and not the files, may know best where a member is (reconfigEnabled, reconfigMovesServers).
   [[nodiscard]] bool may_reconfig_move() const { return membership_.may_reconfig_move(); }
-  // Where clients find this server, by the committed configuration; 0: it does not say.
+  // Returns this server's client port in the committed configuration, or 0 if that has none.
   [[nodiscard]] std::uint16_t client_port() const;
-  // The connected follower to hand leadership to; 0: there is none.
-  // Not `last`, if there is another one.
+  // Returns the best connected voter to transfer the leadership to, or 0. It avoids `last` if there is another one.
   [[nodiscard]] NodeId successor(NodeId last) const;
   // See MembershipManager::must_reset().
   [[nodiscard]] bool must_begin_anew() const;
   // Whether this sole voter waits for other voters by server lines that have changed since.
   [[nodiscard]] bool must_restart_with_new_lines() const { return must_restart_; }
+  // Returns the server lines that are in force.
+  [[nodiscard]] const std::vector<formats::ServerLine>& listed() const { return listed_; }
   // Whether the file no longer lists this server.
   [[nodiscard]] bool is_leaving() const { return unlisted_since_.has_value(); }
 
@@ -100,7 +98,7 @@ class PeerService {
 
   const PeerOptions options_;
   node::Node& node_;
-  LastWords& last_words_;
+  MemberObserver& observer_;
   LossWatch& loss_;
   const formats::PeerIdentity self_;
   std::vector<formats::ServerLine> listed_;  // The server lines in force.

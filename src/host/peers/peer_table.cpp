@@ -4,8 +4,6 @@
 
 #include "base/ensure.hpp"
 #include "formats/peer/listed_payload.hpp"
-#include "host/peers/loop_tags.hpp"
-#include "net/clock.hpp"
 
 namespace quorate::host {
 
@@ -119,16 +117,16 @@ paxos::Seats PeerTable::strangers() const {
   return seats;
 }
 
-PeerTable::Link* PeerTable::add_link(net::Stream stream, bool is_outbound, net::Interest interest) {
-  stream.give_up_after(std::max(unacknowledged_ms_min, unacknowledged_election_timeouts * config_.election_ms));
+PeerTable::Link* PeerTable::add_link(std::unique_ptr<Connection> connection, bool is_outbound, bool watches_output) {
+  const std::int64_t give_up_ms = std::max(unacknowledged_ms_min, unacknowledged_election_timeouts * config_.election_ms);
   const std::uint32_t number = ++last_link_;
-  if (!poller_.add(stream.number(), interest, make_tag(TagKind::peer_link, number))) {
+  if (!connection->attach(number, give_up_ms, watches_output)) {
     return nullptr;
   }
   const auto [place, is_new] = links_.emplace(
       number,
       Link{
-          .pipe = PeerLink(std::move(stream)), .number = number, .is_outbound = is_outbound, .last_input = clock_.now});
+          .pipe = PeerLink(std::move(connection)), .number = number, .is_outbound = is_outbound, .last_input = clock_.now});
   ensure(is_new, "a link's number is not used twice");
   return &place->second;
 }
@@ -178,7 +176,7 @@ void PeerTable::open(Link& link, std::size_t greeting_bytes, const formats::Peer
   Neighbour& neighbour = neighbours_[link.peer];
   neighbour.peer.id = link.peer;
   if (link.lane == formats::Lane::control && neighbour.route(link.lane) == nullptr) {
-    neighbour.traffic = {.established = net::wall_now()};
+    neighbour.traffic = {.established = transport_.wall_time()};
   }
   link.incarnation = other.incarnation;
   link.start = other.start;

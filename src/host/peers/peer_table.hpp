@@ -3,14 +3,13 @@
 #include <array>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string_view>
 
 #include "host/common/line_limit.hpp"
-#include "host/peers/link_security.hpp"
 #include "host/peers/peer_link.hpp"
 #include "host/peers/peer_types.hpp"
-#include "net/poller.hpp"
 #include "node/members/peer_admission.hpp"
 
 namespace quorate::host {
@@ -30,7 +29,7 @@ class PeerTable {
   struct IoState {
     bool awaits_read = false;
     bool awaits_flush = false;
-    bool is_blocked = false;  // The socket's buffer is full; the poller will report room.
+    bool is_blocked = false;  // The socket's buffer is full; the transport will report room.
     bool is_choked = false;   // The send queue was full, and has not emptied since.
     bool hangup = false;      // The other side has closed: read until the end of the stream.
   };
@@ -38,7 +37,7 @@ class PeerTable {
   // One TCP connection.
   struct Link {
     PeerLink pipe;
-    std::uint32_t number = 0;  // Identifies it to the poller, and is never reused.
+    std::uint32_t number = 0;  // Identifies it to the transport, and is never reused.
     NodeId peer{};             // 0 until the hello of an inbound link is accepted.
     formats::Lane lane = formats::Lane::control;
     bool is_outbound = false;
@@ -66,7 +65,7 @@ class PeerTable {
   struct Redial {
     MonoTime next{};
     std::int64_t backoff_ms = 0;
-    std::size_t way = 0;   // See LinkSecurity::outbound_ways().
+    std::size_t way = 0;   // See Transport::handshake_ways().
     MonoTime grace_end{};  // Until then, the inbound link alone does not make the peer connected again.
 
     static constexpr std::int64_t backoff_ms_max = 1000;
@@ -93,7 +92,7 @@ class PeerTable {
     PerLane<Link*> outbound{};  // In any stage.
     PerLane<Link*> inbound{};   // Open links only.
     PerLane<Redial> redial{};
-    std::optional<net::NameLookup> lookup;  // The DNS lookup in progress.
+    std::unique_ptr<Lookup> lookup;  // The DNS lookup in progress.
     std::string lookup_host;
     MonoTime lookup_started{};
     std::vector<net::Address> addresses;  // From the last successful lookup.
@@ -121,8 +120,8 @@ class PeerTable {
     }
   };
 
-  PeerTable(const PeerPortConfig& config, PeerClock& clock, net::Poller& poller, PeerInbox& inbox)
-      : config_(config), clock_(clock), poller_(poller), inbox_(inbox) {}
+  PeerTable(const PeerPortConfig& config, PeerClock& clock, Transport& transport, PeerInbox& inbox)
+      : config_(config), clock_(clock), transport_(transport), inbox_(inbox) {}
 
   // Replaces the known peers, and closes the links of removed incarnations.
   void set_peers(std::vector<Peer> peers, paxos::Seats removed);
@@ -141,8 +140,8 @@ class PeerTable {
   [[nodiscard]] std::map<NodeId, Neighbour>& neighbours() { return neighbours_; }
   [[nodiscard]] std::map<std::uint32_t, Link>& links() { return links_; }
 
-  // Registers a new connection with the poller. Returns null if the poller cannot watch it.
-  [[nodiscard]] Link* add_link(net::Stream stream, bool is_outbound, net::Interest interest);
+  // Adds a new connection. Returns null if the transport cannot watch it.
+  [[nodiscard]] Link* add_link(std::unique_ptr<Connection> connection, bool is_outbound, bool watches_output);
   // What the admission rules need to know about a server id.
   [[nodiscard]] node::Acquaintance acquaintance(NodeId id) const;
   // Decides whether a later start of a member is its restart or a copy of its data directory (F-706). While that is
@@ -183,7 +182,7 @@ class PeerTable {
 
   const PeerPortConfig& config_;
   PeerClock& clock_;
-  net::Poller& poller_;
+  Transport& transport_;
   PeerInbox& inbox_;
   std::map<std::uint32_t, Link> links_;  // By number. A map, because neighbours point to its elements.
   std::map<NodeId, Neighbour> neighbours_;

@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,14 +15,11 @@
 #include "formats/peer/peer_message.hpp"
 #include "host/common/host_stats.hpp"
 #include "host/common/logger.hpp"
-#include "net/name_lookup.hpp"
 #include "node/members/peer_list.hpp"
 #include "node/members/restart_check.hpp"
 #include "paxos/founding.hpp"
 
 namespace quorate::host {
-
-class LinkSecurity;
 
 inline constexpr std::int64_t peer_tick_ms = 250;
 inline constexpr std::int64_t peer_handshake_timeout_ms = 3000;  // From the TCP connection to the answered hello.
@@ -34,14 +30,13 @@ using node::Peer;
 struct PeerPortConfig {
   formats::PeerIdentity self;
   std::uint32_t feature_level = 0;  // In force in the cluster.
+  std::uint32_t supported_level = formats::known_feature_level();
   std::int64_t election_ms = 1000;
   std::size_t queue_bytes_max = 32U << 20;  // Of a lane; one message always fits into an empty queue.
-  net::NameLookup::Resolve resolve = net::resolve;
   formats::Origin origin = {};
   // Supplies `held` and `is_dispensable` from the consensus state when a member's later start connects. May be empty.
   std::function<node::RestartCheck::Incumbent(NodeId)> incumbent_of = {};
   std::vector<NodeId> listed = {};  // The ids that this server reports on each control lane; empty: it reports none.
-  std::shared_ptr<const LinkSecurity> security = {};  // Null: plaintext, without authentication.
   Logger logger = {};
 
   // How long a link may be silent (F-110). Outside the control lane, a ping may wait behind megabytes.

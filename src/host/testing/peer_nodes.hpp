@@ -16,7 +16,8 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "host/peers/loop_tags.hpp"
+#include "host/posix/loop_tags.hpp"
+#include "host/posix/socket_transport.hpp"
 #include "host/peers/peer_port.hpp"
 #include "net/clock.hpp"
 #include "net/listener.hpp"
@@ -38,11 +39,12 @@ class PeerNode {
  public:
   explicit PeerNode(formats::PeerIdentity self, std::uint16_t port = 0)
       : PeerNode(PeerPortConfig{.self = self}, port) {}
-  explicit PeerNode(PeerPortConfig config, std::uint16_t port = 0) : self_(config.self) {
+  explicit PeerNode(PeerPortConfig config, std::uint16_t port = 0, net::NameLookup::Resolve resolve = net::resolve) : self_(config.self) {
     std::vector<net::Listener> listeners;
     listeners.push_back(any_listener(port));
     address_port_ = listeners.front().address().port();
-    port_ = std::make_unique<PeerPort>(std::move(config), poller_, std::move(listeners));
+    transport_ = std::make_unique<SocketTransport>(poller_, std::move(listeners), nullptr, std::move(resolve));
+    port_ = std::make_unique<PeerPort>(std::move(config), *transport_);
   }
 
   [[nodiscard]] NodeId id() const { return self_.server; }
@@ -61,7 +63,7 @@ class PeerNode {
     const MonoTime time = now();
     poller_.wait(time, port_->has_work() ? time : after_ms(time, 1), ready_);
     for (const net::Ready& ready : ready_) {
-      port_->on_ready(ready, time);
+      port_->on_event(transport_->take_event(ready), time);
     }
     port_->read(time);
     port_->tick(time);
@@ -104,6 +106,7 @@ class PeerNode {
   formats::PeerIdentity self_;
   net::Poller poller_;
   std::uint16_t address_port_ = 0;
+  std::unique_ptr<SocketTransport> transport_;
   std::unique_ptr<PeerPort> port_;
   std::int64_t ahead_ms_ = 0;
   std::vector<net::Ready> ready_;

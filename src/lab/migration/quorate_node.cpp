@@ -213,8 +213,8 @@ void QuorateNode::read_log(const raft::LogRead& read) {
       entries.push_back(entry);
     }
   }
-  entries.empty() ? replica_->node().core().log_unavailable(read.peer)
-                  : replica_->node().core().log_read(read.peer, before, std::move(entries));
+  entries.empty() ? replica_->node().mutable_core().log_unavailable(read.peer)
+                  : replica_->node().mutable_core().log_read(read.peer, before, std::move(entries));
 }
 
 // It is slow, so that a reset sometimes replaces the tree under it.

@@ -188,7 +188,7 @@ void Cluster::kill(unsigned id) {
   gone.options = gone.server->after_restart(gone.options);
   for (const auto& [other, machine] : machines_) {
     if (machine->is_up) {
-      machine->server->replica.node().core().unreachable(NodeId{id});
+      machine->server->replica.node().mutable_core().unreachable(NodeId{id});
     }
   }
 }
@@ -271,20 +271,20 @@ void Cluster::serve_log(Machine& machine, const raft::LogRead& read) {
     }
   }
   if (fits(before) && !entries.empty()) {
-    machine.server->replica.node().core().log_read(read.peer, before, std::move(entries));
+    machine.server->replica.node().mutable_core().log_read(read.peer, before, std::move(entries));
   } else {
-    machine.server->replica.node().core().log_unavailable(read.peer);
+    machine.server->replica.node().mutable_core().log_unavailable(read.peer);
   }
 }
 
 void Cluster::serve_snapshot(Machine& machine, const raft::SnapshotRead& read) {
   if (!machine.snapshot) {
-    machine.server->replica.node().core().snapshot_unavailable(read.peer);
+    machine.server->replica.node().mutable_core().snapshot_unavailable(read.peer);
     return;
   }
   const formats::SnapshotHeader& header = machine.snapshot->header;
   const std::uint64_t offset = read.id && read.id->point == header.point ? read.offset : 0;
-  machine.server->replica.node().core().snapshot_chunk(
+  machine.server->replica.node().mutable_core().snapshot_chunk(
       read.peer,
       raft::SnapshotChunk{.term = {},
                           .id = {.point = header.point, .configuration = header.configuration_entry},
@@ -298,7 +298,7 @@ void Cluster::stage_snapshot(Machine& machine, const raft::SnapshotWrite& write)
     machine.staging.emplace(write.id, std::string());
   }
   machine.staging->second += write.bytes.view();
-  machine.server->replica.node().core().snapshot_stored(write.id, machine.staging->second.size());
+  machine.server->replica.node().mutable_core().snapshot_stored(write.id, machine.staging->second.size());
 }
 
 void Cluster::install_snapshot(Machine& machine, const raft::SnapshotId& id) {

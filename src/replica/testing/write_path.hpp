@@ -59,7 +59,7 @@ struct WritePath final : node::Application {
   ReplicaConfig config;
   ReplicaStats stats;
   node::Node node;
-  raft::Core& core = node.core();
+  raft::Core& core = node.mutable_core();
   const node::LogClock& clock = node.clock().log_clock();
   node::WriteForwarder& forwarder = node.writes();
   StateMachine machine{node.state(), {}, tree::Tree(0), stats};

@@ -53,10 +53,10 @@ TEST(ClusterSessions, are_reported_again_by_a_server_that_led_for_a_while) {  //
   cluster.run_ms(300);
   client.send(request_frame(-2, Opcode::ping));
   cluster.run_ms(2);  // Heard there, and not reported.
-  ASSERT_TRUE(cluster.replica(first).node().core().transfer_leadership(NodeId{second}));
+  ASSERT_TRUE(cluster.replica(first).node().mutable_core().transfer_leadership(NodeId{second}));
   cluster.run_until([&] { return cluster.leader() == second; });
   cluster.run_ms(100);
-  ASSERT_TRUE(cluster.replica(second).node().core().transfer_leadership(NodeId{first}));
+  ASSERT_TRUE(cluster.replica(second).node().mutable_core().transfer_leadership(NodeId{first}));
   cluster.run_until([&] { return cluster.leader() == first; });
   ping_for(cluster, client, 3 * timeout_ms);
   EXPECT_FALSE(client.is_closed());
@@ -233,7 +233,7 @@ TEST(ClusterSessions, a_leader_that_cannot_overwrite_stays_until_a_majority_can)
   Client client = Client::with_session(cluster.server(leader), 40'000);
   const auto set_full = [&cluster](unsigned id, bool is_full) {
     cluster.server(id).set_disk_slow(is_full);
-    cluster.replica(id).node().core().set_overwrites_fail(is_full);
+    cluster.replica(id).node().mutable_core().set_overwrites_fail(is_full);
   };
   for (unsigned id = 1; id <= 3; ++id) {
     set_full(id, true);

@@ -202,7 +202,7 @@ TEST(FullDisks, of_a_leader_pass_the_leadership_to_the_higher_priority) {  // R-
     const unsigned other = 6 - full - preferred;
     Client writer = Client::with_session(cluster.server(writes_at_leader ? full : other));
     cluster.run_ms(100);
-    cluster.replica(full).node().core().set_priority_of(NodeId{other}, 1);
+    cluster.replica(full).node().mutable_core().set_priority_of(NodeId{other}, 1);
     cluster.replica(full).node().disk().set_disk_space(node::DiskSpace::low);
     writer.post(Opcode::create, create_body("/a"));
     cluster.run_until([&] { return cluster.leader() == preferred; }, 1000);

@@ -296,7 +296,7 @@ TEST(Cluster, a_stale_hint_costs_one_way_more) {  // R-219, RAFT-15
   };
   for (unsigned next = 1; next <= 4; ++next) {
     if (next != known && next != here) {
-      ASSERT_TRUE(cluster.replica(cluster.leader()).node().core().transfer_leadership(NodeId{next}));
+      ASSERT_TRUE(cluster.replica(cluster.leader()).node().mutable_core().transfer_leadership(NodeId{next}));
       cluster.run_until([&] { return cluster.leader() == next; });
     }
   }

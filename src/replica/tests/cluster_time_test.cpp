@@ -48,7 +48,7 @@ class TimedCluster : public Cluster {
   }
   void lead(unsigned id) {
     if (leader() != id) {
-      ASSERT_TRUE(replica(leader()).node().core().transfer_leadership(NodeId{id}));
+      ASSERT_TRUE(replica(leader()).node().mutable_core().transfer_leadership(NodeId{id}));
       run_until([&] { return replica(id).node().is_ready_leader(); });
     }
   }

@@ -47,12 +47,12 @@ class FormingCluster : public ::testing::Test {
     };
     ASSERT_FALSE(next_step()) << "no learner is promoted by itself";
     joiners.asked({.id = NodeId{id}, .incarnation = {.high = Server::incarnation}}, false, MonoTime{});
-    ASSERT_TRUE(origin().node().core().change_members(next_step().value_or(node::Joiners::Step{}).target));
+    ASSERT_TRUE(origin().node().mutable_core().change_members(next_step().value_or(node::Joiners::Step{}).target));
     cluster_.restart(id);
     cluster_.run_ms(500);
   }
   Result<void> add_voters() {
-    return origin().node().core().change_members_at_once(
+    return origin().node().mutable_core().change_members_at_once(
         node::Joiners(listed_, 1000).with_listed_voters(origin().core().configuration()));
   }
 

@@ -234,7 +234,7 @@ TEST_F(LeadersManager, does_not_raise_the_level_while_it_replaces_an_older_membe
   ASSERT_EQ(member(other_), nullptr);
   cluster_.kill(other_);
   cluster_.cut(leader_);  // A change that is not committed puts the admission off.
-  ASSERT_TRUE(leader().node().core().change_members_at_once(leader().core().configuration().members));
+  ASSERT_TRUE(leader().node().mutable_core().change_members_at_once(leader().core().configuration().members));
   (void)manager_->manage(now_);
   cluster_.run_ms(20);
   cluster_.heal();

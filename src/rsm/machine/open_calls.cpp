@@ -17,6 +17,9 @@ node::Caller caller_of(std::uint64_t number) {
 }  // namespace
 
 bool OpenCalls::take(Call& call, MonoTime now) {
+  if (ended_writes_.size() + ended_reads_.size() >= CallQueue::calls_max) {
+    return false;  // The callbacks are slower than the calls.
+  }
   if (call.kind == Call::Kind::read) {
     if (reads_.size() >= CallQueue::calls_max) {
       return false;
@@ -139,15 +142,18 @@ void OpenCalls::abandon(const std::string& reason) {
   }
 }
 
-void OpenCalls::deliver(const StateMachine& machine) {
-  for (auto& [done, reply] : ended_writes_) {
+// Writes and reads take turns, so that slow callbacks of one kind do not starve the other.
+void OpenCalls::deliver_one(const StateMachine& machine) {
+  was_write_delivered_ = !ended_writes_.empty() && (ended_reads_.empty() || !was_write_delivered_);
+  if (was_write_delivered_) {
+    auto [done, reply] = std::move(ended_writes_.front());
+    ended_writes_.pop_front();
     done(std::move(reply));
+    return;
   }
-  ended_writes_.clear();
-  for (auto& [done, why] : ended_reads_) {
-    done(why ? std::unexpected(std::move(*why)) : Result<const StateMachine*>(&machine));
-  }
-  ended_reads_.clear();
+  auto [done, why] = std::move(ended_reads_.front());
+  ended_reads_.pop_front();
+  done(why ? std::unexpected(std::move(*why)) : Result<const StateMachine*>(&machine));
 }
 
 }  // namespace quorate::rsm

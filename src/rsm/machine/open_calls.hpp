@@ -4,6 +4,7 @@
 // decides which of them end as refused and which as unknown.
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -36,8 +37,9 @@ class OpenCalls {
   // Ends all calls, because the node stops.
   void abandon(const std::string& reason);
 
-  // Runs the callbacks of the calls that have ended. They may make new calls.
-  void deliver(const StateMachine& machine);
+  [[nodiscard]] bool has_callbacks() const { return !ended_writes_.empty() || !ended_reads_.empty(); }
+  // Runs the callback of one call that has ended. It may make new calls.
+  void deliver_one(const StateMachine& machine);
   [[nodiscard]] bool empty() const { return writes_.empty() && reads_.empty() && !change_; }
 
  private:
@@ -65,8 +67,9 @@ class OpenCalls {
   std::uint64_t last_barrier_ = 0;
   MonoTime next_barrier_{};  // Not before this, after a refusal.
   MonoTime next_expiry_{};
-  std::vector<std::pair<Callback<std::string>, Result<std::string>>> ended_writes_;
-  std::vector<std::pair<Callback<const StateMachine*>, std::optional<Error>>> ended_reads_;
+  std::deque<std::pair<Callback<std::string>, Result<std::string>>> ended_writes_;
+  std::deque<std::pair<Callback<const StateMachine*>, std::optional<Error>>> ended_reads_;
+  bool was_write_delivered_ = false;  // The last callback was that of a write.
 };
 
 }  // namespace quorate::rsm

@@ -28,10 +28,18 @@ class ReplicatedMachine final : private node::Application {
 
   // Once a turn, before the node's output is taken: takes the calls that can go on, and expires those that are late.
   void take_calls(CallQueue& waiting, MonoTime now);
-  void deliver() { calls_.deliver(*machine_); }
+  // These run the callbacks of the calls that have ended: all of them, or the next one.
+  void deliver() {
+    while (has_callbacks()) {
+      deliver_one();
+    }
+  }
+  void deliver_one() { calls_.deliver_one(*machine_); }
+  [[nodiscard]] bool has_callbacks() const { return calls_.has_callbacks(); }
 
   [[nodiscard]] node::Node& node() { return node_; }
   [[nodiscard]] OpenCalls& calls() { return calls_; }
+  [[nodiscard]] const OpenCalls& calls() const { return calls_; }
   [[nodiscard]] const StateMachine& machine() const { return *machine_; }
   // This member has caught up, and its log says that it has been removed since.
   [[nodiscard]] bool is_removed() const;

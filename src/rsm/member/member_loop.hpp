@@ -1,7 +1,7 @@
 #pragma once
 
-// MemberLoop is a member between one start and the next: it carries out the node's output with the host's disk threads
-// and peer links, in the order of a turn.
+// MemberLoop is a member between one start and the next. It waits for events, and runs a host::Member whose application
+// is the user's state machine and the calls to it.
 
 #include <atomic>
 #include <memory>
@@ -10,9 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "host/peers/peer_service.hpp"
-#include "host/peers/stop_handover.hpp"
-#include "host/threads/threaded_storage.hpp"
+#include "host/member/member.hpp"
+#include "host/posix/last_words.hpp"
+#include "host/posix/socket_transport.hpp"
+#include "host/posix/threaded_storage.hpp"
 #include "net/poller.hpp"
 #include "rsm/machine/replicated_machine.hpp"
 #include "rsm/member/member_start.hpp"
@@ -30,31 +31,32 @@ struct Shared {
   std::optional<std::string> loss_refusal;  // See host::LossWatch.
 };
 
-class MemberLoop {
+class MemberLoop final : private host::MemberApplication {
  public:
-  enum class Sequel : std::uint8_t { stop, start_again, begin_anew };
-
   // `settings` and `shared` outlive the loop.
   MemberLoop(const Settings& settings, Factory make, OpenedMember opened, Shared& shared);
   MemberLoop(const MemberLoop&) = delete;
   MemberLoop& operator=(const MemberLoop&) = delete;
 
   // Returns when the member has to stop or restart. Every call that the node had taken has ended by then.
-  Result<Sequel> run();
+  Result<host::Sequel> run();
 
  private:
-  void turn();
-  void wait();
-  void pump();
-  void apply();
-  void step_snapshot();
+  [[nodiscard]] bool is_over();
+  [[nodiscard]] host::Member::Wakeup wait();
+  [[nodiscard]] Result<host::Sequel> report_end() const;
+
+  [[nodiscard]] bool has_work() const override { return has_entries_left_ || machine_.has_callbacks(); }
+  [[nodiscard]] MonoTime deadline(MonoTime now) const override;
+  void take_requests(MonoTime now) override;
+  void on_output(const node::Output& output, MonoTime now) override { machine_.calls().on_output(output, now); }
+  bool apply(std::int64_t budget_ms) override;
+  void after_snapshot_step(std::int64_t took_us) override;
+  void deliver(MonoTime until) override;
+  void tick(MonoTime now) override;
+  [[nodiscard]] bool has_failed() const override { return machine_.failure().has_value(); }
   void publish();
   void publish_refusal();
-  void tick();
-  [[nodiscard]] std::optional<Result<Sequel>> find_end();
-  [[nodiscard]] bool is_handing_over();
-  Result<Sequel> heal(const node::Divergence& divergence);
-  void seal();
 
   const Settings& settings_;
   Shared& shared_;
@@ -64,17 +66,12 @@ class MemberLoop {
   node::Node& node_ = machine_.node();
   host::LastWords last_words_{node_.core()};
   host::ThreadedStorage storage_;
-  host::PeerService peers_;
-  host::StopHandover stop_handover_{settings_.start.cluster.election_ms};
-  node::Output output_;
-  std::optional<node::Divergence> divergence_;
+  host::SocketTransport transport_;
+  host::Member member_;
   std::optional<raft::LogId> published_members_;
   std::vector<net::Ready> ready_;
   std::vector<host::Task> tasks_;
-  MonoTime now_{};
-  MonoTime next_tick_{};
-  MonoTime idle_from_{};
-  bool has_work_ = true;
+  bool has_entries_left_ = false;  // The last turn had no time to apply them.
 };
 
 }  // namespace quorate::rsm

@@ -6,10 +6,8 @@
 
 #include "base/checksum.hpp"
 #include "base/text.hpp"
-#include "host/peers/founding_stage.hpp"
-#include "host/peers/rejoin_stage.hpp"
-#include "host/threads/true_random.hpp"
-#include "net/clock.hpp"
+#include "host/posix/peer_start.hpp"
+#include "host/posix/true_random.hpp"
 #include "rsm/machine/replicated_machine.hpp"
 #include "storage/disk_error.hpp"
 #include "storage/whole_file.hpp"
@@ -128,15 +126,11 @@ std::optional<host::StartFailure> find_lone_damage(host::StartOptions options, s
                       options.paths.data)};
 }
 
-class MemberStart final : public host::StartEnvironment {
+class MemberStart final : public host::PeerStart {
  public:
   MemberStart(const host::PeerOptions& options, const host::WaitHooks& hooks, Factory make, OpenedMember& opened)
-      : options_(options), hooks_(hooks), make_(make), opened_(opened) {}
+      : PeerStart(options, hooks, opened.listeners), make_(make), opened_(opened) {}
 
-  [[nodiscard]] WallTime wall_time() const override { return net::wall_now(); }
-  [[nodiscard]] storage::Identity fresh_identity() override {
-    return {.node = options_.node, .incarnation_high = host::true_random(), .incarnation_low = host::true_random()};
-  }
   std::optional<quorate::Result<storage::Recovery>> recover(storage::DataDirectory& directory) override {
     opened_.state = std::make_unique<LoadedState>(make_);
     quorate::Result<storage::Recovery> recovery = storage::recover(directory, opened_.state->sink(), {});
@@ -154,28 +148,18 @@ class MemberStart final : public host::StartEnvironment {
     const quorate::Result<void> written = write(machine.node(), header);
     return machine.failure() ? failure(ErrorCode::refused, *machine.failure()) : written;
   }
-  host::Started<paxos::Cluster> find_cluster(storage::DataDirectory& directory,
-                                             const paxos::FoundingState& state) override {
-    return host::find_cluster(options_, directory, state, opened_.listeners, hooks_);
-  }
-  host::Started<bool> avoid_second_cluster(storage::DataDirectory& directory, const paxos::Cluster& cluster) override {
-    return host::avoid_second_cluster(options_, directory, cluster, opened_.listeners, hooks_);
-  }
+  // A wait that may still end with the error `damaged` must not let Member::open() return early.
   host::Started<bool> await_leader(const storage::Identity& identity, bool is_endless) override {
-    host::WaitHooks hooks = hooks_;
+    const std::function<void()> on_waiting = hooks().on_waiting;
     if (!is_endless) {
-      hooks.on_waiting = [] {};
+      hooks().on_waiting = [] {};
     }
-    host::Started<bool> is_led = false;
-    do {
-      is_led = host::await_others(options_, identity, opened_.listeners, hooks);
-    } while (is_endless && is_led && !*is_led);
+    host::Started<bool> is_led = PeerStart::await_leader(identity, is_endless);
+    hooks().on_waiting = on_waiting;
     return is_led;
   }
 
  private:
-  const host::PeerOptions& options_;
-  const host::WaitHooks& hooks_;
   Factory make_;
   OpenedMember& opened_;
 };

@@ -51,7 +51,11 @@ Result<std::shared_ptr<Runner>> Runner::start(Settings settings, Factory make) {
 void Runner::stop() {
   shared_.must_stop = true;
   shared_.waker.wake();
-  is_own_thread() ? thread_.detach() : thread_.join();
+  if (is_own_thread()) {
+    thread_.detach();
+  } else {
+    thread_.join();
+  }
 }
 
 bool Runner::is_own_thread() const {
@@ -109,11 +113,11 @@ Result<void> Runner::serve() {
     }
     MemberLoop loop(settings_, make_, std::move(*opened), shared_);
     announce({});
-    const Result<MemberLoop::Sequel> sequel = loop.run();
-    if (!sequel || *sequel == MemberLoop::Sequel::stop) {
+    const Result<host::Sequel> sequel = loop.run();
+    if (!sequel || *sequel == host::Sequel::none) {
       return sequel ? Result<void>() : std::unexpected(sequel.error());
     }
-    settings_.start.begins_anew = *sequel == MemberLoop::Sequel::begin_anew;
+    settings_.start.begins_anew = *sequel == host::Sequel::begin_anew;
   }
 }
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/text.hpp"
-#include "host/peers/tls_handshake.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/tls_handshake.hpp"
+#include "host/posix/true_random.hpp"
 #include "rsm/machine/stored_form.hpp"
 
 namespace quorate::rsm {

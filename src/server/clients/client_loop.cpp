@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "net/clock.hpp"
 #include "server/process/loop_tags.hpp"
 

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <utility>
 
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "server/config/client_tls_config.hpp"
 #include "server/config/loop_config.hpp"
 #include "server/process/logging.hpp"

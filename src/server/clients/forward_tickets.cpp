@@ -4,7 +4,7 @@
 #include <string_view>
 #include <sys/socket.h>
 
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 
 namespace quorate::server {
 namespace {

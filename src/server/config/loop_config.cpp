@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "admin/four_letter_words.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "server/config/auth_config.hpp"
 #include "server/process/audit_log.hpp"
 #include "server/process/process_facts.hpp"

@@ -7,7 +7,7 @@
 #include "history/disclosure.hpp"
 #include "history/times.hpp"
 #include "host/startup/divergence_mark.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "journal/replay_file.hpp"
 #include "net/clock.hpp"
 #include "node/state/clock_keeper.hpp"

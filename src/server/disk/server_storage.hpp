@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "host/threads/threaded_storage.hpp"
+#include "host/posix/threaded_storage.hpp"
 #include "replica/replica.hpp"
 #include "server/clients/client_loops.hpp"
 #include "server/config/config.hpp"

@@ -9,7 +9,7 @@
 #include <thread>
 #include <utility>
 
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "migrate/io/link_connection.hpp"
 #include "migrate/live/source_copy.hpp"
 

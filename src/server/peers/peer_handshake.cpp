@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "net/tls/session.hpp"
 #include "server/peers/peer_sasl.hpp"
 #include "server/peers/peer_security.hpp"
 
@@ -52,7 +51,7 @@ Result<bool> PeerHandshake::advance_login(host::PeerLink& link) {
       return is_done;
     }
     if (got.ended) {
-      const std::string why = net::tls::failure_of(link.stream());
+      const std::string why = link.connection().encryption_failure();
       return failure(
           ErrorCode::refused,
           why.empty()

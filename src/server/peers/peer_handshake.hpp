@@ -8,7 +8,7 @@
 #include <string>
 
 #include "base/result.hpp"
-#include "host/peers/tls_handshake.hpp"
+#include "host/posix/tls_handshake.hpp"
 #include "net/address.hpp"
 #include "net/tls/handshake_limit.hpp"
 

@@ -1,6 +1,6 @@
 #include "server/peers/peer_options.hpp"
 
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "migrate/record.hpp"
 #include "server/peers/peer_security.hpp"
 #include "server/process/logging.hpp"

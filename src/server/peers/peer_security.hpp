@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "host/peers/link_security.hpp"
+#include "host/posix/link_security.hpp"
 #include "net/tls/context.hpp"
 #include "server/config/peer_security_config.hpp"
 

@@ -18,14 +18,4 @@ enum class ExitCode : int {
   diverged = 25,       // This server's state is not that of its cluster: somebody has to look into it.
 };
 
-// What the process does with a server that has stopped without being asked to.
-enum class Sequel {
-  none,
-  start_again,  // With a start counter beyond the one that its log has shown (F-706).
-  begin_anew,   // The cluster has removed it and wants another one in its place: Config::begins_anew.
-  heal,         // Its state is wrong, and the next start reloads or resyncs it.
-  new_lines,    // It waits for listed servers, and the server lines have changed.
-  leave,        // A loss was accepted, and the next start takes it into the cluster that goes on.
-};
-
 }  // namespace quorate::server

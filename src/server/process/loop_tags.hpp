@@ -2,7 +2,7 @@
 
 // The names of what a server's loops watch: the host's, and the connections of a front.
 
-#include "host/peers/loop_tags.hpp"
+#include "host/posix/loop_tags.hpp"
 #include "replica/common/mailbox.hpp"
 
 namespace quorate::server {

@@ -5,7 +5,7 @@
 #include <functional>
 #include <vector>
 
-#include "host/threads/worker.hpp"
+#include "host/posix/worker.hpp"
 
 namespace quorate::server {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "host/startup/open_data.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "migrate/snapshot_file.hpp"
 #include "replica/survivor.hpp"
 #include "server/startup/stored_state.hpp"

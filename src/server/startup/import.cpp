@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "host/startup/open_data.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "migrate/conversion.hpp"
 #include "migrate/source.hpp"
 #include "net/clock.hpp"

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/text.hpp"
-#include "host/peers/founding_lane.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/founding_lane.hpp"
+#include "host/posix/true_random.hpp"
 #include "migrate/agreement.hpp"
 #include "net/clock.hpp"
 #include "server/peers/peer_options.hpp"

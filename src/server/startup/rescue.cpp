@@ -10,7 +10,7 @@
 #include "base/checksum.hpp"
 #include "host/startup/open_data.hpp"
 #include "host/startup/restored_directory.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "paxos/restore.hpp"
 #include "replica/survivor.hpp"
 #include "server/process/worker.hpp"

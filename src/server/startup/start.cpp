@@ -12,11 +12,10 @@
 #include <vector>
 
 #include "base/ensure.hpp"
-#include "host/peers/founding_stage.hpp"
-#include "host/peers/rejoin_stage.hpp"
+#include "host/posix/peer_start.hpp"
 #include "host/startup/divergence_mark.hpp"
 #include "host/startup/open_data.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "net/clock.hpp"
 #include "replica/survivor.hpp"
 #include "server/config/loop_config.hpp"
@@ -131,24 +130,13 @@ std::optional<StartFailure> refuse_directory(const Config& config, storage::Disk
 }
 
 // The surroundings of a real server's start: it loads the tree, and asks the others over the peer port.
-class ServerStart final : public host::StartEnvironment {
+class ServerStart final : public host::PeerStart {
  public:
   ServerStart(const Config& config, std::vector<net::Listener>& peers, Signals* signals, Doorkeeper* door)
-      : options_(peer_options(config)),
-        hooks_(wait_hooks(signals, door)),
-        peers_(peers),
+      : PeerStart(peer_options(config), wait_hooks(signals, door), peers),
         signals_(signals),
         door_(door) {}
 
-  [[nodiscard]] WallTime wall_time() const override { return net::wall_now(); }
-  [[nodiscard]] storage::Identity fresh_identity() override {
-    const bool is_alone = options_.cluster.is_alone();
-    return {.cluster_high = is_alone ? host::true_random() : 0,
-            .cluster_low = is_alone ? host::true_random() : 0,
-            .node = options_.node,
-            .incarnation_high = host::true_random(),
-            .incarnation_low = host::true_random()};
-  }
   std::optional<Result<storage::Recovery>> recover(storage::DataDirectory& directory) override {
     began_ = snapshot_read_ = net::monotonic_now();
     // Once a process, which may hold several servers, each started on a thread of its own.
@@ -166,24 +154,15 @@ class ServerStart final : public host::StartEnvironment {
     return replica::rescue_after_loss(with_tree(std::move(stored), *std::move(tree_)), Prng(host::true_random()),
                                       cluster, write);
   }
-  host::Started<paxos::Cluster> find_cluster(storage::DataDirectory& directory,
-                                             const paxos::FoundingState& state) override {
-    return host::find_cluster(options_, directory, state, peers_, hooks_);
-  }
   host::Started<bool> avoid_second_cluster(storage::DataDirectory& directory, const paxos::Cluster& cluster) override {
     if (door_ != nullptr) {
       door_->set_cluster_id(paxos::describe(cluster.id));
     }
-    return host::avoid_second_cluster(options_, directory, cluster, peers_, hooks_);
+    return PeerStart::avoid_second_cluster(directory, cluster);
   }
   host::Started<bool> await_leader(const storage::Identity& identity, bool is_endless) override {
     tree_.reset();  // It is of no use any more, and may be large.
-    host::Started<bool> is_led = host::await_others(options_, identity, peers_, hooks_);
-    while (is_endless && is_led && !*is_led) {
-      log_warning("still waiting for the other servers to have a leader, from which this server can resync");
-      is_led = host::await_others(options_, identity, peers_, hooks_);
-    }
-    return is_led;
+    return PeerStart::await_leader(identity, is_endless);
   }
 
   // Adds the tree and the figures to what the host has opened.
@@ -214,9 +193,6 @@ class ServerStart final : public host::StartEnvironment {
   }
 
  private:
-  const host::PeerOptions options_;
-  const host::WaitHooks hooks_;
-  std::vector<net::Listener>& peers_;
   Signals* signals_;
   Doorkeeper* door_;
   std::optional<tree::Tree> tree_;

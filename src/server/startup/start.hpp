@@ -11,6 +11,7 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
+#include "host/member/sequel.hpp"
 #include "host/disk/storage_options.hpp"
 #include "net/listener.hpp"
 #include "paxos/cluster.hpp"
@@ -24,6 +25,8 @@
 #include "storage/wal.hpp"
 
 namespace quorate::server {
+
+using host::Sequel;
 
 struct StartFailure {
   ExitCode code = ExitCode::unexpected;

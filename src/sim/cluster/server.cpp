@@ -326,7 +326,7 @@ void Server::deliver(Speaker from, formats::PeerMessage&& message) {
 
 void Server::lost(NodeId peer) {
   if (is_serving() && !is_paused()) {
-    stir().core().unreachable(peer);
+    stir().mutable_core().unreachable(peer);
     process_->peers[raw(peer)].is_unreachable = true;
     turn();
   }
@@ -336,8 +336,8 @@ void Server::lost(NodeId peer) {
 void Server::note_life(NodeId peer, std::uint64_t life) {
   if (std::exchange(process_->peers[raw(peer)].life, life) != 0) {
     conduct_.learns_of_death(core(), peer);
-    stir().core().process_is_gone(peer);
-    stir().core().unreachable(peer);
+    stir().mutable_core().process_is_gone(peer);
+    stir().mutable_core().unreachable(peer);
     process_->peers[raw(peer)].is_unreachable = true;
   }
 }
@@ -356,7 +356,7 @@ void Server::gone(NodeId peer) {
   if (is_serving() && !is_paused()) {
     tell("gone", std::to_string(raw(peer)));
     conduct_.learns_of_death(core(), peer);
-    stir().core().process_is_gone(peer);
+    stir().mutable_core().process_is_gone(peer);
     turn();
   }
 }
@@ -368,7 +368,7 @@ Result<void> Server::change_members(std::vector<raft::Member> target, const Mach
   for (raft::Member& member : target) {
     member.address = place_of(member.id, member.role, moved.contains(member.id));
   }
-  Result<void> begun = stir().core().change_members(std::move(target));
+  Result<void> begun = stir().mutable_core().change_members(std::move(target));
   turn();
   return begun;
 }
@@ -377,7 +377,7 @@ Result<void> Server::transfer(NodeId target) {
   if (!is_serving() || is_paused()) {
     return failure(ErrorCode::refused, "it is down");
   }
-  Result<void> begun = stir().core().transfer_leadership(target);
+  Result<void> begun = stir().mutable_core().transfer_leadership(target);
   turn();
   return begun;
 }

@@ -9,7 +9,7 @@
 #include "base/text.hpp"
 #include "formats/peer/peer_frame.hpp"
 #include "formats/server_line.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "net/clock.hpp"
 #include "node/state/clock_keeper.hpp"
 #include "server/process/logging.hpp"
@@ -35,11 +35,12 @@ admin::MemberAnswer unasked_member(const raft::Configuration& configuration, con
 
 // Inquiries begin at a random number, so that a report for an earlier start of this server matches none.
 ClusterDesk::ClusterDesk(const Config& config, const MemberReporter::Sources& sources,
-                         const std::unique_ptr<host::PeerService>& peers)
+                         host::Member& member)
     : config_(config),
       replica_(sources.replica),
       log_(sources.log),
-      peers_(peers),
+      member_(member),
+      peers_(member.peers()),
       leaders_(config.node, config.cluster.election_ms),
       outages_(config, sources.replica, sources.log, sources.degradation),
       reporter_(config, sources, leaders_, outages_.history()),
@@ -98,7 +99,7 @@ void ClusterDesk::answer(const admin::Inquiry& inquiry, MemberReporter::Receiver
     reporter_.report(inquiry, std::move(receiver));
     return;
   }
-  const Result<void> begun = hand_over(successor, admin::LeaderCause::requested);
+  const Result<void> begun = member_.hand_over(successor, host::HandoverCause::requested);
   log_info(fmt::format("leadership transfer to server {} requested{}", raw(successor),
                        begun ? "" : ", but refused: " + begun.error().message));
   reporter_.report(inquiry, [refusal = begun ? "" : begun.error().message,
@@ -119,7 +120,7 @@ void ClusterDesk::take_message(NodeId from, ByteView payload, MonoTime now) {
     leaders_.note_abdication(*message.abdication, now);
   }
   if (message.priority > 0 && message.priority <= raft::priority_default) {
-    replica_.node().core().set_priority_of(from, static_cast<unsigned>(message.priority));
+    member_.note_priority(from, static_cast<unsigned>(message.priority));
   }
   if (message.report && message.number == clock_inquiry) {
     take_old_clock(from, message.report->time_ms);
@@ -168,23 +169,15 @@ void ClusterDesk::finish_surveys(MonoTime now) {
   }
 }
 
-Result<void> ClusterDesk::hand_over(NodeId successor, admin::LeaderCause cause) {
-  Result<void> begun = replica_.node().core().transfer_leadership(successor);
-  if (begun) {
-    // A server that stops does so whoever succeeds it.
-    abdicate(cause, cause == admin::LeaderCause::shutdown ? NodeId{} : successor);
+void ClusterDesk::explain_handover(NodeId successor, host::HandoverCause cause) {
+  switch (cause) {
+    case host::HandoverCause::shutdown:
+      return abdicate(admin::LeaderCause::shutdown, NodeId{});  // This holds whichever server is elected.
+    case host::HandoverCause::requested:
+      return abdicate(admin::LeaderCause::requested, successor);
+    case host::HandoverCause::drained:
+      return abdicate(admin::LeaderCause::drained, successor);
   }
-  return begun;
-}
-
-bool ClusterDesk::hand_over_before_stop(MonoTime now) {
-  return peers_ && stop_handover_.must_wait(replica_.core(), *peers_, now, [this](NodeId successor) {
-    const bool has_begun = hand_over(successor, admin::LeaderCause::shutdown).has_value();
-    if (has_begun) {
-      log_info(fmt::format("stopping: transferring leadership to server {}", raw(successor)));
-    }
-    return has_begun;
-  });
 }
 
 void ClusterDesk::abdicate(admin::LeaderCause cause, NodeId successor) {
@@ -263,7 +256,7 @@ void ClusterDesk::take_old_clock(NodeId from, std::uint64_t time_ms) {
 }
 
 void ClusterDesk::turn(MonoTime now) {
-  outages_.turn(peers_.get(), now);
+  outages_.turn(peers_, now);
   if (peers_) {
     for (const NodeId server : peers_->take_ended_processes()) {
       leaders_.note_process_ended(server, now);

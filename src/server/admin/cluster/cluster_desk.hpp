@@ -14,8 +14,7 @@
 #include "admin/cluster/reports.hpp"
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
-#include "host/peers/peer_service.hpp"
-#include "host/peers/stop_handover.hpp"
+#include "host/member/member.hpp"
 #include "replica/replica.hpp"
 #include "server/admin/cluster/member_reporter.hpp"
 #include "server/admin/cluster/outage_watch.hpp"
@@ -33,9 +32,8 @@ class ClusterDesk {
 
   using Receiver = std::move_only_function<void(const admin::Survey&)>;
 
-  // `peers` is null on a standalone server. It may be set later, but before the first turn.
   ClusterDesk(const Config& config, const MemberReporter::Sources& sources,
-              const std::unique_ptr<host::PeerService>& peers);
+              host::Member& member);
 
   // Asks every member, and calls `receiver` in a later turn. Without room it is destroyed instead.
   void survey(const admin::Inquiry& inquiry, Receiver receiver);
@@ -43,11 +41,8 @@ class ClusterDesk {
   void await(std::move_only_function<bool()> is_over) { awaited_.push_back(std::move(is_over)); }
   [[nodiscard]] bool has_room() const { return surveys_.size() + awaited_.size() < pending_max; }
 
-  // Begins a transfer of leadership and tells the other members why. Errors: those of Replica::transfer_leadership().
-  Result<void> hand_over(NodeId successor, admin::LeaderCause cause);
-  // Call it in every turn of a server that is about to stop. A leader transfers its leadership first, so that writes
-  // pause for a moment and not for an election. True: the stop has to wait for that.
-  [[nodiscard]] bool hand_over_before_stop(MonoTime now);
+  // Tells the other members why this leader has started to transfer its leadership.
+  void explain_handover(NodeId successor, host::HandoverCause cause);
 
   // In every turn, after the peers were read.
   void turn(MonoTime now);
@@ -73,7 +68,8 @@ class ClusterDesk {
   const Config& config_;
   replica::Replica& replica_;
   const host::LogWriter& log_;
-  const std::unique_ptr<host::PeerService>& peers_;
+  host::Member& member_;
+  host::PeerService* const peers_;  // It is null on a standalone server.
   admin::LeaderHistory leaders_;
   OutageWatch outages_;
   MemberReporter reporter_;
@@ -81,10 +77,9 @@ class ClusterDesk {
   std::uint64_t last_number_;
   std::size_t reports_for_peers_ = 0;  // In progress.
   std::vector<std::move_only_function<bool()>> awaited_;
-  host::StopHandover stop_handover_{config_.cluster.election_ms};
-  MonoTime explained_until_{};  // The other members know why this leader is handing over.
-  Term announced_term_{};       // The leader of this term was told this server's priority,
-  MonoTime announce_again_{};   // and is told again then.
+  MonoTime explained_until_{};             // The other members know why this leader is handing over.
+  Term announced_term_{};                  // The leader of this term was told this server's priority,
+  MonoTime announce_again_{};              // and is told again then.
   MonoTime ask_clocks_again_{};
 };
 

@@ -8,7 +8,7 @@
 #include <span>
 #include <sys/socket.h>
 
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "net/clock.hpp"
 
 namespace quorate::server {

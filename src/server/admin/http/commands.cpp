@@ -108,10 +108,8 @@ void write_degradation(const admin::Snapshot& snapshot, JsonWriter& json) {
 
 // A server is drained in order to be stopped, so it should not lead either.
 void hand_over_leadership(LoopView& loop) {
-  const bool leads = loop.peers != nullptr && loop.replica.core().role() == raft::Role::leader;
-  const NodeId successor = leads ? loop.peers->successor(NodeId{}) : NodeId{};
-  if (successor != NodeId{}) {
-    const Result<void> begun = loop.cluster.hand_over(successor, admin::LeaderCause::drained);
+  if (const NodeId successor = loop.member.successor(); successor != NodeId{}) {
+    const Result<void> begun = loop.member.hand_over(successor, host::HandoverCause::drained);
     log_info(fmt::format("draining: transferring leadership to server {}{}", raw(successor),
                          begun ? "" : " was refused: " + begun.error().message));
   }

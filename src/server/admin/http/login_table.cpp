@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <utility>
 
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "replica/front/auth/digest.hpp"
 
 namespace quorate::server {

@@ -9,7 +9,7 @@
 #include "admin/probes.hpp"
 #include "base/ids.hpp"
 #include "host/disk/snapshotter.hpp"
-#include "host/peers/peer_service.hpp"
+#include "host/member/member.hpp"
 #include "net/tls/context.hpp"
 #include "replica/replica.hpp"
 #include "server/admin/status/admin_desk.hpp"
@@ -43,6 +43,7 @@ struct LoopView {
   SnapshotOrder& snapshot_order;
   HistoryService& history;
   storage::DataDirectory& directory;
+  host::Member& member;
   host::PeerService* peers;     // Null on a standalone server.
   MigrationService* migration;  // Null without migration.source.
   Inbox& inbox;

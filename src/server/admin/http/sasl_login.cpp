@@ -13,7 +13,7 @@
 
 #include "auth/sasl.hpp"
 #include "host/common/line_limit.hpp"
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 #include "net/clock.hpp"
 #include "server/admin/http/admin_router.hpp"
 #include "server/config/auth_config.hpp"

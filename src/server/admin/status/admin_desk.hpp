@@ -34,7 +34,7 @@ class AdminDesk {
     ClientService& clients;
     ServerStorage& storage;
     const StartFigures& start;
-    const std::unique_ptr<host::PeerService>& peers;  // Null for a server that runs alone.
+    host::PeerService* peers;  // Null for a server that runs alone.
     const DegradationControl& degradation;
     Inbox& inbox;
     paxos::ClusterId cluster;

@@ -1,4 +1,4 @@
-#include "host/peers/last_words.hpp"
+#include "host/posix/last_words.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -28,10 +28,10 @@ TEST(last_words, tell_where_the_core_stands_and_what_it_heard_last) {  // R-007
   const raft::Core core = any_core();
   LastWords words(core);
   for (std::uint64_t round = 1; round <= 20; ++round) {
-    words.heard(NodeId{2}, raft::Message(raft::Heartbeat{.term = Term{4}, .commit = Index{}, .round = round}),
+    words.before_message(NodeId{2}, raft::Message(raft::Heartbeat{.term = Term{4}, .commit = Index{}, .round = round}),
                 MonoTime{1'500'000});
   }
-  words.heard(NodeId{3}, formats::StateDigest{}, MonoTime{2'000'000});
+  words.before_message(NodeId{3}, formats::StateDigest{}, MonoTime{2'000'000});
   EXPECT_THAT(words.text(), HasSubstr("server 1 follower t4 last 0"));
   EXPECT_THAT(words.text(), HasSubstr("1.500000 s from server 2: heartbeat t4 commit 0 round 20"));
   EXPECT_THAT(words.text(), HasSubstr("2.000000 s from server 3"));

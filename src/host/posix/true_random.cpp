@@ -1,4 +1,4 @@
-#include "host/threads/true_random.hpp"
+#include "host/posix/true_random.hpp"
 
 #include <sys/random.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// What a failed assertion says of the server that it ends: how its core stands, and what it heard last.
+// LastWords adds the state of the Raft core and its last messages to the report of a failed assertion.
 
 #include <array>
 #include <cstddef>
@@ -9,20 +9,21 @@
 
 #include "base/ids.hpp"
 #include "formats/peer/peer_message.hpp"
+#include "host/peers/member_observer.hpp"
 #include "raft/core.hpp"
 
 namespace quorate::host {
 
-class LastWords {
+class LastWords final : public MemberObserver {
  public:
-  // Of this core from now on; where a process has several servers, of the one that began last.
+  // If a process runs several members, the report describes the one that started last.
   explicit LastWords(const raft::Core& core);
-  ~LastWords();
+  ~LastWords() override;
   LastWords(const LastWords&) = delete;
   LastWords& operator=(const LastWords&) = delete;
 
-  // Before it is acted on. Payloads are left out: they cost memory, and may hold znode data (S-604).
-  void heard(NodeId from, const formats::PeerMessage& message, MonoTime now);
+  // Payloads are left out, because they cost memory and may hold znode data (S-604).
+  void before_message(NodeId from, const formats::PeerMessage& message, MonoTime now) override;
 
   [[nodiscard]] std::string text() const;
 
@@ -30,7 +31,7 @@ class LastWords {
   struct Heard {
     MonoTime at{};
     NodeId from{};
-    std::optional<raft::Message> message;  // None: it is not the core's.
+    std::optional<raft::Message> message;  // It is empty for a message that is not Raft's.
   };
 
   const raft::Core& core_;

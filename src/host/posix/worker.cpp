@@ -1,4 +1,4 @@
-#include "host/threads/worker.hpp"
+#include "host/posix/worker.hpp"
 
 #include <pthread.h>
 #include <string>

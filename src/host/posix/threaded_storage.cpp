@@ -1,4 +1,4 @@
-#include "host/threads/threaded_storage.hpp"
+#include "host/posix/threaded_storage.hpp"
 
 #include <utility>
 #include <vector>

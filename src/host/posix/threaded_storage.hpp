@@ -6,19 +6,20 @@
 #include <optional>
 
 #include "host/disk/storage_service.hpp"
-#include "host/threads/worker.hpp"
+#include "host/member/member_application.hpp"
+#include "host/posix/worker.hpp"
 
 namespace quorate::host {
 
-class ThreadedStorage : protected DiskEnvironment, public StorageService {
+class ThreadedStorage : protected DiskEnvironment, public MemberEnvironment, public StorageService {
  public:
   // The threads report to `inbox`. A subclass calls stop_threads() in its own destructor.
   ThreadedStorage(StorageOptions options, std::unique_ptr<storage::DataDirectory> directory,
                   std::unique_ptr<storage::Wal> wal, const StartFindings& findings, node::Node& node, Inbox& inbox);
   ~ThreadedStorage() override { stop_threads(); }
 
-  // Returns when all that is staged is durable, or cannot be made so. It runs the inbox's tasks meanwhile.
-  void flush_all();
+  // It runs the inbox's tasks while it waits.
+  void flush_all() final;
 
  protected:
   // Waits for the threads to end, and drops all tasks in the inbox. Nothing else may be called afterwards.

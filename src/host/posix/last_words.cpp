@@ -1,4 +1,4 @@
-#include "host/peers/last_words.hpp"
+#include "host/posix/last_words.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -45,7 +45,7 @@ LastWords::~LastWords() {
   speaker.compare_exchange_strong(own, nullptr);
 }
 
-void LastWords::heard(NodeId from, const formats::PeerMessage& message, MonoTime now) {
+void LastWords::before_message(NodeId from, const formats::PeerMessage& message, MonoTime now) {
   const auto* const to_core = std::get_if<raft::Message>(&message);
   heard_[count_++ % heard_.size()] = Heard{
       .at = now, .from = from, .message = to_core == nullptr ? std::nullopt : std::optional(without_load(*to_core))};

@@ -8,7 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "host/peers/link_security.hpp"
+#include "host/posix/link_security.hpp"
+#include "host/posix/socket_transport.hpp"
 #include "net/tls/context.hpp"
 
 namespace quorate::host {
@@ -31,6 +32,7 @@ class TlsHandshake : public Handshake {
 
   Result<bool> advance(PeerLink& link, MonoTime now) final;
   [[nodiscard]] bool is_waiting() const final { return ticket_.is_waiting; }
+  [[nodiscard]] MonoTime next_attempt(MonoTime now) const final { return net::tls::HandshakeLimit::next_turn(now); }
 
  protected:
   [[nodiscard]] bool is_inbound() const { return limit_ != nullptr; }

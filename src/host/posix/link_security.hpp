@@ -6,23 +6,11 @@
 #include <memory>
 #include <string>
 
-#include "base/result.hpp"
-#include "host/peers/peer_link.hpp"
+#include "host/peers/transport.hpp"
 #include "net/address.hpp"
 #include "net/tls/handshake_limit.hpp"
 
 namespace quorate::host {
-
-// Until it is done, nothing that the other side sends is taken for a greeting.
-class Handshake {
- public:
-  virtual ~Handshake() = default;
-  // Call it when the socket may be ready for input or output. True: done, and link.greeting() may already hold the
-  // beginning of the greeting. After an error the link must be closed. Errors contain no text of a stranger.
-  virtual Result<bool> advance(PeerLink& link, MonoTime now) = 0;
-  // The limit has put the last advance() off. Call it again at HandshakeLimit::next_turn(), whatever the socket does.
-  [[nodiscard]] virtual bool is_waiting() const = 0;
-};
 
 class LinkSecurity {
  public:

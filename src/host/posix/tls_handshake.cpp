@@ -1,4 +1,4 @@
-#include "host/peers/tls_handshake.hpp"
+#include "host/posix/tls_handshake.hpp"
 
 #include <fmt/format.h>
 #include <utility>
@@ -17,9 +17,9 @@ Result<bool> TlsHandshake::advance(PeerLink& link, MonoTime now) {
   while (step_ != Step::done) {
     Result<bool> is_complete = true;
     if (step_ == Step::opening) {
-      is_complete = is_inbound() ? open_inbound(link.stream()) : open_outbound(link.stream());
-    } else if (step_ == Step::tls && link.stream().is_encrypted()) {
-      is_complete = within_limit(now, [&] { return advance_tls(link.stream()); });
+      is_complete = is_inbound() ? open_inbound(socket_of(link)) : open_outbound(socket_of(link));
+    } else if (step_ == Step::tls && socket_of(link).is_encrypted()) {
+      is_complete = within_limit(now, [&] { return advance_tls(socket_of(link)); });
     } else if (step_ == Step::login && has_login()) {
       is_complete = within_limit(now, [&] { return advance_login(link); });
     }
@@ -28,7 +28,7 @@ Result<bool> TlsHandshake::advance(PeerLink& link, MonoTime now) {
     }
     step_ = static_cast<Step>(std::to_underlying(step_) + 1);
   }
-  if (is_inbound() && (link.stream().is_encrypted() || is_logging_in())) {
+  if (is_inbound() && (socket_of(link).is_encrypted() || is_logging_in())) {
     limit_->refund(address_, std::exchange(ticket_, {}));
   }
   return true;

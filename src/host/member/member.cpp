@@ -1,0 +1,235 @@
+#include "host/member/member.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+namespace quorate::host {
+
+namespace {
+
+constexpr std::int64_t apply_budget_ms = 10;
+// A member stays busy for this long after its last work. That is enough to pass on the sessions' activity, and to mark
+// the end of the log.
+constexpr std::int64_t busy_ms = 300;
+constexpr std::int64_t tick_interval_ms = 1000;
+constexpr std::int64_t handover_timeouts_max = 3;
+
+}  // namespace
+
+Member::Member(const Parts& parts, const PeerOptions& options, const paxos::Cluster& cluster)
+    : node_(parts.node),
+      storage_(parts.storage),
+      environment_(parts.environment),
+      application_(parts.application),
+      observer_(parts.observer),
+      logger_(options.logger) {
+  if (parts.transport != nullptr) {
+    peers_ = std::make_unique<PeerService>(options, storage_, cluster, *parts.transport, node_, observer_);
+  }
+}
+
+void Member::commit_alone() {
+  carry_out_output();
+  environment_.flush_all();
+  report_durable();
+}
+
+// ---- A turn.
+
+MonoTime Member::next_turn(MonoTime now) {
+  was_busy_ = has_work_ || application_.has_work() || (peers_ && peers_->has_work());
+  if (was_busy_) {
+    return now;
+  }
+  const MonoTime deadline = application_.deadline(now);
+  return peers_ ? std::min(deadline, peers_->deadline(now, now >= idle_from_)) : deadline;
+}
+
+void Member::turn(Wakeup wakeup) {
+  now_ = environment_.now();
+  has_work_ = false;
+  if (was_busy_ || wakeup == Wakeup::other) {
+    idle_from_ = after_ms(now_, busy_ms);
+  }
+  if (peers_) {
+    peers_->receive(now_);
+  }
+  if (!is_state_wrong()) {
+    application_.take_requests(now_);
+  }
+  carry_out_output();
+  // A server without followers may flush on this thread, because nobody else is waiting for it.
+  storage_.log().flush(node_.core().peers().empty());
+  // Votes and acknowledgements leave as soon as they are durable, before anything is applied.
+  if (report_durable() && peers_) {
+    carry_out_output();
+  }
+  run_application();
+  if (peers_) {
+    peers_->flush();
+  }
+  end_turn(wakeup);
+}
+
+void Member::carry_out_output() {
+  // The clocks are read again, because the process may have been paused since the turn began.
+  const WallTime wall = environment_.wall_time();
+  now_ = environment_.now();
+  observer_.before_tick(now_);
+  node_.tick(now_, wall);
+  node_.take_output(output_);
+  observer_.after_output(output_);
+  storage_.log().stage(output_);
+  if (!node_.core().peers().empty()) {
+    storage_.log().flush(false);  // The leader writes to its own disk while the followers write to theirs.
+  }
+  // A sole voter may run without server lines. Its observers catch up when it has them again.
+  if (peers_) {
+    peers_->send(output_.send);
+    storage_.catch_up()->obey(output_);
+  }
+  if (output_.divergence) {
+    divergence_ = output_.divergence;
+  }
+  application_.on_output(output_, now_);
+}
+
+// Tells the node about the flushes that have completed, and returns whether there was one.
+bool Member::report_durable() {
+  const std::optional<raft::PersistToken> token = storage_.report_durable();
+  if (token) {
+    observer_.after_flush(*token);
+  }
+  return token.has_value();
+}
+
+// Applying, saving a snapshot and delivering may each run the user's code, and one call of it can take any time. So
+// none of them starts once the peers are due again. A turn that had to leave the later steps out is followed by one
+// that does only those, so that a long backlog of entries cannot starve them.
+void Member::run_application() {
+  const std::int64_t budget_us = std::max(apply_budget_ms * 1000, node_.core().config().timing.heartbeat_us / 2);
+  const MonoTime peers_due = after_us(now_, budget_us);
+  const bool skips_apply = std::exchange(is_catching_up_, false);
+  if (!skips_apply && !is_state_wrong() && application_.apply(apply_budget_ms)) {
+    carry_out_output();
+    has_work_ = !storage_.log().is_busy();  // The next turn flushes the new requests, after the replies have left.
+  }
+  const MonoTime applied = environment_.now();
+  is_catching_up_ = !skips_apply && applied >= peers_due;
+  if (!is_catching_up_) {
+    const bool wants_snapshot = application_.wants_snapshot(now_) || output_.start_snapshot;
+    has_work_ = storage_.step_snapshot(wants_snapshot, now_) || has_work_;
+    application_.after_snapshot_step(elapsed_us(applied, environment_.now()));
+  }
+  // No reply may rest on a state that has just turned out to be wrong.
+  if (!is_state_wrong()) {
+    application_.deliver(peers_due);
+  }
+  has_work_ = has_work_ || is_catching_up_ || skips_apply || node_.has_batch();
+}
+
+void Member::end_turn(Wakeup wakeup) {
+  application_.end_turn(now_);
+  const bool is_quiet = wakeup == Wakeup::timeout || now_ >= idle_from_;
+  storage_.end_turn(is_quiet && !has_work_ && !application_.has_work());
+  if (!next_tick_) {
+    next_tick_ = after_ms(now_, tick_interval_ms);
+  } else if (now_ >= *next_tick_) {
+    next_tick_ = after_ms(now_, tick_interval_ms);
+    storage_.tick(now_);
+    if (peers_) {
+      peers_->tick(now_);
+    }
+    application_.tick(now_);
+  }
+}
+
+// ---- Handing over, and stopping.
+
+Result<void> Member::hand_over(NodeId successor, HandoverCause cause) {
+  Result<void> started = node_.mutable_core().transfer_leadership(successor);
+  if (started) {
+    has_work_ = true;
+    application_.on_handover(successor, cause);
+  }
+  return started;
+}
+
+bool Member::is_over() {
+  if (disk_failure() || divergence_ || application_.has_failed() || sequel() != Sequel::none) {
+    return true;
+  }
+  return is_stopping_ && !is_handing_over();
+}
+
+// Returns whether the stop has to wait for another leader. If a transfer fails, for example because the successor's
+// disk is full, the next one goes to another voter.
+bool Member::is_handing_over() {
+  const NodeId successor = peers_ ? peers_->successor(last_successor_) : NodeId{};
+  if (successor == NodeId{}) {
+    return false;
+  }
+  if (!stop_deadline_) {
+    stop_deadline_ = after_us(now_, handover_timeouts_max * node_.core().config().timing.election_us);
+    logger_.info(fmt::format("stopping: transferring leadership to server {}", raw(successor)));
+  }
+  if (!node_.core().transfer() && hand_over(successor, HandoverCause::shutdown)) {
+    last_successor_ = successor;
+  }
+  return now_ < *stop_deadline_;
+}
+
+void Member::finish() {
+  if (disk_failure() || is_state_wrong()) {
+    application_.abort();
+  }
+  if (!disk_failure()) {
+    environment_.flush_all();
+    storage_.snapshotter().abandon();  // No turn continues it any more, and applying would wait for it.
+    if (!is_state_wrong()) {
+      report_durable();
+      application_.finish();
+    }
+    // The next start applies the log up to this index at once. After a wrong state it stops where this process did, so
+    // that the state can be examined.
+    storage_.log().idle(is_state_wrong() ? node_.applied() : node_.core().commit_index());
+    environment_.flush_all();
+    // The recorded end lets the next start tell a damaged log from an interrupted write.
+    if (const Result<void> sealed = storage_.seal(); !sealed) {
+      logger_.warning("cannot record the end of the log, so the next start treats this stop as a crash: " +
+                      sealed.error().message);
+    }
+  }
+  if (divergence_ && !application_.has_failed()) {
+    remedy_ = mark_diverged(storage_.directory(), *divergence_, environment_.wall_time());
+  }
+}
+
+Sequel Member::sequel() const {
+  if (is_stopping_) {
+    return Sequel::none;
+  }
+  if (remedy_ && *remedy_ != Remedy::stop) {
+    return Sequel::heal;
+  }
+  if (storage_.loss().must_restart()) {
+    return Sequel::leave;
+  }
+  if (!peers_) {
+    return Sequel::none;
+  }
+  if (peers_->must_begin_anew()) {
+    return Sequel::begin_anew;
+  }
+  if (peers_->must_restart_with_new_lines()) {
+    return Sequel::new_lines;
+  }
+  return node_.is_outdated() ? Sequel::start_again : Sequel::none;
+}
+
+const std::optional<Error>& Member::disk_failure() const {
+  return peers_ && peers_->failed() && !storage_.log().failed() ? peers_->failed() : storage_.failure();
+}
+
+}  // namespace quorate::host

@@ -1,0 +1,125 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/result.hpp"
+#include "host/common/peer_options.hpp"
+#include "host/disk/storage_service.hpp"
+#include "host/member/member_application.hpp"
+#include "host/member/sequel.hpp"
+#include "host/peers/member_observer.hpp"
+#include "host/peers/peer_service.hpp"
+#include "host/startup/divergence_mark.hpp"
+#include "node/node.hpp"
+
+namespace quorate::host {
+
+// One member of a replicated log, from the moment at which its data is open until it stops. It connects the node to the
+// disk, the peers and an application. It decides the order of their steps, when leadership is handed over, and how the
+// member ends. It has no clock, thread or socket. A program runs it like this:
+//
+//   while (!member.is_over()) {
+//     // Wait until member.next_turn(). Pass events to member.on_event(), and run what the disk threads have posted.
+//     member.turn(wakeup);
+//   }
+//   member.finish();
+//
+// The order of a turn carries these guarantees:
+// - Peers come first. Their messages are read before the node's clock advances, so that a pause of this process is not
+//   taken for their silence.
+// - The log gets the node's output before any message is sent, and the node learns that an entry is durable only after
+//   its flush.
+// - The application's work is bounded in time. However much of it is waiting, it delays a heartbeat by at most one call
+//   of the user's code.
+class Member {
+ public:
+  // What has ended the wait before a turn. Heartbeats alone do not make a member busy.
+  enum class Wakeup : std::uint8_t { timeout, peer_traffic, other };
+
+  // These must outlive the member. Its constructor calls neither the application nor the observer.
+  struct Parts {
+    node::Node& node;
+    StorageService& storage;
+    MemberEnvironment& environment;
+    MemberApplication& application;
+    MemberObserver& observer;
+    Transport* transport;  // It is null on a standalone server.
+  };
+
+  Member(const Parts& parts, const PeerOptions& options, const paxos::Cluster& cluster);
+
+  // Makes a standalone server's new term durable. That commits its whole log, which it can apply before its first turn.
+  void commit_alone();
+
+  // Returns when the next turn has to start at the latest.
+  [[nodiscard]] MonoTime next_turn(MonoTime now);
+  void on_event(const TransportEvent& event, MonoTime now) { peers_->on_event(event, now); }
+  void turn(Wakeup wakeup);
+
+  // Starts to transfer the leadership to `successor`. It fails if this server does not lead, or that one cannot.
+  Result<void> hand_over(NodeId successor, HandoverCause cause);
+  // Returns the best connected voter for that, or 0 if there is none.
+  [[nodiscard]] NodeId successor() const { return peers_ ? peers_->successor(NodeId{}) : NodeId{}; }
+  // Starts a change of members on this leader, without a client's replicated request. The simulator's operators use it.
+  Result<void> change_members(std::vector<raft::Member> target) {
+    return node_.mutable_core().change_members(std::move(target));
+  }
+  // Records the election priority that a follower has announced, which affects the choice of a successor.
+  void note_priority(NodeId peer, unsigned priority) { node_.mutable_core().set_priority_of(peer, priority); }
+
+  // Asks the member to stop. A leader first hands over, so that writes pause for a moment and not for an election
+  // timeout. It gives that up after three election timeouts.
+  void request_stop() { is_stopping_ = true; }
+  // Call this before every turn. It returns true when there must be no further one.
+  [[nodiscard]] bool is_over();
+  // Flushes the log, and records on disk how the member has ended.
+  void finish();
+
+  // ---- How it has ended. These are final after finish().
+
+  [[nodiscard]] Sequel sequel() const;
+  // Returns the write or flush that has failed. The data on disk is then uncertain, and the process must stop.
+  [[nodiscard]] const std::optional<Error>& disk_failure() const;
+  [[nodiscard]] const std::optional<node::Divergence>& divergence() const { return divergence_; }
+  // Returns what the next start does about that divergence, or the error that kept it from being recorded.
+  [[nodiscard]] const Result<Remedy>& remedy() const { return remedy_; }
+
+  // Returns null on a standalone server.
+  [[nodiscard]] PeerService* peers() const { return peers_.get(); }
+
+ private:
+  void carry_out_output();
+  bool report_durable();
+  void run_application();
+  void end_turn(Wakeup wakeup);
+  [[nodiscard]] bool is_state_wrong() const { return node_.has_diverged() || application_.has_failed(); }
+  [[nodiscard]] bool is_handing_over();
+
+  node::Node& node_;
+  StorageService& storage_;
+  MemberEnvironment& environment_;
+  MemberApplication& application_;
+  MemberObserver& observer_;
+  const Logger logger_;
+  std::unique_ptr<PeerService> peers_;
+
+  node::Output output_;
+  MonoTime now_{};  // When the node was last given the time.
+  std::optional<MonoTime> next_tick_;
+  MonoTime idle_from_{};        // The member counts as idle from then on, unless more than heartbeats arrive.
+  bool has_work_ = true;        // The next turn must not wait.
+  bool was_busy_ = false;       // The current turn has not waited.
+  bool is_catching_up_ = false;  // The previous turn had no time left after applying.
+
+  bool is_stopping_ = false;
+  std::optional<MonoTime> stop_deadline_;
+  NodeId last_successor_{};
+  std::optional<node::Divergence> divergence_;
+  Result<Remedy> remedy_ = Remedy::stop;
+};
+
+}  // namespace quorate::host

@@ -1,0 +1,72 @@
+#pragma once
+
+// The two things that a program supplies to run a Member: its surroundings, and its clients.
+
+#include <cstdint>
+
+#include "base/ids.hpp"
+#include "node/common/node_types.hpp"
+
+namespace quorate::host {
+
+class MemberEnvironment {
+ public:
+  virtual ~MemberEnvironment() = default;
+
+  [[nodiscard]] virtual MonoTime now() const = 0;
+  [[nodiscard]] virtual WallTime wall_time() const = 0;
+  // Returns when everything that the log has been given is durable, or cannot be made so. A member calls this only
+  // before its first turn and after its last.
+  virtual void flush_all() = 0;
+};
+
+enum class HandoverCause : std::uint8_t { shutdown, requested, drained };
+
+// The side of an application that faces its clients. node::Application is the side that executes entries.
+//
+// Member calls these functions in the order in which they are declared. None of them may wait. Each one that runs
+// requests or callbacks does a bounded amount of work, and reports the rest through has_work().
+class MemberApplication {
+ public:
+  virtual ~MemberApplication() = default;
+
+  // ---- Between two turns.
+
+  // Returns whether the next turn should start at once.
+  [[nodiscard]] virtual bool has_work() const = 0;
+  // Returns when the next turn has to start at the latest.
+  [[nodiscard]] virtual MonoTime deadline(MonoTime now) const = 0;
+
+  // ---- A turn.
+
+  // Submits the clients' writes and read barriers to the node.
+  virtual void take_requests(MonoTime now) = 0;
+  // The member has carried out an output of the node. Its read barriers are for the application. A turn may have
+  // several outputs.
+  virtual void on_output(const node::Output& output, MonoTime now) = 0;
+  // Applies committed entries, and starts no further one after `budget_ms`. Returns true if that has led to new
+  // requests, which the member then proposes in the same turn.
+  virtual bool apply(std::int64_t budget_ms) = 0;
+  // Returns whether the application wants a snapshot that the node has not asked for.
+  [[nodiscard]] virtual bool wants_snapshot(MonoTime /*now*/) { return false; }
+  // Reports how long this turn's work on a snapshot has taken.
+  virtual void after_snapshot_step(std::int64_t /*took_us*/) {}
+  // Sends the replies. It starts no callback of a user after `until`.
+  virtual void deliver(MonoTime until) = 0;
+  virtual void end_turn(MonoTime /*now*/) {}
+  // This is called once a second, at the end of a turn.
+  virtual void tick(MonoTime /*now*/) {}
+
+  // ---- Stopping.
+
+  // This leader has started a transfer of its leadership.
+  virtual void on_handover(NodeId /*successor*/, HandoverCause /*cause*/) {}
+  // Returns whether the application cannot continue, so that the member has to stop.
+  [[nodiscard]] virtual bool has_failed() const { return false; }
+  // The last turn is over, and the log is durable. The application may still apply entries and send their replies.
+  virtual void finish() {}
+  // This is called instead of finish() if the disk has failed or the state may be wrong. Nothing more may be answered.
+  virtual void abort() {}
+};
+
+}  // namespace quorate::host

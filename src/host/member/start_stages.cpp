@@ -1,0 +1,135 @@
+#include "host/member/start_stages.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <optional>
+
+#include "host/disk/loss_files.hpp"
+
+namespace quorate::host {
+
+namespace {
+
+storage::Identity without_cluster(storage::Identity identity) {
+  identity.cluster_high = 0;
+  identity.cluster_low = 0;
+  return identity;
+}
+
+}  // namespace
+
+Result<void> BootstrapStage::turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) {
+  for (const auto& [from, message] : received) {
+    desk_.receive(from, message);
+  }
+  if (Result<void> turned = desk_.turn(now); !turned) {
+    return turned;
+  }
+  desk_.take_outgoing(outgoing);
+  log_standing(now);
+  return {};
+}
+
+// A new state is logged at most once a second, and an unchanged one twice a minute.
+void BootstrapStage::log_standing(MonoTime now) {
+  constexpr std::int64_t line_interval_ms = 1000;
+  constexpr std::int64_t repetition_interval_ms = 30'000;
+  const paxos::Report report = desk_.report();
+  std::string text = describe(report);
+  if (now < next_line_ || (text == logged_ && now < next_repetition_)) {
+    return;
+  }
+  if (report.objection == paxos::Objection::none) {
+    options_.logger.info(text);
+  } else {
+    options_.logger.warning(text);
+  }
+  logged_ = std::move(text);
+  next_line_ = after_ms(now, line_interval_ms);
+  next_repetition_ = after_ms(now, repetition_interval_ms);
+}
+
+ClusterSearch::ClusterSearch(const PeerOptions& options, storage::DataDirectory& directory,
+                             const paxos::FoundingState& state)
+    : BootstrapStage(options, directory, state),
+      is_after_loss_(read_departure(directory.disk(), directory.paths().data).value_or(std::nullopt).has_value()) {
+  if (storage::has_set_aside(directory) && !state.restore.backup) {
+    options.logger.warning(
+        fmt::format("{} holds data that this server has set aside, so it skips bootstrap and waits to join; to "
+                    "bootstrap a new cluster, move that directory away",
+                    storage::set_aside_paths(directory.paths()).data));
+  }
+}
+
+// A restored directory already names a cluster, but that cluster does not exist until the voters have agreed on it.
+storage::Identity ClusterSearch::identity() const {
+  return without_cluster(directory_.identity());
+}
+
+bool ClusterSearch::is_over(MonoTime /*now*/) const {
+  return cluster() != nullptr || options_.cluster.has_new_lines();
+}
+
+// The usual advice for a restored server is to empty the other servers. After an accepted loss, they may hold the only
+// copy of the lost writes.
+std::string ClusterSearch::describe(const paxos::Report& report) const {
+  if (is_after_loss_ && report.standing == paxos::Standing::restoring) {
+    return "this server has left its cluster after an accepted loss, and waits for a majority of the listed voters to "
+           "follow. Start them all with their data; one that does not follow says why in its log";
+  }
+  return paxos::describe(report);
+}
+
+SecondClusterCheck::SecondClusterCheck(const PeerOptions& options, storage::DataDirectory& directory,
+                                       const paxos::Cluster& cluster, MonoTime now)
+    : BootstrapStage(options, directory, paxos::FoundingState{.enrolled = {}, .decree = {}, .cluster = cluster}),
+      cluster_(cluster.id),
+      began_(now) {
+  // This server could lead at once. It says so, because another sole voter in the same stage must not start either.
+  desk_.set_led(true);
+}
+
+// A server that has once had a leader still counts while it is silent.
+Result<void> SecondClusterCheck::turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) {
+  Result<void> turned = BootstrapStage::turn(received, now, outgoing);
+  has_met_other_leader_ = has_met_other_leader_ || desk_.report().is_other_led;
+  return turned;
+}
+
+// Another cluster that elects no leader may be the lost one from which this server was rescued. It must not keep its
+// successor from starting, so it only gets enough time for an election.
+bool SecondClusterCheck::is_over(MonoTime now) const {
+  constexpr std::int64_t answer_wait_ms = 1000;
+  constexpr std::int64_t election_wait_ms_min = 10'000;
+  constexpr std::int64_t election_timeouts = 10;
+  const paxos::Report report = desk_.report();
+  if (report.objection != paxos::Objection::two_clusters) {
+    return report.silent.empty() || now >= after_ms(began_, answer_wait_ms);
+  }
+  const std::int64_t wait_ms = std::max(election_wait_ms_min, election_timeouts * options_.cluster.election_ms);
+  return !has_met_other_leader_ && now >= after_ms(began_, wait_ms);
+}
+
+bool SecondClusterCheck::has_found_member() const {
+  return std::ranges::any_of(desk_.report().told, [this](const auto& each) { return each.second == cluster_; });
+}
+
+LeaderWait::LeaderWait(const ClusterOptions& cluster, const storage::Identity& identity, MonoTime now)
+    : identity_(identity),
+      survey_(cluster, identity),
+      ends_(after_ms(now, std::max<std::int64_t>(30'000, 2 * LeaderSurvey::election_timeouts * cluster.election_ms))) {}
+
+// The others must not take this server for the member that they are missing.
+storage::Identity LeaderWait::identity() const {
+  return without_cluster(identity_);
+}
+
+Result<void> LeaderWait::turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) {
+  for (const auto& [from, message] : received) {
+    survey_.hear(from, message, now);
+  }
+  outgoing = survey_.ask(now);
+  return {};
+}
+
+}  // namespace quorate::host

@@ -1,0 +1,113 @@
+#pragma once
+
+// The stages of a start that depend on the other servers. Each is a state machine over bootstrap messages, and never
+// waits. Its driver calls turn() whenever messages have arrived, and several times a second, until is_over().
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "host/common/peer_options.hpp"
+#include "host/startup/founding_desk.hpp"
+#include "host/startup/leader_survey.hpp"
+#include "paxos/founding.hpp"
+#include "storage/data_directory.hpp"
+
+namespace quorate::host {
+
+class StartStage {
+ public:
+  using Received = std::span<const std::pair<NodeId, paxos::FoundingMessage>>;
+
+  virtual ~StartStage() = default;
+  // Returns the identity with which this server greets the others in this stage.
+  [[nodiscard]] virtual storage::Identity identity() const = 0;
+  // Replaces `outgoing` with the messages to send. It fails if the disk does.
+  virtual Result<void> turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) = 0;
+  [[nodiscard]] virtual bool is_over(MonoTime now) const = 0;
+};
+
+// A stage that runs the bootstrap protocol, and logs what it is waiting for.
+class BootstrapStage : public StartStage {
+ public:
+  Result<void> turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) override;
+
+ protected:
+  // `options` and `directory` must outlive the stage.
+  BootstrapStage(const PeerOptions& options, storage::DataDirectory& directory, const paxos::FoundingState& state)
+      : options_(options), directory_(directory), desk_(options, directory, state) {}
+
+  [[nodiscard]] virtual std::string describe(const paxos::Report& report) const { return paxos::describe(report); }
+
+  const PeerOptions& options_;
+  storage::DataDirectory& directory_;
+  FoundingDesk desk_;
+
+ private:
+  void log_standing(MonoTime now);
+
+  std::string logged_;
+  MonoTime next_line_{};
+  MonoTime next_repetition_{};
+};
+
+// For a server that belongs to no cluster yet. It looks for one among the listed servers, bootstraps one with them, or
+// waits to be admitted. It is also over when the server lines have changed.
+class ClusterSearch final : public BootstrapStage {
+ public:
+  ClusterSearch(const PeerOptions& options, storage::DataDirectory& directory, const paxos::FoundingState& state);
+
+  [[nodiscard]] storage::Identity identity() const override;
+  [[nodiscard]] bool is_over(MonoTime now) const override;
+  // Returns null until the data directory has durably recorded the cluster.
+  [[nodiscard]] const paxos::Cluster* cluster() const { return desk_.cluster(); }
+
+ private:
+  [[nodiscard]] std::string describe(const paxos::Report& report) const override;
+
+  bool is_after_loss_;
+};
+
+// For the only voter of a cluster whose server lines list more servers. Those may have run alone too, with data of
+// their own. This server does not start while one of them leads or follows in another cluster (F-704).
+//
+// The stage ends after a second without answers, so it only guards against mistakes. The rule that prevents two
+// clusters is in sole_voter.hpp.
+class SecondClusterCheck final : public BootstrapStage {
+ public:
+  SecondClusterCheck(const PeerOptions& options, storage::DataDirectory& directory, const paxos::Cluster& cluster,
+                     MonoTime now);
+
+  [[nodiscard]] storage::Identity identity() const override { return directory_.identity(); }
+  Result<void> turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) override;
+  [[nodiscard]] bool is_over(MonoTime now) const override;
+  // Returns whether another server has answered that it belongs to this server's cluster.
+  [[nodiscard]] bool has_found_member() const;
+
+ private:
+  paxos::ClusterId cluster_;
+  MonoTime began_;
+  bool has_met_other_leader_ = false;
+};
+
+// For a member whose data is too damaged to repair. It may set that data aside and resync only if the others have a
+// leader without it, which proves that they hold every acknowledged write. It waits for at least half a minute,
+// because the others may still be starting.
+class LeaderWait final : public StartStage {
+ public:
+  LeaderWait(const ClusterOptions& cluster, const storage::Identity& identity, MonoTime now);
+
+  [[nodiscard]] storage::Identity identity() const override;
+  Result<void> turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) override;
+  [[nodiscard]] bool is_over(MonoTime now) const override { return has_found_leader() || now >= ends_; }
+  [[nodiscard]] bool has_found_leader() const { return survey_.is_led(); }
+
+ private:
+  storage::Identity identity_;
+  LeaderSurvey survey_;
+  MonoTime ends_;
+};
+
+}  // namespace quorate::host

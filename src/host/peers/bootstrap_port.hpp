@@ -1,0 +1,32 @@
+#pragma once
+
+#include <vector>
+
+#include "base/ids.hpp"
+#include "host/common/peer_options.hpp"
+#include "host/peers/peer_port.hpp"
+#include "storage/data_directory.hpp"
+
+namespace quorate::host {
+
+// The peer port of a server that has not started its member yet. It carries only bootstrap messages, between this
+// server and the listed ones.
+class BootstrapPort {
+ public:
+  // The transport must outlive the port.
+  BootstrapPort(const PeerOptions& options, const storage::Identity& identity, Transport& transport);
+
+  // Returns when the next turn has to start at the latest. A turn calls the three functions below in their order.
+  [[nodiscard]] MonoTime next_turn(MonoTime now) const;
+  void on_event(const TransportEvent& event, MonoTime now) { port_.on_event(event, now); }
+  // Replaces `received` with the messages that have arrived.
+  void receive(MonoTime now, std::vector<PeerPort::FoundingReceived>& received);
+  void send(const std::vector<paxos::FoundingEnvelope>& messages);
+
+ private:
+  PeerPort port_;
+  std::vector<LinkEvent> events_;
+  std::vector<PeerPort::Received> messages_;
+};
+
+}  // namespace quorate::host

@@ -1,0 +1,35 @@
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/result.hpp"
+#include "formats/peer/peer_message.hpp"
+#include "host/peers/peer_types.hpp"
+#include "node/membership_manager.hpp"
+
+namespace quorate::host {
+
+// Sees what a member gives to its node and takes from it. A server keeps the last messages for the report of a failed
+// assertion, and the simulator runs its checkers here.
+class MemberObserver {
+ public:
+  virtual ~MemberObserver() = default;
+
+  // The membership policy has decided which servers are dialed, and where.
+  virtual void on_peers(const node::PeerList& /*list*/) {}
+  // The membership policy runs a round between these two.
+  virtual void before_round() {}
+  virtual void after_round(const node::MembershipManager::Round& /*round*/) {}
+
+  virtual void before_link_event(const LinkEvent& /*event*/) {}
+  virtual void before_message(NodeId /*from*/, const formats::PeerMessage& /*message*/, MonoTime /*now*/) {}
+  // `taken` is the node's verdict on that message.
+  virtual void after_message(const Result<void>& /*taken*/) {}
+
+  virtual void before_tick(MonoTime /*now*/) {}
+  // Nothing of `output` has been carried out yet. The simulator takes messages out of it, to lose or reorder them.
+  virtual void after_output(node::Output& /*output*/) {}
+  // The node has been told that everything up to `token` is durable.
+  virtual void after_flush(raft::PersistToken /*token*/) {}
+};
+
+}  // namespace quorate::host

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <vector>
+
+#include "base/ids.hpp"
+#include "host/common/peer_options.hpp"
+#include "host/peers/bootstrap_port.hpp"
+#include "host/posix/socket_transport.hpp"
+#include "net/listener.hpp"
+#include "net/poller.hpp"
+#include "paxos/founding.hpp"
+#include "storage/data_directory.hpp"
+
+namespace quorate::host {
+
+// A BootstrapPort on real sockets, with an event loop of its own.
+class FoundingLane {
+ public:
+  // It borrows the listeners of the peer port until take_listeners().
+  FoundingLane(const PeerOptions& options, const storage::Identity& identity, std::vector<net::Listener> listeners,
+               const WaitHooks& hooks);
+
+  // Waits briefly for messages, which replace `received`. Returns false if the server has been asked to stop.
+  bool wait(std::vector<PeerPort::FoundingReceived>& received);
+  void send(const std::vector<paxos::FoundingEnvelope>& messages) { port_.send(messages); }
+  [[nodiscard]] std::vector<net::Listener> take_listeners() { return transport_.take_listeners(); }
+
+ private:
+  net::Poller poller_;
+  WaitHooks hooks_;
+  SocketTransport transport_;
+  BootstrapPort port_;
+  std::vector<net::Ready> ready_;
+};
+
+}  // namespace quorate::host

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "host/common/peer_options.hpp"
+#include "host/member/start_stages.hpp"
+#include "host/startup/start_options.hpp"
+#include "net/listener.hpp"
+
+namespace quorate::host {
+
+// The part of a StartEnvironment that is the same for every real member: the clock, random identities, and the stages
+// that ask the other servers. It blocks in each stage until that is over. A subclass supplies the application's state.
+class PeerStart : public StartEnvironment {
+ public:
+  // Each stage borrows the listeners of the peer port, and gives them back unless it fails.
+  PeerStart(PeerOptions options, WaitHooks hooks, std::vector<net::Listener>& listeners)
+      : options_(std::move(options)), hooks_(std::move(hooks)), listeners_(listeners) {}
+
+  [[nodiscard]] WallTime wall_time() const override;
+  [[nodiscard]] storage::Identity fresh_identity() override;
+  Started<paxos::Cluster> find_cluster(storage::DataDirectory& directory, const paxos::FoundingState& state) override;
+  Started<bool> avoid_second_cluster(storage::DataDirectory& directory, const paxos::Cluster& cluster) override;
+  Started<bool> await_leader(const storage::Identity& identity, bool is_endless) override;
+
+ protected:
+  [[nodiscard]] WaitHooks& hooks() { return hooks_; }
+
+ private:
+  Started<void> run(StartStage& stage, std::string_view if_stopped);
+
+  const PeerOptions options_;
+  WaitHooks hooks_;
+  std::vector<net::Listener>& listeners_;
+};
+
+}  // namespace quorate::host
