@@ -56,7 +56,7 @@ if(BUILD_TESTING)
 endif()
 quorate_room(subtree_api DEPENDS base tree history client subtree)
 quorate_room(admin DEPENDS base wire LINK fmt)
-quorate_room(sim DEPENDS base raft paxos tree wire history replica storage host journal client subtree LINK boost)
+quorate_room(sim DEPENDS base raft paxos tree wire history replica storage net host journal client subtree LINK boost)
 if(BUILD_TESTING)
   set_tests_properties(sim_test PROPERTIES COST 2000)  # The longest test starts first.
 endif()

@@ -18,7 +18,7 @@ set_target_properties(quorate_rsm_package PROPERTIES OUTPUT_NAME quorate-rsm EXP
 
 add_library(quorate_rsm_simulate_package STATIC
   "$<FILTER:$<TARGET_OBJECTS:quorate_rsm>,INCLUDE,${simulation_objects}>"
-  "$<FILTER:$<TARGET_OBJECTS:quorate_sim>,INCLUDE,/(sim_(checkers|damage)_|sim/(kernel|plan|checkers|damage|cluster|world))>")
+  "$<FILTER:$<TARGET_OBJECTS:quorate_sim>,INCLUDE,/(sim_(checkers|cluster|damage)_|sim/(kernel|plan|checkers|damage|cluster|nemesis|world))>")
 target_link_libraries(quorate_rsm_simulate_package INTERFACE quorate_rsm_package)
 set_target_properties(quorate_rsm_simulate_package PROPERTIES
   OUTPUT_NAME quorate-rsm-simulate EXPORT_NAME rsm_simulate LINKER_LANGUAGE CXX)

@@ -18,7 +18,8 @@ set(QUORATE_BATCHES
   "api=client/api/"
   # The installed client library takes this batch from both modules.
   "library=(subtree/(context|removal|transaction|walk)|history/(net_changes|pages))$"
-  "checkers=sim/((kernel|plan|checkers|cluster)/|world$)"
+  "checkers=sim/(kernel|plan|checkers)/"
+  "cluster=sim/((cluster|nemesis)/|world$)"
   "damage=sim/damage/"
   "simulation=rsm/simulation/"
   "history=sim/history/"
@@ -55,7 +56,7 @@ set(QUORATE_ALONE
 # local functions of one name collide even if they compile as overloads, because one may take the calls of the other.
 set(QUORATE_SECOND
   admin/metrics cli/up/probe client/load/preparation paxos/decree_search paxos/founding_test raft/roles_test
-  replica/tests/cluster_sessions_test replica/tests/cluster_test sim/cluster/nemesis_damage
+  replica/tests/cluster_sessions_test replica/tests/cluster_test
   sim/history/proposed_order sim/plan/scenes sim/storage_tests/storage_member_test sim/testing/random_histories sim/zookeeper/witness
   storage/data_directory storage/snapshot_files storage/snapshot_writer tree/quota_test tree/tree_test wire/disk/snapshot_items
   wire/entry/command_test formats/peer/peer_hello formats/peer/peer_hello_test formats/peer/peer_payload)

@@ -40,9 +40,13 @@ SERVER_ID_MISUSE = re.compile(
 ASSERTION = re.compile(r"\b(?:ensure|fail)\(")
 ASSERTING = {"raft"}  # Rooms with at least one assertion a function on average, in their .cpp files (R-007).
 THREADS = re.compile(r"\bstd::j?thread\b")
-THREAD_HOMES = ("src/server/", "src/cli/", "src/client/io/", "src/client/api/", "src/net/name_lookup.cpp", "src/host/posix", "src/rsm/member")
+THREAD_HOMES = ("src/server/", "src/cli/", "src/client/io/", "src/client/api/", "src/net/name_lookup.cpp", "src/host/posix",
+                "src/rsm/member")
+# A member's turn is written once, in host::Member. The lab shows nodes step by step, and has a turn of its own.
+DRIVES_NODE = re.compile(r"\bmutable_core\(|\bnode(_|\(\))?(\.|->)(step|tick|take_output|persisted)\(")
+NODE_DRIVERS = {"node", "host", "lab"}
 # What would bring the client's threads and sockets into its pure folders, and the files there that are shells.
-IMPURE_OF_CLIENT = re.compile(r'#include (<quorate/client\.hpp>|"client/runtime\.hpp"|"net/(?!address)\w+\.hpp"|<unordered_)')
+IMPURE_OF_CLIENT = re.compile(r'#include (<quorate/client\.hpp>|"client/runtime\.hpp"|"net/(?!address|transfer)\w+\.hpp"|<unordered_)')
 SHELLS = ("src/client/runtime.hpp",)
 INCLUDE = re.compile(r'^#include "([^"]+)"')
 PUBLIC_INCLUDE = re.compile(r"#include <([a-z_]+|quorate/[\w/]+\.hpp)>")
@@ -239,6 +243,8 @@ def check_source(path, relative, outline, allowed, pure, report):
             report(relative, number, "the simulator runs in its own world: no clock, thread, file or socket")
         if room and not str(relative).startswith(THREAD_HOMES) and not test and THREADS.search(code):
             report(relative, number, "threads start only in " + ", ".join(THREAD_HOMES))
+        if room and room not in NODE_DRIVERS and not test and DRIVES_NODE.search(code):
+            report(relative, number, "only host::Member drives a node, and only the modules node and host change its core")
         if room and room != "sim" and not test and SERVER_ID_MISUSE.search(code):
             report(relative, number, "server ids have 64 bits and may be 0: use node_id(n), and compare with NodeId{}")
         if "hardware_concurrency" in code:

@@ -6,6 +6,7 @@
 //   basic/       The algorithm of Figure 2 in the Raft paper. Comments quote each rule where it is implemented.
 //   extensions/  What the paper's later sections, Ongaro's dissertation and this project add. One class is one idea.
 //   recovery/    The two extensions that replace a follower's log: installing a snapshot, and repairing damage.
+//                For a repair, read extensions/doubt.hpp first, and then recovery/repairer.hpp.
 //
 //   Figure 2                          Where
 //   State                             common/state.hpp
@@ -16,6 +17,9 @@
 //   Followers, candidates             Election, RoleChanges, ElectionTimer
 //   Leaders: heartbeats, appends      AppendSender
 //   Leaders: proposals, commit rule   Committer
+//   Leaders: upon election            RoleChanges::become_leader()
+//   Leaders: respond to the client    The host does this after it has applied Output::apply.
+//   Persist before responding         DiskQueue, Outbox
 //
 // An id such as R-201 names a rule in docs/internals/spec/raft-and-faults.md, and leads to the tests that cite it.
 
@@ -191,7 +195,7 @@ class Core {
   [[nodiscard]] const std::optional<Transfer>& transfer() const { return transfer_.current(); }
   // Returns the best voter to transfer the leadership to, other than those in `besides`.
   [[nodiscard]] NodeId successor(std::span<const NodeId> besides) const { return transfer_.successor(besides); }
-  // Returns the default priority for a server that has announced none.
+  // Returns the priority that `peer` has announced, or the default if it has announced none or this is no leader.
   [[nodiscard]] unsigned priority_of(NodeId peer) const;
   // Returns the first index that a responsive follower still needs from the log, or `otherwise` if that is lower.
   [[nodiscard]] Index first_needed(Index otherwise) const { return snapshot_sender_.first_needed(otherwise); }

@@ -27,7 +27,7 @@ namespace {
 constexpr std::size_t entries_a_turn = 8192;
 // While a snapshot's buffer is full, changes may go on only as fast as it empties (design chapter 7).
 constexpr std::size_t entries_a_turn_slowed = 16;
-constexpr std::size_t entries_a_row = 64;  // Between two checks of the clock and of the snapshot's buffer.
+constexpr std::size_t entries_a_row = 64;   // Between two checks of the clock and of the snapshot's buffer.
 constexpr std::int64_t last_apply_ms = 10;  // At a stop, replies leave after each slice of this length.
 constexpr std::int64_t busy_wait_ms = replica::Front::touch_report_ms;
 constexpr std::int64_t idle_wait_ms = 500;
@@ -65,8 +65,11 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                  ask_barrier(snapshot_order_front, {.id = id, .by_lease = false});
                  work_left_ = true;
                }),
-      transport_(config_.cluster.is_alone() ? nullptr : std::make_unique<host::SocketTransport>(poller_, std::move(peers), peer_options(config_).security)),
-      member_({replica_.node(), storage_, storage_, *this, last_words_, transport_.get()}, peer_options(config_), data.cluster),
+      transport_(config_.cluster.is_alone() ? nullptr
+                                            : std::make_unique<host::SocketTransport>(poller_, std::move(peers),
+                                                                                      peer_options(config_).security)),
+      member_({replica_.node(), storage_, storage_, *this, last_words_, transport_.get()}, peer_options(config_),
+              data.cluster),
       degradation_(config_, replica_, storage_.log(), clients_),
       service_log_(config_, replica_, data.figures),
       migration_(config_.migration

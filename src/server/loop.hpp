@@ -80,7 +80,9 @@ class Loop final : private host::MemberApplication {
   void tick(MonoTime now) override;
 
   // Shutdown.
-  void on_handover(NodeId successor, host::HandoverCause cause) override { cluster_.explain_handover(successor, cause); }
+  void on_handover(NodeId successor, host::HandoverCause cause) override {
+    cluster_.explain_handover(successor, cause);
+  }
   void finish() override;
   void abort() override { clients_.loops().stop(); }
   [[nodiscard]] ExitCode report_end() const;
@@ -108,7 +110,7 @@ class Loop final : private host::MemberApplication {
 
   const bool was_forming_ = replica_.node().is_forming();
   bool has_trimmed_ = false;  // The memory that the start needed has been returned to the system.
-  bool work_left_ = false;  // The next turn must not wait.
+  bool work_left_ = false;    // The next turn must not wait.
   std::vector<net::Ready> ready_;
   std::vector<Task> tasks_;
 };

@@ -12,8 +12,8 @@
 #include "raft/describe.hpp"
 #include "sim/checkers/majority.hpp"
 #include "sim/cluster/goals.hpp"
-#include "sim/cluster/nemesis.hpp"
 #include "sim/cluster/place.hpp"
+#include "sim/nemesis/nemesis.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -55,18 +55,7 @@ void judge_loss(const Server* leading, const std::vector<std::unique_ptr<Server>
 World::World(const Plan& plan, const MakeWorkload& make_workload, Trace::Sink sink)
     : plan_(plan),
       trace_(scheduler_, std::move(sink)),
-      network_(
-          scheduler_, trace_, fork(plan.seed, 1),
-          Network::Ends{.deliver =
-                            [this](Speaker from, NodeId to, formats::PeerMessage&& message) {
-                              deliver(from, *servers_[raw(to) - 1], std::move(message));
-                            },
-                        .lost =
-                            [this](NodeId from, NodeId to) {
-                              trace_.lose(from, to);
-                              servers_[raw(from) - 1]->lost(to);
-                            },
-                        .changed = [this](NodeId from, NodeId to, bool is_cut) { trace_.link(from, to, is_cut); }}),
+      network_(scheduler_, trace_, fork(plan.seed, 1)),
       around_{.scheduler = scheduler_, .network = network_, .judges = judges_, .trace = trace_, .knobs = plan_.knobs},
       workload_(make_workload(around_)) {
   founding_.members = founders(plan_.knobs);
@@ -78,19 +67,8 @@ World::World(const Plan& plan, const MakeWorkload& make_workload, Trace::Sink si
   nemesis_ = std::make_unique<Nemesis>(around_, servers_, *workload_, fork(plan.seed, 3));
 }
 
-World::~World() = default;
-
-// A link dies with the process that it was made with, and whoever speaks on notices. What is still on its way reaches
-// nobody; here it does, as a message that is repeated much later might (F-103), but for who may lack what it once had.
-void World::deliver(Speaker from, Server& to, formats::PeerMessage&& message) {
-  if (to.is_another(from)) {
-    servers_[raw(from.id) - 1]->meets_anew(to.id(), to.lives());
-    if (to.was_damaged()) {
-      trace_.drop(from.id, to.id(), message, from.message_id, "down");
-      return;
-    }
-  }
-  to.deliver(from, std::move(message));
+World::~World() {
+  network_.shut_down();
 }
 
 void World::run_until(MonoTime end) {
@@ -172,7 +150,7 @@ void World::heal() {
   deadline_us += plan_.knobs.spares > 0 ? plan_.knobs.timing.catch_up_us : 0;
   // A user's change of members may be queued behind that wait, and then wait for the same server.
   deadline_us += workload_->changes_members() ? plan_.knobs.timing.catch_up_us : 0;
-  constexpr std::int64_t asking_us = 1'000'000;  // Who is no member and stands still may ask to join when it wakes.
+  constexpr std::int64_t asking_us = 3'000'000;  // A server that is not a member asks to join within this time.
   MonoTime awake{};
   for (const auto& server : servers_) {
     deadline_us += server->pause_left_us();
@@ -192,7 +170,9 @@ void World::heal() {
   const MonoTime deadline = after_us(settled, deadline_us);
   workload_->stop();
   Index members_changed{};
-  while (!judges_.violation() && (scheduler_.now() < awake || !has_converged()) && !nemesis_->is_beyond_repair()) {
+  std::uint64_t joiners_seen = 0;
+  while (!judges_.violation() && (scheduler_.now() < awake || joiners_seen != joiners() || !has_converged()) &&
+         !nemesis_->is_beyond_repair()) {
     if (scheduler_.now() >= deadline) {
       const std::string why = why_not_converged();
       judges_.violate("I-401", "after everything was healed: " + (why.empty() ? "a change of members goes on" : why));
@@ -201,6 +181,9 @@ void World::heal() {
     run_for(converge_step_us);
     watch_leadership();
     watch_catch_up();
+    if (std::exchange(joiners_seen, joiners()) != joiners()) {
+      awake = std::max(awake, after_us(scheduler_.now(), asking_us));
+    }
     const Server* leading = nemesis_->leader();
     if (leading != nullptr && leading->core().configuration_id().index > members_changed) {
       members_changed = leading->core().configuration_id().index;
@@ -212,6 +195,15 @@ void World::heal() {
     run_for(elections_max * plan_.knobs.timing.election_us);  // Nobody may go on without what is lost (F-004).
   }
   judge_installations(installed);
+}
+
+// This number changes when another server, or another incarnation, comes to wait for its admission.
+std::uint64_t World::joiners() const {
+  std::uint64_t sum = 0;
+  for (const auto& server : servers_) {
+    sum += server->has_joined() ? 0 : server->incarnation();
+  }
+  return sum;
 }
 
 // I-401: whoever is well elects somebody, and nearly always soon.

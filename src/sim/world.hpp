@@ -36,12 +36,12 @@ class World {
   Report run();
 
  private:
-  void deliver(Speaker from, Server& to, formats::PeerMessage&& message);
   void run_until(MonoTime end);
   void run_for(std::int64_t microseconds) { run_until(after_us(scheduler_.now(), microseconds)); }
   template <class Condition>
   void run_while(std::int64_t limit_us, Condition condition);
   void heal();
+  [[nodiscard]] std::uint64_t joiners() const;
   void watch_leadership();
   [[nodiscard]] bool is_sound(const Server& server) const;
   [[nodiscard]] bool may_elect() const;

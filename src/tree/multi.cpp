@@ -39,7 +39,8 @@ void TreeState::begin_undo() {
   if (!undone_data.empty()) {
     undone_data = {};
   }
-  before_multi = {.digest = znode_digest, .data_size = data_size};
+  digest_before_multi = znode_digest;
+  data_size_before_multi = data_size;
   multi_removals = {};
 }
 
@@ -70,8 +71,8 @@ void TreeState::roll_back() {
   }
   undo_log.clear();
   clear_scratch(undo_texts);
-  znode_digest = before_multi.digest;
-  data_size = before_multi.data_size;
+  znode_digest = digest_before_multi;
+  data_size = data_size_before_multi;
 }
 
 void TreeState::log_undo(const Undo& entry, std::string_view text) {

@@ -293,10 +293,8 @@ struct TreeState {
   std::vector<Undo> undo_log;
   std::string undo_texts;
   boost::unordered_flat_set<SlotNumber> undone_data;  // Whose data stands there already. Kept only for a large log.
-  struct {
-    std::uint64_t digest = 0;
-    std::int64_t data_size = 0;
-  } before_multi;
+  std::uint64_t digest_before_multi = 0;
+  std::int64_t data_size_before_multi = 0;
   std::vector<PendingEvent> pending_events;
   RemovalBudget multi_removals;  // What the running multi may still delete recursively.
 

@@ -33,7 +33,7 @@ struct PeerOptions {
   bool has_acl_schemes = false;
   bool has_keeper_extensions = false;
   std::uint32_t supported_level = formats::known_feature_level();  // The simulator lowers it to run an older release.
-  std::function<std::uint64_t()> random = nullptr;  // Different in every process. It must be set.
+  std::function<std::uint64_t()> random = nullptr;                 // Different in every process. It must be set.
   std::function<ImportDecision(const storage::DataDirectory&)> read_import = nullptr;
   Logger logger = {};
 };

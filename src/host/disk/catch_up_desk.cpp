@@ -28,12 +28,12 @@ bool leaves_disk_sound(const Error& error) {
 
 }  // namespace
 
-CatchUpDesk::CatchUpDesk(const StorageOptions& options, Tools tools, DiskEnvironment& environment)
+CatchUpDesk::CatchUpDesk(const StorageOptions& options, StorageParts parts, DiskEnvironment& environment)
     : options_(options),
-      tools_(tools),
+      parts_(parts),
       environment_(environment),
-      sender_(tools.directory),
-      receiver_(tools.directory) {}
+      sender_(parts.directory),
+      receiver_(parts.directory) {}
 
 void CatchUpDesk::obey(node::Output& output) {
   for (const raft::LogRead& wanted : output.log_reads) {
@@ -55,17 +55,17 @@ void CatchUpDesk::obey(node::Output& output) {
 void CatchUpDesk::tick(MonoTime now) {
   now_ = now;
   if (is_refusal_due()) {
-    tools_.node.mutable_core().snapshot_failed(refusal_->id);
+    parts_.node.mutable_core().snapshot_failed(refusal_->id);
     refusal_.reset();
   }
-  const bool is_wanted = std::ranges::any_of(tools_.node.core().peers(), [](const raft::Progress& peer) {
+  const bool is_wanted = std::ranges::any_of(parts_.node.core().peers(), [](const raft::Progress& peer) {
     return peer.state() == raft::ProgressState::snapshot;
   });
   if (is_sending_ && !is_wanted && !std::exchange(has_read_lately_, false)) {
     is_sending_ = false;
     environment_.run_on(DiskThread::catch_up, [this] { sender_.close(); });
   }
-  if (is_receiving_ && !tools_.node.core().is_receiving_snapshot()) {
+  if (is_receiving_ && !parts_.node.core().is_receiving_snapshot()) {
     is_receiving_ = false;
     environment_.run_on(DiskThread::catch_up, [this] { receiver_.discard(); });
   }
@@ -78,44 +78,44 @@ void CatchUpDesk::read_log(const raft::LogRead& wanted) {
       std::clamp(log_bytes_a_us * static_cast<std::size_t>(since_us), log_part_bytes_min, log_part_bytes_max);
   const storage::ReadLimits limits{.bytes_max = std::min(wanted.bytes_max, part_bytes),
                                    .entries_max = log_part_entries};
-  std::optional<storage::Wal::Read> read = tools_.wal.take_read(wanted.bound, wanted.up_to, limits);
+  std::optional<storage::Wal::Read> read = parts_.wal.take_read(wanted.bound, wanted.up_to, limits);
   if (!read) {
-    tools_.node.mutable_core().log_unavailable(wanted.peer);
+    parts_.node.mutable_core().log_unavailable(wanted.peer);
     return;
   }
   environment_.run_on(DiskThread::catch_up, [this, peer = wanted.peer, read = std::move(*read)]() mutable {
     Result<void> done = read.run();
     environment_.run_on_loop([this, peer, read = std::move(read), done = std::move(done)]() mutable {
       if (done) {
-        tools_.node.mutable_core().log_read(peer, read.before(), read.take_entries());
+        parts_.node.mutable_core().log_read(peer, read.before(), read.take_entries());
       } else {
         options_.logger.error(fmt::format("cannot read the log for server {}, so it gets a snapshot instead: {}",
                                           raw(peer), done.error().message));
-        unreadable_ = tools_.node.applied();
-        tools_.node.mutable_core().log_unavailable(peer);
+        unreadable_ = parts_.node.applied();
+        parts_.node.mutable_core().log_unavailable(peer);
       }
-      tools_.wal.finish(std::move(read));
+      parts_.wal.finish(std::move(read));
     });
   });
 }
 
 void CatchUpDesk::read_snapshot(const raft::SnapshotRead& wanted) {
   is_sending_ = true;
-  has_read_lately_ = tools_.node.core().role() != raft::Role::leader;
+  has_read_lately_ = parts_.node.core().role() != raft::Role::leader;
   snapshots_sent_ += wanted.id ? 0U : 1U;
   environment_.run_on(DiskThread::catch_up, [this, wanted] {
     auto part = sender_.read(wanted, options_.snapshot_part_bytes);
     environment_.run_on_loop([this, peer = wanted.peer, part = std::move(part)]() mutable {
       if (part && *part) {
-        tools_.node.mutable_core().snapshot_chunk(peer, std::move(**part));
+        parts_.node.mutable_core().snapshot_chunk(peer, std::move(**part));
         return;
       }
       if (!wants_snapshot()) {
         options_.logger.error(fmt::format("cannot read the snapshot for server {}, so a new one is taken: {}",
                                           raw(peer), part ? "no snapshot exists" : part.error().message));
-        unreadable_ = tools_.node.applied();
+        unreadable_ = parts_.node.applied();
       }
-      tools_.node.mutable_core().snapshot_unavailable(peer);
+      parts_.node.mutable_core().snapshot_unavailable(peer);
     });
   });
 }
@@ -134,7 +134,7 @@ void CatchUpDesk::write_snapshot(raft::SnapshotWrite&& part) {
 
 void CatchUpDesk::wrote(const raft::SnapshotId& id, const Result<std::uint64_t>& stored) {
   if (stored) {
-    tools_.node.mutable_core().snapshot_stored(id, *stored);
+    parts_.node.mutable_core().snapshot_stored(id, *stored);
   } else if (stored.error().code == ErrorCode::invalid || storage::is_environmental(stored.error())) {
     if (!refusal_ || refusal_->id != id) {  // The parts that were queued behind a failed one fail too.
       put_off(id, stored.error(), false);
@@ -156,13 +156,13 @@ void CatchUpDesk::put_off(const raft::SnapshotId& id, const Error& error, bool h
   options_.logger.warning(fmt::format("cannot accept the leader's snapshot at index {}; retrying in {} s: {}",
                                       raw(id.point.index), wait_ms / 1000, error.message));
   if (error.code == ErrorCode::no_space) {
-    tools_.snapshotter.make_room();
+    parts_.snapshotter.make_room();
   }
 }
 
 bool CatchUpDesk::is_refusal_due() const {
   return refusal_ &&
-         (now_ >= refusal_->due || (now_ >= refusal_->due_with_space && tools_.log.space() == node::DiskSpace::enough));
+         (now_ >= refusal_->due || (now_ >= refusal_->due_with_space && parts_.log.space() == node::DiskSpace::enough));
 }
 
 // Of one that came whole. At once: until then this server hears nothing else.
@@ -170,7 +170,7 @@ void CatchUpDesk::give_up(const raft::SnapshotId& id, const Error& error) {
   environment_.on_snapshot_refused(error);
   options_.logger.warning(fmt::format("cannot accept the leader's snapshot at index {}; the leader will resend it: {}",
                                       raw(id.point.index), error.message));
-  tools_.node.mutable_core().snapshot_failed(id);
+  parts_.node.mutable_core().snapshot_failed(id);
 }
 
 void CatchUpDesk::verify(const raft::SnapshotId& id) {
@@ -191,7 +191,7 @@ void CatchUpDesk::verify(const raft::SnapshotId& id) {
 }
 
 Result<CatchUpDesk::Arrival> CatchUpDesk::check(const raft::SnapshotId& id) {
-  Arrival arrival{.id = id, .header = {}, .state = tools_.node.application().load(), .staged = {}};
+  Arrival arrival{.id = id, .header = {}, .state = parts_.node.application().load(), .staged = {}};
   formats::SnapshotSink sink = arrival.state->sink();
   sink.block = [this, load = std::move(sink.block)](ByteView block) {
     return is_stopping_ ? failure(ErrorCode::refused, "this server is stopping") : load(block);
@@ -209,7 +209,7 @@ Result<CatchUpDesk::Arrival> CatchUpDesk::check(const raft::SnapshotId& id) {
 void CatchUpDesk::install(Arrival&& arrival) {
   const raft::LogId point = arrival.id.point;
   std::string staged = std::move(arrival.staged);
-  tools_.log.install(std::move(staged), point, [this, arrival = std::move(arrival)](const Result<void>& done) mutable {
+  parts_.log.install(std::move(staged), point, [this, arrival = std::move(arrival)](const Result<void>& done) mutable {
     if (!done) {
       // The log's disk may be full for long: the leader need not send all of it again and again until then.
       environment_.run_on(DiskThread::catch_up, [this] { receiver_.take_back(); });
@@ -218,12 +218,12 @@ void CatchUpDesk::install(Arrival&& arrival) {
     }
     const Index index = arrival.id.point.index;
     refusal_ms_ = 0;
-    tools_.snapshotter.abandon();
+    parts_.snapshotter.abandon();
     environment_.exclusively([&] {
-      tools_.node.install(arrival.id, arrival.header, *arrival.state);
+      parts_.node.install(arrival.id, arrival.header, *arrival.state);
       environment_.on_snapshot_installed(arrival.id.point);
     });
-    tools_.snapshotter.installed(index);
+    parts_.snapshotter.installed(index);
     options_.logger.info(fmt::format("the snapshot at index {} is installed; clients can reconnect", raw(index)));
     // A large state takes long to destroy.
     environment_.run_on(DiskThread::catch_up, [former = std::move(arrival.state)] {});

@@ -14,9 +14,8 @@
 #include "base/result.hpp"
 #include "formats/disk/snapshot_format.hpp"
 #include "host/disk/disk_environment.hpp"
-#include "host/disk/log_writer.hpp"
-#include "host/disk/snapshotter.hpp"
 #include "host/disk/storage_options.hpp"
+#include "host/disk/storage_parts.hpp"
 #include "node/node.hpp"
 #include "raft/common/types.hpp"
 #include "storage/data_directory.hpp"
@@ -27,14 +26,7 @@ namespace quorate::host {
 
 class CatchUpDesk {
  public:
-  struct Tools {
-    storage::DataDirectory& directory;
-    storage::Wal& wal;
-    LogWriter& log;
-    Snapshotter& snapshotter;
-    node::Node& node;
-  };
-  CatchUpDesk(const StorageOptions& options, Tools tools, DiskEnvironment& environment);
+  CatchUpDesk(const StorageOptions& options, StorageParts parts, DiskEnvironment& environment);
 
   // Takes from the node's output what is wanted from the disk. Answers reach the node on the loop.
   void obey(node::Output& output);
@@ -46,7 +38,7 @@ class CatchUpDesk {
   [[nodiscard]] const std::optional<Error>& failed() const { return failed_; }
   [[nodiscard]] std::uint64_t snapshots_sent() const { return snapshots_sent_; }  // Begun ones.
   // A part of the log cannot be read any more: another server can get past it by a newer snapshot alone.
-  [[nodiscard]] bool wants_snapshot() const { return tools_.snapshotter.newest() < unreadable_; }
+  [[nodiscard]] bool wants_snapshot() const { return parts_.snapshotter.newest() < unreadable_; }
 
  private:
   // A snapshot from another server, whole and checked.
@@ -69,7 +61,7 @@ class CatchUpDesk {
   void give_up(const raft::SnapshotId& id, const Error& error);
 
   const StorageOptions& options_;
-  Tools tools_;
+  StorageParts parts_;
   DiskEnvironment& environment_;
   storage::SnapshotSender sender_;  // The worker's, as the next one.
   storage::SnapshotReceiver receiver_;

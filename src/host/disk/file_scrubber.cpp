@@ -21,7 +21,7 @@ void FileScrubber::tick(MonoTime now) {
   }
   const bool is_first = !scan_;
   if (is_first) {
-    scan_.emplace(tools_.directory, tools_.wal.extent(), tools_.snapshotter.newest());
+    scan_.emplace(parts_.directory, parts_.wal.extent(), parts_.snapshotter.newest());
     pass_began_ = now;
   }
   is_reading_ = true;
@@ -42,7 +42,7 @@ FileScrubber::Slice FileScrubber::read_slice(bool is_first) {
 }
 
 void FileScrubber::scrub_small_files(Slice& slice) {
-  storage::DataDirectory& directory = tools_.directory;
+  storage::DataDirectory& directory = parts_.directory;
   const auto note = [&slice](const Result<std::optional<std::string>>& fault) {
     if (fault && *fault) {
       slice.rewritten.push_back(**fault);
@@ -101,32 +101,32 @@ void FileScrubber::begin_repair(const storage::BadFile& file) {
   };
   // The server may have released the segment, or replaced the snapshot by two newer ones, since the pass began.
   const bool is_snapshot = file.segment == 0;
-  const bool is_purged = is_snapshot && file.is_gone && file.snapshot < tools_.snapshotter.newest();
-  if (is_purged || (!is_snapshot && file.segment < tools_.wal.extent().first) || std::ranges::any_of(bad_, is_same)) {
+  const bool is_purged = is_snapshot && file.is_gone && file.snapshot < parts_.snapshotter.newest();
+  if (is_purged || (!is_snapshot && file.segment < parts_.wal.extent().first) || std::ranges::any_of(bad_, is_same)) {
     return;
   }
   options_.logger.error(
       fmt::format("scrubbing found a damaged file, which a new snapshot will replace; check the disk. {}", file.fault));
   stats_.note_found(file.fault);
-  const Snapshotter& snapshotter = tools_.snapshotter;
+  const Snapshotter& snapshotter = parts_.snapshotter;
   bad_.push_back({.file = file,
                   .snapshots_before = snapshotter.stats().taken + (snapshotter.is_running() ? 1 : 0),
                   .needed = is_snapshot ? std::optional(file.snapshot) : std::nullopt});
   if (is_snapshot) {
-    tools_.snapshotter.distrust(file.snapshot);
-  } else if (file.segment == tools_.wal.extent().last) {
-    tools_.log.close_segment();
+    parts_.snapshotter.distrust(file.snapshot);
+  } else if (file.segment == parts_.wal.extent().last) {
+    parts_.log.close_segment();
   }
 }
 
 // A snapshot from before the finding does not count, because it may be the damaged one, or not have been reread yet.
 bool FileScrubber::is_covered(const Repair& repair) const {
-  const Snapshotter& snapshotter = tools_.snapshotter;
+  const Snapshotter& snapshotter = parts_.snapshotter;
   return repair.needed && snapshotter.stats().taken > repair.snapshots_before && snapshotter.newest() >= *repair.needed;
 }
 
 bool FileScrubber::is_snapshot_due() const {
-  const Index applied = tools_.node.applied();
+  const Index applied = parts_.node.applied();
   return raw(applied) > 0 && std::ranges::any_of(bad_, [&](const Repair& repair) {
            return repair.needed && applied >= *repair.needed && !is_covered(repair);
          });
@@ -134,20 +134,20 @@ bool FileScrubber::is_snapshot_due() const {
 
 bool FileScrubber::finish_repair(Repair& repair) {
   const storage::BadFile& file = repair.file;
-  if (!repair.needed && file.segment < tools_.wal.extent().last) {
-    repair.needed = previous(std::max(tools_.wal.condemn(file.segment), Index{1}));
+  if (!repair.needed && file.segment < parts_.wal.extent().last) {
+    repair.needed = previous(std::max(parts_.wal.condemn(file.segment), Index{1}));
   }
   if (!is_covered(repair)) {
     return false;
   }
   if (file.segment != 0) {
-    tools_.log.release(next(*repair.needed));
-  } else if (file.snapshot < tools_.snapshotter.newest()) {
-    tools_.snapshotter.discard(file.snapshot);
+    parts_.log.release(next(*repair.needed));
+  } else if (file.snapshot < parts_.snapshotter.newest()) {
+    parts_.snapshotter.discard(file.snapshot);
   }
   ++stats_.repaired;
   options_.logger.info(
-      fmt::format("the snapshot at index {} has replaced the damaged file", raw(tools_.snapshotter.newest())));
+      fmt::format("the snapshot at index {} has replaced the damaged file", raw(parts_.snapshotter.newest())));
   return true;
 }
 

@@ -10,8 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "host/disk/log_writer.hpp"
-#include "host/disk/snapshotter.hpp"
+#include "host/disk/storage_parts.hpp"
 #include "paxos/founding.hpp"
 #include "storage/damage/file_scan.hpp"
 
@@ -19,15 +18,8 @@ namespace quorate::host {
 
 class FileScrubber {
  public:
-  struct Tools {
-    storage::DataDirectory& directory;
-    storage::Wal& wal;
-    LogWriter& log;
-    Snapshotter& snapshotter;
-    const node::Node& node;
-  };
-  FileScrubber(const StorageOptions& options, Tools tools, DiskEnvironment& environment, RepairStats& stats)
-      : options_(options), tools_(tools), environment_(environment), stats_(stats) {}
+  FileScrubber(const StorageOptions& options, StorageParts parts, DiskEnvironment& environment, RepairStats& stats)
+      : options_(options), parts_(parts), environment_(environment), stats_(stats) {}
 
   // Once a second: reads the next slice, and continues the repairs.
   void tick(MonoTime now);
@@ -59,7 +51,7 @@ class FileScrubber {
   [[nodiscard]] bool is_snapshot_due() const;
 
   const StorageOptions& options_;
-  Tools tools_;
+  StorageParts parts_;
   DiskEnvironment& environment_;
   RepairStats& stats_;
   std::optional<storage::FileScan> scan_;         // The worker's while a slice is being read.

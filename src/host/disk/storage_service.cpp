@@ -22,8 +22,8 @@ StorageService::StorageService(StorageOptions options, std::unique_ptr<storage::
       file_scrubber_(options_, {*directory_, *wal_, log_, snapshotter_, node}, environment, repairs_),
       state_scrubber_(options_, node, environment, repairs_) {
   if (options_.has_peers) {
-    catch_up_ = std::make_unique<CatchUpDesk>(
-        options_, CatchUpDesk::Tools{*directory_, *wal_, log_, snapshotter_, node}, environment);
+    catch_up_ = std::make_unique<CatchUpDesk>(options_, StorageParts{*directory_, *wal_, log_, snapshotter_, node},
+                                              environment);
   }
 }
 

@@ -8,7 +8,7 @@ namespace quorate::host {
 
 namespace {
 
-constexpr std::int64_t apply_budget_ms = 10;
+constexpr std::int64_t application_budget_ms = 10;
 // A member stays busy for this long after its last work. That is enough to pass on the sessions' activity, and to mark
 // the end of the log.
 constexpr std::int64_t busy_ms = 300;
@@ -59,7 +59,7 @@ void Member::turn(Wakeup wakeup) {
     application_.take_requests(now_);
   }
   carry_out_output();
-  // A server without followers may flush on this thread, because nobody else is waiting for it.
+  // A server that has nobody to send entries to may flush on this thread, if its StorageOptions allow that.
   storage_.log().flush(node_.core().peers().empty());
   // Votes and acknowledgements leave as soon as they are durable, before anything is applied.
   if (report_durable() && peers_) {
@@ -84,9 +84,10 @@ void Member::carry_out_output() {
   if (!node_.core().peers().empty()) {
     storage_.log().flush(false);  // The leader writes to its own disk while the followers write to theirs.
   }
-  // A sole voter may run without server lines. Its observers catch up when it has them again.
+  // The only voter of a cluster may run without any servers listed in its configuration file. Its messages are then
+  // dropped, and its learners catch up when the servers are listed again.
   if (peers_) {
-    peers_->send(output_.send);
+    peers_->send(output_.send);  // The node has held back the messages that have to wait for a flush.
     storage_.catch_up()->obey(output_);
   }
   if (output_.divergence) {
@@ -108,16 +109,15 @@ bool Member::report_durable() {
 // none of them starts once the peers are due again. A turn that had to leave the later steps out is followed by one
 // that does only those, so that a long backlog of entries cannot starve them.
 void Member::run_application() {
-  const std::int64_t budget_us = std::max(apply_budget_ms * 1000, node_.core().config().timing.heartbeat_us / 2);
-  const MonoTime peers_due = after_us(now_, budget_us);
+  const MonoTime peers_due = after_ms(now_, application_budget_ms);
   const bool skips_apply = std::exchange(is_catching_up_, false);
-  if (!skips_apply && !is_state_wrong() && application_.apply(apply_budget_ms)) {
+  if (!skips_apply && !is_state_wrong() && application_.apply(application_budget_ms)) {
     carry_out_output();
     has_work_ = !storage_.log().is_busy();  // The next turn flushes the new requests, after the replies have left.
   }
   const MonoTime applied = environment_.now();
   is_catching_up_ = !skips_apply && applied >= peers_due;
-  if (!is_catching_up_) {
+  if (!is_catching_up_ && !is_state_wrong()) {
     const bool wants_snapshot = application_.wants_snapshot(now_) || output_.start_snapshot;
     has_work_ = storage_.step_snapshot(wants_snapshot, now_) || has_work_;
     application_.after_snapshot_step(elapsed_us(applied, environment_.now()));
@@ -183,26 +183,43 @@ bool Member::is_handing_over() {
 void Member::finish() {
   if (disk_failure() || is_state_wrong()) {
     application_.abort();
+  } else {
+    finish_application();
   }
   if (!disk_failure()) {
-    environment_.flush_all();
-    storage_.snapshotter().abandon();  // No turn continues it any more, and applying would wait for it.
-    if (!is_state_wrong()) {
-      report_durable();
-      application_.finish();
-    }
-    // The next start applies the log up to this index at once. After a wrong state it stops where this process did, so
-    // that the state can be examined.
-    storage_.log().idle(is_state_wrong() ? node_.applied() : node_.core().commit_index());
-    environment_.flush_all();
-    // The recorded end lets the next start tell a damaged log from an interrupted write.
-    if (const Result<void> sealed = storage_.seal(); !sealed) {
-      logger_.warning("cannot record the end of the log, so the next start treats this stop as a crash: " +
-                      sealed.error().message);
-    }
+    storage_.snapshotter().abandon();
+    seal_log();
+  }
+  // A divergence that the last turn or the last entries have shown has not been in an output yet.
+  if (node_.has_diverged() && !divergence_) {
+    node_.take_output(output_);
+    divergence_ = output_.divergence;
   }
   if (divergence_ && !application_.has_failed()) {
     remedy_ = mark_diverged(storage_.directory(), *divergence_, environment_.wall_time());
+  }
+}
+
+void Member::finish_application() {
+  environment_.flush_all();
+  if (disk_failure()) {
+    return application_.abort();
+  }
+  storage_.snapshotter().abandon();  // Applying would wait for the unfinished snapshot, which no turn continues.
+  report_durable();
+  application_.finish();
+}
+
+void Member::seal_log() {
+  environment_.flush_all();
+  // The next start applies the log up to this index at once. After a wrong state it stops where this process did, so
+  // that the state can be examined.
+  storage_.log().idle(is_state_wrong() ? node_.applied() : node_.core().commit_index());
+  environment_.flush_all();
+  // The recorded end lets the next start tell a damaged log from an interrupted write.
+  if (const Result<void> sealed = disk_failure() ? Result<void>() : storage_.seal(); !sealed) {
+    logger_.warning("cannot record the end of the log, so the next start treats this stop as a crash: " +
+                    sealed.error().message);
   }
 }
 

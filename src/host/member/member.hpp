@@ -29,12 +29,12 @@ namespace quorate::host {
 //   member.finish();
 //
 // The order of a turn carries these guarantees:
-// - Peers come first. Their messages are read before the node's clock advances, so that a pause of this process is not
-//   taken for their silence.
+// - Peers come first. Their messages are read before the node's clock first advances in a turn, so that a pause of this
+//   process between two turns is not taken for their silence.
 // - The log gets the node's output before any message is sent, and the node learns that an entry is durable only after
 //   its flush.
-// - The application's work is bounded in time. However much of it is waiting, it delays a heartbeat by at most one call
-//   of the user's code.
+// - The application's work is bounded in time. However much of it is waiting, no call of the user's code starts later
+//   than 10 ms into a turn. So only the one call that is running then can delay a heartbeat any further.
 class Member {
  public:
   // What has ended the wait before a turn. Heartbeats alone do not make a member busy.
@@ -96,6 +96,8 @@ class Member {
   bool report_durable();
   void run_application();
   void end_turn(Wakeup wakeup);
+  void finish_application();
+  void seal_log();
   [[nodiscard]] bool is_state_wrong() const { return node_.has_diverged() || application_.has_failed(); }
   [[nodiscard]] bool is_handing_over();
 
@@ -110,9 +112,9 @@ class Member {
   node::Output output_;
   MonoTime now_{};  // When the node was last given the time.
   std::optional<MonoTime> next_tick_;
-  MonoTime idle_from_{};        // The member counts as idle from then on, unless more than heartbeats arrive.
-  bool has_work_ = true;        // The next turn must not wait.
-  bool was_busy_ = false;       // The current turn has not waited.
+  MonoTime idle_from_{};         // The member counts as idle from then on, unless more than heartbeats arrive.
+  bool has_work_ = true;         // The next turn must not wait.
+  bool was_busy_ = false;        // The current turn has not waited.
   bool is_catching_up_ = false;  // The previous turn had no time left after applying.
 
   bool is_stopping_ = false;

@@ -24,8 +24,9 @@ enum class HandoverCause : std::uint8_t { shutdown, requested, drained };
 
 // The side of an application that faces its clients. node::Application is the side that executes entries.
 //
-// Member calls these functions in the order in which they are declared. None of them may wait. Each one that runs
-// requests or callbacks does a bounded amount of work, and reports the rest through has_work().
+// Member calls the functions of a turn in the order in which they are declared, except that on_output() may also follow
+// apply(). No function may wait. Each one that runs requests or callbacks does a bounded amount of work, and reports
+// the rest through has_work().
 class MemberApplication {
  public:
   virtual ~MemberApplication() = default;

@@ -89,7 +89,7 @@ SecondClusterCheck::SecondClusterCheck(const PeerOptions& options, storage::Data
   desk_.set_led(true);
 }
 
-// A server that has once had a leader still counts while it is silent.
+// The stage remembers that another cluster has reported a leader, even if its servers stop answering afterwards.
 Result<void> SecondClusterCheck::turn(Received received, MonoTime now, std::vector<paxos::FoundingEnvelope>& outgoing) {
   Result<void> turned = BootstrapStage::turn(received, now, outgoing);
   has_met_other_leader_ = has_met_other_leader_ || desk_.report().is_other_led;

@@ -93,8 +93,8 @@ class SecondClusterCheck final : public BootstrapStage {
 };
 
 // For a member whose data is too damaged to repair. It may set that data aside and resync only if the others have a
-// leader without it, which proves that they hold every acknowledged write. It waits for at least half a minute,
-// because the others may still be starting.
+// leader without it, which proves that they hold every acknowledged write. The stage ends as soon as it finds
+// such a leader. It gives up only after half a minute or more, because the others may still be starting.
 class LeaderWait final : public StartStage {
  public:
   LeaderWait(const ClusterOptions& cluster, const storage::Identity& identity, MonoTime now);

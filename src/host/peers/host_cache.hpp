@@ -25,7 +25,7 @@ class HostCache {
  private:
   struct Entry {
     std::unique_ptr<Lookup> lookup;  // In progress.
-    MonoTime started{};                     // Of the latest lookup.
+    MonoTime started{};              // Of the latest lookup.
     MonoTime used{};
     std::optional<std::vector<std::string>> addresses;
   };

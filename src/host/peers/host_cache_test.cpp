@@ -33,7 +33,8 @@ TEST(HostCache, gives_addresses_one_spelling_without_a_lookup) {  // R-808
 TEST(HostCache, waits_for_a_limited_time_and_follows_a_name_that_moves) {
   std::promise<void> release;
   const auto lookups = std::make_shared<std::atomic<int>>(0);
-  const auto resolve = [lookups, released = release.get_future().share()](std::string_view /*host*/, std::uint16_t port) {
+  const auto resolve = [lookups, released = release.get_future().share()](std::string_view /*host*/,
+                                                                          std::uint16_t port) {
     released.wait();
     return net::NameLookup::Addresses({*net::parse_address("10.0.0." + std::to_string(++*lookups), port)});
   };

@@ -85,8 +85,8 @@ Result<void> PeerAcceptor::check_certificate(const Link& link, NodeId claimed) c
     const bool may_be_source =
         formats::is_wildcard(neighbour.peer.host) ||
         std::ranges::find(neighbour.addresses, source, &net::Address::host) != neighbour.addresses.end();
-    return !neighbour.peer.host.empty() && (connection.is_certified_for(neighbour.peer.host) ||
-                                            (may_be_source && connection.is_certified_for(source)));
+    return !neighbour.peer.host.empty() &&
+           (connection.is_certified_for(neighbour.peer.host) || (may_be_source && connection.is_certified_for(source)));
   };
   const PeerTable::Neighbour* const known = table_.find(claimed);
   if (known != nullptr && !known->peer.host.empty()) {
@@ -161,10 +161,11 @@ bool PeerAcceptor::read_hello(Link& link) {
     return false;
   }
   const formats::Verdict verdict = admit(hello);
-  formats::encode_hello_answer(
-      link.pipe.outgoing(),
-      formats::HelloAnswer{
-          .versions = formats::known_versions, .feature_level = config_.supported_level, .sender = config_.self, .verdict = verdict, .origin = config_.origin});
+  formats::encode_hello_answer(link.pipe.outgoing(), formats::HelloAnswer{.versions = formats::known_versions,
+                                                                          .feature_level = config_.supported_level,
+                                                                          .sender = config_.self,
+                                                                          .verdict = verdict,
+                                                                          .origin = config_.origin});
   if (verdict != formats::Verdict::welcome) {
     ++stats_.refused;
     // Connections of one process often arrive out of order when a partition heals, which deserves no warning.

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-
 namespace quorate::host {
 
 namespace {
@@ -215,7 +214,7 @@ void PeerDialer::fail_handshake(Link& link, std::string_view why) {
 
 void PeerDialer::send_hello(Link& link) {
   formats::encode_hello(link.pipe.outgoing(), formats::Hello{.versions = formats::known_versions,
- .feature_level = config_.supported_level,
+                                                             .feature_level = config_.supported_level,
                                                              .sender = config_.self,
                                                              .receiver = link.peer,
                                                              .lane = link.lane,

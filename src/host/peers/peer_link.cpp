@@ -33,7 +33,8 @@ net::Transfer PeerLink::receive() {
     room = room.first(std::min(room.size(), read_bytes_max));
     net::Transfer got = connection_->read(room);
     // Under TLS one read brings less than a turn's share.
-    for (std::size_t last = got.bytes; connection_->is_encrypted() && last > 0 && !got.blocked && got.bytes < room.size();) {
+    for (std::size_t last = got.bytes;
+         connection_->is_encrypted() && last > 0 && !got.blocked && got.bytes < room.size();) {
       const std::size_t before = got.bytes;
       got = connection_->read(room.subspan(before));
       last = std::exchange(got.bytes, before + got.bytes);

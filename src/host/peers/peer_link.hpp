@@ -41,7 +41,8 @@ class PeerLink {
   [[nodiscard]] formats::FrameCounter& counter() { return counter_; }
   [[nodiscard]] std::size_t unsent_bytes() const { return outgoing_.size() - sent_; }
   net::Transfer flush();
-  // Returns how many bytes have reached the other machine since the link began.
+  // These return how many bytes have been queued, and have reached the other machine, since the link began.
+  [[nodiscard]] std::uint64_t queued_bytes() const { return left_bytes_ + unsent_bytes(); }
   [[nodiscard]] std::uint64_t arrived_bytes() const { return left_bytes_ - connection_->unacknowledged(); }
 
  private:

@@ -26,8 +26,7 @@ struct PortParts {
   PeerTable::Neighbour& neighbour() { return *table.find(NodeId{2}); }
 
   PeerTable::Link& open_inbound(const formats::PeerIdentity& other, formats::Lane lane) {
-    PeerTable::Link& link =
-        *table.add_link(std::move(*transport.connect(remote.address())), false, false);
+    PeerTable::Link& link = *table.add_link(std::move(*transport.connect(remote.address())), false, false);
     link.peer = other.server;
     link.lane = lane;
     table.open(link, 0, other, 1, formats::known_versions);

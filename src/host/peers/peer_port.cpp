@@ -406,9 +406,10 @@ void PeerPort::check_pending_link(Link& link) {
 
 // Pings a silent peer and eventually closes the link, because a cut cable produces no end of stream (F-110).
 void PeerPort::check_open_link(Link& link) {
-  // On a slow link the ping may wait behind megabytes, so a peer whose TCP acknowledges data counts as alive.
+  // On a slow link the ping may wait behind megabytes, so a peer whose TCP acknowledges those counts as alive. Later
+  // bytes do not count. After a damaged length, a peer takes them all for one long frame, and never sees the ping.
   if (link.is_pinged && link.lane != formats::Lane::control) {
-    const std::uint64_t arrived = link.pipe.arrived_bytes();
+    const std::uint64_t arrived = std::min(link.pipe.arrived_bytes(), link.ping_end);
     if (std::exchange(link.arrived, arrived) < arrived) {
       link.last_input = clock_.now;
     }
@@ -423,6 +424,7 @@ void PeerPort::check_open_link(Link& link) {
     link.is_pinged = true;
     link.arrived = link.pipe.arrived_bytes();
     table_.send_empty_frame(link, formats::FrameType::ping);
+    link.ping_end = link.pipe.queued_bytes();
   }
 }
 

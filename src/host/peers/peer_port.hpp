@@ -7,8 +7,8 @@
 
 namespace quorate::host {
 
-// Connects this server with its peers (R-8xx). It reads and writes frames on the links that PeerDialer and PeerAcceptor put
-// into the PeerTable, and closes links that fall silent. It runs on one event loop and never blocks.
+// Connects this server with its peers (R-8xx). It reads and writes frames on the links that PeerDialer and PeerAcceptor
+// put into the PeerTable, and closes links that fall silent. It runs on one event loop and never blocks.
 //
 // Each server dials every other member twice: a control lane, and a bulk lane so that heartbeats never wait behind
 // entries or snapshots. It sends on its outbound link, and on the inbound one only while it has no outbound

@@ -35,7 +35,8 @@ paxos::FoundingState member_of(const paxos::Cluster& cluster) {
   return state;
 }
 
-node::MembershipSettings membership_settings(const PeerOptions& options, const storage::DataDirectory& directory, Transport& transport) {
+node::MembershipSettings membership_settings(const PeerOptions& options, const storage::DataDirectory& directory,
+                                             Transport& transport) {
   const auto lookup = [&transport, cache = std::make_shared<HostCache>(transport)](const std::string& host) {
     return cache->addresses_of(host, transport.now());
   };
@@ -55,8 +56,7 @@ node::MembershipSettings membership_settings(const PeerOptions& options, const s
 }  // namespace
 
 PeerService::PeerService(PeerOptions options, StorageService& storage, const paxos::Cluster& cluster,
-                         Transport& transport, node::Node& node,
-                         MemberObserver& observer)
+                         Transport& transport, node::Node& node, MemberObserver& observer)
     : options_(std::move(options)),
       node_(node),
       observer_(observer),
@@ -65,7 +65,7 @@ PeerService::PeerService(PeerOptions options, StorageService& storage, const pax
       listed_(options_.cluster.servers),
       port_(PeerPortConfig{.self = self_,
                            .feature_level = node::MembershipManager::required_level(node),
- .supported_level = options_.supported_level,
+                           .supported_level = options_.supported_level,
                            .election_ms = options_.cluster.election_ms,
                            .origin = {.address = node::listed_address(options_.cluster.servers, options_.node),
                                       .last_index = node.core().log().last().index,
@@ -77,7 +77,8 @@ PeerService::PeerService(PeerOptions options, StorageService& storage, const pax
                            .logger = options_.logger},
             transport),
       founding_(options_, storage.directory(), member_of(cluster)),
-      membership_(membership_settings(options_, storage.directory(), transport), founders_configuration(cluster), node, links_),
+      membership_(membership_settings(options_, storage.directory(), transport), founders_configuration(cluster), node,
+                  links_),
       pace_(options_.cluster.heartbeat_ms) {
   loss_.set_listed(listed_);
 }

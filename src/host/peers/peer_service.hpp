@@ -28,7 +28,8 @@ namespace quorate::host {
 class PeerService {
  public:
   // The references must outlive the service.
-  PeerService(PeerOptions options, StorageService& storage, const paxos::Cluster& cluster, Transport& transport, node::Node& node, MemberObserver& observer);
+  PeerService(PeerOptions options, StorageService& storage, const paxos::Cluster& cluster, Transport& transport,
+              node::Node& node, MemberObserver& observer);
 
   // ---- Once a turn, in this order.
   void on_event(const TransportEvent& event, MonoTime now) { port_.on_event(event, now); }

@@ -118,15 +118,16 @@ paxos::Seats PeerTable::strangers() const {
 }
 
 PeerTable::Link* PeerTable::add_link(std::unique_ptr<Connection> connection, bool is_outbound, bool watches_output) {
-  const std::int64_t give_up_ms = std::max(unacknowledged_ms_min, unacknowledged_election_timeouts * config_.election_ms);
+  const std::int64_t give_up_ms =
+      std::max(unacknowledged_ms_min, unacknowledged_election_timeouts * config_.election_ms);
   const std::uint32_t number = ++last_link_;
   if (!connection->attach(number, give_up_ms, watches_output)) {
     return nullptr;
   }
-  const auto [place, is_new] = links_.emplace(
-      number,
-      Link{
-          .pipe = PeerLink(std::move(connection)), .number = number, .is_outbound = is_outbound, .last_input = clock_.now});
+  const auto [place, is_new] = links_.emplace(number, Link{.pipe = PeerLink(std::move(connection)),
+                                                           .number = number,
+                                                           .is_outbound = is_outbound,
+                                                           .last_input = clock_.now});
   ensure(is_new, "a link's number is not used twice");
   return &place->second;
 }

@@ -56,8 +56,9 @@ class PeerTable {
     MonoTime opened{};
     MonoTime last_input{};
     MonoTime last_founding_message{};
-    bool is_pinged = false;     // Since the last input.
-    std::uint64_t arrived = 0;  // PeerLink::arrived_bytes() at the last check.
+    bool is_pinged = false;      // Since the last input.
+    std::uint64_t arrived = 0;   // PeerLink::arrived_bytes() at the last check.
+    std::uint64_t ping_end = 0;  // PeerLink::queued_bytes() after the last ping.
     IoState io = {};
   };
 

@@ -29,7 +29,7 @@ TEST(last_words, tell_where_the_core_stands_and_what_it_heard_last) {  // R-007
   LastWords words(core);
   for (std::uint64_t round = 1; round <= 20; ++round) {
     words.before_message(NodeId{2}, raft::Message(raft::Heartbeat{.term = Term{4}, .commit = Index{}, .round = round}),
-                MonoTime{1'500'000});
+                         MonoTime{1'500'000});
   }
   words.before_message(NodeId{3}, formats::StateDigest{}, MonoTime{2'000'000});
   EXPECT_THAT(words.text(), HasSubstr("server 1 follower t4 last 0"));

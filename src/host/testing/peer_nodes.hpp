@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "host/peers/peer_port.hpp"
 #include "host/posix/loop_tags.hpp"
 #include "host/posix/socket_transport.hpp"
-#include "host/peers/peer_port.hpp"
 #include "net/clock.hpp"
 #include "net/listener.hpp"
 #include "net/poller.hpp"
@@ -39,7 +39,8 @@ class PeerNode {
  public:
   explicit PeerNode(formats::PeerIdentity self, std::uint16_t port = 0)
       : PeerNode(PeerPortConfig{.self = self}, port) {}
-  explicit PeerNode(PeerPortConfig config, std::uint16_t port = 0, net::NameLookup::Resolve resolve = net::resolve) : self_(config.self) {
+  explicit PeerNode(PeerPortConfig config, std::uint16_t port = 0, net::NameLookup::Resolve resolve = net::resolve)
+      : self_(config.self) {
     std::vector<net::Listener> listeners;
     listeners.push_back(any_listener(port));
     address_port_ = listeners.front().address().port();

@@ -188,7 +188,7 @@ void Follower::watch_delay(MonoTime now) {
 // The leader sends a ping twice a tick.
 bool Follower::is_silent(MonoTime now) const {
   constexpr std::int64_t silence_ms_min = 2000;
-  return now > after_ms(lag_.heard_at, std::max(2 * settings_.tick_ms, silence_ms_min));
+  return now > after_ms(heard_at_, std::max(2 * settings_.tick_ms, silence_ms_min));
 }
 
 bool Follower::is_keeping_up(MonoTime now) const {
@@ -211,19 +211,19 @@ void Follower::take_news(MonoTime now) {
     has_reset_ = is_settled_ = false;
     behind_since_.reset();
     trouble_.clear();
-    lag_.received_zxid = synced_->zxid;
-    lag_.sample.reset();
+    received_zxid_ = synced_->zxid;
+    lag_sample_.reset();
     propose_ensemble(synced_->ensemble);
   }
   if (!news.transactions.empty()) {
-    lag_.received_zxid = zxid_in(news.transactions.back());
+    received_zxid_ = zxid_in(news.transactions.back());
     queue_bytes_ += news.bytes;
     std::ranges::move(news.transactions, std::back_inserter(queue_));
   }
   if (news.heard) {
-    lag_.heard_at = now;
-    lag_.heard_zxid = *news.heard;
-    lag_.sample = lag_.sample.value_or(std::pair(lag_.received_zxid, now));
+    heard_at_ = now;
+    heard_zxid_ = *news.heard;
+    lag_sample_ = lag_sample_.value_or(std::pair(received_zxid_, now));
   }
   if (news.progress) {
     gauge_.note_progress(*news.progress, now);
@@ -338,9 +338,9 @@ void Follower::propose_ensemble(ByteView text) {
 
 void Follower::update_lag() {
   const wire::MigrationState& state = replica_.migration();
-  if (lag_.sample && state.phase != MigrationPhase::copying && state.zxid >= lag_.sample->first) {
-    lag_.current_at = state.zxid >= lag_.received_zxid ? lag_.heard_at : lag_.sample->second;
-    lag_.sample.reset();
+  if (lag_sample_ && state.phase != MigrationPhase::copying && state.zxid >= lag_sample_->first) {
+    current_at_ = state.zxid >= received_zxid_ ? heard_at_ : lag_sample_->second;
+    lag_sample_.reset();
   }
 }
 
@@ -354,14 +354,14 @@ std::optional<std::uint32_t> Follower::current_epoch() const {
 Follower::Status Follower::status(MonoTime now) const {
   const std::int64_t zxid = replica_.migration().zxid;
   const bool is_linked = link_ && synced_;
-  const bool is_idle = is_linked && !lag_.sample && elapsed_us(lag_.heard_at, now) < settings_.tick_ms * 1000;
-  const std::int64_t position = std::max(lag_.heard_zxid, gauge_.position());
+  const bool is_idle = is_linked && !lag_sample_ && elapsed_us(heard_at_, now) < settings_.tick_ms * 1000;
+  const std::int64_t position = std::max(heard_zxid_, gauge_.position());
   return {.leader = is_linked ? leader_ : "",
           .epoch = is_linked ? synced_->epoch : 0,
           .trouble = trouble_,
           .copy_percent = synced_ && synced_->copy ? std::optional(synced_->copy->percent()) : std::nullopt,
           .lag_transactions = std::max(transactions_between(zxid, position), std::ssize(queue_)),
-          .lag_ms = std::max(is_idle ? 0 : elapsed_us(lag_.current_at, now) / 1000, gauge_.delay_ms(now))};
+          .lag_ms = std::max(is_idle ? 0 : elapsed_us(current_at_, now) / 1000, gauge_.delay_ms(now))};
 }
 
 }  // namespace quorate::migrate

@@ -42,7 +42,7 @@ class Follower {
   };
 
   Follower(const FollowSettings& settings, replica::Replica& replica, const LinkOpener& open, MonoTime now)
-      : settings_(settings), replica_(replica), open_(open), lag_{.current_at = now} {}
+      : settings_(settings), replica_(replica), open_(open), current_at_(now) {}
 
   // Call it every turn. True: it has proposed something.
   bool turn(MonoTime now);
@@ -67,19 +67,10 @@ class Follower {
   [[nodiscard]] bool is_keeping_up(MonoTime now) const;
   // The last link has ended, and not because this side closed it (M-314).
   [[nodiscard]] bool was_disconnected() const { return was_disconnected_; }
-  [[nodiscard]] MonoTime heard_at() const { return lag_.heard_at; }
+  [[nodiscard]] MonoTime heard_at() const { return heard_at_; }
   [[nodiscard]] Status status(MonoTime now) const;
 
  private:
-  // The time at which the copy was last known to be current follows one sample at a time.
-  struct Lag {
-    MonoTime current_at{};
-    MonoTime heard_at{};
-    std::int64_t heard_zxid = 0;
-    std::int64_t received_zxid = 0;
-    std::optional<std::pair<std::int64_t, MonoTime>> sample = {};
-  };
-
   void open_if_due(MonoTime now);
   void take_news(MonoTime now);
   void watch_delay(MonoTime now);
@@ -106,7 +97,12 @@ class Follower {
   std::size_t queue_bytes_ = 0;
   std::int64_t proposed_ = 0;
   std::optional<std::int64_t> hold_;
-  Lag lag_;
+  // The time at which the copy was last known to be current follows one sample at a time.
+  MonoTime current_at_{};
+  MonoTime heard_at_{};
+  std::int64_t heard_zxid_ = 0;
+  std::int64_t received_zxid_ = 0;
+  std::optional<std::pair<std::int64_t, MonoTime>> lag_sample_;
   LinkGauge gauge_;
   std::unique_ptr<Link> question_;  // Asks ZooKeeper's leader for its position.
   Ensemble noted_;                  // See note_addresses().

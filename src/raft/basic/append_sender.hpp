@@ -31,7 +31,8 @@ class AppendSender {
   void on_rejected(Progress& peer, const AppendReply& reply);
   // Takes an acknowledgement. Returns whether the follower's matchIndex has advanced.
   bool on_accepted(Progress& peer, const AppendReply& reply);
-  // Takes an acknowledgement of more entries than this leader has. It fails if that does not stop.
+  // Takes an acknowledgement of more entries than this leader has. It fails if the follower keeps sending such
+  // acknowledgements for an election timeout.
   Result<void> on_follower_ahead(Progress& peer);
   Result<void> on_heartbeat_reply(NodeId from, const HeartbeatReply& reply);
   // Core::unreachable() describes this.

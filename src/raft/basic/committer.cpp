@@ -81,7 +81,8 @@ void Committer::advance() {
   if (reached <= state_->commit || reached < leader.term_start) {
     return;
   }
-  // Extension. A repair relies on the leader's disk to show which voters a commit was counted by.
+  // Extension. The leader commits nothing until its newest configuration entry is on its own disk. A later
+  // repair uses the stored configurations to determine which voters could have formed the quorum of a commit.
   if (state_->configurations.effective_id().index > state_->log.durable()) {
     return;
   }

@@ -26,7 +26,7 @@ bool Election::tick_follower() {
   }
   ensure(!stickiness_->may_support_lease() || stickiness_->is_leader_dead(),
          "no timeout ends before a lease does (R-707)");
-  // A vote that is still being written to a slow disk may be the one that elects a leader, so it goes first (F-308).
+  // This server does not campaign while its vote is still being written, because that vote may elect a leader (F-308).
   const bool is_voting = !disk_->is_term_durable() && state_->hard_state.vote != NodeId{};
   if (may_campaign() && !is_voting) {
     campaign(state_->config.has_pre_vote, false);
@@ -250,6 +250,8 @@ void Election::answer_vote(NodeId from, const VoteRequest& request) {
   if (state_->role() == Role::candidate) {
     roles_->step_down();  // It was in a pre-vote, and has now voted for another server.
   }
+  // Figure 2, rules for followers: granting a vote restarts the election timer. The reply waits until the vote is on
+  // disk.
   state_->as_follower()->deadline = timer_->draw_deadline();
   outbox_->send_durable(from, reply);
 }

@@ -39,7 +39,7 @@ bool same_incarnation(const Member& member, const RemovedMember& removed) {
 }
 
 // A server that loses its disk at every start must not make the configuration grow without bound. Beyond this many
-// tombstones for one id, a new tombstone replaces an old one. Only the newest directories are likely to exist still.
+// tombstones for one id, a new tombstone replaces the one with the lowest incarnation, which need not be the oldest.
 constexpr std::ptrdiff_t tombstones_a_server = 16;
 
 void bury(std::vector<RemovedMember>& removed, const RemovedMember& tombstone) {

@@ -133,7 +133,7 @@ struct LogReport {
   std::uint64_t incarnation = 0;  // The two halves of the sender's incarnation, combined by exclusive or.
   LogId last{};
   Index commit{};
-  LogId ceiling{};        // The highest entry that it may have acknowledged. Without a doubt, this is `last`.
+  LogId ceiling{};        // The highest entry that it may have acknowledged. It is `last` if no data is missing.
   LogId configuration{};  // The newest configuration entry that it has stored.
   bool is_inquiry = false;
   bool accepts_loss = false;  // Only 0.3.0 sets it. It is ignored, because a loss ends the cluster.

@@ -107,7 +107,9 @@ class Progress {
   Index next_;
   bool probe_is_out_ = false;
   bool heard_since_nudge_ = true;
-  bool is_taking_ = true;  // Until it acknowledges something new, one append is enough. Its disk may be full.
+  // This is false from a return to probing until matchIndex advances. Only one append is in flight during that time,
+  // because the follower's disk may be full.
+  bool is_taking_ = true;
   std::uint64_t sequence_ = 0;
   std::uint64_t first_valid_sequence_ = 1;  // Rejections of earlier appends are out of date.
   std::vector<InFlight> inflight_;          // The oldest comes first. Those before inflight_head_ are acknowledged.

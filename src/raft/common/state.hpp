@@ -77,7 +77,8 @@ struct State {
   // Returns whether `in` has this server as a voter, with this server's data directory.
   [[nodiscard]] bool is_voter_in(const Configuration& in) const;
 
-  // ---- For a leader. In another role there are no peers, and the queries return nothing or false.
+  // ---- For a leader. In another role there are no peers, and has_live_quorum(), append() and update_peers() must not
+  // be called.
 
   [[nodiscard]] std::span<const Progress> peers() const;
   [[nodiscard]] Progress* find_peer(NodeId id);

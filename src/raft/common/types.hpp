@@ -24,10 +24,10 @@ struct HardState {
   friend bool operator==(const HardState&, const HardState&) = default;
 };
 
-// A ceiling has this index if only the term of the log's former end is known.
+// Loss::ceiling has this index if only the term of the damaged log's last entry is known.
 inline constexpr Index unknown_index{UINT64_MAX};
 
-// Consecutive entries that were found behind damage. They were once in this server's log.
+// Consecutive intact entries that were found after a damaged part of the log. They were once in this server's log.
 struct SalvagedRun {
   std::optional<Term> previous_term;  // The term of the entry before the first one, if it is known.
   Entries entries;

@@ -62,8 +62,8 @@ class LogRepair {
   // Adds a server to the survey. A shortened log may have lost the configuration that names it.
   void meet(NodeId peer);
   void note(NodeId from, const LogReport& report, const StoredConfiguration& own, NodeId self, MonoTime now);
-  // Returns whether a log that durably ends at `last` holds every entry that was committed with this server's help, or
-  // can still be.
+  // Returns whether a log that durably ends at `last` holds every entry that has been committed, or could still be
+  // committed, by counting an acknowledgement that this server gave before the damage.
   [[nodiscard]] bool is_complete(LogId last, Index commit, const StoredConfiguration& own, NodeId self) const;
   [[nodiscard]] Wait wait(const Configuration& own, NodeId self, MonoTime now) const;
 

@@ -24,8 +24,9 @@ namespace quorate::raft {
 // 4. The server that has the read waits until it has applied that index, and then answers from its state.
 // A follower asks the leader for steps 1 to 3.
 //
-// With leases, the leader skips step 3 while a quorum's last answer is younger than an election timeout, because
-// those servers refuse to vote for that long (see Stickiness). This is safe only if the clocks' drift is bounded.
+// With leases, the leader skips step 3 for slightly less than an election timeout after it sent a round that a quorum
+// has answered, because those servers refuse to vote for that long (see Stickiness). This is safe only if the clocks'
+// drift is bounded.
 class ReadIndex {
  public:
   // A read of a follower, for which the leader has been asked.

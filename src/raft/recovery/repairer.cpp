@@ -41,8 +41,8 @@ void Repairer::tick() {
     if (repair_->last_source() != previous_source) {
       incoming_->discard();  // Two servers' snapshots of the same state are different files.
     }
-    // The fetch starts at the commit index and not at the end of the log. The damaged part may have replaced some
-    // uncommitted entries, which would now be back in the log.
+    // The fetch starts at the commit index and not at the end of the log. A lost write may have overwritten uncommitted
+    // entries. Without that write, those outdated entries are in the log again, and may differ from the peer's.
     request(LogId{.term = *state_->log.term_at(state_->commit), .index = state_->commit});
   }
   end_if_complete();
@@ -166,7 +166,7 @@ Result<void> Repairer::on_entries(NodeId from, const RepairEntries& found) {
     repair_->end_fetch();
     take_salvage();
   } else if (has_advanced) {
-    request(end);  // A repeated message asks for nothing, or each later request would be repeated too.
+    request(end);  // A duplicate reply must not cause a request, or all later requests would be duplicated too.
   }
   return {};
 }

@@ -20,8 +20,7 @@ formats::SnapshotSink MachineServer::sink() {
   return loaded_->sink();
 }
 
-node::Node& MachineServer::begin(sim::Restart restart, const raft::Configuration& /*initial*/,
-                                 sim::Counters& /*counters*/) {
+node::Node& MachineServer::begin(sim::Restart restart, sim::Counters& /*counters*/) {
   waiting_.emplace();
   machine_.emplace(subject_->make, *loaded_, restart.config, std::move(restart.stored), restart.prng,
                    std::bind_front(&MachineServer::observe, this));
@@ -57,11 +56,10 @@ void MachineServer::poll() {
 
 void MachineServer::take_calls() {
   machine_->take_calls(*waiting_, now());
-  stir();
   turn();
 }
 
-void MachineServer::apply() {
+void MachineServer::apply_all() {
   if (!machine_->failure()) {
     machine_->node().apply(SIZE_MAX);
   }

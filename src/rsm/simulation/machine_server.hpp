@@ -30,8 +30,8 @@ class MachineServer final : public sim::Server {
     options.cluster.is_told_to_found = true;
   }
   formats::SnapshotSink sink() override;
-  node::Node& begin(sim::Restart restart, const raft::Configuration& initial, sim::Counters& counters) override;
-  void apply() override;
+  node::Node& begin(sim::Restart restart, sim::Counters& counters) override;
+  void apply_all() override;
   void answer_reads(const node::Output& output) override;
   void after_installation() override;
   void ended(bool power) override;

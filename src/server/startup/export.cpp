@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "host/startup/open_data.hpp"
 #include "host/posix/true_random.hpp"
+#include "host/startup/open_data.hpp"
 #include "migrate/snapshot_file.hpp"
 #include "replica/survivor.hpp"
 #include "server/startup/stored_state.hpp"

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "host/startup/open_data.hpp"
 #include "host/posix/true_random.hpp"
+#include "host/startup/open_data.hpp"
 #include "migrate/conversion.hpp"
 #include "migrate/source.hpp"
 #include "net/clock.hpp"

@@ -8,9 +8,9 @@
 #include <variant>
 
 #include "base/checksum.hpp"
+#include "host/posix/true_random.hpp"
 #include "host/startup/open_data.hpp"
 #include "host/startup/restored_directory.hpp"
-#include "host/posix/true_random.hpp"
 #include "paxos/restore.hpp"
 #include "replica/survivor.hpp"
 #include "server/process/worker.hpp"

@@ -13,9 +13,9 @@
 
 #include "base/ensure.hpp"
 #include "host/posix/peer_start.hpp"
+#include "host/posix/true_random.hpp"
 #include "host/startup/divergence_mark.hpp"
 #include "host/startup/open_data.hpp"
-#include "host/posix/true_random.hpp"
 #include "net/clock.hpp"
 #include "replica/survivor.hpp"
 #include "server/config/loop_config.hpp"
@@ -133,9 +133,7 @@ std::optional<StartFailure> refuse_directory(const Config& config, storage::Disk
 class ServerStart final : public host::PeerStart {
  public:
   ServerStart(const Config& config, std::vector<net::Listener>& peers, Signals* signals, Doorkeeper* door)
-      : PeerStart(peer_options(config), wait_hooks(signals, door), peers),
-        signals_(signals),
-        door_(door) {}
+      : PeerStart(peer_options(config), wait_hooks(signals, door), peers), signals_(signals), door_(door) {}
 
   std::optional<Result<storage::Recovery>> recover(storage::DataDirectory& directory) override {
     began_ = snapshot_read_ = net::monotonic_now();

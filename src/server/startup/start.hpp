@@ -11,8 +11,8 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
-#include "host/member/sequel.hpp"
 #include "host/disk/storage_options.hpp"
+#include "host/member/sequel.hpp"
 #include "net/listener.hpp"
 #include "paxos/cluster.hpp"
 #include "replica/replica.hpp"

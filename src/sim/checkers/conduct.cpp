@@ -74,7 +74,7 @@ void Conduct::hears(const raft::Core& core, NodeId from, const raft::Message& me
   now_ = now;
   before_ = look_at(core);
   is_contradicted_ = is_contradicted(core, message);
-  leader_.hears(core, from);
+  leader_.hears(core, from, now);
   const auto* request = std::get_if<raft::VoteRequest>(&message);
   if (request != nullptr && raft::is_voter(core.configuration(), from)) {
     life_.longest = std::max(life_.longest, request->last);

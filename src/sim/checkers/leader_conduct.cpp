@@ -55,7 +55,8 @@ void LeaderConduct::ticks(const raft::Core& core, MonoTime now) {
 
 // ---- What its peers answer.
 
-void LeaderConduct::hears(const raft::Core& core, NodeId from) {
+void LeaderConduct::hears(const raft::Core& core, NodeId from, MonoTime now) {
+  heard_ = now;
   const raft::Progress* progress = find(core, from);
   if (progress != nullptr) {
     flow_ = Flow{.state = progress->state(),
@@ -78,10 +79,10 @@ void LeaderConduct::has_heard(const raft::Core& core, NodeId from, const raft::M
     return;
   }
   Peer& peer = peers_[from];
-  peer.answered = tick_;
+  peer.answered = heard_;
   peer.has_refused = peer.has_refused && !is_heartbeat && append == nullptr;
   if (is_heartbeat) {
-    promises_[from].answered = tick_;
+    promises_[from].answered = heard_;
   }
   bool is_news = true;
   if (append != nullptr && append->is_accepted) {
@@ -130,6 +131,9 @@ bool LeaderConduct::note_snapshot(NodeId from, const raft::SnapshotReply& reply)
 // ---- What it does.
 
 void LeaderConduct::obeys(const raft::Core& core, const node::Output& output) {
+  if (!core.transfer()) {
+    handed_over_.reset();  // The next transfer may start before this turn is over.
+  }
   for (const raft::SnapshotRead& read : output.snapshot_reads) {
     Peer& peer = peers_[read.peer];
     const bool is_onward = read.offset > std::exchange(peer.part_read, read.offset);

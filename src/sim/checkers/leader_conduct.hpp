@@ -22,7 +22,7 @@ class LeaderConduct {
   explicit LeaderConduct(Judges& judges) : judges_(&judges) {}
 
   void ticks(const raft::Core& core, MonoTime now);
-  void hears(const raft::Core& core, NodeId from);
+  void hears(const raft::Core& core, NodeId from, MonoTime now);
   void has_heard(const raft::Core& core, NodeId from, const raft::Message& message);
   void learns_of_death(NodeId peer) { peers_.erase(peer); }
   void obeys(const raft::Core& core, const node::Output& output);
@@ -76,6 +76,7 @@ class LeaderConduct {
   void begin_reign(const raft::Core& core);
 
   Judges* judges_;
+  MonoTime heard_{};  // When the current message arrived.
   MonoTime tick_{};
   MonoTime decided_{};  // The one before: by that time the leader may have judged what is seen now.
   Flow flow_;

@@ -40,7 +40,6 @@ host::Started<paxos::Cluster> MachineStart::find_cluster(storage::DataDirectory&
     return *state.cluster;
   }
   if (!cluster) {
-    asks_for_cluster = true;
     return host::start_failure(host::StartFailure::Kind::stopped, {});
   }
   paxos::FoundingState decided = state;
@@ -49,6 +48,15 @@ host::Started<paxos::Cluster> MachineStart::find_cluster(storage::DataDirectory&
     return host::start_failure(host::StartFailure::Kind::unusable, written.error().message);
   }
   return *cluster;
+}
+
+host::Started<bool> MachineStart::avoid_second_cluster(storage::DataDirectory& /*directory*/,
+                                                       const paxos::Cluster& own) {
+  if (!has_found_member) {
+    checks_for = own;
+    return host::start_failure(host::StartFailure::Kind::stopped, {});
+  }
+  return *has_found_member;
 }
 
 host::Started<bool> MachineStart::await_leader(const storage::Identity& identity, bool /*is_endless*/) {

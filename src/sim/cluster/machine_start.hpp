@@ -2,7 +2,7 @@
 
 // The surroundings of one start of a simulated machine, for the production host::open_data(). The questions to the
 // other servers have the answers that are set beforehand, because nothing can wait here. A start that lacks an answer
-// ends, and is repeated once a BootstrapLane or a host::LeaderSurvey has found it.
+// ends, and is repeated once a StageProcess has found it.
 
 #include <functional>
 #include <optional>
@@ -34,10 +34,7 @@ struct MachineStart final : host::StartEnvironment {
   }
   host::Started<paxos::Cluster> find_cluster(storage::DataDirectory& directory,
                                              const paxos::FoundingState& state) override;
-  host::Started<bool> avoid_second_cluster(storage::DataDirectory& /*directory*/,
-                                           const paxos::Cluster& /*cluster*/) override {
-    return reaches_member;
-  }
+  host::Started<bool> avoid_second_cluster(storage::DataDirectory& directory, const paxos::Cluster& own) override;
   host::Started<bool> await_leader(const storage::Identity& identity, bool is_endless) override;
 
   WallTime wall{};
@@ -45,12 +42,12 @@ struct MachineStart final : host::StartEnvironment {
   std::optional<paxos::Cluster> cluster;        // Empty: the bootstrap protocol has to find it.
   std::function<formats::SnapshotSink()> sink;  // Of an empty state.
   std::function<Result<void>(node::StoredLog&&, const node::NewCluster&, const node::WriteFirstSnapshot&)> rescue_state;
-  bool reaches_member = false;
-  bool has_found_leader = false;  // A LeaderSurvey has succeeded since the start before.
+  std::optional<bool> has_found_member = false;  // It is empty if a host::SecondClusterCheck has to find that out.
+  bool has_found_leader = false;                 // A LeaderSurvey has succeeded since the start before.
 
   // What the start has done.
   std::optional<storage::Identity> asks_for_leader;  // As this server, and has ended for lack of an answer.
-  bool asks_for_cluster = false;
+  std::optional<paxos::Cluster> checks_for;          // It has ended to check for a second cluster beside this one.
   std::vector<storage::Damage> damage;
 };
 

@@ -1,155 +1,161 @@
 #pragma once
 
-// The network between the servers (F-1xx): delay, loss, repetition, reordering, cuts in one direction or both. A link
-// keeps the order of its messages, as a connection does, with a lane of its own for what is urgent;
-// only the fault F-104 breaks it.
+// The state of the network between the machines (F-1xx): cuts, delays and losses, and who has which address. It carries
+// nothing itself. TcpConnection applies these conditions to bytes, and MessageFaults applies them to whole messages.
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <string_view>
+#include <memory>
+#include <optional>
+#include <string>
 
 #include "base/ids.hpp"
 #include "base/prng.hpp"
-#include "formats/peer/peer_message.hpp"
+#include "net/address.hpp"
 #include "sim/cluster/trace.hpp"
 #include "sim/kernel/scheduler.hpp"
 
 namespace quorate::sim {
 
-// How the whole network is; a link may be cut besides.
+class TcpConnection;
+
+// The conditions of the whole network.
 struct Weather {
   std::int64_t delay_min_us = 100;
   std::int64_t delay_max_us = 500;
-  std::uint64_t tail_per_mille = 0;  // Share of messages that take up to `tail_us` instead.
+  std::uint64_t tail_per_mille = 0;  // This share of the segments takes up to `tail_us` instead.
   std::int64_t tail_us = 0;
-  std::uint64_t loss_per_mille = 0;
-  std::uint64_t vanish_per_mille = 0;  // Of the core's messages: lost, and nobody is told.
-  std::uint64_t repeat_per_mille = 0;  // Delivered once more, up to `repeat_us` later.
+  std::uint64_t loss_per_mille = 0;    // A lost segment is retransmitted, or breaks its connection.
+  std::uint64_t vanish_per_mille = 0;  // A Raft message is lost, and nobody is told.
+  std::uint64_t repeat_per_mille = 0;  // A message is delivered once more, up to `repeat_us` later.
   std::int64_t repeat_us = 0;
   bool reorders = false;
-  std::uint64_t garble_per_mille = 0;  // Arrives damaged (F-109).
-  std::uint64_t stray_per_mille = 0;   // Comes once more, as another cluster's would that uses the same ids (F-111).
+  std::uint64_t garble_per_mille = 0;  // A segment arrives damaged (F-109).
 };
 
-// One way between two servers, beside what the whole network is like.
+// The additional conditions of one direction between two machines.
 struct Road {
   std::uint64_t loss_per_mille = 0;  // F-101
-  std::int64_t delay_us = 0;         // F-102: on average, and much longer now and then.
-  std::int64_t lag_us = 0;           // F-103: all of it arrives so much later.
-  std::int64_t detour_us = 0;        // F-104: entries do, and all the rest overtakes them.
-};
-
-// Who speaks, and to whom it believes to speak: links check both.
-struct Speaker {
-  NodeId id{};
-  std::uint32_t message_id = 0;  // In the trace; 0 if the message is not traced.
-  std::uint64_t incarnation = 0;
-  std::uint64_t expects = 0;  // 0: it does not know.
-  // Starts: its own, and that of the process which its link was made with; 0: a new link.
-  std::uint64_t life = 0;
-  std::uint64_t other_life = 0;
-  std::uint32_t version = 0;  // The feature level that it knows.
-  bool is_of_another_cluster = false;
-  bool is_of_successor = false;  // Of the cluster that goes on after an accepted loss.
+  std::int64_t delay_us = 0;         // F-102: the mean of an exponential delay.
+  std::int64_t lag_us = 0;           // F-103: everything arrives this much later.
+  std::int64_t detour_us = 0;        // F-104: entries arrive this much later, and other messages overtake them.
 };
 
 class Network {
  public:
   static constexpr std::size_t servers_max = 16;
+  // This machine is outside the cluster, and is never cut off.
+  static constexpr NodeId outsider{servers_max - 1};
 
-  // What arrives, and that something to `to` was lost (the link broke) as `from` notices it.
-  struct Ends {
-    std::function<void(Speaker from, NodeId to, formats::PeerMessage&& message)> deliver;
-    std::function<void(NodeId from, NodeId to)> lost;
-    // Nothing gets from one to the other any more, or again.
-    std::function<void(NodeId from, NodeId to, bool is_cut)> changed;
+  // What happens to a segment. The sender learns at once of one that is rejected.
+  enum class Path : std::uint8_t { open, silent, rejected };
+  using Listener = std::function<void(std::shared_ptr<TcpConnection>)>;
+  // Where an address leads. Each machine has a second host name to move to (place.hpp).
+  struct Destination {
+    NodeId machine{};
+    bool is_second_host = false;
+    unsigned generation = 0;
   };
 
-  Network(Scheduler& scheduler, Trace& trace, Prng prng, Ends ends);
+  Network(Scheduler& scheduler, Trace& trace, Prng prng);
 
-  void send(Speaker from, NodeId to, formats::PeerMessage&& message);
-
+  // ---- Faults.
   [[nodiscard]] Weather& weather() { return weather_; }
-  // Cuts count: what was cut twice is whole when it was mended twice.
+  [[nodiscard]] Road& road(NodeId from, NodeId to) { return roads_[link(from, to)]; }
+  // Cuts are counted, so a link that was cut twice has to be mended twice.
   void cut(NodeId from, NodeId to);
   void mend(NodeId from, NodeId to);
   void mend_all();
-  [[nodiscard]] Road& road(NodeId from, NodeId to) { return roads_[link(from, to)]; }
-  // The same for all that is not urgent.
+  // The bulk lane passes nothing that is larger than a ping.
   void cut_bulk(NodeId from, NodeId to) { ++bulk_cuts_[link(from, to)]; }
   void mend_bulk(NodeId from, NodeId to);
-  // F-110: for so long `from` does not notice what is lost on its way to `to`, unless the cut is mended before.
-  void hush(NodeId from, NodeId to, std::int64_t microseconds);
-  [[nodiscard]] bool is_cut(NodeId from, NodeId to) const {
-    // Whoever is found by the other speaks over the other's link.
-    return cuts_[link(from, to)] > 0 || (cannot_dial(from, to) && (cuts_[link(to, from)] > 0 || cannot_dial(to, from)));
-  }
-  // Everything to or from this server takes so much longer (F-108).
-  void set_lag(NodeId id, std::int64_t microseconds) { lag_[raw(id)] = microseconds; }
-  // What is not urgent takes so long on its links, one message after the other, and so many find room there (F-108).
-  void set_pace(NodeId id, std::int64_t microseconds, std::int64_t messages_max = 0) {
-    pace_[raw(id)] = microseconds;
-    room_[raw(id)] = messages_max;
-  }
-  // F-112: for so long names mean nothing to it: a link of its own that breaks stays broken.
-  void set_nameless(NodeId id, bool is_nameless);
-  // F-112: whoever looks for another one by its name has to wait so long.
+  // F-110: for this long, a cut drops segments without telling the sender.
+  void silence(NodeId from, NodeId to, std::int64_t microseconds);
+  // F-108: everything to or from this machine takes this much longer.
+  void set_lag(NodeId id, std::int64_t microseconds) { host(id).lag_us = microseconds; }
+  // F-108: each segment on this machine's bulk lanes takes this long, and a socket holds only `segments_max` of them.
+  void set_pace(NodeId id, std::int64_t microseconds, std::size_t segments_max = 0);
+  // F-112: this machine's name lookups fail, or all lookups are slow.
+  void set_nameless(NodeId id, bool is_nameless) { host(id).is_nameless = is_nameless; }
   void set_name_lag(std::int64_t microseconds) { name_lag_us_ = microseconds; }
-  // F-112: the link breaks, for who is there has moved, and `from` is told the old address for so long.
-  void break_link(NodeId from, NodeId to, std::int64_t microseconds);
-  // Whether `from` dials an address at which `to` does not listen. Healing does not change that.
-  void set_misdialed(NodeId from, NodeId to, bool is_misdialed);
-  // Its process is a new one, and has no links yet.
-  void begin_anew(NodeId id);
+  // F-112: the machine gets another address, and the name service gives out the old one for `stale_us`.
+  void change_address(NodeId id, std::int64_t stale_us);
+  // A machine without power answers nothing, and forgets its connections.
+  void set_power(NodeId id, bool is_on);
 
-  // All that was sent so far has arrived by then, or is lost.
+  // ---- What connections and messages meet.
+  [[nodiscard]] bool is_cut(NodeId from, NodeId to) const { return cuts_[link(from, to)] > 0; }
+  [[nodiscard]] Path path(NodeId from, NodeId to) const;
+  // TCP does not survive a cut in one direction for long, but Raft has to. So in some runs such a cut leaves the
+  // connections alone, and drops only Raft's messages.
+  [[nodiscard]] bool drops_messages(NodeId from, NodeId to) const {
+    return cuts_messages_only_ && is_cut(from, to) && !is_cut(to, from);
+  }
+  [[nodiscard]] bool is_bulk_cut(NodeId from, NodeId to) const { return bulk_cuts_[link(from, to)] > 0; }
+  [[nodiscard]] std::int64_t pace_us(NodeId one, NodeId other) const;
+  // Returns 0 if there is no limit.
+  [[nodiscard]] std::size_t segments_max(NodeId one, NodeId other) const;
+  [[nodiscard]] std::int64_t draw_delay(NodeId from, NodeId to);
+  [[nodiscard]] bool draw_loss(NodeId from, NodeId to);
+  [[nodiscard]] bool draw(std::uint64_t per_mille) { return per_mille > 0 && prng_.chance(per_mille, 1000); }
+  [[nodiscard]] Prng& prng() { return prng_; }
+
+  // ---- Addresses.
+  // Returns nothing if the lookup fails.
+  [[nodiscard]] std::optional<net::Address> resolve(NodeId asker, const std::string& name, std::uint16_t port);
+  [[nodiscard]] std::int64_t name_lag_us() const { return name_lag_us_; }
+  // Returns nothing if no machine answers at that address now.
+  [[nodiscard]] std::optional<Destination> find(const net::Address& address) const;
+  // An empty `listener` closes the port.
+  void listen(NodeId id, bool is_second_host, Listener listener);
+  [[nodiscard]] const Listener* listener(const Destination& destination) const;
+  // This number changes whenever the machine loses its connections.
+  [[nodiscard]] unsigned epoch(NodeId id) const { return host(id).epoch; }
+
+  // Everything that has been sent so far arrives or is lost by this time.
   [[nodiscard]] MonoTime empty_at() const { return last_arrival_; }
-  [[nodiscard]] std::uint64_t sent() const { return sent_; }
-  [[nodiscard]] std::uint64_t dropped() const { return dropped_; }
+  void note_arrival(MonoTime arrival) { last_arrival_ = std::max(last_arrival_, arrival); }
+  // The run is over, so connections that are closed from now on tell nobody.
+  void shut_down() { is_shut_down_ = true; }
+  [[nodiscard]] bool is_shut_down() const { return is_shut_down_; }
 
  private:
+  struct Host {
+    Listener listener;
+    bool is_second_host = false;
+    unsigned generation = 0;  // Of its address.
+    unsigned published = 0;   // The generation that the name service gives out.
+    unsigned epoch = 0;
+    bool has_power = true;
+    bool is_nameless = false;
+    std::int64_t lag_us = 0;
+    std::int64_t pace_us = 0;
+    std::size_t segments_max = 0;
+  };
+
   static std::size_t link(NodeId from, NodeId to);
-  [[nodiscard]] bool cannot_dial(NodeId from, NodeId to) const {
-    return is_unfound_[link(from, to)] || is_misdialed_[link(from, to)];
-  }
-  [[nodiscard]] std::int64_t draw_delay(NodeId from, NodeId to);
-  void lose(NodeId from, NodeId to);
-  void trace_drop(Speaker from, NodeId to, const formats::PeerMessage& message, std::string_view reason);
-  void look_up(NodeId from, NodeId to, std::int64_t microseconds);
-  void end_hush(NodeId from, NodeId to);
-  void tell_changes(NodeId one, NodeId other);
-  void stray(Speaker from, NodeId to, const formats::PeerMessage& message, MonoTime arrival);
-  void carry(Speaker from, NodeId to, formats::PeerMessage&& message, MonoTime arrival);
+  [[nodiscard]] Host& host(NodeId id) { return hosts_[raw(id)]; }
+  [[nodiscard]] const Host& host(NodeId id) const { return hosts_[raw(id)]; }
+  void set_cuts(NodeId from, NodeId to, unsigned cuts);
 
   Scheduler& scheduler_;
   Trace& trace_;
   Prng prng_;
-  Ends ends_;
+  const bool are_cuts_silent_;
+  const bool cuts_messages_only_;
   Weather weather_;
   std::array<unsigned, servers_max * servers_max> cuts_{};
-  std::array<Road, servers_max * servers_max> roads_{};
   std::array<unsigned, servers_max * servers_max> bulk_cuts_{};
-  struct Hush {
-    MonoTime until{};
-    bool has_lost = false;
-  };
-  std::array<Hush, servers_max * servers_max> hushes_{};
-  std::array<std::int64_t, servers_max> lag_{};
-  std::array<std::int64_t, servers_max> pace_{};
-  std::array<std::int64_t, servers_max> room_{};
-  std::array<bool, servers_max> is_nameless_{};
+  std::array<Road, servers_max * servers_max> roads_{};
+  std::array<MonoTime, servers_max * servers_max> silent_until_{};
+  std::array<Host, servers_max> hosts_{};
+  std::map<std::string, Destination> destinations_;  // By every address that the name service has given out.
   std::int64_t name_lag_us_ = 0;
-  std::array<bool, servers_max * servers_max> is_unfound_{};
-  std::array<bool, servers_max * servers_max> is_misdialed_{};
-  std::array<bool, servers_max * servers_max> is_told_cut_{};
-  // When the newest message of each link's two lanes arrives.
-  std::array<std::array<MonoTime, 2>, servers_max * servers_max> newest_{};
   MonoTime last_arrival_{};
-  std::uint64_t sent_ = 0;
-  std::uint64_t dropped_ = 0;
+  bool is_shut_down_ = false;
 };
 
 }  // namespace quorate::sim

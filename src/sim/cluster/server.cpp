@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
-#include <variant>
 
 #include "base/ensure.hpp"
-#include "node/members/peer_admission.hpp"
-#include "raft/describe.hpp"
+#include "host/startup/founding_desk.hpp"
 #include "sim/cluster/machine_start.hpp"
 #include "sim/cluster/place.hpp"
 #include "sim/cluster/server_process.hpp"
@@ -16,26 +14,8 @@
 namespace quorate::sim {
 namespace {
 
-// Which incarnation a message is meant for: the member's, or the removed one's, who is told of that for a while.
-std::uint64_t incarnation_of(const raft::Configuration& configuration, NodeId id) {
-  if (const raft::Member* member = raft::find_member(configuration, id)) {
-    return member->incarnation_high;
-  }
-  std::uint64_t newest = 0;
-  for (const raft::RemovedMember& removed : configuration.removed) {
-    newest = removed.id == id ? std::max(newest, removed.incarnation_high) : newest;
-  }
-  return newest;
-}
-
-// Answers count in quorums; requests do not, and who speaks first may know more of the members than this server
-//
-bool is_answer(const formats::PeerMessage& message) {
-  const auto* known = std::get_if<raft::Message>(&message);
-  return known != nullptr &&
-         (std::holds_alternative<raft::VoteReply>(*known) || std::holds_alternative<raft::AppendReply>(*known) ||
-          std::holds_alternative<raft::HeartbeatReply>(*known) || std::holds_alternative<raft::SnapshotReply>(*known));
-}
+constexpr std::int64_t busy_turn_us = 10;
+constexpr std::int64_t snapshot_turn_us = 3'000;  // Entries are applied between the slices of a snapshot.
 
 // F-405: now and then a counter of milliseconds with 31 or 32 bits would end in this run.
 std::int64_t draw_uptime_us(Prng& prng) {
@@ -99,13 +79,24 @@ bool Server::takes_clients() const {
   return process_->node->is_serving();
 }
 
-node::Node& Server::stir() {
-  process_->is_stirred = true;
-  return *process_->node;
+const host::PeerService& Server::peers() const {
+  return *process_->member->peers();
+}
+
+Transport& Server::transport() const {
+  return *process_->transport;
+}
+
+formats::PeerIdentity Server::peer_identity() const {
+  return host::identity_of(process_->storage->directory().identity());
+}
+
+std::string Server::host() const {
+  return host_of(id_, process_->is_second_host);
 }
 
 MonoTime Server::ticked_at() const {
-  return process_->ticked;
+  return process_->checker->ticked_at();
 }
 
 bool Server::is_low_on_space() const {
@@ -128,7 +119,10 @@ void Server::crash(bool power) {
     process_->cut_short(around_.knobs.tears_writes, prng_, disk_, counters_);
   }
   tell(power ? "power" : "kill");
-  startup_.lane.reset();
+  if (power && leader_wait_ == nullptr) {
+    around_.network.set_power(id_, false);
+  }
+  bootstrap_.reset();
   process_.reset();
   ended(power);
   if (power) {
@@ -143,11 +137,17 @@ void Server::crash(bool power) {
 }
 
 void Server::stop() {
-  if (process_ != nullptr && !is_paused() && !is_hung_ && !process_->is_amid_turn) {
-    wear_.was_stopped_cleanly = process_->storage->seal() && process_->storage->directory().mark()->is_final;
-    counters_.clean_stops += wear_.was_stopped_cleanly ? 1U : 0U;
+  if (process_ != nullptr && !is_paused() && !is_hung_) {
+    finish_member();
   }
   crash(disk_.has_crashed());
+}
+
+void Server::request_stop() {
+  tell("report", "it is asked to stop");
+  process_->stop_requested = process_->stop_requested.value_or(now());
+  process_->member->request_stop();
+  turn();
 }
 
 void Server::heal() {
@@ -159,7 +159,6 @@ void Server::heal() {
   flush_lag_us_ = 0;
   speed_percent_ = 100;
   is_crowded_ = false;
-  set_twin(false);
   disk_.set_capacity(UINT64_MAX);
   disk_.set_read_only(false);
   disk_.set_failing(false);
@@ -184,6 +183,7 @@ void Server::pause(std::int64_t microseconds) {
 void Server::wipe() {
   ensure(process_ == nullptr, "a disk is replaced while the machine is down");
   tell("wipe");
+  bootstrap_.reset();
   disk_.replace();
   is_hung_ = false;
   become(incarnation_ + 100);
@@ -195,171 +195,18 @@ void Server::become(std::uint64_t incarnation) {
   is_out_ = false;
   wear_ = {};
   disk_.set_passing(std::nullopt);
-  startup_ = {};
+  leader_wait_.reset();
+  has_found_leader_ = has_joined_ = false;
+  cluster_ = {};
   around_.judges.wiped(id_, incarnation_);
   conduct_ = Conduct(around_.judges);
 }
-
-// ---- Time.
 
 void Server::set_version(std::uint32_t feature_level) {
   version_ = std::min(feature_level, formats::known_feature_level());
 }
 
-// False: the cluster writes what this version cannot read, so it ends, and somebody puts the newer one in its
-// place.
-bool Server::agree_on_version() {
-  Process& process = *process_;
-  if (process.node->state().feature_level() > process.version) {
-    tell("exits", "the cluster has gone on to a newer version");
-    version_ = process.node->state().feature_level();
-    crash(false);
-    return false;
-  }
-  const std::uint32_t level = process.node->state().feature_level();
-  const std::uint32_t before = std::exchange(process.feature_level, level);
-  counters_.raised_levels += before != 0 && level > before && core().role() == raft::Role::leader ? 1U : 0U;
-  return true;
-}
-
-void Server::tick() {
-  if (!agree_on_version()) {
-    return;
-  }
-  conduct_.ticks(core(), now());
-  process_->ticked = around_.scheduler.now();
-  stir().tick(now(), wall_time());
-  reconnect();
-  judge_leadership();
-  judge_duties();
-  watch_repair();
-  later(clock_.world_us(around_.knobs.tick_us) * 100 / speed_percent_, &Server::tick);
-  turn();
-  if (process_ != nullptr) {
-    process_->storage->end_turn(/*is_idle=*/true);
-  }
-}
-
-void Server::reconnect() {
-  for (std::uint32_t id = 1; id < process_->peers.size(); ++id) {
-    const NodeId peer{id};
-    if (process_->peers[id].is_unreachable && !around_.network.is_cut(id_, peer) &&
-        !around_.network.is_cut(peer, id_)) {
-      process_->peers[id].is_unreachable = false;
-      stir().connected(peer);
-    }
-  }
-}
-
-// ---- What comes in.
-
-// As the peer port asks, of who uses a member's id and address and belongs to another cluster (F-111).
-bool Server::lets_in(const Speaker& stranger) const {
-  const auto identity = [](std::uint64_t cluster, NodeId id, std::uint64_t incarnation, std::uint64_t life) {
-    return formats::PeerIdentity{.cluster = {.high = cluster, .low = simulated_cluster.low},
-                                 .server = id,
-                                 .incarnation = {.high = incarnation, .low = raw(id)},
-                                 .start = life};
-  };
-  const std::uint64_t cluster = stranger.is_of_another_cluster ? simulated_cluster.high + 1 : simulated_cluster.high;
-  const node::Acquaintance known{
-      .self = identity(simulated_cluster.high, id_, incarnation_, lives_),
-      .feature_level = process_->feature_level,
-      .incarnation = {.high = incarnation_of(core().configuration(), stranger.id), .low = raw(stranger.id)},
-      .removed = {}};
-  const formats::Hello hello{.feature_level = stranger.version,
-                             .sender = identity(cluster, stranger.id, stranger.incarnation, stranger.life),
-                             .receiver = id_};
-  return node::judge_hello(known, hello) == formats::Verdict::welcome;
-}
-
-void Server::deliver(Speaker from, formats::PeerMessage&& message) {
-  if (!is_serving()) {
-    return around_.trace.drop(from.id, id_, message, from.message_id, "down");
-  }
-  if (is_paused()) {
-    ++process_->unread;
-    around_.scheduler.at(paused_until_, [this, life = lives_, from, message = std::move(message)]() mutable {
-      if (process_ == nullptr || lives_ != life) {
-        return around_.trace.drop(from.id, id_, message, from.message_id, "down");
-      }
-      --process_->unread;
-      deliver(from, std::move(message));
-    });
-    return;
-  }
-  if (from.is_of_successor != is_of_successor() || (from.is_of_another_cluster && !lets_in(from))) {
-    ++counters_.refused_strangers;
-    return;
-  }
-  const std::uint64_t known = incarnation_of(core().configuration(), from.id);
-  const bool is_foreign =
-      (from.expects != 0 && from.expects != incarnation_) || (is_answer(message) && known != from.incarnation);
-  if (is_foreign) {
-    ++counters_.foreign_messages;
-    return around_.trace.drop(from.id, id_, message, from.message_id, "refused");
-  }
-  process_->peers[raw(from.id)].heard = from.incarnation;
-  process_->peers[raw(from.id)].spoke = around_.scheduler.now();
-  if (from.life > process_->peers[raw(from.id)].life) {
-    note_life(from.id, from.life);
-  }
-  const auto* known_message = std::get_if<raft::Message>(&message);
-  if (known_message != nullptr) {
-    ++counters_.messages[std::to_underlying(core().role())][known_message->index()];
-    conduct_.hears(core(), from.id, *known_message, now());
-  }
-  around_.trace.receive(from.id, id_, message, from.message_id);
-  const Result<void> taken = stir().step(from.id, std::move(message));
-  if (known_message != nullptr) {
-    conduct_.has_heard(core(), !taken || process_->node->has_diverged());
-  }
-  if (!taken) {
-    // No sound server says what another one has to refuse.
-    around_.judges.violate("R-803", "a message of a peer is refused: " + taken.error().message);
-    return;
-  }
-  if (!around_.knobs.reads_all_first || process_->unread == 0) {
-    turn();
-  }
-}
-
-void Server::lost(NodeId peer) {
-  if (is_serving() && !is_paused()) {
-    stir().mutable_core().unreachable(peer);
-    process_->peers[raw(peer)].is_unreachable = true;
-    turn();
-  }
-}
-
-// A later start of a peer is proof that the one before is dead, and what was on its way there is lost.
-void Server::note_life(NodeId peer, std::uint64_t life) {
-  if (std::exchange(process_->peers[raw(peer)].life, life) != 0) {
-    conduct_.learns_of_death(core(), peer);
-    stir().mutable_core().process_is_gone(peer);
-    stir().mutable_core().unreachable(peer);
-    process_->peers[raw(peer)].is_unreachable = true;
-  }
-}
-
-void Server::meets_anew(NodeId peer, std::uint64_t life) {
-  constexpr std::int64_t notice_us = 500;
-  later(notice_us, [this, peer, life] {
-    if (process_->peers[raw(peer)].life < life) {
-      note_life(peer, life);
-      turn();
-    }
-  });
-}
-
-void Server::gone(NodeId peer) {
-  if (is_serving() && !is_paused()) {
-    tell("gone", std::to_string(raw(peer)));
-    conduct_.learns_of_death(core(), peer);
-    stir().mutable_core().process_is_gone(peer);
-    turn();
-  }
-}
+// ---- What operators ask for.
 
 Result<void> Server::change_members(std::vector<raft::Member> target, const MachineSet& moved) {
   if (!is_serving() || is_paused()) {
@@ -368,7 +215,7 @@ Result<void> Server::change_members(std::vector<raft::Member> target, const Mach
   for (raft::Member& member : target) {
     member.address = place_of(member.id, member.role, moved.contains(member.id));
   }
-  Result<void> begun = stir().mutable_core().change_members(std::move(target));
+  Result<void> begun = process_->member->change_members(std::move(target));
   turn();
   return begun;
 }
@@ -377,7 +224,7 @@ Result<void> Server::transfer(NodeId target) {
   if (!is_serving() || is_paused()) {
     return failure(ErrorCode::refused, "it is down");
   }
-  Result<void> begun = stir().mutable_core().transfer_leadership(target);
+  Result<void> begun = process_->member->hand_over(target, host::HandoverCause::requested);
   turn();
   return begun;
 }
@@ -387,147 +234,188 @@ void Server::accept_loss() {
   (void)storage::write_acceptance(process_->storage->directory(), *process_->storage->directory().loss());
 }
 
+void Server::take_snapshot() {
+  process_->is_snapshot_ordered = process_->node->applied() > process_->storage->snapshotter().newest();
+  turn();
+}
+
 // ---- A turn.
 
-void Server::turn() {
-  while (process_ != nullptr && !process_->is_amid_turn && (process_->is_stirred || process_->node->has_output())) {
-    obey();
-  }
-  if (process_ != nullptr && !process_->is_amid_turn) {
-    conduct_.rests(core(), now());
-  }
-}
-
-// F-205: now and then the processor is somebody else's for up to ten ticks, after what went to the disk and before the
-// rest; nothing comes in meanwhile.
-bool Server::is_held_up() {
-  constexpr std::uint64_t rarity = 100;
-  if (speed_percent_ >= 100 || !prng_.chance(1, rarity)) {
-    return false;
-  }
-  const std::int64_t held_us = prng_.between(0, 10 * around_.knobs.tick_us * 100 / speed_percent_);
-  pause(held_us + 1);  // What has come by then is behind the rest.
-  process_->is_amid_turn = true;
-  around_.scheduler.after(held_us, [this, life = lives_] {
-    if (process_ != nullptr && lives_ == life) {
-      process_->is_amid_turn = false;
-      speak();
-      turn();
-    }
-  });
-  return true;
-}
-
-// The fields of an output, in their order.
-void Server::obey() {
+void Server::run_turn(host::Member::Wakeup wakeup) {
   Process& process = *process_;
-  const raft::Core& core = process.node->core();
-  node::Output& output = process.output;
-  process.is_stirred = false;
-  process.node->take_output(output);
-  on_output(output);
-  if (output.divergence) {
-    stop_diverged(node::Divergence(*output.divergence));
+  if (is_paused()) {
+    return process.timer->set(paused_until_);
+  }
+  if (process.is_in_turn) {
+    process.has_missed_turn = true;
     return;
   }
-  stage();
-  if (output.role) {
-    around_.trace.role(id_, core.role(), core.term());
+  process.is_in_turn = true;
+  process.transport->take_events(process.events);
+  for (const host::TransportEvent& event : process.events) {
+    process.member->on_event(event, now());
   }
-  if (core.role() == raft::Role::leader &&
-      std::pair(process.role, process.term) != std::pair(core.role(), core.term())) {
-    process.led_since = around_.scheduler.now();
-    around_.judges.led(core, around_.scheduler.now());
+  process.member->turn(wakeup);
+  process.is_in_turn = false;
+  process.transport->trace_unsent();
+  if (has_met_fate() || !agree_on_version()) {
+    return;
   }
-  const bool leads = core.role() == raft::Role::leader;
-  counters_.deposed_full += process.role == raft::Role::leader && !leads && process.has_full_window ? 1U : 0U;
-  process.has_full_window = leads && std::ranges::any_of(core.peers(), [this](const raft::Progress& peer) {
-                              return peer.inflight_messages() == around_.knobs.limits.inflight_messages_max;
-                            });
-  process.role = core.role();
-  process.term = core.term();
-  if (core.commit_index() != process.commit) {
-    process.commit = core.commit_index();
-    around_.trace.commit(id_, process.commit);
+  if (process.member->is_over()) {
+    return end_member();
   }
-  around_.judges.turned(core);
-  conduct_.obeys(core, output);
-  process.storage->log().flush(false);
-  if (!is_held_up()) {
-    speak();
+  if (!process.node->has_diverged()) {
+    process.checker->after_turn(now());
+  }
+  watch_repair();
+  hold_up();
+  schedule_turn();
+}
+
+void Server::schedule_turn() {
+  constexpr std::int64_t wait_us_max = 200'000;  // The rate of the clock may change meanwhile.
+  Process& process = *process_;
+  std::int64_t wait_us = elapsed_us(now(), process.member->next_turn(now()));
+  if (std::exchange(process.has_missed_turn, false) || process.node->has_output() || peers().has_work()) {
+    wait_us = busy_turn_us;
+  } else if (wait_us <= 0) {
+    wait_us = snapshot_turn_us;
+  } else {
+    wait_us =
+        std::max(std::min(clock_.world_us(wait_us) + 1, wait_us_max), around_.knobs.tick_us * 100 / speed_percent_);
+  }
+  process.timer->set(after_us(around_.scheduler.now(), wait_us));
+}
+
+// F-205: now and then the processor is somebody else's for up to ten ticks.
+void Server::hold_up() {
+  constexpr std::uint64_t rarity = 100;
+  if (speed_percent_ < 100 && prng_.chance(1, rarity)) {
+    pause(prng_.between(1, 10 * around_.knobs.tick_us * 100 / speed_percent_));
   }
 }
 
-// The second half of an output: what others hear of it.
-void Server::speak() {
+// A late message may reach a later process of its receiver, but not one that lacks what the earlier one had.
+void Server::send_later(std::int64_t delay_us, formats::PeerEnvelope envelope, std::uint32_t id) {
+  const Server& to = *(*machines_)[raw(envelope.to) - 1];
+  around_.network.note_arrival(after_us(around_.scheduler.now(), delay_us));
+  around_.scheduler.after(delay_us, [this, life = lives_, &to, its_life = to.lives_, incarnation = to.incarnation_, id,
+                                     late = std::vector{std::move(envelope)}] {
+    const formats::PeerMessage& message = late.front().message;
+    if (process_ == nullptr || lives_ != life || to.incarnation_ != incarnation ||
+        (to.lives_ != its_life && to.was_damaged())) {
+      return around_.trace.drop(id_, to.id_, message, id, "down");
+    }
+    host::PeerService& peers = *process_->member->peers();
+    process_->transport->trace_send(to.id_, message, id);
+    peers.send(late);
+    peers.flush();
+    process_->transport->trace_unsent();
+  });
+}
+
+// ---- The application's part of a turn.
+
+MonoTime Server::deadline(MonoTime now) const {
+  constexpr std::int64_t idle_wait_ms = 500;
+  return after_ms(now, idle_wait_ms);
+}
+
+void Server::on_output(const node::Output& output, MonoTime /*now*/) {
+  node::Output& barriers = process_->barriers;
+  barriers.reads.insert(barriers.reads.end(), output.reads.begin(), output.reads.end());
+  barriers.refused_reads.insert(barriers.refused_reads.end(), output.refused_reads.begin(), output.refused_reads.end());
+}
+
+// Applying takes no simulated time.
+bool Server::apply(std::int64_t /*budget_ms*/) {
+  apply_all();
+  return false;
+}
+
+bool Server::wants_snapshot(MonoTime /*now*/) {
+  return std::exchange(process_->is_snapshot_ordered, false);
+}
+
+void Server::deliver(MonoTime /*until*/) {
+  if (process_->node->has_diverged()) {
+    around_.judges.violate("R-907", fmt::format("server {} answers clients from a state that is wrong", raw(id_)));
+  }
+  answer_reads(process_->barriers);
+  process_->barriers.reads.clear();
+  process_->barriers.refused_reads.clear();
+}
+
+void Server::end_turn(MonoTime /*now*/) {
+  const bool is_marking = !process_->tasks_of(host::DiskThread::mark).empty();
+  process_->next_marked = is_marking ? std::nullopt : std::optional(core().durable_index());
+}
+
+void Server::tick(MonoTime /*now*/) {
+  if (process_->next_marked) {
+    std::ranges::rotate(wear_.marked, wear_.marked.begin() + 1);
+    wear_.marked.back() = *process_->next_marked;
+  }
+  process_->is_too_old = std::ranges::any_of(*machines_, [this](const auto& other) {
+    return other->is_serving() && other->node().state().feature_level() > process_->version;
+  });
+}
+
+// ---- What the checkers see of it.
+
+void Server::before_link_event(const host::LinkEvent& event) {
+  process_->checker->before_link_event(event);
+}
+
+void Server::before_message(NodeId from, const formats::PeerMessage& message, MonoTime now) {
+  process_->checker->before_message(from, message, now);
+}
+
+void Server::after_message(const Result<void>& taken) {
+  process_->checker->after_message(taken);
+}
+
+void Server::before_tick(MonoTime now) {
+  process_->checker->before_tick(now);
+}
+
+void Server::after_flush(raft::PersistToken token) {
+  process_->checker->after_flush(token);
+}
+
+void Server::after_output(node::Output& output) {
+  observe_output(output);
+  if (!output.divergence) {
+    note_writes(output);
+    process_->checker->after_output(output);
+  }
+  process_->message_faults->apply(output.send);
+}
+
+void Server::note_writes(const node::Output& output) {
   Process& process = *process_;
-  node::Output& output = process.output;
-  for (auto& envelope : output.send) {
-    send(envelope.to, std::move(envelope.message));
-  }
-  if (output.can_apply) {
-    apply();
-  }
-  step_snapshot();
-  answer_reads(output);
-  counters_.log_reads += output.log_reads.size();
   for (const raft::SnapshotWrite& part : output.snapshot_writes) {
-    const std::optional<raft::SnapshotId> before = std::exchange(process.staging, part.id);
-    counters_.superseded_snapshots += before && !(*before == part.id) ? 1U : 0U;
+    if (const auto before = std::exchange(process.staging, part.id); before && !(*before == part.id)) {
+      ++counters_.superseded_snapshots;
+    }
   }
-  process.storage->catch_up()->obey(output);
-  if (output.change) {
-    ++(output.change->done ? counters_.changes_done : counters_.changes_failed);
-    tell("members", output.change->done ? "changed" : output.change->reason);
-  }
-}
-
-void Server::send(NodeId to, formats::PeerMessage&& message) {
-  const std::uint32_t message_id = around_.trace.send(id_, to, message);
-  if (const auto* known = std::get_if<raft::Message>(&message)) {
-    around_.judges.sent(id_, to, *known);
-    conduct_.says(core(), to, *known);
-  }
-  // An answer goes back over the link that brought the request.
-  // A repair reaches whoever runs there, because a shortened log may name a former member.
-  const auto* const to_core = std::get_if<raft::Message>(&message);
-  const std::uint64_t member =
-      to_core != nullptr && raft::is_for_repair(*to_core) ? 0 : incarnation_of(core().configuration(), to);
-  const Speaker speaker{.id = id_,
-                        .message_id = message_id,
-                        .incarnation = incarnation_,
-                        .expects = is_answer(message) ? process_->peers[raw(to)].heard : member,
-                        .life = lives_,
-                        .other_life = process_->peers[raw(to)].life,
-                        .version = process_->version,
-                        .is_of_successor = is_of_successor()};
-  around_.network.send(speaker, to, std::move(message));
-}
-
-void Server::stage() {
-  Process& process = *process_;
-  const node::Output& output = process.output;
   if (!output.token) {
     return;
   }
-  if (output.hard_state) {
-    around_.trace.vote(id_, *output.hard_state);
+  if (std::exchange(process.staged_configuration, output.configuration) != output.configuration || output.hard_state) {
+    ++process.marks_owed;
   }
-  for (const raft::Entry& entry : output.append) {
-    around_.trace.append(id_, entry);
+  if (output.append.empty()) {
+    return;
   }
-  const bool changes_members =
-      std::exchange(process.repair.configuration, output.configuration) != output.configuration;
-  process.repair.marks_owed += output.hard_state || changes_members ? 1U : 0U;
+  const Index kept = previous(output.append.front().index);
   for (Index& marked : wear_.marked) {
-    marked = output.append.empty() ? marked : std::min(marked, previous(output.append.front().index));
+    marked = std::min(marked, kept);
   }
-  if (!output.append.empty() && output.append.front().index <= process.closed_through) {
-    process.closed_through = previous(output.append.front().index);
+  if (kept < process.closed_through) {
+    process.closed_through = kept;
     ++counters_.deep_truncations;
   }
-  around_.judges.staged(process.node->core(), *output.token, output.hard_state, output.append);
-  process.storage->log().stage(output);
 }
 
 }  // namespace quorate::sim

@@ -1,8 +1,8 @@
 #pragma once
 
-// One machine of the simulated cluster: a disk and a clock that stay, and a process that comes and goes. The process is
-// made of what runs in production: the host's start and disk classes, a node, and one of its two applications, which a
-// subclass supplies.
+// One machine of the simulated cluster. Its disk and its clock stay, and its process comes and goes. The process is the
+// production host::Member, with the production start, disk classes and peer layer. This class is its environment, and a
+// subclass supplies its application.
 
 #include <cstddef>
 #include <cstdint>
@@ -18,21 +18,24 @@
 #include "formats/feature_level.hpp"
 #include "host/disk/disk_environment.hpp"
 #include "host/disk/storage_service.hpp"
-#include "host/startup/leader_survey.hpp"
+#include "host/member/member.hpp"
 #include "host/startup/open_data.hpp"
 #include "node/node.hpp"
 #include "raft/core.hpp"
 #include "sim/checkers/conduct.hpp"
-#include "sim/cluster/bootstrap_lane.hpp"
 #include "sim/cluster/deployment.hpp"
 #include "sim/cluster/network.hpp"
 #include "sim/cluster/surroundings.hpp"
+#include "sim/cluster/transport.hpp"
+#include "sim/cluster/waiting_start.hpp"
 #include "sim/damage/wear.hpp"
 #include "sim/kernel/clock.hpp"
 #include "sim/kernel/disk.hpp"
 #include "storage/data_directory.hpp"
 
 namespace quorate::sim {
+
+struct MachineStart;
 
 // What a start found on the disk. The application's state went into Server::sink().
 struct Restart {
@@ -41,7 +44,10 @@ struct Restart {
   Prng prng = Prng(0);
 };
 
-class Server : private host::DiskEnvironment {
+class Server : private host::DiskEnvironment,
+               private host::MemberEnvironment,
+               private host::MemberApplication,
+               private host::MemberObserver {
  public:
   // `founding`: the members that the cluster was founded with; this machine is one of them or not. Where
   // restored servers elect the first member, the server that starts first sets it.
@@ -58,8 +64,11 @@ class Server : private host::DiskEnvironment {
   // The process ends; with `power` everything that was not synced may go too. An I/O that is under way may be cut
   // short.
   void crash(bool power);
-  // The same as an operator's stop, which records the end of the log unless a flush is under way.
+  // The process flushes its log and ends at once, without handing over. One that is paused or waits for its disk is
+  // killed.
   void stop();
+  // The process is asked to stop, as by SIGTERM, and ends when its member is over. It is up.
+  void request_stop();
   void pause(std::int64_t microseconds);
   // The disk is replaced by an empty one: another incarnation (F-311). It is down.
   void wipe();
@@ -70,23 +79,20 @@ class Server : private host::DiskEnvironment {
   // Its disk is damaged so that it does not start without help.
   [[nodiscard]] bool is_out() const { return is_out_; }
   // It is out, and has told the operator to empty its directory.
-  [[nodiscard]] bool needs_operator() const { return is_out_ && !startup_.survey; }
-  // A process of it runs the bootstrap protocol, and has no cluster yet.
-  [[nodiscard]] bool is_bootstrapping() const { return !is_up() && startup_.lane != nullptr; }
+  [[nodiscard]] bool needs_operator() const { return is_out_ && leader_wait_ == nullptr; }
+  // Its start runs the bootstrap protocol, to find its cluster or to check that there is no second one.
+  [[nodiscard]] bool is_bootstrapping() const { return bootstrap_ != nullptr; }
   // A process has run with this disk as a member of the cluster.
-  [[nodiscard]] bool has_joined() const { return startup_.has_joined; }
+  [[nodiscard]] bool has_joined() const { return has_joined_; }
   [[nodiscard]] bool is_paused() const { return paused_until_ > around_.scheduler.now(); }
   [[nodiscard]] std::int64_t pause_left_us() const;
   // A flush that began while its disk hung (F-308) is not over: it can promise nothing.
   [[nodiscard]] bool waits_for_disk() const;
 
   // ---- What comes in.
-  void deliver(Speaker from, formats::PeerMessage&& message);
-  void lost(NodeId peer);
-  // Its link with this peer was made with an earlier process than the one that is there now.
-  void meets_anew(NodeId peer, std::uint64_t life);
-  // A reconnect to this peer was refused: its process is gone.
-  void gone(NodeId peer);
+  // Runs a turn of the member, which is up, because something has come in. A pause delays that.
+  void turn() { run_turn(host::Member::Wakeup::other); }
+  void count_refused_stranger() { ++counters_.refused_strangers; }
   // An operator's request. The members in `moved` get the address of their second host.
   Result<void> change_members(std::vector<raft::Member> target, const MachineSet& moved = {});
   Result<void> transfer(NodeId target);
@@ -106,21 +112,16 @@ class Server : private host::DiskEnvironment {
   void set_speed(std::int64_t percent) { speed_percent_ = percent; }
   // No other client finds a descriptor here (F-208).
   void set_crowded(bool is_crowded) { is_crowded_ = is_crowded; }
-  // Another machine uses its number, and asks to be let in (F-702).
-  void set_twin(bool is_there) { twin_ = is_there ? incarnation_ + 50 : 0; }
-  [[nodiscard]] std::uint64_t twin() const { return twin_; }  // Its incarnation; 0: there is none.
   // From its next start on it runs the version that knows this feature level (F-207), as far as this binary has it.
   void set_version(std::uint32_t feature_level);
   // Its configuration file and binary from its next start on (F-507). Nullopt: as the cluster began.
   void deploy(const Deployment& deployment) { deployment_ = deployment; }
   [[nodiscard]] const std::optional<Deployment>& deployment() const { return deployment_; }
-  // A leader has told this incarnation to set its data aside and rejoin.
-  void recall() { recalled_ = incarnation_; }
-  [[nodiscard]] bool is_recalled() const { return recalled_ == incarnation_; }
   // A fault has passed for which a start may have refused, so somebody starts it again.
   void try_again() {
     is_out_ = needs_operator() && disk_.holds("data/diverged");
-    startup_.survey.reset();
+    leader_wait_.reset();
+    has_found_leader_ = false;
   }
   // Disk and clock are well from now on, and nothing more happens to them.
   void heal();
@@ -146,7 +147,7 @@ class Server : private host::DiskEnvironment {
   [[nodiscard]] virtual const formats::ContentFormat& format() const = 0;
   [[nodiscard]] const raft::Configuration& founding() const { return founding_; }
   // Of the last process that has run as a member.
-  [[nodiscard]] const paxos::Cluster& cluster() const { return startup_.cluster; }
+  [[nodiscard]] const paxos::Cluster& cluster() const { return cluster_; }
   [[nodiscard]] bool is_of_successor() const;
   [[nodiscard]] const host::StorageService& storage() const;  // It is up.
   [[nodiscard]] std::uint64_t lives() const { return lives_; }
@@ -156,10 +157,14 @@ class Server : private host::DiskEnvironment {
   [[nodiscard]] virtual std::string unfinished_membership_work() const { return {}; }
   // The highest feature level that a process of this machine has known.
   [[nodiscard]] std::uint32_t newest_version() const { return newest_version_; }
-  // Whether a message is for an earlier process than this one.
-  [[nodiscard]] bool is_another(Speaker from) const {
-    return is_serving() && from.other_life != 0 && from.other_life != lives_;
-  }
+  // Returns the server lines of a file, which is that of the cluster's beginning without a deployment.
+  [[nodiscard]] std::vector<formats::ServerLine> server_lines(const std::optional<Deployment>& deployment) const;
+  [[nodiscard]] std::vector<formats::ServerLine> all_server_lines() const;
+  // These are of the process that is up.
+  [[nodiscard]] const host::PeerService& peers() const;
+  [[nodiscard]] Transport& transport() const;
+  [[nodiscard]] formats::PeerIdentity peer_identity() const;
+  [[nodiscard]] std::string host() const;
   // Bits of its disk have rotted, once: it may lack something that its earlier process acknowledged.
   [[nodiscard]] bool was_damaged() const { return wear_.was_damaged; }
   [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
@@ -177,17 +182,20 @@ class Server : private host::DiskEnvironment {
   virtual void boot(host::StartOptions& options, Counters& counters) = 0;
   // Forgets what the start has loaded so far, and returns the sink for a snapshot.
   virtual formats::SnapshotSink sink() = 0;
-  // Its data has been read. `initial` is the cluster's first configuration. The node must live until ended().
-  virtual node::Node& begin(Restart restart, const raft::Configuration& initial, Counters& counters) = 0;
+  // Its data has been read. The node must live until ended().
+  virtual node::Node& begin(Restart restart, Counters& counters) = 0;
+  // It may change how the member deals with its peers.
+  virtual void configure(host::PeerOptions& /*options*/) {}
   // See host::StartEnvironment. Only the whole replica goes on after an accepted loss.
   virtual Result<void> rescue(node::StoredLog&& /*stored*/, const node::NewCluster& /*cluster*/,
                               const node::WriteFirstSnapshot& /*write*/) {
     return failure(ErrorCode::refused, "this program ends with its cluster");
   }
   // The node has returned an output, which is not carried out yet.
-  virtual void on_output(const node::Output& /*output*/) {}
+  virtual void observe_output(const node::Output& /*output*/) {}
   // Applies all that is committed and durable here.
-  virtual void apply() = 0;
+  virtual void apply_all() = 0;
+  // `output` holds only read barriers.
   virtual void answer_reads(const node::Output& output) = 0;
   virtual void before_snapshot() {}
   // Of the state, without a flipped bit.
@@ -213,16 +221,11 @@ class Server : private host::DiskEnvironment {
     });
   }
 
-  // The node, for whoever tells it something: the next turn() takes its output.
-  node::Node& stir();
   // When the node was last given the time, by the world's clock.
   [[nodiscard]] MonoTime ticked_at() const;
-  // Carries out what the node wants; after each time that something came in.
-  void turn();
+  [[nodiscard]] MonoTime deadline(MonoTime now) const override;
   // The log takes no writes of clients now.
   [[nodiscard]] bool is_low_on_space() const;
-  // The server lines of a file, which is that of the cluster's beginning without a deployment.
-  [[nodiscard]] std::vector<formats::ServerLine> server_lines(const std::optional<Deployment>& deployment) const;
   [[nodiscard]] bool is_crowded() const { return is_crowded_; }
   [[nodiscard]] const Surroundings& around() const { return around_; }
   [[nodiscard]] const Clock& clock() const { return clock_; }
@@ -232,48 +235,54 @@ class Server : private host::DiskEnvironment {
 
  private:
   struct Process;
-  // What a start of this incarnation waits for, and has found.
-  struct Startup {
-    std::optional<host::LeaderSurvey> survey = {};  // From a start that found damage, until it has begun anew.
-    std::unique_ptr<BootstrapLane> lane = {};       // Of the process, in runs with a bootstrap.
-    bool is_joining = false;                        // That has found the cluster without this server.
-    bool has_joined = false;
-    bool has_left = false;  // For the successor of its cluster.
-    paxos::Cluster cluster = {};
-  };
 
-  void later(std::int64_t microseconds, void (Server::*what)()) {
-    later(microseconds, [this, what] { (this->*what)(); });
-  }
-  [[nodiscard]] bool lets_in(const Speaker& stranger) const;
-  void stop_diverged(const node::Divergence& divergence);
-  void note_life(NodeId peer, std::uint64_t life);
-  bool agree_on_version();
-  void tick();
-  void reconnect();
-  void judge_leadership() const;
-  void judge_duties();
-  void obey();
-  void speak();
-  [[nodiscard]] bool is_held_up();
-  void judge_files() const;
-  void send(NodeId to, formats::PeerMessage&& message);
-  void stage();
-  [[nodiscard]] host::Started<host::OpenedData> open_data();
+  // The start.
+  [[nodiscard]] host::Started<host::OpenedData> open_data(MachineStart& start);
   [[nodiscard]] host::Logger logger();
+  [[nodiscard]] host::PeerOptions peer_options();
+  [[nodiscard]] bool is_on_second_host() const { return deployment_ && deployment_->moved.contains(id_); }
   void refuse_start(const host::StartFailure& failure);
+  void begin_bootstrap(const std::optional<paxos::Cluster>& own_cluster);
+  void after_bootstrap_turn(const Result<void>& turned);
+  void begin_leader_wait(const storage::Identity& identity);
+  void adopt_incarnation(std::uint64_t stored);
   void begin_process(host::OpenedData data);
-  void ask_for_leader(std::uint64_t life);
-  [[nodiscard]] host::PeerOptions peer_options() const;
-  void begin_bootstrap();
-  void send_founding(const paxos::FoundingEnvelope& envelope);
-  void turn_bootstrap();
-  void tick_bootstrap(std::uint64_t life);
+  void begin_member(const paxos::Cluster& cluster);
   void judge_cluster(const host::OpenedData& data);
+
+  // A turn.
+  void run_turn(host::Member::Wakeup wakeup);
+  void schedule_turn();
+  void hold_up();
+  void send_later(std::int64_t delay_us, formats::PeerEnvelope envelope, std::uint32_t id);
+  [[nodiscard]] bool has_work() const override { return false; }
+  void take_requests(MonoTime /*now*/) override {}  // The simulated clients submit theirs between two turns.
+  void on_output(const node::Output& output, MonoTime now) override;
+  bool apply(std::int64_t budget_ms) override;
+  [[nodiscard]] bool wants_snapshot(MonoTime now) override;
+  void deliver(MonoTime until) override;
+  void end_turn(MonoTime now) override;
+  void tick(MonoTime now) override;
+  void before_link_event(const host::LinkEvent& event) override;
+  void before_message(NodeId from, const formats::PeerMessage& message, MonoTime now) override;
+  void after_message(const Result<void>& taken) override;
+  void before_tick(MonoTime now) override;
+  void after_output(node::Output& output) override;
+  void after_flush(raft::PersistToken token) override;
+  void note_writes(const node::Output& output);
+  void judge_files() const;
   void judge_syncs(std::uint64_t syncs);
   void watch_repair();
-  [[nodiscard]] bool reaches(const Server& other) const;
-  [[nodiscard]] bool may_begin_anew() const { return is_recalled() || (startup_.survey && startup_.survey->is_led()); }
+
+  // The end.
+  [[nodiscard]] bool agree_on_version();
+  void end_member();
+  void judge_handover() const;
+  void stop_diverged(const node::Divergence& divergence);
+  void finish_member();
+
+  [[nodiscard]] bool is_recalled() const { return recalled_ == incarnation_; }
+  [[nodiscard]] bool may_begin_anew() const { return is_recalled() || has_found_leader_; }
   // After an accepted loss, every start finds its cluster and is admitted by the bootstrap protocol.
   [[nodiscard]] bool is_after_loss() const { return around_.judges.is_retired(); }
   void become(std::uint64_t incarnation);
@@ -287,8 +296,8 @@ class Server : private host::DiskEnvironment {
   void on_snapshot_refused(const Error& why) override;
   void schedule_task(host::DiskThread thread);
   void run_task(host::DiskThread thread);
-  void step_snapshot();
-  void tick_storage();
+  void run_loop_tasks();
+  void flush_all() override;
   // Now and then the process dies in the midst of the disk's operations that follow (F-202), or one of them fails.
   void tempt_fate();
   // It did.
@@ -311,9 +320,8 @@ class Server : private host::DiskEnvironment {
   Wear wear_;
   bool is_spared_ = false;
   bool is_crowded_ = false;
-  std::uint64_t twin_ = 0;
   std::optional<Deployment> deployment_;
-  std::uint64_t recalled_ = 0;  // An incarnation.
+  std::uint64_t recalled_ = 0;  // This incarnation has been told to set its data aside and rejoin.
   unsigned priority_ = raft::priority_default;
   std::uint32_t version_ = formats::first_feature_level;
   std::uint32_t newest_version_ = 0;
@@ -322,7 +330,13 @@ class Server : private host::DiskEnvironment {
   bool is_hung_ = false;
   std::int64_t speed_percent_ = 100;
   std::unique_ptr<Process> process_;
-  Startup startup_;
+  // These belong to the incarnation.
+  std::unique_ptr<WaitingStart> bootstrap_;
+  std::unique_ptr<WaitingStart> leader_wait_;  // It runs from a start that has found damage until there is a leader.
+  std::optional<bool> has_found_member_;       // The answer of the check for a second cluster, for the next start.
+  bool has_found_leader_ = false;
+  bool has_joined_ = false;
+  paxos::Cluster cluster_;
   Conduct conduct_;
   Counters counters_;
 };

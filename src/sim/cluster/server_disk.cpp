@@ -13,6 +13,7 @@
 #include "raft/describe.hpp"
 #include "sim/cluster/machine_start.hpp"
 #include "sim/cluster/place.hpp"
+#include "sim/cluster/reloaded_file.hpp"
 #include "sim/cluster/server_process.hpp"
 #include "sim/damage/copies.hpp"
 
@@ -87,6 +88,11 @@ std::vector<formats::ServerLine> Server::server_lines(const std::optional<Deploy
   return lines;
 }
 
+std::vector<formats::ServerLine> Server::all_server_lines() const {
+  return server_lines(Deployment{.listed = MachineSet::first(static_cast<unsigned>(machines_->size())),
+                                 .moved = deployment_ ? deployment_->moved : MachineSet()});
+}
+
 void Server::restore_backup() {
   tell("copy", "of a backup");
   // The backup of an imported cluster's first server becomes the cluster. Any other one finds it running.
@@ -102,6 +108,7 @@ void Server::restore_backup() {
 
 void Server::start() {
   ensure(process_ == nullptr && !is_out_, "only what is down is started");
+  around_.network.set_power(id_, true);
   const Scenario scenario = around_.knobs.scenario;
   if (lives_ == 0 && is_founder_ &&
       (scenario == Scenario::imported || (scenario == Scenario::restored && (raw(id_) == 2 || prng_.chance(1, 2))))) {
@@ -119,7 +126,8 @@ void Server::start() {
   }
   tempt_fate();
   const std::string aside = set_aside_on(disk_);
-  host::Started<host::OpenedData> data = open_data();
+  MachineStart start;
+  host::Started<host::OpenedData> data = open_data(start);
   if (set_aside_on(disk_) != aside && !may_begin_anew()) {
     around_.judges.violate("R-117", fmt::format("server {} sets its data aside, and knows of no leader", raw(id_)));
   }
@@ -130,13 +138,16 @@ void Server::start() {
   } else if (data) {
     begin_process(std::move(*data));
   } else if (data.error().kind == host::StartFailure::Kind::stopped) {
-    begin_bootstrap();
+    begin_bootstrap(start.checks_for);
   } else {
+    if (start.asks_for_leader) {
+      begin_leader_wait(*start.asks_for_leader);
+    }
     refuse_start(data.error());
   }
 }
 
-host::Started<host::OpenedData> Server::open_data() {
+host::Started<host::OpenedData> Server::open_data(MachineStart& start) {
   const Knobs& knobs = around_.knobs;
   host::StartOptions options{
       .format = &format(),
@@ -146,41 +157,25 @@ host::Started<host::OpenedData> Server::open_data() {
       .reconfig_enabled = knobs.scenario != Scenario::files,
       .begins_anew = is_recalled(),
       .verify_command = "quorate verify"};
-  // A server needs its own line to start. If it is to leave, it drops that line in its first round.
-  std::optional<Deployment> installed = deployment_;
-  if (installed) {
-    installed->listed.insert(id_);
-  }
-  options.cluster.servers = server_lines(installed);
-  options.cluster.election_ms = knobs.timing.election_us / 1000;
+  options.cluster = peer_options().cluster;
   options.logger = logger();
   boot(options, counters_);
 
-  MachineStart start;
   start.wall = wall_time();
   start.fresh = {.node = id_,
-                 .incarnation_high = incarnation_ + (may_begin_anew() || startup_.has_left ? 100 : 0),
+                 .incarnation_high = incarnation_ + (may_begin_anew() || (is_after_loss() && has_joined_) ? 100 : 0),
                  .incarnation_low = raw(id_)};
-  if (!is_after_loss() && (!knobs.runs_bootstrap() || startup_.is_joining)) {
+  if (!is_after_loss() && !knobs.runs_bootstrap() && is_founder_ && !may_begin_anew()) {
     start.cluster = cluster_of(founding_);
   }
   start.sink = [this] { return sink(); };
   start.rescue_state = std::bind_front(&Server::rescue, this);
-  start.reaches_member = std::ranges::any_of(*machines_, [this](const auto& other) {
-    return reaches(*other) && (!is_after_loss() || other->cluster().id == cluster().id);
-  });
+  start.has_found_member = std::exchange(has_found_member_, std::nullopt);
   start.has_found_leader = may_begin_anew();
   host::Started<host::OpenedData> data = host::open_data(options, disk_, start);
   for (const storage::Damage& damage : start.damage) {
     tell("damage", storage::describe(damage));
     counters_.torn_tails += damage.kind == storage::Damage::Kind::torn_tail ? 1U : 0U;
-  }
-  if (start.asks_for_leader && !disk_.has_crashed()) {
-    // The servers that it asks are all those that run: an operator would bring its file up to date.
-    options.cluster.servers =
-        server_lines(Deployment{.listed = MachineSet::first(static_cast<unsigned>(machines_->size())), .moved = {}});
-    startup_.survey.emplace(options.cluster, *start.asks_for_leader);
-    around_.scheduler.after(0, [this, life = lives_] { ask_for_leader(life); });
   }
   return data;
 }
@@ -197,78 +192,113 @@ void Server::refuse_start(const host::StartFailure& failure) {
   tell("refuses", failure.message);
   if (failure.kind == damaged && !wear_.faults.is_damaged) {
     around_.judges.violate("I-107", "after a crash alone " + failure.message);
-  } else if (failure.kind == damaged && (may_begin_anew() || !startup_.survey) && machines_->size() > 1) {
+  } else if (failure.kind == damaged && (may_begin_anew() || leader_wait_ == nullptr) && machines_->size() > 1) {
     around_.judges.violate("R-117", fmt::format("server {} does not resync: {}", raw(id_), failure.message));
   }
 }
 
-host::PeerOptions Server::peer_options() const {
+host::PeerOptions Server::peer_options() {
   // Whoever founds the cluster draws the id that the judges know.
-  host::PeerOptions options{.node = id_, .random = [draws = 0U, seed = lives_ * 100 + raw(id_)]() mutable {
-                              return std::array{simulated_cluster.high, simulated_cluster.low,
-                                                seed}[std::min(draws++, 2U)];
-                            }};
-  options.cluster.servers = server_lines(deployment_);
+  host::PeerOptions options{.node = id_,
+                            .reconfig_enabled = around_.knobs.scenario != Scenario::files,
+                            .random =
+                                [draws = 0U, seed = lives_ * 100 + raw(id_)]() mutable {
+                                  return std::array{simulated_cluster.high, simulated_cluster.low,
+                                                    seed}[std::min(draws++, 2U)];
+                                },
+                            .logger = logger()};
+  // A server needs its own line to start. If it is to leave, it drops that line later.
+  std::optional<Deployment> installed = deployment_;
+  if (installed) {
+    installed->listed.insert(id_);
+  }
+  options.cluster.servers = server_lines(installed);
+  options.cluster.heartbeat_ms = around_.knobs.timing.heartbeat_us / 1000;
+  options.cluster.election_ms = around_.knobs.timing.election_us / 1000;
+  options.cluster.allows_single_voter = around_.knobs.allows_single_voter;
+  if (around_.knobs.scenario == Scenario::files) {
+    options.cluster.watcher = std::make_shared<ReloadedFile>(id_, options.cluster.servers, [this] {
+      return deployment_ && deployment_->is_reloaded ? std::optional(server_lines(deployment_)) : std::nullopt;
+    });
+  }
   return options;
 }
 
-void Server::begin_bootstrap() {
-  const host::PeerOptions options = peer_options();
-  auto lane = BootstrapLane::open(format(), disk_, options, host::clock_for_starts(options.cluster, wall_time()),
-                                  std::bind_front(&Server::send_founding, this));
-  if (!lane) {
-    return fail_stop(lane.error());
+// With `own_cluster` it is a sole voter that checks for a second cluster. Otherwise it looks for its cluster.
+void Server::begin_bootstrap(const std::optional<paxos::Cluster>& own_cluster) {
+  auto waiting = std::make_unique<WaitingStart>();
+  host::PeerOptions& options = waiting->options;
+  options = peer_options();
+  // Where operators change the members, they give a new machine a file in which it finds those of today.
+  if (!own_cluster && around_.knobs.spares > 0 && around_.knobs.scenario != Scenario::files && !is_after_loss()) {
+    options.cluster.servers = all_server_lines();
   }
-  if (const std::uint64_t stored = (*lane)->identity().incarnation_high; is_after_loss() && stored != incarnation_) {
-    tell("wipe", "it has set its data aside");
-    disk_.mend_sectors();
-    become(stored);
+  Result<storage::DataDirectory> opened = storage::DataDirectory::inspect(format(), disk_, machine_paths);
+  if (!opened) {
+    return fail_stop(opened.error());
   }
-  startup_.lane = std::move(*lane);
-  tick_bootstrap(lives_);
+  storage::DataDirectory& directory = waiting->directory.emplace(std::move(*opened));
+  const Result<void> begun = directory.begin_start(0, host::clock_for_starts(options.cluster, wall_time()));
+  const Result<paxos::FoundingState> state =
+      begun ? host::founding_state(options.cluster, directory) : std::unexpected(begun.error());
+  if (!state) {
+    const Error error = state.error();
+    waiting.reset();
+    return fail_stop(error);
+  }
+  adopt_incarnation(directory.identity().incarnation_high);
+  host::StartStage* stage = nullptr;
+  if (own_cluster) {
+    stage = &waiting->check.emplace(options, directory, *own_cluster, now());
+  } else {
+    stage = &waiting->search.emplace(options, directory, *state);
+  }
+  waiting->process.emplace(around_, StageProcess::Machine{id_, is_on_second_host(), clock_, paused_until_}, options,
+                           *stage, std::bind_front(&Server::after_bootstrap_turn, this));
+  bootstrap_ = std::move(waiting);
 }
 
-void Server::send_founding(const paxos::FoundingEnvelope& envelope) {
-  const Weather& weather = around_.network.weather();
-  if (around_.network.is_cut(id_, envelope.to) || prng_.chance(weather.loss_per_mille, 1000)) {
-    return;
-  }
-  around_.scheduler.after(
-      prng_.between(1, weather.delay_max_us), [this, sent = std::make_shared<paxos::FoundingEnvelope>(envelope)] {
-        if (Server& to = *(*machines_)[raw(sent->to) - 1]; to.startup_.lane != nullptr && !to.is_paused()) {
-          if (to.is_up()) {
-            to.process_->storage->loss().hear(id_, sent->message, to.now());
-          }
-          to.startup_.lane->desk().receive(id_, sent->message);
-          to.turn_bootstrap();
-        }
-      });
-}
-
-void Server::turn_bootstrap() {
-  BootstrapLane& lane = *startup_.lane;
-  if (is_up()) {
-    lane.desk().follow(node().state().configuration());
-    lane.desk().set_led(elapsed_us(node().contact().last_contact(), now()) < around_.knobs.timing.election_us);
-  }
-  if (const Result<void> turned = lane.turn(now()); !turned) {
+// A real start would go on from here. This one is repeated, and finds the answer on its disk or in its environment.
+void Server::after_bootstrap_turn(const Result<void>& turned) {
+  if (!turned) {
     return fail_stop(turned.error());
   }
-  if (!is_up() && (is_after_loss() ? lane.desk().cluster() != nullptr : lane.has_found_cluster())) {
-    startup_.is_joining = lane.is_joining();
-    counters_.bootstraps += lane.is_joining() ? 0U : 1U;
-    startup_.lane.reset();
-    start();
+  const WaitingStart& waiting = *bootstrap_;
+  if (waiting.check ? !waiting.check->is_over(now()) : !waiting.search->is_over(now())) {
+    return;
   }
+  if (waiting.check) {
+    has_found_member_ = waiting.check->has_found_member();
+  } else if (waiting.search->cluster() != nullptr) {
+    ++counters_.bootstraps;
+  }
+  bootstrap_.reset();
+  start();
 }
 
-void Server::tick_bootstrap(std::uint64_t life) {
-  constexpr std::int64_t bootstrap_tick_us = 50'000;
-  if (lives_ == life && startup_.lane != nullptr) {
-    around_.scheduler.after(bootstrap_tick_us, [this, life] { tick_bootstrap(life); });
-    if (!is_paused()) {
-      turn_bootstrap();
-    }
+// The wait has no end here. When it has succeeded, somebody starts this machine again.
+void Server::begin_leader_wait(const storage::Identity& identity) {
+  leader_wait_ = std::make_unique<WaitingStart>();
+  host::PeerOptions& options = leader_wait_->options;
+  options = peer_options();
+  options.cluster.servers = all_server_lines();  // An operator would bring its file up to date.
+  host::LeaderWait& wait = leader_wait_->leader_wait.emplace(options.cluster, identity, now());
+  leader_wait_->process.emplace(around_, StageProcess::Machine{id_, is_on_second_host(), clock_, paused_until_},
+                                options, wait, [this, &wait](const Result<void>& /*turned*/) {
+                                  if (wait.has_found_leader()) {
+                                    has_found_leader_ = true;
+                                    is_out_ = false;
+                                    leader_wait_.reset();
+                                  }
+                                });
+}
+
+void Server::adopt_incarnation(std::uint64_t stored) {
+  if (stored != incarnation_) {
+    tell("wipe", "it has set its data aside");
+    ++counters_.resyncs;
+    disk_.mend_sectors();  // They are in files that nobody reads any more.
+    become(stored);
   }
 }
 
@@ -285,42 +315,14 @@ void Server::judge_cluster(const host::OpenedData& data) {
   }
 }
 
-bool Server::reaches(const Server& other) const {
-  return other.is_serving() && !other.is_paused() && !around_.network.is_cut(id_, other.id_) &&
-         !around_.network.is_cut(other.id_, id_);
-}
-
-// The others answer as host::PeerService does. When the survey has succeeded, somebody starts this machine again.
-void Server::ask_for_leader(std::uint64_t life) {
-  if (lives_ != life || !is_out_ || !startup_.survey) {
-    return;
-  }
-  const std::int64_t election_us = around_.knobs.timing.election_us;
-  for (const paxos::FoundingEnvelope& question : startup_.survey->ask(now())) {
-    if (const Server& other = *(*machines_)[raw(question.to) - 1]; reaches(other)) {
-      paxos::Answer answer;
-      answer.cluster = other.cluster();
-      answer.is_led = elapsed_us(other.process_->node->contact().last_contact(), other.now()) < election_us;
-      startup_.survey->hear(question.to, {.sender = {}, .content = std::move(answer)}, now());
-    }
-  }
-  is_out_ = !startup_.survey->is_led();
-  around_.scheduler.after(election_us / 8, [this, life] { ask_for_leader(life); });
-}
-
 void Server::begin_process(host::OpenedData data) {
   const Knobs& knobs = around_.knobs;
   const storage::Identity identity = data.directory->identity();
   judge_cluster(data);
-  if (identity.incarnation_high != incarnation_) {
-    tell("wipe", "it has set its data aside");
-    ++counters_.resyncs;
-    disk_.mend_sectors();  // They are in files that nobody reads any more.
-    become(identity.incarnation_high);
-  }
-  startup_.survey.reset();
-  startup_.has_joined = true;
-  startup_.cluster = data.cluster;
+  adopt_incarnation(identity.incarnation_high);
+  has_found_leader_ = false;
+  has_joined_ = true;
+  cluster_ = data.cluster;
   Restart restart{.config = {.raft = config(),
                              .stream = {.server = id_, .incarnation = incarnation_, .start = identity.starts},
                              .snapshot_entries = knobs.snapshot_entries},
@@ -333,19 +335,17 @@ void Server::begin_process(host::OpenedData data) {
   }
   process_ = std::make_unique<Process>();
   process_->version = version_;
-  process_->snapshots.files_at_start = disk_.count("data/snapshots/");
+  process_->snapshots_at_start = disk_.count("data/snapshots/");
   newest_version_ = std::max(newest_version_, version_);
-  around_.network.begin_anew(id_);
   (void)around_.judges.recovered(id_, log, wear_.faults.is_damaged);
   counters_.cuts += log.loss ? 1U : 0U;
   wear_.reach = log.loss ? wear_.reach : raft::LogId{};
   wear_.was_stopped_cleanly = wear_.has_wrong_digest = wear_.is_lost = false;
   wear_.marked.fill(Index{raw(log.snapshot.index) + log.entries.size()});
   const bool may_lack_last = log.may_lack_last;
-  process_->repair.was_in_doubt = may_lack_last || log.loss || data.directory->is_in_doubt();
+  process_->was_in_doubt = may_lack_last || log.loss || data.directory->is_in_doubt();
   tell("start", fmt::format("life {} at {} with {} entries", lives_, raft::describe(log.snapshot), log.entries.size()));
-  process_->node =
-      &begin(std::move(restart), is_of_successor() ? host::founders_configuration(cluster()) : founding_, counters_);
+  process_->node = &begin(std::move(restart), counters_);
   // Until the faults end, some followers lose the entries that they need, as they do at a server that would have to
   // keep too many.
   const host::StorageOptions options{.snapshots_kept = snapshots_kept,
@@ -357,21 +357,25 @@ void Server::begin_process(host::OpenedData data) {
   process_->storage.emplace(options, std::move(data.directory), std::move(data.wal), data.findings, *process_->node,
                             environment);
   conduct_.begins(core(), may_lack_last);
-  for (const auto& other : *machines_) {
-    if (other.get() != this && core().repair().is_active()) {
-      process_->node->connected(other->id());
-    }
-  }
-  if (knobs.runs_bootstrap() || is_after_loss()) {
-    process_->storage->loss().set_listed(server_lines(deployment_));
-    const paxos::FoundingState state{.enrolled = {}, .decree = {}, .cluster = data.cluster};
-    startup_.lane = std::make_unique<BootstrapLane>(peer_options(), process_->storage->directory(), state,
-                                                    std::bind_front(&Server::send_founding, this));
-    tick_bootstrap(lives_);
-  }
-  process_->role = core().role();
-  tick_storage();
-  tick();
+  begin_member(data.cluster);
+}
+
+void Server::begin_member(const paxos::Cluster& cluster) {
+  using enum host::Member::Wakeup;
+  Process& process = *process_;
+  process.is_second_host = is_on_second_host();
+  Transport& transport =
+      process.transport.emplace(around_, id_, process.is_second_host, clock_, [this] { run_turn(peer_traffic); });
+  process.message_faults.emplace(around_, id_, transport, std::bind_front(&Server::send_later, this));
+  process.checker.emplace(around_,
+                          MemberChecker::Subject{*process.node, transport, clock_, paused_until_, conduct_, counters_});
+  host::PeerOptions options = peer_options();
+  options.supported_level = formats::first_feature_level;
+  configure(options);
+  process.member.emplace(host::Member::Parts{*process.node, *process.storage, *this, *this, *this, &transport}, options,
+                         cluster);
+  process.timer.emplace(around_.scheduler, [this] { run_turn(timeout); });
+  turn();
 }
 
 // A trace shows what an operator would be warned of.
@@ -441,12 +445,9 @@ void Server::run_task(DiskThread thread) {
     schedule_task(thread);
   }
   const auto [segments, snapshots] = std::pair(storage.log().wal().segments(), storage.snapshotter().stats().taken);
-  for (; !process.for_loop.empty(); process.for_loop.pop_front()) {
-    process.for_loop.front()();
-  }
-  if (const std::optional<Error> failure = storage.failure()) {
-    fail_stop(*failure);
-    return;
+  run_loop_tasks();
+  if (storage.failure()) {
+    return end_member();
   }
   if (thread == DiskThread::flush && storage.directory().newest_segment() == segment &&
       !storage.log().wal().low_on_space() && !was_installing) {
@@ -464,51 +465,24 @@ void Server::run_task(DiskThread thread) {
   if (thread != DiskThread::flush) {
     judge_files();
   }
-  if (const std::optional<raft::PersistToken> durable = storage.report_durable()) {
-    process.written = around_.scheduler.now();  // R-113 limits each flush, also one that carries no entries.
-    around_.judges.persisted(id_, *durable);
-    around_.trace.durable(id_, core().durable_index());
-  }
-  storage.end_turn(/*is_idle=*/false);
-  stir();
   turn();
 }
 
-void Server::tick_storage() {
-  later(clock_.world_us(1'000'000), &Server::tick_storage);
-  if (process_->tasks_of(DiskThread::mark).empty()) {
-    std::ranges::rotate(wear_.marked, wear_.marked.begin() + 1);
-    wear_.marked.back() = core().durable_index();
-  }
-  process_->storage->tick(now());
-  for (const paxos::FoundingEnvelope& note : process_->storage->loss().take_outgoing()) {
-    send_founding(note);
-  }
-  if (process_->storage->loss().must_restart()) {
-    if (!is_after_loss()) {
-      around_.judges.violate("R-424", fmt::format("server {} leaves, and no loss was accepted", raw(id_)));
-    }
-    startup_.has_left = true;
-    stop();
+void Server::run_loop_tasks() {
+  for (; !process_->for_loop.empty(); process_->for_loop.pop_front()) {
+    process_->for_loop.front()();
   }
 }
 
-void Server::take_snapshot() {
-  process_->snapshots.is_ordered = process_->node->applied() > process_->storage->snapshotter().newest();
-  stir();
-  turn();
-}
-
-void Server::step_snapshot() {
-  Process& process = *process_;
-  const bool is_wanted = std::exchange(process.snapshots.is_ordered, false) || process.output.start_snapshot;
-  if (process.storage->step_snapshot(is_wanted, now()) && !std::exchange(process.snapshots.is_walk_due, true)) {
-    later(snapshot_step_us, [this] {
-      process_->snapshots.is_walk_due = false;
-      stir();
-      turn();
-    });
-  }
+// The process ends afterwards, so the tasks take no time.
+void Server::flush_all() {
+  process_->storage->log().flush_all([this] {
+    std::deque<host::Task>& tasks = process_->tasks_of(DiskThread::flush);
+    ensure(!tasks.empty(), "the log waits only for its own thread");
+    tasks.front()();
+    tasks.pop_front();
+    run_loop_tasks();
+  });
 }
 
 void Server::on_snapshot_begun(raft::LogId point) {
@@ -552,7 +526,7 @@ std::string Server::work() const {
 void Server::judge_files() const {
   const std::size_t spares = std::max<std::size_t>(around_.knobs.recycled_segments, 1) + 1;
   around_.judges.judge_limit(id_, "snapshots", disk_.count("data/snapshots/"),
-                             std::max(snapshots_kept + 4, process_->snapshots.files_at_start + 2));
+                             std::max(snapshots_kept + 4, process_->snapshots_at_start + 2));
   around_.judges.judge_limit(id_, "spare segments", disk_.count("datalog/log/spare"), spares);
 }
 

@@ -1,99 +1,102 @@
-// What is asked of a leader at each of its ticks, by the machine that it runs on, and of a server whose disk or
-// state is wrong.
+// How the process of a Server ends, and what is checked of one whose disk or state is wrong.
 
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
-#include <variant>
 
 #include "base/ensure.hpp"
-#include "host/startup/divergence_mark.hpp"
 #include "sim/cluster/server.hpp"
 #include "sim/cluster/server_process.hpp"
 
 namespace quorate::sim {
 
-// R-212, F-106: who hears no majority leads no more, by its own clock, which may be slow; time in which it stood still
-// does not count.
-void Server::judge_leadership() const {
-  const Process& process = *process_;
-  const std::int64_t patience_us = 4 * around_.knobs.timing.election_us;
-  const MonoTime since = std::max(process.led_since, paused_until_);
-  if (core().role() != raft::Role::leader || around_.knobs.mixes_switches || !around_.knobs.has_check_quorum ||
-      clock_.drift_ppm() < -200'000 || elapsed_us(since, around_.scheduler.now()) < patience_us) {
-    return;
-  }
-  std::size_t voters = 0;
-  std::size_t heard = 0;
-  for (const raft::Member& member : core().configuration().members) {
-    if (member.role == raft::MemberRole::voter) {
-      ++voters;
-      const bool speaks = elapsed_us(process.peers[raw(member.id)].spoke, around_.scheduler.now()) < patience_us;
-      heard += speaks || member.id == id_ ? 1U : 0U;
+// Returns false if the cluster writes what this version cannot read. The process then ends, and somebody
+// installs the newer version.
+bool Server::agree_on_version() {
+  Process& process = *process_;
+  const std::uint32_t level = process.node->state().feature_level();
+  if (level > process.version || process.is_too_old) {
+    tell("exits", "the cluster has gone on to a newer version");
+    for (const auto& other : *machines_) {
+      if (other->is_serving()) {
+        version_ = std::max(version_, other->node().state().feature_level());
+      }
     }
+    crash(false);
+    return false;
   }
-  if (heard <= voters / 2 && !raft::is_joint(core().configuration())) {
-    around_.judges.violate("R-212", fmt::format("server {} leads and hears {} of {} voters", raw(id_), heard, voters));
+  if (const std::uint32_t before = std::exchange(process.feature_level, level);
+      before != 0 && level > before && core().role() == raft::Role::leader) {
+    ++counters_.raised_levels;
+  }
+  return true;
+}
+
+// The member is over. The machine's supervisor starts the next process.
+void Server::end_member() {
+  const host::Member& member = *process_->member;
+  if (const std::optional<Error> failure = member.disk_failure()) {
+    return fail_stop(*failure);
+  }
+  if (const std::optional<node::Divergence> divergence = member.divergence()) {
+    return stop_diverged(*divergence);
+  }
+  if (member.sequel() == host::Sequel::begin_anew) {
+    recalled_ = incarnation_;
+    ++counters_.resets;
+  } else if (member.sequel() == host::Sequel::leave && !is_after_loss()) {
+    around_.judges.violate("R-424", fmt::format("server {} leaves, and no loss was accepted", raw(id_)));
+  } else if (process_->stop_requested) {
+    judge_handover();
+  }
+  stop();
+}
+
+// a leader that is asked to stop tries to hand over for three election timeouts.
+void Server::judge_handover() const {
+  const bool has_tried = elapsed_us(*process_->stop_requested, now()) >= 3 * around_.knobs.timing.election_us;
+  if (core().role() == raft::Role::leader && process_->member->successor() != NodeId{} && !has_tried) {
+    around_.judges.violate("R-505", fmt::format("server {} stops without handing over its leadership", raw(id_)));
   }
 }
 
-// a transfer ends, one way or the other. R-113: who cannot write does not go on leading.
-void Server::judge_duties() {
-  Process& process = *process_;
-  const MonoTime now = around_.scheduler.now();
-  const auto* leader = std::get_if<raft::Leader>(&core().role_state());
-  const Index durable = core().log().durable();
-  if (!core().transfer()) {
-    process.served = now;
+void Server::finish_member() {
+  process_->member->finish();
+  if (!process_->node->has_diverged()) {
+    around_.judges.turned(core());  // The last flush may have committed entries, and the log's mark says so.
   }
-  if (leader == nullptr || durable > process.durable || durable == core().log().last().index) {
-    process.written = now;
-  }
-  process.durable = durable;
-  const raft::Timing& timing = around_.knobs.timing;
-  const auto is_over = [this, now](MonoTime since, std::int64_t patience_us) {
-    return clock_.drift_ppm() >= -200'000 && elapsed_us(std::max(since, paused_until_), now) > patience_us;
-  };
-  if (is_over(process.served, 4 * timing.election_us)) {
-    around_.judges.violate("R-502", fmt::format("server {} hands over, and comes to no end", raw(id_)));
-  }
-  const bool has_heirs = std::ranges::any_of(core().configuration().members, [this](const raft::Member& member) {
-    return member.id != id_ && member.role == raft::MemberRole::voter;
-  });
-  // Longer where it was elected with a disk that was slow then, and has been since.
-  const std::int64_t slow_us =
-      leader == nullptr ? 0
-                        : std::min(2 * core().health().flush_us(), raft::slow_disk_timeouts_max * timing.election_us);
-  if (has_heirs && is_over(process.written, 4 * timing.election_us + std::max(timing.stall_us, slow_us))) {
-    around_.judges.violate("R-113", fmt::format("server {} leads, and its disk takes nothing", raw(id_)));
+  const auto& mark = process_->storage->directory().mark();
+  wear_.was_stopped_cleanly = !disk_.has_crashed() && !process_->member->disk_failure() && mark && mark->is_final;
+  if (wear_.was_stopped_cleanly) {
+    ++counters_.clean_stops;
   }
 }
 
 // a flush takes one sync, and one more for a new term, vote or configuration. So an election, which waits for
 // the candidate's vote and for a voter's, waits for two more.
 void Server::judge_syncs(std::uint64_t syncs) {
-  Process::Repair& repair = process_->repair;
-  const std::uint64_t allowed = repair.marks_owed > 0 ? 2 : 1;
-  repair.marks_owed -= syncs > 1 && repair.marks_owed > 0 ? 1U : 0U;
-  if (syncs > allowed && !repair.was_in_doubt) {
+  Process& process = *process_;
+  const std::uint64_t allowed = process.marks_owed > 0 ? 2 : 1;
+  process.marks_owed -= syncs > 1 && process.marks_owed > 0 ? 1U : 0U;
+  if (syncs > allowed && !process.was_in_doubt) {
     around_.judges.violate("R-124", fmt::format("a flush of server {} takes {} syncs", raw(id_), syncs));
   }
 }
 
 // A disk is sound again when the log is complete, and the scrubber has passed over all files twice without a finding.
 void Server::watch_repair() {
-  Process::Repair& repair = process_->repair;
+  Process& process = *process_;
   const host::RepairStats& stats = process_->storage->repairs();
   const bool is_active = core().repair().is_active();
   counters_.leaderless_repairs +=
-      std::exchange(repair.is_active, is_active) && !is_active && core().leader() == NodeId{} ? 1U : 0U;
-  counters_.scrubbed += repair.is_active || stats.repaired == repair.scrubbed ? 0U : 1U;
-  repair.scrubbed = stats.repaired;
+      std::exchange(process.is_repairing, is_active) && !is_active && core().leader() == NodeId{} ? 1U : 0U;
+  counters_.scrubbed += is_active || stats.repaired == process.repaired ? 0U : 1U;
+  process.repaired = stats.repaired;
   const bool is_whole =
       !core().is_in_doubt() && !process_->storage->directory().loss() && stats.found == stats.repaired;
   if (!is_whole || disk_.passing() || std::exchange(wear_.is_fresh, false)) {
-    repair.passes = stats.file_passes;
-  } else if (stats.file_passes >= repair.passes + 2) {
+    process.scrub_passes = stats.file_passes;
+  } else if (stats.file_passes >= process.scrub_passes + 2) {
     wear_.faults = {};
     wear_.reach = {};
     wear_.is_in_doubt = wear_.is_lost = wear_.is_lost && wear_.has_wrong_digest;
@@ -116,7 +119,8 @@ void Server::stop_diverged(const node::Divergence& divergence) {
   ++(was_flipped ? counters_.healed_states : counters_.last_witnesses);
   tell("exits", divergence.reason);
   // With the mark, its next start refuses or heals by itself.
-  const bool is_marked = host::mark_diverged(process_->storage->directory(), divergence, wall_time()).has_value();
+  finish_member();
+  const bool is_marked = process_->member->remedy().has_value();
   wear_.has_wrong_digest = false;
   crash(disk_.has_crashed());
   is_out_ = !is_marked && !was_flipped;
@@ -141,7 +145,7 @@ bool Server::serves_from(const Server& other) {
   disk_.restart();
   start();
   const bool has_served = is_serving();
-  if (is_up()) {
+  if (is_up() || is_bootstrapping()) {
     crash(false);
   }
   disk_ = std::move(own);

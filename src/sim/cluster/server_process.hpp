@@ -1,76 +1,64 @@
 #pragma once
 
-// What a Server's process is made of; private to it. Spread by duty: server.cpp (life, messages, turns),
-// server_disk.cpp (the start, and the disk's threads), server_duties.cpp (what is asked of it).
+// The parts of the process that runs on a Server. Only that class includes this file.
 
 #include <array>
 #include <cstdint>
 #include <deque>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "host/disk/storage_service.hpp"
+#include "host/member/member.hpp"
+#include "sim/cluster/member_checker.hpp"
+#include "sim/cluster/message_faults.hpp"
 #include "sim/cluster/server.hpp"
+#include "sim/cluster/transport.hpp"
+#include "sim/kernel/alarm.hpp"
 
 namespace quorate::sim {
 
 struct Server::Process {
-  // The process ends now: what is under way on the disk happens, or not, or up to some point.
+  // The process ends now. What is under way on the disk happens completely, in part or not at all.
   void cut_short(bool tears, Prng& prng, Disk& disk, Counters& counters);
 
   [[nodiscard]] std::deque<host::Task>& tasks_of(host::DiskThread thread) { return tasks[std::to_underlying(thread)]; }
 
-  // In the order in which they depend on each other.
-  node::Node* node = nullptr;  // The application's.
+  // A part refers only to those above it.
+  node::Node* node = nullptr;  // The application owns it.
   std::optional<host::StorageService> storage;
   std::array<std::deque<host::Task>, host::disk_threads> tasks;  // By thread. The first one of each is under way.
   std::deque<host::Task> for_loop;
+  std::optional<Transport> transport;
+  std::optional<MessageFaults> message_faults;
+  std::optional<MemberChecker> checker;
+  std::optional<host::Member> member;
+  std::optional<Alarm> timer;
 
-  node::Output output;
-  bool is_stirred = false;  // The node was told something since its last output.
-  MonoTime ticked{};
-  bool is_amid_turn = false;                // The rest of `output` waits for the processor.
-  std::size_t unread = 0;                   // Messages that wait for the end of a pause.
-  std::optional<raft::SnapshotId> staging;  // What is coming from a peer.
-  struct Snapshots {
-    bool is_ordered = false;
-    bool is_walk_due = false;        // A turn for the next slice is scheduled.
-    std::size_t files_at_start = 0;  // Each crash between a snapshot and its purge may have left one more.
-  } snapshots;
-
-  struct Repair {
-    bool is_active = false;
-    std::uint64_t scrubbed = 0;  // As of the last tick, as is the next one.
-    std::uint64_t passes = 0;
-    raft::LogId configuration{};   // That was staged last.
-    std::uint64_t marks_owed = 0;  // Changes of term, vote or configuration that may still cost a sync.
-    bool was_in_doubt = false;
-  } repair;
-
-  Index closed_through{};  // Entries up to here stand in earlier segments of the log than the newest one.
-  MonoTime writes_end{};   // Of all that were begun: of the log, and of a snapshot that comes in.
-
-  struct Peer {
-    std::uint64_t heard = 0;      // Its incarnation, as it spoke last.
-    std::uint64_t life = 0;       // That the link was made with.
-    MonoTime spoke{};             // When its newest message came.
-    bool is_unreachable = false;  // The link has broken, and is made again as soon as that is possible.
-  };
-  std::array<Peer, Network::servers_max> peers{};
-
-  MonoTime led_since{};
-  MonoTime served{};   // When it was last not about to hand over.
-  MonoTime written{};  // When its disk last had all of its log, or more than before.
-  Index durable{};
-
+  std::vector<host::TransportEvent> events;
+  node::Output barriers;  // It holds only the read barriers that have not been delivered yet.
+  bool is_in_turn = false;
+  bool has_missed_turn = false;            // Something has come in during a turn.
+  std::optional<MonoTime> stop_requested;  // By the machine's clock.
+  bool is_second_host = false;
   std::uint32_t version = 0;
-  std::uint32_t feature_level = 0;  // In force, as of the last tick.
+  std::uint32_t feature_level = 0;  // It was in force after the last turn.
+  bool is_too_old = false;          // The others refuse this version.
 
-  // As of the last turn.
-  raft::Role role = raft::Role::follower;
-  Term term{};
-  Index commit{};
-  bool has_full_window = false;
+  std::optional<raft::SnapshotId> staging;  // This is coming from a peer.
+  bool is_snapshot_ordered = false;
+  std::size_t snapshots_at_start = 0;  // Each crash between a snapshot and its purge may have left one more file.
+
+  bool is_repairing = false;
+  bool was_in_doubt = false;
+  std::uint64_t repaired = 0;  // These two are the scrubber's counts after the last turn.
+  std::uint64_t scrub_passes = 0;
+  raft::LogId staged_configuration{};
+  std::uint64_t marks_owed = 0;      // Changes of term, vote or configuration that may still cost a sync.
+  std::optional<Index> next_marked;  // The next mark covers this index. It is empty while a mark is being written.
+  Index closed_through{};            // Entries up to here are in earlier segments of the log than the newest one.
+  MonoTime writes_end{};             // Every write to the log or to a received snapshot is over by then.
 };
 
 }  // namespace quorate::sim

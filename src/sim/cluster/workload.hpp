@@ -35,8 +35,6 @@ class Workload {
   // Some of them has asked for other members, and that may still be carried out. No disk is to be lost meanwhile: the
   // leader may not know it yet, and count on that one (F-004).
   [[nodiscard]] virtual bool changes_members() const { return false; }
-  // Its servers have a rule of their own for who asks to join, and for who lost its disk; else somebody sees to it.
-  [[nodiscard]] virtual bool admits_members() const { return false; }
 
   // With everything well: a read at each of the members and a write at the leader (I-402); then who has no answer yet.
   virtual void ask_all(NodeId leader, const std::vector<NodeId>& members) = 0;

@@ -25,7 +25,6 @@ class HistoryWorkload final : public Workload {
   void stop() override;
   [[nodiscard]] std::string what_waits() const override;
   [[nodiscard]] bool changes_members() const override { return chronicle_.members().is_changing(); }
-  [[nodiscard]] bool admits_members() const override { return true; }
   void ask_all(NodeId leader, const std::vector<NodeId>& members) override;
   [[nodiscard]] std::vector<std::string> unanswered() const override { return unanswered_of(visitors_); }
   [[nodiscard]] std::int64_t answer_lag_us() const override { return 10 * stage_.around.knobs.loop_lag_us; }

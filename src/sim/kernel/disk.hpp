@@ -45,7 +45,6 @@ class Disk final : public storage::Disk {
   void fail_no_more() { fail_at_ = crash_at_ = 0; }
   // From now on reads of this file that touch these bytes fail: bad sectors (F-304). The file exists.
   void fail_reads(const std::string& path, std::uint64_t offset, std::uint64_t end = UINT64_MAX);
-  [[nodiscard]] bool has_bad_sectors() const;
   void mend_sectors();
   // From now on this file cannot be opened, or not asked for its size: damage of the file system (F-304). It exists.
   enum class Access : std::uint8_t { open, size };

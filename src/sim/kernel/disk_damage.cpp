@@ -84,11 +84,6 @@ void Disk::mend_sectors() {
   }
 }
 
-bool Disk::has_bad_sectors() const {
-  return std::ranges::any_of(names_,
-                             [this](const auto& name) { return at(name.second).unreadable_from != UINT64_MAX; });
-}
-
 void Disk::fail(const std::string& path, Access access) {
   at(names_.at(path)).failing = access;
 }

@@ -93,7 +93,6 @@ void draw_loops(std::uint64_t seed, bool has_users, Knobs& knobs) {
     knobs.shorten_logs();
   }
   knobs.sets_acls = prng.chance(1, 4);
-  knobs.reads_all_first = knobs.reads_all_first || prng.chance(1, 4);
   if (!knobs.is_calm && prng.chance(1, 8)) {
     knobs.tree_bytes_max = 1'000 * static_cast<std::size_t>(prng.between(20, 200));
   }

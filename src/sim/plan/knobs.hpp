@@ -68,11 +68,8 @@ struct Knobs {
   bool has_stickiness = true;
   bool mixes_switches = false;
   bool mixes_priorities = false;  // Some servers leave it to others to lead.
-  // Who has stood still takes in all that has come meanwhile before it acts on any of it, as the server's loop does;
-  // else one message after the other.
-  bool reads_all_first = false;
   raft::LeaseBound lease;
-  std::int64_t tick_us = 10'000;
+  std::int64_t tick_us = 10'000;  // No timer of a process is shorter.
 
   std::uint64_t segment_bytes = 128U << 10;
   std::size_t recycled_segments = 24;

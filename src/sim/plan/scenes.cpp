@@ -186,7 +186,6 @@ void read_two_leaders(Scene& scene, const Cast& cast) {
 
 void draw_awakenings(Prng& prng, Plan& plan) {
   plan.knobs.servers = 5;
-  plan.knobs.reads_all_first = true;
   plan.knobs.reads_percent = 20;
   for (std::int64_t at = 2 * second; at < plan.safety_us;) {
     Scene scene(prng, plan, at);

@@ -9,7 +9,7 @@ formats::SnapshotSink RegisterServer::sink() {
   return loaded_.sink();
 }
 
-node::Node& RegisterServer::begin(Restart restart, const raft::Configuration& /*initial*/, Counters& counters) {
+node::Node& RegisterServer::begin(Restart restart, Counters& counters) {
   return registers_.emplace(std::move(loaded_), std::move(restart), around(), counters).node();
 }
 
@@ -53,7 +53,6 @@ void RegisterServer::write(const RegisterWrite& wanted, Reply reply) {
     return;
   }
   if (registers_->write(wanted, is_low_on_space(), std::move(reply))) {
-    stir();
     turn();
   }
 }

@@ -27,9 +27,9 @@ class RegisterServer final : public Server {
   // Nobody would add the listed voters to a sole one, so it does not wait for them.
   void boot(host::StartOptions& options, Counters& /*counters*/) override { options.cluster.is_told_to_found = true; }
   formats::SnapshotSink sink() override;
-  node::Node& begin(Restart restart, const raft::Configuration& initial, Counters& counters) override;
-  void on_output(const node::Output& output) override { registers_->note_proposals(output); }
-  void apply() override { registers_->node().apply(SIZE_MAX); }
+  node::Node& begin(Restart restart, Counters& counters) override;
+  void observe_output(const node::Output& output) override { registers_->note_proposals(output); }
+  void apply_all() override { registers_->node().apply(SIZE_MAX); }
   void answer_reads(const node::Output& output) override { registers_->answer_reads(output); }
   [[nodiscard]] std::uint64_t true_digest() const override { return registers_->true_digest(); }
   void mend_memory() override;

@@ -224,7 +224,7 @@ TEST(HostRules, a_sole_voter_does_not_elect_itself_if_its_cluster_has_grown) {  
   HostMachine machine(1, 1, 3);
   ASSERT_EQ(machine.member->core().role(), raft::Role::leader);
   machine.crash();
-  machine.surroundings.reaches_member = true;
+  machine.surroundings.has_found_member = true;
   machine.start();
   EXPECT_EQ(machine.member->core().role(), raft::Role::follower);
 }

@@ -234,7 +234,7 @@ void LossTrial::supervise(Server& server) {
   const bool is_struck = crashes_left_ > 0 && prng_.chance(1, runs ? 100 : 2);
   crashes_left_ -= is_struck ? 1U : 0U;
   if (runs) {
-    if (is_struck || server.is_recalled()) {
+    if (is_struck) {
       server.crash(prng_.chance(1, 2));
     }
     return;

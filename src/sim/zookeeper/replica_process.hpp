@@ -44,6 +44,7 @@ class ReplicaProcess {
   void begin(Restart restart);
   Result<void> rescue(node::StoredLog stored, const node::NewCluster& cluster, const node::WriteFirstSnapshot& write);
   [[nodiscard]] replica::Replica& replica() { return *replica_; }
+  [[nodiscard]] const replica::Replica& replica() const { return *replica_; }
   [[nodiscard]] std::deque<ClientLoop>& loops() { return loops_; }
   // Gives the replica the writes, the touches and the barrier of a loop's front.
   void take(std::size_t loop, const replica::FrontOutput& output, MonoTime now);

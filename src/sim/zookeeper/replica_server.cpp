@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "replica/sessions/session_expirer.hpp"
+
 namespace quorate::sim {
 namespace {
 
@@ -26,8 +28,7 @@ const formats::ContentFormat& ReplicaServer::format() const {
   return wire::content_format;
 }
 
-void ReplicaServer::boot(host::StartOptions& options, Counters& counters) {
-  listed_ = options.cluster.servers;
+void ReplicaServer::boot(host::StartOptions& /*options*/, Counters& counters) {
   zookeeper_.emplace(id(), around(), chronicle_, counters, history_, [this](std::size_t loop) { wake(loop); });
   loops_ = std::vector<Loop>(around().knobs.client_loops);
   eviction_ = {};
@@ -36,26 +37,28 @@ void ReplicaServer::boot(host::StartOptions& options, Counters& counters) {
   later(look_us, [this, &counters] { look_after_time(counters); });
 }
 
-// An old release neither reports its file nor acts on those of others, exactly like a server with reconfig enabled.
-node::Node& ReplicaServer::begin(Restart restart, const raft::Configuration& initial, Counters& counters) {
+node::Node& ReplicaServer::begin(Restart restart, Counters& counters) {
   // An operator who puts back a copy of the directory sets the server back to that copy (F-706).
   read_floor_.on_start(incarnation(), restart.stored.log.loss && !wear().is_copy);
   zookeeper_->begin(std::move(restart));
-  const Knobs& knobs = around().knobs;
-  const bool is_old_release = deployment() && deployment()->is_old_release;
-  const node::MembershipSettings settings{
-      .self = {.id = id(), .incarnation = {.high = incarnation(), .low = raw(id())}},
-      .listed = listed_,
-      .election_ms = knobs.timing.election_us / 1000,
-      .supported_level = is_old_release ? formats::first_feature_level : version(),
-      .reconfig_enabled = knobs.scenario != Scenario::files || is_old_release,
-      .allows_single_voter = knobs.allows_single_voter,
-      .has_keeper_extensions = knobs.has_keeper_extensions};
-  membership_.emplace(settings, initial, zookeeper_->replica().node(), all_, around(), counters);
+  membership_.emplace(*this, all_, around(), counters);
   return zookeeper_->replica().node();
 }
 
-void ReplicaServer::on_output(const node::Output& /*output*/) {
+// An old release neither reports its file nor acts on those of others, exactly like a server with reconfig enabled.
+void ReplicaServer::configure(host::PeerOptions& options) {
+  const bool is_old_release = deployment() && deployment()->is_old_release;
+  options.supported_level = is_old_release ? formats::first_feature_level : version();
+  options.reconfig_enabled = options.reconfig_enabled || is_old_release;
+  options.has_keeper_extensions = around().knobs.has_keeper_extensions;
+}
+
+MonoTime ReplicaServer::deadline(MonoTime now) const {
+  const MonoTime regular = Server::deadline(now);
+  return node().is_ready_leader() ? zookeeper_->replica().expirer().next_deadline(regular) : regular;
+}
+
+void ReplicaServer::observe_output(const node::Output& /*output*/) {
   if (time_checker_ != nullptr) {
     time_checker_->after_turn(zookeeper_->replica(), ticked_at());
   }
@@ -92,35 +95,16 @@ void ReplicaServer::ended(bool power) {
 
 void ReplicaServer::look_after_time(Counters& counters) {
   later(clock().world_us(look_us), [this, &counters] { look_after_time(counters); });
-  if (deployment() && deployment()->is_reloaded) {
-    membership_->reload(server_lines(deployment()));
-  }
-  membership_->run_round(now());
   if (history_ != nullptr) {
-    look_after_history();
+    history_->tick();
   }
   const replica::Replica& state = zookeeper_->replica();
-  stir();
   is_evicting_ = eviction_.update(is_low_on_space() && takes_clients(), core().log().last().index,
                                   state.stats().newest_foreign_write, now());
   counters.eviction_rounds += is_evicting_ ? 1U : 0U;
   for (std::size_t loop = 0; loop < loops_.size(); ++loop) {
     zookeeper_->loops()[loop].front.tick(now());
     wake(loop);
-  }
-}
-
-// The first raiseCounter needs the feature level of each member, which a real server learns in the handshake.
-void ReplicaServer::look_after_history() {
-  history_->tick();
-  const auto level_of = [](const ReplicaServer& server) {
-    return server.deployment() && server.deployment()->is_old_release ? formats::first_feature_level : server.version();
-  };
-  for (const ReplicaServer* other : all_) {
-    if (other != this && other->is_serving() && !around().network.is_cut(other->id(), id())) {
-      // An older binary would not ask for a level that it lacks itself.
-      stir().levels().set_member_level(other->id(), std::min(level_of(*other), level_of(*this)));
-    }
   }
 }
 
@@ -137,7 +121,7 @@ void ReplicaServer::serve(std::size_t number) {
   loop.is_due = false;
   ReplicaProcess::ClientLoop& clients = zookeeper_->loops()[number];
   clients.front.take_news(clients.news);  // Before the mail: a refusal is older than the answers to later writes.
-  const node::Node& state = stir();
+  const node::Node& state = node();
   const bool keeps_clients = !is_evicting_ && !state.is_forming();
   contact_ = keeps_clients ? state.contact().last_contact() : contact_;
   clients.front.set_leader_contact(contact_, keeps_clients ? state.contact().contact_while_flushing() : MonoTime{});
@@ -150,6 +134,7 @@ void ReplicaServer::serve(std::size_t number) {
   delayed_sessions_ += stats.sessions_delayed_by_caps - sessions;
   set_alarm(number);
   clients.front.take_output(output_);
+  const bool needs_turn = number == 0 && output_.concerns_replica();
   if (number == 0) {
     hand_over(0, output_);
   } else if (output_.concerns_replica()) {
@@ -159,7 +144,9 @@ void ReplicaServer::serve(std::size_t number) {
     }
   }
   answer(number);
-  turn();
+  if (needs_turn) {
+    turn();
+  }
 }
 
 void ReplicaServer::set_alarm(std::size_t number) {
@@ -172,7 +159,6 @@ void ReplicaServer::set_alarm(std::size_t number) {
 }
 
 void ReplicaServer::hand_over(std::size_t number, const replica::FrontOutput& output) {
-  stir();
   zookeeper_->take(number, output, now());
   if (!zookeeper_->loops()[number].news.empty()) {
     wake(number);

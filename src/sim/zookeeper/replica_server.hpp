@@ -16,7 +16,7 @@
 #include "base/prng.hpp"
 #include "replica/members/full_disk_eviction.hpp"
 #include "sim/cluster/server.hpp"
-#include "sim/zookeeper/membership_driver.hpp"
+#include "sim/zookeeper/membership_checker.hpp"
 #include "sim/zookeeper/read_floor.hpp"
 #include "sim/zookeeper/replica_process.hpp"
 #include "sim/zookeeper/time_checker.hpp"
@@ -56,7 +56,6 @@ class ReplicaServer final : public Server {
 
   // Of the process that is up.
   [[nodiscard]] Zxid read_floor() const { return read_floor_.zxid(); }
-  [[nodiscard]] const MembershipDriver& membership() const { return *membership_; }
   [[nodiscard]] std::string unfinished_membership_work() const override { return membership_->unfinished_work(); }
   // Call it before the first start.
   void check_time(TimeChecker& checker) { time_checker_ = &checker; }
@@ -86,14 +85,19 @@ class ReplicaServer final : public Server {
   [[nodiscard]] const formats::ContentFormat& format() const override;
   void boot(host::StartOptions& options, Counters& counters) override;
   formats::SnapshotSink sink() override { return zookeeper_->sink(); }
-  node::Node& begin(Restart restart, const raft::Configuration& initial, Counters& counters) override;
+  node::Node& begin(Restart restart, Counters& counters) override;
   Result<void> rescue(node::StoredLog&& stored, const node::NewCluster& cluster,
                       const node::WriteFirstSnapshot& write) override {
     return zookeeper_->rescue(std::move(stored), cluster, write);
   }
-  void on_output(const node::Output& output) override;
-  void apply() override { zookeeper_->apply(); }
+  void observe_output(const node::Output& output) override;
+  void apply_all() override { zookeeper_->apply(); }
   void answer_reads(const node::Output& output) override { zookeeper_->answer_reads(output); }
+  void configure(host::PeerOptions& options) override;
+  [[nodiscard]] MonoTime deadline(MonoTime now) const override;
+  void on_peers(const node::PeerList& list) override { membership_->on_peers(list); }
+  void before_round() override { membership_->before_round(); }
+  void after_round(const node::MembershipManager::Round& round) override { membership_->after_round(round); }
   void before_snapshot() override;
   void after_installation() override;
   void ended(bool power) override;
@@ -105,7 +109,6 @@ class ReplicaServer final : public Server {
   void take_handed(std::size_t loop);
   void answer(std::size_t loop);
   void look_after_time(Counters& counters);
-  void look_after_history();
   void send(Connection& connection, Arrival&& arrival);
   void schedule_arrival(MonoTime when, ConnectionId id);
   void arrive(ConnectionId id);
@@ -119,9 +122,8 @@ class ReplicaServer final : public Server {
   Prng chance_;
   HistoryHost* history_ = nullptr;
   TimeChecker* time_checker_ = nullptr;
-  std::optional<ReplicaProcess> zookeeper_;  // While it is up.
-  std::vector<formats::ServerLine> listed_;
-  std::optional<MembershipDriver> membership_;  // Of that process, too.
+  std::optional<ReplicaProcess> zookeeper_;      // While it is up.
+  std::optional<MembershipChecker> membership_;  // Of that process, too.
   ReadFloor read_floor_;
   replica::FullDiskEviction eviction_;
   bool is_evicting_ = false;

@@ -34,7 +34,6 @@ class ReplicaWorkload final : public Workload {
   }
   [[nodiscard]] std::string what_waits() const override;
   [[nodiscard]] bool changes_members() const override;
-  [[nodiscard]] bool admits_members() const override { return true; }
   void ask_all(NodeId leader, const std::vector<NodeId>& members) override;
   [[nodiscard]] std::vector<std::string> unanswered() const override;
   [[nodiscard]] std::int64_t answer_lag_us() const override;

@@ -34,8 +34,7 @@ admin::MemberAnswer unasked_member(const raft::Configuration& configuration, con
 }  // namespace
 
 // Inquiries begin at a random number, so that a report for an earlier start of this server matches none.
-ClusterDesk::ClusterDesk(const Config& config, const MemberReporter::Sources& sources,
-                         host::Member& member)
+ClusterDesk::ClusterDesk(const Config& config, const MemberReporter::Sources& sources, host::Member& member)
     : config_(config),
       replica_(sources.replica),
       log_(sources.log),

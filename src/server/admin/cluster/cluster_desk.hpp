@@ -32,8 +32,7 @@ class ClusterDesk {
 
   using Receiver = std::move_only_function<void(const admin::Survey&)>;
 
-  ClusterDesk(const Config& config, const MemberReporter::Sources& sources,
-              host::Member& member);
+  ClusterDesk(const Config& config, const MemberReporter::Sources& sources, host::Member& member);
 
   // Asks every member, and calls `receiver` in a later turn. Without room it is destroyed instead.
   void survey(const admin::Inquiry& inquiry, Receiver receiver);
@@ -77,9 +76,9 @@ class ClusterDesk {
   std::uint64_t last_number_;
   std::size_t reports_for_peers_ = 0;  // In progress.
   std::vector<std::move_only_function<bool()>> awaited_;
-  MonoTime explained_until_{};             // The other members know why this leader is handing over.
-  Term announced_term_{};                  // The leader of this term was told this server's priority,
-  MonoTime announce_again_{};              // and is told again then.
+  MonoTime explained_until_{};  // The other members know why this leader is handing over.
+  Term announced_term_{};       // The leader of this term was told this server's priority,
+  MonoTime announce_again_{};   // and is told again then.
   MonoTime ask_clocks_again_{};
 };
 

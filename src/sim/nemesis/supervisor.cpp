@@ -1,4 +1,4 @@
-#include "sim/cluster/supervisor.hpp"
+#include "sim/nemesis/supervisor.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
-#include "sim/cluster/nemesis.hpp"
+#include "sim/nemesis/nemesis.hpp"
 
 namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t look_us = 20'000;
 constexpr std::int64_t remembered_us_max = 2'500'000;  // No image is older.
-constexpr std::int64_t patience_us = 10'000'000;
+constexpr std::int64_t reunion_us_max = 10'000'000;
 constexpr std::uint64_t spread = 40;  // Entries.
 
 }  // namespace
@@ -122,7 +122,7 @@ bool Nemesis::relapse(Server& witness) {
       around_.network.cut(witness.id(), server->id());
     }
   }
-  meet_again(witness, Index{lost - std::min(lost, spread / 2)}, after_us(around_.scheduler.now(), patience_us));
+  meet_again(witness, Index{lost - std::min(lost, spread / 2)}, after_us(around_.scheduler.now(), reunion_us_max));
   return true;
 }
 

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "sim/cluster/server.hpp"
-#include "sim/cluster/supervisor.hpp"
 #include "sim/cluster/workload.hpp"
 #include "sim/damage/file_damage.hpp"
+#include "sim/nemesis/supervisor.hpp"
 
 namespace quorate::sim {
 

@@ -1,20 +1,22 @@
 #pragma once
 
-// Carries a plan's faults out, and does what operators do: starts what is down, replaces what is lost, changes
-// the members. A DamageGuard limits the damage to disks (F-004).
+// Carries a plan's faults out, and does what operators do: starts what is down, clears the disks of removed servers,
+// and changes the members. A DamageGuard limits the damage to disks (F-004).
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
 #include "base/prng.hpp"
-#include "sim/cluster/damage_guard.hpp"
-#include "sim/cluster/passing_faults.hpp"
 #include "sim/cluster/server.hpp"
-#include "sim/cluster/supervisor.hpp"
 #include "sim/cluster/workload.hpp"
+#include "sim/nemesis/damage_guard.hpp"
+#include "sim/nemesis/passing_faults.hpp"
+#include "sim/nemesis/strangers.hpp"
+#include "sim/nemesis/supervisor.hpp"
 #include "sim/plan/faults.hpp"
 
 namespace quorate::sim {
@@ -87,12 +89,15 @@ class Nemesis {
   void strobe(Server& server, std::int64_t jump_ms, MonoTime end);
   void down(Server& server, bool power, std::int64_t for_us, bool is_clean = false);
   void end_hang(Server& server);
-  void notice_death(const Server& dead);
+  void restart(Server& server, std::int64_t for_us);
+  void send_strays(MonoTime end);
+  void host_other_cluster();
+  [[nodiscard]] bool is_occupied(const Server& server) const { return other_cluster_ && &server == servers_[1].get(); }
   void ruin(std::uint64_t of);
   bool relapse(Server& witness);
   void meet_again(Server& witness, Index until, MonoTime deadline);
   void supervise();
-  void replace_lost();
+  void clear_removed();
   [[nodiscard]] bool is_followed(const Server& leading) const;
   [[nodiscard]] Server& chosen(NodeId id) const;
   [[nodiscard]] Server* find(NodeId id) const;
@@ -123,6 +128,9 @@ class Nemesis {
   MonoTime led_{};  // When there was a leader last, or a reason not to accept a loss.
   bool awaits_operator_ = false;
   bool has_relapsed_ = false;
+  bool has_struck_network_ = false;
+  std::optional<Stranger> other_cluster_;              // It runs on the second machine.
+  std::map<NodeId, std::unique_ptr<Stranger>> twins_;  // By the id that they use.
   std::vector<MonoTime> down_until_;
   // F-502: waits for so many configurations more that a leader appends, until then.
   struct Ambush {

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/cluster/damage_guard.hpp"
+#include "sim/nemesis/damage_guard.hpp"
 #include "sim/plan/faults.hpp"
 
 namespace quorate::sim {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "sim/cluster/clone_greeter.hpp"
-#include "sim/cluster/nemesis.hpp"
 #include "sim/cluster/place.hpp"
+#include "sim/nemesis/clone_greeter.hpp"
+#include "sim/nemesis/nemesis.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -37,8 +37,9 @@ bool Nemesis::let_operators(const Fault& fault, Server& server) {
       return CloneGreeter::start(around_, servers_, server, static_cast<CloneGreeter::Kind>(fault.amount),
                                  fault.for_us);
     case Fault::Kind::twin:
-      server.set_twin(true);
-      until(fault.for_us, [&server] { server.set_twin(false); });
+      twins_[server.id()] =
+          std::make_unique<Stranger>(around_, Stranger::Kind::twin, server, server.all_server_lines());
+      until(fault.for_us, [this, id = server.id()] { twins_.erase(id); });
       return true;
     case Fault::Kind::edit_files:
       return edit_files(fault);
@@ -143,7 +144,8 @@ bool Nemesis::lose_joiner(const Fault& fault) {
 // F-706: whoever is started there is not who the others know by that id, and has to say so.
 bool Nemesis::exchange_directories(const Fault& fault, Server& server) {
   const Server* other = find(neighbour(server.id(), 1));
-  if (other == nullptr || other == &server || !other->is_serving() || other->is_in_doubt() || server.is_out()) {
+  if (other == nullptr || other == &server || !other->is_serving() || other->is_in_doubt() || server.is_out() ||
+      is_occupied(server)) {
     return false;
   }
   down(server, false, fault.for_us);
@@ -239,12 +241,10 @@ void Nemesis::supervise() {
   }
   watch_repairs();
   for (const auto& server : servers_) {
-    if (supervisor_.is_switched_off(server->id())) {
+    if (supervisor_.is_switched_off(server->id()) || is_occupied(*server)) {
       continue;
     }
-    if (server->is_recalled() && server->is_up()) {
-      down(*server, false, start_us);  // Its next start sets the data aside.
-    } else if (server->needs_operator() && servers_.size() > 1 && !has_relapsed_) {
+    if (server->needs_operator() && servers_.size() > 1 && !has_relapsed_) {
       down(*server, false, start_us);
       server->wipe();
     }
@@ -253,7 +253,7 @@ void Nemesis::supervise() {
       server->start();
     }
   }
-  replace_lost();
+  clear_removed();
   around_.scheduler.after(supervision_us, [this] { supervise(); });
 }
 
@@ -263,12 +263,13 @@ bool Nemesis::was_removed(const raft::Configuration& now, const Server& server) 
   });
 }
 
-void Nemesis::replace_lost() {
-  Server* from = leader();
+// The members admit a server with an empty disk by themselves.
+void Nemesis::clear_removed() {
+  const Server* from = leader();
   if (is_at_rest_ || around_.knobs.scenario == Scenario::files || from == nullptr || !is_settled(from->core())) {
     return;
   }
-  const raft::Configuration now = from->core().configuration();  // A copy: any turn of the leader may end its process.
+  const raft::Configuration& now = from->core().configuration();
   for (const auto& server : servers_) {
     const raft::Member* member = raft::find_member(now, server->id());
     const bool is_gone = was_removed(now, *server);
@@ -280,25 +281,6 @@ void Nemesis::replace_lost() {
       // Whoever wants the machine back begins with an empty disk.
       down(*server, false, start_us);
       server->wipe();
-      return;
-    }
-    if (workload_.admits_members()) {
-      continue;
-    }
-    std::vector<raft::Member> target = now.members;
-    if (is_awaited && !is_gone && server->is_serving()) {  // It was added before it was heard of, and has come.
-      *std::ranges::find(target, server->id(), &raft::Member::id) = server->as_member(member->role);
-    } else if (member != nullptr && !is_awaited && member->incarnation_high != server->incarnation()) {
-      std::erase_if(target, [&server](const raft::Member& each) { return each.id == server->id(); });
-    } else if (member == nullptr && server->incarnation() != raw(server->id()) && !is_gone && server->is_serving()) {
-      const bool is_learner = raw(server->id()) > around_.knobs.servers && around_.knobs.spares == 0;
-      target.push_back(server->as_member(is_learner ? raft::MemberRole::learner : raft::MemberRole::voter));
-      std::ranges::sort(target, {}, &raft::Member::id);
-    } else {
-      continue;
-    }
-    // Refused, for who may not come back (there are enough voters, say): the next one may be the one who has to go.
-    if (from->change_members(std::move(target)) || !from->is_serving()) {
       return;
     }
   }
@@ -336,6 +318,8 @@ void Nemesis::harass(Server& server) {
 void Nemesis::heal() {
   is_healed_ = true;
   passing_.end();
+  twins_.clear();
+  other_cluster_.reset();
   supervisor_.finish();
   around_.network.mend_all();
   around_.network.weather() = Weather{};

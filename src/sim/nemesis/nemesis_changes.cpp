@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/cluster/nemesis.hpp"
+#include "sim/nemesis/nemesis.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -47,7 +47,7 @@ std::vector<raft::Member> Nemesis::draw_exchange(const Server& leading, std::uin
     const raft::Member* member = raft::find_member(now, server->id());
     if (member != nullptr) {
       (server->id() == leading.id() ? target : others).push_back(*member);
-    } else if (server->is_serving() && !was_removed(now, *server)) {
+    } else if ((server->is_serving() || server->is_bootstrapping()) && !was_removed(now, *server)) {
       target.push_back(server->as_member(raft::MemberRole::voter));
     }
   }

@@ -1,4 +1,4 @@
-#include "sim/cluster/damage_guard.hpp"
+#include "sim/nemesis/damage_guard.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>

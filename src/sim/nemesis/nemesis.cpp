@@ -1,4 +1,4 @@
-#include "sim/cluster/nemesis.hpp"
+#include "sim/nemesis/nemesis.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -9,7 +9,6 @@
 namespace quorate::sim {
 namespace {
 
-constexpr std::int64_t unnoticed_timeouts = 2;   // F-110: election time-outs after which links find out.
 constexpr std::int64_t standing_ppm = -990'000;  // Nearly.
 
 }  // namespace
@@ -39,6 +38,9 @@ void Nemesis::begin(const std::vector<Fault>& faults) {
   }
   if (prng_.chance(1, 16)) {
     guard_.allow_waits();
+  }
+  if (around_.knobs.scenario == Scenario::imported && prng_.chance(1, 2)) {
+    host_other_cluster();
   }
   around_.judges.tell_of_configurations([this](NodeId leader) { lie_in_wait(leader); });
   supervise();
@@ -81,6 +83,9 @@ void Nemesis::until(std::int64_t for_us, std::function<void()> undo) {
 // What the fault found to strike is told and counted: a leader that is not there, or a disk that the others could not
 // do without, is spared.
 void Nemesis::strike(const Fault& drawn) {
+  if (drawn.kind <= Fault::Kind::long_road) {
+    has_struck_network_ = true;
+  }
   Server& server = chosen(drawn.server);
   Fault fault = drawn;
   fault.server = server.id();
@@ -145,10 +150,22 @@ void Nemesis::strike_weather(const Fault& fault) {
       weather.garble_per_mille = static_cast<std::uint64_t>(fault.amount);
       return until(fault.for_us, [&weather] { weather.garble_per_mille = 0; });
     case Kind::stray:
-      weather.stray_per_mille = static_cast<std::uint64_t>(fault.amount);
-      return until(fault.for_us, [&weather] { weather.stray_per_mille = 0; });
+      return send_strays(after_us(around_.scheduler.now(), fault.for_us));
     default:
       fail("only the whole network is struck here");
+  }
+}
+
+void Nemesis::send_strays(MonoTime end) {
+  constexpr std::int64_t interval_us = 1'000'000;
+  for (const auto& server : servers_) {
+    const Server& namesake = *find(neighbour(server->id(), 1));
+    if (server->is_serving() && !server->is_paused() && &namesake != server.get() && namesake.is_serving()) {
+      greet_from_other_cluster(around_, *server, namesake);
+    }
+  }
+  if (after_us(around_.scheduler.now(), interval_us) < end) {
+    until(interval_us, [this, end] { send_strays(end); });
   }
 }
 
@@ -205,8 +222,8 @@ bool Nemesis::strike_links(const Fault& fault, Server& server) {
     case Fault::Kind::half_open:
       for (const auto& other : servers_) {
         if (other->id() != id) {
-          around_.network.hush(id, other->id(), unnoticed_timeouts * around_.knobs.timing.election_us);
-          around_.network.hush(other->id(), id, unnoticed_timeouts * around_.knobs.timing.election_us);
+          around_.network.silence(id, other->id(), fault.for_us);
+          around_.network.silence(other->id(), id, fault.for_us);
         }
       }
       return cut_for(fault, [id](NodeId from, NodeId to) { return (from == id) != (to == id); });
@@ -214,7 +231,7 @@ bool Nemesis::strike_links(const Fault& fault, Server& server) {
       thin_out(id, fault.for_us);
       return true;
     case Fault::Kind::narrow:
-      around_.network.set_pace(id, fault.amount, 2 + fault.at_us % 19);
+      around_.network.set_pace(id, fault.amount, static_cast<std::size_t>(2 + fault.at_us % 19));
       until(fault.for_us, [this, id] { around_.network.set_pace(id, 0); });
       return true;
     case Fault::Kind::nameless:
@@ -226,10 +243,7 @@ bool Nemesis::strike_links(const Fault& fault, Server& server) {
       until(fault.for_us, [this] { around_.network.set_name_lag(0); });
       return true;
     case Fault::Kind::moved:
-      for (const auto& other : servers_) {
-        around_.network.break_link(id, other->id(), 0);
-        around_.network.break_link(other->id(), id, fault.amount);
-      }
+      around_.network.change_address(id, fault.amount);
       return true;
     case Fault::Kind::overtaken:
     case Fault::Kind::late_word:
@@ -314,31 +328,41 @@ void Nemesis::flap(Server& server, std::int64_t every_us, MonoTime end) {
 void Nemesis::down(Server& server, bool power, std::int64_t for_us, bool is_clean) {
   MonoTime& until = down_until_[raw(server.id()) - 1];
   until = std::max(until, after_us(around_.scheduler.now(), std::max(for_us, start_us)));
-  if (!server.is_up() && !server.is_bootstrapping() && !power) {
+  if ((!server.is_up() && !server.is_bootstrapping() && !power) || is_occupied(server)) {
     return;
   }
-  const bool was_up = server.is_up();
   // Of a machine whose process is down, too: what that had not synced was there still (F-302).
-  is_clean ? server.stop() : server.crash(power);
-  if (was_up && !power) {
-    notice_death(server);
+  if (is_clean) {
+    server.stop();
+  } else {
+    server.crash(power);
   }
 }
 
-// The machine stands and its process does not: who reconnects is refused, and knows.
-void Nemesis::notice_death(const Server& dead) {
-  for (const auto& server : servers_) {
-    if (server.get() == &dead) {
-      continue;
-    }
-    around_.scheduler.after(prng_.between(500, 5'000), [this, &dead, &server = *server] {
-      const bool is_reached =
-          !around_.network.is_cut(server.id(), dead.id()) && !around_.network.is_cut(dead.id(), server.id());
-      if (is_reached && !dead.is_up()) {
-        server.gone(dead.id());
-      }
-    });
+// As in a rolling restart, the process gets the time to hand over.
+void Nemesis::restart(Server& server, std::int64_t for_us) {
+  if (!server.is_up() || server.is_paused()) {
+    return down(server, false, for_us);
   }
+  MonoTime& until = down_until_[raw(server.id()) - 1];
+  until = std::max(until, after_us(around_.scheduler.now(), for_us));
+  server.request_stop();
+}
+
+// F-704: at first the second machine runs a server of another cluster, so the sole voter that lists it must not start.
+void Nemesis::host_other_cluster() {
+  constexpr std::int64_t stay_us = 3'000'000;
+  if (servers_.size() < 2) {
+    return;
+  }
+  other_cluster_.emplace(around_, Stranger::Kind::other_cluster, *servers_[1], servers_[1]->server_lines(std::nullopt));
+  around_.scheduler.after(stay_us, [this] {
+    if (other_cluster_ && servers_.front()->has_joined() && !has_struck_network_) {
+      around_.judges.violate("F-704",
+                             "a sole voter starts, although a server that it lists follows in another cluster");
+    }
+    other_cluster_.reset();
+  });
 }
 
 void Nemesis::storm(Server& server, std::int64_t every_us, MonoTime end) {
@@ -394,7 +418,7 @@ bool Nemesis::strike_process(const Fault& fault, Server& server) {
       return true;
     case Fault::Kind::upgrade:
       server.set_version(static_cast<std::uint32_t>(fault.amount));
-      down(server, false, fault.for_us);
+      restart(server, fault.for_us);
       return was_up;
     default:
       fail("only processes are struck here");

@@ -1,4 +1,4 @@
-#include "sim/cluster/passing_faults.hpp"
+#include "sim/nemesis/passing_faults.hpp"
 
 #include <algorithm>
 

@@ -1,0 +1,20 @@
+#pragma once
+
+#include "host/disk/log_writer.hpp"
+#include "host/disk/snapshotter.hpp"
+#include "node/node.hpp"
+#include "storage/data_directory.hpp"
+#include "storage/wal.hpp"
+
+namespace quorate::host {
+
+// The parts of a StorageService that its later parts work with.
+struct StorageParts {
+  storage::DataDirectory& directory;
+  storage::Wal& wal;
+  LogWriter& log;
+  Snapshotter& snapshotter;
+  node::Node& node;
+};
+
+}  // namespace quorate::host

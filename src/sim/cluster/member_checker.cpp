@@ -1,0 +1,207 @@
+#include "sim/cluster/member_checker.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <string>
+#include <utility>
+#include <variant>
+
+namespace quorate::sim {
+
+MemberChecker::MemberChecker(const Surroundings& around, const Subject& subject)
+    : around_(around), subject_(subject), served_at_(around.scheduler.now()), written_at_(served_at_) {}
+
+void MemberChecker::violate(const char* rule, std::string_view what) const {
+  around_.judges.violate(rule, fmt::format("server {} {}", raw(id_), what));
+}
+
+// ---- What the node is told.
+
+void MemberChecker::before_link_event(const host::LinkEvent& event) {
+  if (event.change == host::LinkChange::gone) {
+    around_.trace.event(id_, "gone", std::to_string(raw(event.peer)));
+    subject_.conduct.learns_of_death(core_, event.peer);
+  } else if (event.change == host::LinkChange::lost) {
+    around_.trace.lose(id_, event.peer);
+    has_lost_link_ = true;
+  }
+}
+
+void MemberChecker::before_message(NodeId from, const formats::PeerMessage& message, MonoTime now) {
+  heard_at_[raw(from)] = around_.scheduler.now();
+  const auto* const to_core = std::get_if<raft::Message>(&message);
+  is_raft_message_ = to_core != nullptr;
+  if (to_core != nullptr) {
+    check_sender(from, *to_core);
+    ++subject_.counters.messages[std::to_underlying(core_.role())][to_core->index()];
+    subject_.conduct.hears(core_, from, *to_core, now);
+  }
+}
+
+// the core knows servers only by their ids, so it would count the vote of another incarnation for the member.
+void MemberChecker::check_sender(NodeId from, const raft::Message& message) {
+  const raft::Member* const member = raft::find_member(core_.configuration(), from);
+  if (member == nullptr || member->incarnation_high == subject_.transport.last_speaker(from)) {
+    return;
+  }
+  ++subject_.counters.foreign_messages;
+  if (std::holds_alternative<raft::VoteReply>(message) && core_.role() == raft::Role::candidate) {
+    violate("R-118", fmt::format("takes the vote of a server {} that is not the member", raw(from)));
+  }
+}
+
+void MemberChecker::after_message(const Result<void>& taken) {
+  if (is_raft_message_) {
+    subject_.conduct.has_heard(core_, !taken || subject_.node.has_diverged());
+  }
+  if (!taken) {  // A correct server sends nothing that another one has to refuse.
+    around_.judges.violate("R-803", "a message of a peer is refused: " + taken.error().message);
+  }
+}
+
+void MemberChecker::before_tick(MonoTime now) {
+  ticked_at_ = around_.scheduler.now();
+  if (std::exchange(last_tick_, now) != now) {
+    subject_.conduct.ticks(core_, now);
+  }
+}
+
+void MemberChecker::after_flush(raft::PersistToken token) {
+  written_at_ = around_.scheduler.now();  // R-113 limits each flush, even one that carries no entries.
+  around_.judges.persisted(id_, token);
+  around_.trace.durable(id_, core_.durable_index());
+}
+
+// ---- What it returns.
+
+void MemberChecker::after_output(const node::Output& output) {
+  note_staged(output);
+  if (output.role) {
+    around_.trace.role(id_, core_.role(), core_.term());
+  }
+  note_role();
+  if (std::exchange(commit_, core_.commit_index()) != core_.commit_index()) {
+    around_.trace.commit(id_, commit_);
+  }
+  around_.judges.turned(core_);
+  subject_.conduct.obeys(core_, output);
+  for (const auto& [to, message] : output.send) {
+    if (const auto* const from_core = std::get_if<raft::Message>(&message)) {
+      around_.judges.sent(id_, to, *from_core);
+      subject_.conduct.says(core_, to, *from_core);
+    }
+  }
+  subject_.counters.log_reads += output.log_reads.size();
+  if (output.change) {
+    ++(output.change->done ? subject_.counters.changes_done : subject_.counters.changes_failed);
+    around_.trace.event(id_, "members", output.change->done ? "changed" : output.change->reason);
+  }
+}
+
+void MemberChecker::note_staged(const node::Output& output) {
+  if (!output.token) {
+    return;
+  }
+  if (output.hard_state) {
+    around_.trace.vote(id_, *output.hard_state);
+  }
+  for (const raft::Entry& entry : output.append) {
+    around_.trace.append(id_, entry);
+  }
+  around_.judges.staged(core_, *output.token, output.hard_state, output.append);
+}
+
+void MemberChecker::note_role() {
+  const bool leads = core_.role() == raft::Role::leader;
+  if (leads && std::pair(role_, term_) != std::pair(core_.role(), core_.term())) {
+    led_since_ = around_.scheduler.now();
+    around_.judges.led(core_, led_since_);
+  }
+  if (role_ == raft::Role::leader && !leads && has_full_window_) {
+    ++subject_.counters.deposed_full;
+  }
+  has_full_window_ = leads && std::ranges::any_of(core_.peers(), [this](const raft::Progress& peer) {
+                       return peer.inflight_messages() == around_.knobs.limits.inflight_messages_max;
+                     });
+  role_ = core_.role();
+  term_ = core_.term();
+}
+
+// ---- Its duties.
+
+void MemberChecker::after_turn(MonoTime now) {
+  if (!subject_.node.has_output()) {
+    subject_.conduct.rests(core_, now);
+  }
+  if (std::exchange(has_lost_link_, false)) {
+    check_undelivered();
+  }
+  check_quorum_contact();
+  check_leader_progress();
+}
+
+// F-108: a leader steps down if the network does not deliver its entries. A link that was only closed is no such sign.
+void MemberChecker::check_undelivered() const {
+  for (const raft::Progress& peer : core_.peers()) {
+    if (peer.undelivered > subject_.transport.last_timeout(peer.id())) {
+      violate("F-108", fmt::format("blames the network for a link to server {} that was only closed", raw(peer.id())));
+    }
+  }
+}
+
+bool MemberChecker::has_passed(MonoTime since, std::int64_t microseconds) const {
+  return subject_.clock.drift_ppm() >= -200'000 &&
+         elapsed_us(std::max(since, subject_.paused_until), around_.scheduler.now()) > microseconds;
+}
+
+// R-212, F-106: a leader that hears no majority steps down.
+void MemberChecker::check_quorum_contact() const {
+  const std::int64_t patience_us = 4 * around_.knobs.timing.election_us;
+  if (core_.role() != raft::Role::leader || around_.knobs.mixes_switches || !around_.knobs.has_check_quorum ||
+      !has_passed(led_since_, patience_us) || raft::is_joint(core_.configuration())) {
+    return;
+  }
+  std::size_t voters = 0;
+  std::size_t heard = 0;
+  for (const raft::Member& member : core_.configuration().members) {
+    if (member.role == raft::MemberRole::voter) {
+      ++voters;
+      if (member.id == id_ || elapsed_us(heard_at_[raw(member.id)], around_.scheduler.now()) < patience_us) {
+        ++heard;
+      }
+    }
+  }
+  if (heard <= voters / 2) {
+    violate("R-212", fmt::format("leads and hears {} of {} voters", heard, voters));
+  }
+}
+
+// a transfer of leadership ends, one way or the other. R-113: a leader that cannot write steps down.
+void MemberChecker::check_leader_progress() {
+  const bool leads = core_.role() == raft::Role::leader;
+  const Index durable = core_.log().durable();
+  if (!core_.transfer()) {
+    served_at_ = around_.scheduler.now();
+  }
+  if (std::exchange(durable_, durable) < durable || !leads || durable == core_.log().last().index) {
+    written_at_ = around_.scheduler.now();
+  }
+  if (!leads) {
+    return;
+  }
+  const raft::Timing& timing = around_.knobs.timing;
+  if (has_passed(served_at_, 4 * timing.election_us)) {
+    violate("R-502", "hands over, and comes to no end");
+  }
+  const bool has_other_voters = std::ranges::any_of(core_.configuration().members, [this](const raft::Member& member) {
+    return member.id != id_ && member.role == raft::MemberRole::voter;
+  });
+  // It may wait longer if its disk has been slow ever since its election.
+  const std::int64_t slow_us =
+      std::min(2 * core_.health().flush_us(), raft::slow_disk_timeouts_max * timing.election_us);
+  if (has_other_voters && has_passed(written_at_, 4 * timing.election_us + std::max(timing.stall_us, slow_us))) {
+    violate("R-113", "leads, and its disk takes nothing");
+  }
+}
+
+}  // namespace quorate::sim

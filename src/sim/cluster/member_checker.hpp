@@ -1,0 +1,77 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+
+#include "host/peers/peer_types.hpp"
+#include "node/node.hpp"
+#include "sim/checkers/conduct.hpp"
+#include "sim/cluster/surroundings.hpp"
+#include "sim/cluster/transport.hpp"
+#include "sim/kernel/clock.hpp"
+
+namespace quorate::sim {
+
+// Watches the member of one process. It shows what the node is told and what it returns to the trace and to the other
+// checkers, and checks the duties that depend on the machine's clock and links.
+class MemberChecker {
+ public:
+  // These belong to the machine or the process, and outlive the checker.
+  struct Subject {
+    const node::Node& node;
+    const Transport& transport;
+    const Clock& clock;
+    const MonoTime& paused_until;
+    Conduct& conduct;
+    Counters& counters;
+  };
+
+  MemberChecker(const Surroundings& around, const Subject& subject);
+
+  // See host::MemberObserver.
+  void before_link_event(const host::LinkEvent& event);
+  void before_message(NodeId from, const formats::PeerMessage& message, MonoTime now);
+  void after_message(const Result<void>& taken);
+  void before_tick(MonoTime now);
+  void after_output(const node::Output& output);
+  void after_flush(raft::PersistToken token);
+  void after_turn(MonoTime now);
+
+  // Returns when the node was last given the time, by the world's clock.
+  [[nodiscard]] MonoTime ticked_at() const { return ticked_at_; }
+
+ private:
+  void check_sender(NodeId from, const raft::Message& message);
+  void note_staged(const node::Output& output);
+  void note_role();
+  void check_undelivered() const;
+  void check_quorum_contact() const;
+  void check_leader_progress();
+  // Returns whether that much time has passed since `since`. A pause does not count, and a very slow clock is excused.
+  [[nodiscard]] bool has_passed(MonoTime since, std::int64_t microseconds) const;
+  void violate(const char* rule, std::string_view what) const;
+
+  Surroundings around_;
+  Subject subject_;
+  const raft::Core& core_ = subject_.node.core();
+  const NodeId id_ = core_.self();
+
+  // These times are by the world's clock.
+  MonoTime ticked_at_{};
+  MonoTime led_since_{};
+  MonoTime served_at_{};   // The server last had no transfer of leadership under way.
+  MonoTime written_at_{};  // Its disk last had all of its log, or more than before.
+  std::array<MonoTime, Network::servers_max> heard_at_{};
+
+  std::optional<MonoTime> last_tick_;  // By the machine's clock.
+  bool is_raft_message_ = false;       // The node is handling one.
+  bool has_lost_link_ = false;         // In this turn.
+  Index durable_{};
+  raft::Role role_ = core_.role();
+  Term term_{};
+  Index commit_{};
+  bool has_full_window_ = false;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,39 @@
+#include "sim/cluster/message_faults.hpp"
+
+#include <variant>
+
+namespace quorate::sim {
+
+void MessageFaults::apply(std::vector<formats::PeerEnvelope>& messages) {
+  std::erase_if(messages, [this](const formats::PeerEnvelope& envelope) { return !is_sent_at_once(envelope); });
+}
+
+bool MessageFaults::is_sent_at_once(const formats::PeerEnvelope& envelope) {
+  Network& network = around_.network;
+  const Weather& weather = network.weather();
+  const auto& [to, message] = envelope;
+  const std::uint32_t id = around_.trace.send(machine_, to, message);
+  // Only Raft's messages may vanish. The others rely on a link that breaks when something is lost.
+  const auto* const from_core = std::get_if<raft::Message>(&message);
+  const bool is_cut = network.drops_messages(machine_, to);
+  if (from_core != nullptr && (is_cut || network.draw(weather.vanish_per_mille))) {
+    around_.trace.drop(machine_, to, message, id, is_cut ? "cut" : "loss");
+    return false;
+  }
+  std::int64_t delay_us = weather.reorders ? network.draw_delay(machine_, to) : 0;
+  if (const auto* append = std::get_if<raft::AppendRequest>(from_core); append != nullptr && !append->entries.empty()) {
+    delay_us += network.road(machine_, to).detour_us;
+  }
+  if (network.draw(weather.repeat_per_mille)) {
+    const std::uint32_t copy = around_.trace.send(machine_, to, message, id);
+    send_later_(delay_us + network.prng().between(0, weather.repeat_us), envelope, copy);
+  }
+  if (delay_us > 0) {
+    send_later_(delay_us, envelope, id);
+    return false;
+  }
+  transport_.trace_send(to, message, id);
+  return true;
+}
+
+}  // namespace quorate::sim

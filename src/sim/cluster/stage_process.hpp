@@ -1,0 +1,44 @@
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "host/member/start_stages.hpp"
+#include "host/peers/bootstrap_port.hpp"
+#include "sim/cluster/transport.hpp"
+#include "sim/kernel/alarm.hpp"
+
+namespace quorate::sim {
+
+// A simulated process that is in one stage of its start. It runs the production stage on the production peer port.
+class StageProcess {
+ public:
+  struct Machine {
+    NodeId id{};
+    bool is_second_host = false;
+    const Clock& clock;
+    const MonoTime& paused_until;
+  };
+  // It gets the outcome of each turn, and may destroy the process.
+  using AfterTurn = std::function<void(const Result<void>&)>;
+
+  // The references must outlive the process.
+  StageProcess(const Surroundings& around, const Machine& machine, const host::PeerOptions& options,
+               host::StartStage& stage, AfterTurn after_turn);
+
+ private:
+  void turn();
+
+  Scheduler& scheduler_;
+  const MonoTime& paused_until_;
+  host::StartStage& stage_;
+  AfterTurn after_turn_;
+  Alarm timer_;
+  Transport transport_;
+  host::BootstrapPort port_;
+  std::vector<host::TransportEvent> events_;
+  std::vector<host::PeerPort::FoundingReceived> received_;
+  std::vector<paxos::FoundingEnvelope> outgoing_;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,110 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/result.hpp"
+#include "formats/peer/peer_hello.hpp"
+#include "formats/peer/peer_message.hpp"
+#include "host/peers/transport.hpp"
+#include "sim/cluster/surroundings.hpp"
+
+namespace quorate::sim {
+
+// A message in the trace. It travels with the bytes that encode it, and exists only while the trace is on.
+struct TracedMessage {
+  std::uint32_t id = 0;
+  formats::PeerMessage message;
+};
+
+// Both ends of one TCP connection, as the two kernels see it. It delivers bytes in order, retransmits across a cut,
+// gives up after a timeout, and resets a sender whose other end is gone. It goes on while a process is paused.
+class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
+ public:
+  enum Side : std::uint8_t { dialer, acceptor };
+  // It must not call the connection.
+  using Notify = std::function<void(const host::TransportEvent&)>;
+
+  TcpConnection(const Surroundings& around, NodeId machine);
+  void dial(const net::Address& address);
+
+  // ---- What a process does with its end. See host::Connection.
+  void attach(Side side, std::uint32_t number, std::int64_t give_up_ms, Notify notify);
+  [[nodiscard]] const Result<void>& connect_outcome() const { return outcome_; }
+  net::Transfer read(Side side, std::span<char> into);
+  // It takes `messages` if it takes the bytes.
+  net::Transfer send(Side side, ByteView bytes, std::vector<TracedMessage>& messages);
+  [[nodiscard]] std::uint64_t unacknowledged(Side side) const { return ends_[side].unacknowledged; }
+  void close(Side side);
+
+  // ---- What the checkers see.
+  [[nodiscard]] static Side opposite(Side side) { return side == dialer ? acceptor : dialer; }
+  [[nodiscard]] NodeId machine(Side side) const { return ends_[side].machine; }
+  // These are the greetings as they were sent, before any damage.
+  [[nodiscard]] const std::optional<formats::Hello>& hello() const { return hello_; }
+  [[nodiscard]] const std::optional<formats::HelloAnswer>& answer() const { return answer_; }
+  // Returns whether both ends are open and all bytes were intact.
+  [[nodiscard]] bool is_healthy() const;
+  [[nodiscard]] bool is_blocked(Side side) const { return ends_[side].is_blocked; }
+
+ private:
+  struct Segment {
+    std::string bytes;  // It is empty at the end of the stream.
+    MonoTime arrival{};
+    bool is_large = false;  // It is on the bulk lane, and more than a greeting or a ping.
+    bool resets = false;
+    std::vector<TracedMessage> messages = {};
+  };
+  struct End {
+    NodeId machine{};
+    unsigned epoch = 0;
+    std::uint32_t number = 0;
+    Notify notify;  // It is set from attach() to close().
+    bool is_closed = false;
+    bool is_broken = false;
+    bool has_timed_out = false;
+    // Receiving.
+    std::string inbox;
+    std::vector<TracedMessage> arrived;
+    bool has_ended = false;
+    // Sending.
+    std::deque<Segment> outgoing;
+    std::uint64_t unacknowledged = 0;
+    bool is_blocked = false;
+    std::int64_t give_up_us = 60'000'000;
+    std::optional<MonoTime> stuck_since;  // The first segment has not been getting through since then.
+  };
+
+  void arrive(const net::Address& address);
+  void finish_connect(Result<void> outcome, std::int64_t after_us);
+  void enqueue(Side side, Segment segment);
+  void schedule(Side side);
+  void pump(Side side);
+  [[nodiscard]] bool transmit(Side side);
+  void retransmit(Side side);
+  void reset(Side side, std::string_view reason);
+  void drop(Side from, std::vector<TracedMessage>& messages, std::string_view reason);
+  void tell(Side side, bool is_output = false) const;
+  void garble(Side side, Segment& segment, bool is_greeting);
+  void note_greeting(Side side, ByteView bytes);
+  [[nodiscard]] bool is_forgotten(Side side) const;
+
+  Surroundings around_;
+  std::array<End, 2> ends_;
+  Result<void> outcome_;
+  bool is_established_ = false;
+  bool is_garbled_ = false;
+  std::optional<formats::Hello> hello_;
+  std::optional<formats::HelloAnswer> answer_;
+};
+
+}  // namespace quorate::sim

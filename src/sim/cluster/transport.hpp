@@ -1,0 +1,80 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "host/peers/transport.hpp"
+#include "sim/cluster/surroundings.hpp"
+#include "sim/cluster/tcp_connection.hpp"
+#include "sim/kernel/alarm.hpp"
+#include "sim/kernel/clock.hpp"
+
+namespace quorate::sim {
+
+// The sockets, name lookups and clocks of one simulated process. It also records what the process has read, for the
+// checkers, and checks that of two connections the later one wins.
+class Transport final : public host::Transport {
+ public:
+  // It listens on the machine's first or second host, and calls `on_events` in a step of its own when there are any.
+  Transport(const Surroundings& around, NodeId machine, bool is_second_host, const Clock& clock,
+            std::function<void()> on_events);
+  ~Transport() override;
+  Transport(const Transport&) = delete;
+  Transport& operator=(const Transport&) = delete;
+
+  // Replaces `into` with the events that have happened. Like epoll, it does not keep their order.
+  void take_events(std::vector<host::TransportEvent>& into);
+  // Adds a connection that was made outside the network, as if it had come to the listener.
+  void inject(std::unique_ptr<host::Connection> connection);
+  void post(const host::TransportEvent& event);
+
+  // ---- The trace.
+  // The process is about to send this message.
+  void trace_send(NodeId to, const formats::PeerMessage& message, std::uint32_t id);
+  // Reports the messages that the peer port has had no connection for.
+  void trace_unsent();
+
+  // ---- What the checkers see.
+  // Returns when the process last read from a Raft lane with `peer` that is still healthy, by the world's clock.
+  [[nodiscard]] std::optional<MonoTime> last_heard(NodeId peer) const;
+  // Returns the incarnation whose Raft lane the process has read last under this id.
+  [[nodiscard]] std::uint64_t last_speaker(NodeId peer) const { return speakers_[raw(peer)]; }
+  // Returns when the process last learned that TCP had given up on `peer`, by the machine's clock.
+  [[nodiscard]] MonoTime last_timeout(NodeId peer) const { return timeouts_[raw(peer)]; }
+
+  [[nodiscard]] MonoTime now() const override { return clock_.monotonic(around_.scheduler.now()); }
+  [[nodiscard]] WallTime wall_time() const override { return clock_.wall(around_.scheduler.now()); }
+  [[nodiscard]] Result<std::unique_ptr<host::Connection>> connect(const net::Address& address) override;
+  [[nodiscard]] Accepted accept(std::uint32_t listener) override;
+  void pause_listeners(bool /*is_on*/) override {}
+  [[nodiscard]] std::unique_ptr<host::Lookup> look_up(const std::string& host, std::uint16_t port) override;
+
+ private:
+  class Socket;
+  class Lookup;
+
+  [[nodiscard]] std::vector<TracedMessage>& unsent(NodeId to, formats::Lane lane);
+  void check_welcome(const formats::Hello& hello) const;
+
+  Surroundings around_;
+  const NodeId machine_;
+  const Clock& clock_;
+  Alarm wakeup_;
+  std::vector<host::TransportEvent> events_;
+  std::vector<const Socket*> sockets_;
+  std::array<std::uint64_t, Network::servers_max> speakers_{};
+  std::array<MonoTime, Network::servers_max> timeouts_{};
+  std::array<std::array<std::vector<TracedMessage>, 2>, Network::servers_max> unsent_;  // By peer, and by lane.
+  // The hellos of the healthy connections that the process has closed without a refusal, in the step `closed_step_`.
+  std::vector<formats::Hello> closed_;
+  std::uint64_t closed_step_ = 0;
+  std::deque<std::unique_ptr<host::Connection>> backlog_;
+};
+
+}  // namespace quorate::sim

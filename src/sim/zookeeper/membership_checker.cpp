@@ -1,0 +1,172 @@
+#include "sim/zookeeper/membership_checker.hpp"
+
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+#include <utility>
+
+#include "node/common/server_list.hpp"
+#include "node/members/listings.hpp"
+#include "raft/describe.hpp"
+#include "sim/zookeeper/replica_server.hpp"
+
+namespace quorate::sim {
+namespace {
+
+using MembershipChange = node::MembershipManager::Change;
+
+bool has_host(const raft::Member& member, const std::string& host) {
+  return member.address.starts_with(host + ":");
+}
+
+}  // namespace
+
+const ReplicaServer& MembershipChecker::server(NodeId id) const {
+  return *servers_[raw(id) - 1];
+}
+
+const raft::Configuration& MembershipChecker::current() const {
+  return self_.core().configuration();
+}
+
+const std::vector<formats::ServerLine>& MembershipChecker::listed() const {
+  return self_.peers().listed();
+}
+
+// Returns whether the member is this server, or has a link with it on which both processes are alive.
+bool MembershipChecker::is_linked(NodeId id) const {
+  return id == self_.id() ||
+         (self_.peers().port().is_connected(id) && self_.transport().last_heard(id) && server(id).is_serving());
+}
+
+bool MembershipChecker::misdials(NodeId id) const {
+  const auto peer = std::ranges::find(peers_, id, &node::Peer::id);
+  return peer != peers_.end() && server(id).is_serving() && peer->host != server(id).host();
+}
+
+void MembershipChecker::on_peers(const node::PeerList& list) {
+  peers_ = list.peers;
+  check_addresses();
+}
+
+void MembershipChecker::before_round() {
+  check_first_voters();
+  check_feature_level();
+  if (self_.core().role() == raft::Role::leader) {
+    members_before_round_ = current().members;
+  }
+}
+
+void MembershipChecker::after_round(const node::MembershipManager::Round& round) {
+  for (const MembershipChange& change : round.changes) {
+    check_change(change);
+    if (change.is_accepted) {
+      constexpr std::array events{"admits", "retires", "members", "members"};
+      ++counters_.membership_changes[std::to_underlying(change.kind)];
+      around_.trace.event(self_.id(), events[std::to_underlying(change.kind)],
+                          raft::describe(raft::Configuration{.members = change.target, .outgoing = {}, .removed = {}}));
+    }
+  }
+}
+
+// The files are those that the running processes have read, including processes that cannot report them.
+void MembershipChecker::check_change(const MembershipChange& change) const {
+  const bool is_retirement = change.kind == MembershipChange::Kind::retirement;
+  for (const raft::Member& member : members_before_round_) {
+    const auto same = std::ranges::find(change.target, member.id, &raft::Member::id);
+    if (same != change.target.end() && same->incarnation_high == member.incarnation_high) {
+      continue;
+    }
+    const auto keeps_it = [&](const raft::Member& other) {
+      return is_linked(other.id) &&
+             (is_retirement ? node::find_line(server(other.id).peers().listed(), member.id) != nullptr
+                            : other.id == member.id);
+    };
+    if (std::ranges::any_of(members_before_round_, keeps_it)) {
+      around_.judges.violate(
+          is_retirement ? "R-420" : "F-702",
+          fmt::format("server {} is {}", raw(member.id),
+                      is_retirement ? "retired while a reachable member lists it" : "replaced while it is connected"));
+    }
+    if (change.is_accepted && is_linked(member.id)) {
+      ++counters_.running_members_retired;
+    }
+  }
+}
+
+// F-706: a server that is not where its log says dials nothing but the addresses in its file.
+void MembershipChecker::check_addresses() const {
+  const raft::Member* const self = raft::find_member(current(), self_.id());
+  const bool is_relocated = self != nullptr && !has_host(*self, self_.host());
+  counters_.relocated_rounds += is_relocated ? 1U : 0U;
+  for (const node::Peer& peer : peers_) {
+    const formats::ServerLine* const line = node::find_line(listed(), peer.id);
+    if (peer.host.empty() || (line != nullptr && line->addresses.front().host == peer.host)) {
+      continue;
+    }
+    counters_.logged_address_rounds += line != nullptr && self_.peers().port().is_reached(peer.id) ? 1U : 0U;
+    if (is_relocated) {
+      around_.judges.violate("F-706", fmt::format("server {} is relocated and dials {}, which its file does not list",
+                                                  raw(self_.id()), peer.host));
+    }
+  }
+}
+
+// after an import, either one server votes and none serves, or all listed servers vote.
+void MembershipChecker::check_first_voters() const {
+  counters_.forming_rounds += self_.node().is_forming() ? 1U : 0U;
+  const auto voters = std::ranges::count(current().members, raft::MemberRole::voter, &raft::Member::role);
+  if ((around_.knobs.scenario == Scenario::imported || around_.knobs.scenario == Scenario::restored) &&
+      current().removed.empty() && voters < std::ssize(listed()) && (voters > 1 || self_.node().is_serving())) {
+    around_.judges.violate("R-422", fmt::format("server {} {} {} of the {} listed voters", raw(self_.id()),
+                                                voters > 1 ? "counts on" : "serves with", voters, listed().size()));
+  }
+}
+
+// The level that this run's settings have a use for, if every member supports `supported`.
+std::uint32_t MembershipChecker::level_due(std::uint32_t supported) const {
+  if (around_.knobs.has_keeper_extensions && supported >= formats::keeper_level) {
+    return formats::keeper_level;
+  }
+  return around_.knobs.scenario == Scenario::files ? formats::first_feature_level
+                                                   : std::min(supported, formats::extended_ids_level);
+}
+
+// a raise ends the way back to the previous release, so it needs a reason. ReplicaWorkload checks that every
+// member supports it.
+void MembershipChecker::check_feature_level() const {
+  const std::uint32_t level = self_.node().state().feature_level();
+  const bool is_for_history = (level == formats::counters_level || level == formats::corrections_level ||
+                               level == formats::imported_stats_level) &&
+                              self_.keeps_history();
+  if (level > level_due(formats::known_feature_level()) && !is_for_history) {
+    around_.judges.violate("R-121", fmt::format("feature level {} is in force, and no setting needs it", level));
+  }
+  counters_.held_level_rounds +=
+      self_.core().role() == raft::Role::leader && level < level_due(self_.version()) ? 1U : 0U;
+}
+
+std::string MembershipChecker::unfinished_work() const {
+  const auto self = raw(self_.id());
+  std::uint32_t supported = formats::known_feature_level();
+  for (const raft::Member& member : current().members) {
+    if (server(member.id).is_serving() && !has_host(member, server(member.id).host())) {
+      return fmt::format("the log of server {} has a wrong address for server {}", self, raw(member.id));
+    }
+    if (misdials(member.id)) {
+      return fmt::format("server {} dials a wrong address for server {}", self, raw(member.id));
+    }
+    if (around_.knobs.scenario == Scenario::files && node::find_line(listed(), member.id) == nullptr) {
+      return fmt::format("server {} does not list server {}, which is still a member", self, raw(member.id));
+    }
+    supported = std::min(supported, server(member.id).is_serving() ? server(member.id).version() : 0);
+  }
+  for (const NodeId id : node::listed_ids(listed())) {
+    if (around_.knobs.scenario == Scenario::files && !raft::is_voter(current(), id)) {
+      return fmt::format("server {} lists server {}, which is not a voter", self, raw(id));
+    }
+  }
+  return self_.node().state().feature_level() < level_due(supported) ? "the feature level is not raised" : "";
+}
+
+}  // namespace quorate::sim
