@@ -50,7 +50,7 @@ TESTS = {
 JUDGED_BY = {"node": {"node", "replica"}, "wire": {"replica"}}
 # Which program of the simulator meets a mutant: the first of these whose files are all that it breaks, else the whole replica.
 PROGRAMS = [
-    (re.compile(r"src/(raft/|node/common/pump\.)"), []),  # The registers need no more.
+    (re.compile(r"src/(raft/|node/common/pump\.|host/peers/|host/member/member\.)"), []),  # The registers need no more.
     (re.compile(r"src/paxos/"), ["--program", "founding"]),
     (re.compile(r"src/(history/|subtree/|journal/|client/recipes/cache/change_feed)"), ["--program", "history", "--seconds", "20"]),
     (re.compile(r"src/(migrate/|replica/state/zookeeper_copy)"), ["--program", "migration", "--seconds", "10"]),

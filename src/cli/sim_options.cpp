@@ -62,7 +62,7 @@ void add_plan_options(CLI::App& command, SimOptions& options, CLI::Option* seed)
           "--program", [&options](const std::string& name) { options.plan.program = programs().at(name); },
           "What the simulated servers run\n"
           "registers: the Raft core with a few registers\n"
-          "replica: a whole server except its sockets, with ZooKeeper protocol clients\n"
+          "replica: the data tree and its sessions, with ZooKeeper protocol clients\n"
           "recipes: the same servers, with the C++ client library and its recipes\n"
           "history: the same servers with their journals, and clients that read, follow and undo\n"
           "migration: a cluster that follows Zab and takes over from it; ignores the profile\n"

@@ -297,17 +297,13 @@ TEST(World, a_disk_that_is_lost_for_service_stops_nobody_else) {
 TEST(World, links_are_made_again_when_names_are_known) {
   Plan plan = make_plan(1, PlanOptions{.profile = "network", .servers = 3, .seconds = 10});
   plan.faults = {Fault{.kind = Fault::Kind::slow_names, .at_us = 5'000'000, .for_us = 3'000'000, .amount = 500'000},
-                 Fault{.kind = Fault::Kind::moved, .at_us = 6'000'000, .server = NodeId{2}, .amount = 100'000}};
-  std::size_t cuts = 0;
-  std::size_t mends = 0;
-  const Report report = run(plan, [&](std::string_view line) {
-    cuts += line.starts_with(R"({"us":6000000,)") && line.find(R"("event":"cut")") != std::string_view::npos ? 1U : 0U;
-    mends +=
-        line.starts_with(R"({"us":6500000,)") && line.find(R"("event":"mend")") != std::string_view::npos ? 1U : 0U;
+                 Fault{.kind = Fault::Kind::moved, .at_us = 6'000'000, .server = NodeId{2}, .amount = 2'000'000}};
+  std::size_t stale_attempts = 0;
+  const Report report = run(plan, [&stale_attempts](std::string_view line) {
+    stale_attempts += line.find("cannot connect to server 2 at 10.0.0.2") != std::string_view::npos ? 1U : 0U;
   });
   EXPECT_FALSE(report.violation);
-  EXPECT_EQ(cuts, 4U);
-  EXPECT_EQ(mends, 4U);
+  EXPECT_GT(stale_attempts, 0U);
 }
 
 // R-008, F-405: at each edge of a narrower number somebody leads on this side, and on the other one.

@@ -357,6 +357,21 @@ TEST(peer_port, who_takes_much_slowly_is_not_silent) {
   EXPECT_TRUE(member.is_over()) << "and then it took nothing for long";
 }
 
+// F-109: after a damaged length, the peer takes everything for the rest of one frame, and never sees the ping.
+TEST(peer_port, who_takes_everything_and_answers_no_ping_is_silent) {
+  PeerNode one(identity_of(1));
+  PeerNode two(identity_of(2));
+  one.know({two.as_peer()});
+  Stranger member = greet_as_second(one);
+  for (std::uint64_t part = 0; part < 80 && !member.is_over(); ++part) {
+    one.send(two, part_of_snapshot(100, part));
+    one.let_pass(300);
+    one.turn();
+    member.listen();
+  }
+  EXPECT_TRUE(member.is_over());
+}
+
 // Whoever answered at the old address would be taken for who lives at the new one.
 TEST(peer_port, a_server_that_has_moved_is_not_at_home_where_it_was) {
   PeerNode one(identity_of(1));

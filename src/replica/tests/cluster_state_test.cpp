@@ -173,6 +173,24 @@ TEST(FullDisks, of_a_majority_end_the_writes_and_not_the_reads) {  // R-902, F-3
   cluster.run_until([&] { return client.take_all().size() == 1; }, 3000);
 }
 
+TEST(FullDisks, do_not_keep_a_follower_from_a_new_term) {
+  Cluster cluster(3);
+  const unsigned leader = cluster.settle();
+  const unsigned full = cluster.follower();
+  cluster.run_ms(100);
+  const raft::Core& core = cluster.replica(full).core();
+  const raft::LogId last = core.log().last();
+  raft::Entry entry = core.log().at(last.index);
+  entry.term = Term{raw(core.term()) + 1};
+  entry.index = next(last.index);
+  cluster.replica(full).node().disk().set_disk_space(node::DiskSpace::none);
+  raft::AppendRequest append{.term = entry.term, .previous = last, .commit = last.index, .sequence = 1, .entries = {}};
+  append.entries.push_back(entry);
+  ASSERT_TRUE(cluster.forge(6 - leader - full, full, raft::Message(std::move(append))));
+  EXPECT_EQ(core.term(), entry.term);
+  EXPECT_EQ(core.log().last(), last);
+}
+
 // All who write are connected there, so nothing tells that the others have room: the leader asks, and clients go and
 // see.
 TEST(FullDisks, of_one_server_keep_nobody_from_writing_elsewhere) {  // R-902, F-307

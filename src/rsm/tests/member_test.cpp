@@ -1,5 +1,6 @@
 // Members in one process, on loopback addresses of their own and in real directories.
 
+#include <atomic>
 #include <chrono>
 #include <filesystem>
 #include <fmt/format.h>
@@ -205,6 +206,38 @@ TEST_F(Group, a_slow_apply_ends_the_turn_after_one_command) {
   write_many(1, 1);
   ASSERT_EQ(applied.size(), 5U);
   EXPECT_EQ(std::ranges::adjacent_find(applied), applied.end()) << "two slow commands were applied in one turn";
+}
+
+TEST_F(Group, slow_callbacks_do_not_keep_the_member_from_its_other_work) {
+  open_all(list({1}));
+  write_many(1, 1);
+  constexpr int callbacks = 1000;
+  std::atomic<int> called = 0;
+  std::atomic<int> called_before_write = callbacks;
+  std::uint64_t applied = 0;
+  // The first callback starts a write. The callbacks are slow until a turn between two of them has applied it.
+  const auto on_read = [&](const Result<const Lines*>& /*state*/) {
+    if (called == 0) {
+      applied = at(1).status().applied;
+      EXPECT_TRUE(at(1).write_async("x", [](const Result<std::string>& /*reply*/) {}, 60s));
+    }
+    if (at(1).status().applied == applied) {
+      ::poll(nullptr, 0, 20);
+    } else {
+      called_before_write = std::min(called_before_write.load(), called.load());
+    }
+    ++called;
+  };
+  // While this read runs on the member's thread, the others can only queue up, so they end together.
+  const auto queue_reads = [&](const Lines& /*state*/) {
+    for (int each = 0; each < callbacks; ++each) {
+      EXPECT_TRUE(at(1).read_async(on_read, 60s));
+    }
+    return true;
+  };
+  ASSERT_TRUE(at(1).read(queue_reads, 60s));
+  ASSERT_TRUE(becomes_true([&] { return called == callbacks; }));
+  EXPECT_LT(called_before_write, callbacks);
 }
 
 TEST_F(Group, members_are_added_and_removed_and_a_removed_one_can_return) {
