@@ -385,6 +385,23 @@ TEST(peer_port, a_server_that_has_moved_is_not_at_home_where_it_was) {  // R-413
   EXPECT_FALSE(one.port().is_at_home(seat));
 }
 
+TEST(peer_port, a_late_answer_from_the_old_address_does_not_confirm_the_new_one) {
+  PeerNode one(identity_of(1));
+  PeerNode before(identity_of(2));
+  PeerNode after(identity_of(2));
+  one.know({before.as_peer()});
+  for (int turns = 0; turns < 5; ++turns) {
+    one.turn();
+  }
+  one.know({after.as_peer()});
+  for (int turns = 0; turns < 20; ++turns) {
+    before.turn();
+    one.turn();
+  }
+  EXPECT_FALSE(one.port().is_reached(NodeId{2}));
+  EXPECT_TRUE(run_until({&one, &after}, [&] { return one.port().is_reached(NodeId{2}); }));
+}
+
 TEST(peer_port, is_unmoved_by_garbage) {
   PeerNode one(identity_of(1));
   PeerNode two(identity_of(2));

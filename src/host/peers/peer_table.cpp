@@ -62,9 +62,9 @@ void PeerTable::set_peer(Neighbour& neighbour, Peer peer) {
   if (has_moved) {
     neighbour.addresses.clear();
     neighbour.reached.reset();
-    // Otherwise PeerPort::is_at_home() would mistake the server at the old address for the one at the new address.
+    // Otherwise an answer from the old address would be taken for proof that the server is at the new one.
     close_if(neighbour.peer.id, "the server's address has changed",
-             [](const Link& link) { return link.is_outbound && link.lane == formats::Lane::founding; });
+             [](const Link& link) { return link.is_outbound && !is_open_raft_link(link); });
   }
   close_if(neighbour.peer.id, "the cluster has removed it", [this](const Link& link) {
     return is_open_raft_link(link) && paxos::holds(removed_, {.id = link.peer, .incarnation = link.incarnation});

@@ -184,8 +184,8 @@ TEST(FullDisks, do_not_keep_a_follower_from_a_new_term) {  // R-201
   entry.term = Term{raw(core.term()) + 1};
   entry.index = next(last.index);
   cluster.replica(full).node().disk().set_disk_space(node::DiskSpace::none);
-  raft::AppendRequest append{.term = entry.term, .previous = last, .commit = last.index, .sequence = 1, .entries = {}};
-  append.entries.push_back(entry);
+  raft::AppendRequest append{
+      .term = entry.term, .previous = last, .commit = last.index, .sequence = 1, .entries = {entry}};
   ASSERT_TRUE(cluster.forge(6 - leader - full, full, raft::Message(std::move(append))));
   EXPECT_EQ(core.term(), entry.term);
   EXPECT_EQ(core.log().last(), last);
