@@ -247,7 +247,7 @@ def drop_history_takes_the_operators_time(options):
             route = f"/commands/drop_history?before_ms={int(moment * 1000)}"
             same(web.get(server.admin_port, route, web.SUPER, "POST").status, 200, "drop_history")
             files = (server.data / "history").iterdir()
-            check(not any(b"hunter2" in file.read_bytes() for file in files), "the value is kept")
+            check(not servers.files_hold(files, b"hunter2"), "the value is kept")
 
 
 def beside_an_older_release(options):

@@ -74,7 +74,7 @@ def settle(server):
     mark = f"mark {client.session.id}".encode()
     client.create("/mark")
     zxid = client.set("/mark", mark).zxid
-    waiting.until(lambda: any(mark in file.read_bytes() for file in sorted(server.data.glob("history/*.journal"))[-1:]),
+    waiting.until(lambda: servers.files_hold(sorted(server.data.glob("history/*.journal"))[-1:], mark),
                   120, "the journal is written", every=0.2)
     return zxid + 1
 

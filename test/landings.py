@@ -134,7 +134,7 @@ def fill_erasures(members):
         connection.create(path, b"p" * 1_000_000)
     connection.call(14, protocol.multi_body([(2, protocol.path_and_number(path, -1)) for path in paths]))
     connection.set("/empty", b"the journal has all")
-    waiting.until(lambda: any(b"the journal has all" in file.read_bytes() for file in server.data.glob("history/*.journal")),
+    waiting.until(lambda: servers.files_hold(server.data.glob("history/*.journal"), b"the journal has all"),
                   60, "the journal is written")
 
 

@@ -103,7 +103,7 @@ class Stages:
 
 
 def is_logged(member, text):
-    return any(text.encode() in segment.read_bytes() for segment in (member.data / "log").glob("*.log"))
+    return servers.files_hold((member.data / "log").glob("*.log"), text.encode())
 
 
 def has(reader, name):

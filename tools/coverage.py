@@ -4,9 +4,9 @@
     tools/coverage.py               200 seeds of registers and of replica
     tools/coverage.py --seeds 1000
 
-The four modules are compiled with gcov's counters in build/coverage, and linked in front of the libraries of the release
-build. Only .cpp files are listed, because other modules have their own copies of inline functions. host/posix is left
-out, because the simulator takes its place. Exit code 1: the campaign has failed.
+The four modules are compiled with gcov's counters in build/coverage, and linked in front of the libraries of the
+release build. Only .cpp files are listed, because other modules have their own copies of inline functions. host/posix
+is left out, because the simulator takes its place. Exit code 1 means that the campaign has failed.
 """
 
 import argparse
@@ -47,16 +47,17 @@ def build() -> tuple[pathlib.Path, list[pathlib.Path]]:
     SCRATCH.mkdir(exist_ok=True)
     for counters in SCRATCH.glob("*.gcda"):
         counters.unlink()
-    entries = [entry for entry in json.loads((RELEASE / "compile_commands.json").read_text()) if OBJECT.search(entry["command"])]
+    entries = json.loads((RELEASE / "compile_commands.json").read_text())
+    entries = [entry for entry in entries if OBJECT.search(entry["command"])]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         objects = list(pool.map(compile_with_counters, entries))
     dump, binary = SCRATCH / "dump.o", SCRATCH / "quorate"
     subprocess.run(["gcc", "-x", "c", "-c", "-o", dump, "-"], input=DUMP_AT_EXIT, text=True, check=True)
-    commands = subprocess.run(["ninja", "-C", RELEASE, "-t", "commands", "quorate"], capture_output=True, text=True, check=True)
-    words = shlex.split(re.sub(r"^: && (.*) && :$", r"\1", commands.stdout.splitlines()[-1]))
+    commands = subprocess.check_output(["ninja", "-C", RELEASE, "-t", "commands", "quorate"], text=True)
+    words = shlex.split(re.sub(r"^: && (.*) && :$", r"\1", commands.splitlines()[-1]))
     at = words.index("-o")
-    link = [*words[:at], "--coverage", "-Wl,--wrap=_Exit", *map(str, objects), str(dump), "-o", str(binary), *words[at + 2:]]
-    subprocess.run(link, cwd=RELEASE, check=True)
+    added = ["--coverage", "-Wl,--wrap=_Exit", *map(str, objects), str(dump), "-o", str(binary)]
+    subprocess.run([*words[:at], *added, *words[at + 2:]], cwd=RELEASE, check=True)
     return binary, objects
 
 
@@ -64,8 +65,8 @@ def reached_lines(objects: list[pathlib.Path]) -> dict[str, dict[int, bool]]:
     """Returns for each file whether each of its lines with code was reached."""
     files: dict[str, dict[int, bool]] = {}
     for path in objects:
-        report = subprocess.run(["gcov", "--json-format", "--stdout", path], cwd=RELEASE, capture_output=True, text=True, check=True)
-        for file in json.loads(report.stdout)["files"]:
+        report = subprocess.check_output(["gcov", "--json-format", "--stdout", path], cwd=RELEASE, text=True)
+        for file in json.loads(report)["files"]:
             if name := LISTED.search(file["file"]):
                 lines = files.setdefault(name[0], {})
                 for line in file["lines"]:
@@ -82,7 +83,8 @@ def print_unreached(files: dict[str, dict[int, bool]]) -> None:
                 span = str(numbers[0]) if len(numbers) == 1 else f"{numbers[0]}-{numbers[-1]}"
                 print(f"{name}:{span}: {text[numbers[0] - 1].strip()}")
     for module in ("raft", "node", "storage", "host"):
-        reached = [value for name, lines in files.items() if name.startswith(f"src/{module}/") for value in lines.values()]
+        own = [lines for name, lines in files.items() if name.startswith(f"src/{module}/")]
+        reached = [value for lines in own for value in lines.values()]
         print(f"{module}: {sum(reached)} of {len(reached)} lines were reached")
 
 
@@ -93,8 +95,8 @@ def main() -> int:
     binary, objects = build()
     status = 0
     for campaign in CAMPAIGNS:
-        words = [str(binary), "sim", "--seeds", f"1..{options.seeds}", "--no-goals", "--no-shrink", "--keep-going", *campaign]
-        done = subprocess.run(words, capture_output=True, text=True)
+        words = [str(binary), "sim", "--seeds", f"1..{options.seeds}", "--no-goals", "--no-shrink", "--keep-going"]
+        done = subprocess.run([*words, *campaign], capture_output=True, text=True)
         if done.returncode != 0:
             print(done.stdout, done.stderr, file=sys.stderr)
             status = 1

@@ -143,6 +143,7 @@ void World::judge_episode() {
 // I-401, I-402: with machines and links well, somebody leads, everybody follows, and every call gets its answer.
 void World::heal() {
   trace_.event(NodeId{}, "heal");
+  leaders_before_healing_ = judges_.leaders();
   nemesis_->heal();
   // Pauses that began before may still last; then fifty longest election time-outs (I-401). And whoever was joining
   // when it lost its disk is waited for.
@@ -468,6 +469,7 @@ Report World::report() {
                 .digest = judges_.digest(),
                 .undecided_histories = 0,
                 .late_leaders = is_led_late_ ? 1U : 0U,
+                .leaders_before_healing = leaders_before_healing_,
                 .goals = {}};
   workload_->add_to(report);
   const auto count = [&report](const char* goal, std::uint64_t times) { report.goals[goal] += times; };

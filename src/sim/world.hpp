@@ -82,6 +82,7 @@ class World {
   std::vector<CatchUp> catch_ups_;  // By server.
   MonoTime healed_{};               // Once what the faults delayed has arrived.
   MonoTime led_{};                  // When there was a leader last, or a reason for having none (I-401).
+  std::size_t leaders_before_healing_ = 0;
   bool is_led_late_ = false;
   bool is_ended_ = false;        // By damage that was beyond repair.
   std::size_t successions_ = 0;  // Before the newest fault of a run with one at a time (I-403).

@@ -72,6 +72,15 @@ def free_port(count=1):
     sys.exit("this test has used up its ports; see forget_ports()")
 
 
+def files_hold(paths, needle):
+    """Whether one of a running server's files contains these bytes. It may rename or delete a file meanwhile."""
+    for path in paths:
+        with contextlib.suppress(FileNotFoundError):
+            if needle in path.read_bytes():
+                return True
+    return False
+
+
 def forget_ports():
     """For a long test, between its cases: the servers that had the ports are gone for good."""
     _given.clear()

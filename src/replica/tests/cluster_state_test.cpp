@@ -177,6 +177,8 @@ TEST(FullDisks, do_not_keep_a_follower_from_a_new_term) {  // R-201
   Cluster cluster(3);
   const unsigned leader = cluster.settle();
   const unsigned full = cluster.follower();
+  Client client = Client::with_session(cluster.server(leader));
+  client.post(Opcode::create, create_body("/a", "x"));
   cluster.run_ms(100);
   const raft::Core& core = cluster.replica(full).core();
   const raft::LogId last = core.log().last();

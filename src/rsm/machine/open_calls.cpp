@@ -50,7 +50,9 @@ void OpenCalls::tick(MonoTime now) {
   if (now >= next_barrier_ && std::ranges::any_of(reads_, [](const Read& read) { return read.barrier == 0; })) {
     ++last_barrier_;
     for (Read& read : reads_) {
-      read.barrier = read.barrier == 0 ? last_barrier_ : read.barrier;
+      if (read.barrier == 0) {
+        read.barrier = last_barrier_;
+      }
     }
     node_.read_index(last_barrier_, now);
   }
@@ -90,7 +92,9 @@ void OpenCalls::on_output(const node::Output& output, MonoTime now) {
   for (const std::uint64_t barrier : output.refused_reads) {
     next_barrier_ = after_ms(now, expiry_interval_ms);
     for (Read& read : reads_) {
-      read.barrier = read.barrier == barrier ? 0 : read.barrier;
+      if (read.barrier == barrier) {
+        read.barrier = 0;
+      }
     }
   }
 }

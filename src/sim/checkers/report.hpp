@@ -19,9 +19,10 @@ struct Report {
   std::uint64_t leaders = 0;
   std::uint64_t answered = 0;
   std::uint64_t unanswered = 0;
-  std::uint64_t digest = 0;                    // Of the committed log; equal seeds have equal ones.
-  std::uint64_t undecided_histories = 0;       // Too hard within their bounds.
-  std::uint64_t late_leaders = 0;              // Elections that took longer than all but one in a thousand may (I-401).
+  std::uint64_t digest = 0;               // Of the committed log; equal seeds have equal ones.
+  std::uint64_t undecided_histories = 0;  // Too hard within their bounds.
+  std::uint64_t late_leaders = 0;         // Elections that took longer than all but one in a thousand may (I-401).
+  std::uint64_t leaders_before_healing = 0;
   std::map<std::string, std::uint64_t> goals;  // Rare states, and how often they were reached (I-505).
 };
 

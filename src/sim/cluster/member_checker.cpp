@@ -75,6 +75,16 @@ void MemberChecker::after_flush(raft::PersistToken token) {
 // ---- What it returns.
 
 void MemberChecker::after_output(const node::Output& output) {
+  // A transfer may time out after its order was queued, and the entries of the same output come after that.
+  const auto is_order_of_ended_transfer = [this](const raft::Message& message) {
+    return std::holds_alternative<raft::TimeoutNow>(message) && !core_.transfer();
+  };
+  for (const auto& [to, message] : output.send) {
+    if (const auto* from_core = std::get_if<raft::Message>(&message);
+        from_core && is_order_of_ended_transfer(*from_core)) {
+      around_.judges.sent(id_, to, *from_core);
+    }
+  }
   note_staged(output);
   if (output.role) {
     around_.trace.role(id_, core_.role(), core_.term());
@@ -87,7 +97,9 @@ void MemberChecker::after_output(const node::Output& output) {
   subject_.conduct.obeys(core_, output);
   for (const auto& [to, message] : output.send) {
     if (const auto* const from_core = std::get_if<raft::Message>(&message)) {
-      around_.judges.sent(id_, to, *from_core);
+      if (!is_order_of_ended_transfer(*from_core)) {
+        around_.judges.sent(id_, to, *from_core);
+      }
       subject_.conduct.says(core_, to, *from_core);
     }
   }

@@ -4,7 +4,6 @@
 // leadership where that does not hold.
 
 #include <cstdint>
-#include <string_view>
 
 #include "sim/world.hpp"
 
@@ -26,14 +25,7 @@ inline std::uint64_t elections_in(std::int64_t minutes, const TimingRatios& rati
     plan.faults = {
         Fault{.kind = Fault::Kind::delay, .for_us = plan.safety_us, .amount = election_us * ratios.delay / 100}};
   }
-  std::uint64_t elections = 0;
-  bool is_over = false;
-  (void)run(plan, [&](std::string_view line) {
-    is_over = is_over || line.find(R"("event":"heal")") != std::string_view::npos;
-    const bool is_election = line.contains(R"("event":"role")") && line.contains(R"("role":"leader")");
-    elections += !is_over && is_election ? 1U : 0U;
-  });
-  return elections;
+  return run(plan).leaders_before_healing;
 }
 
 }  // namespace quorate::sim

@@ -123,7 +123,9 @@ void ReplicaServer::serve(std::size_t number) {
   clients.front.take_news(clients.news);  // Before the mail: a refusal is older than the answers to later writes.
   const node::Node& state = node();
   const bool keeps_clients = !is_evicting_ && !state.is_forming();
-  contact_ = keeps_clients ? state.contact().last_contact() : contact_;
+  if (keeps_clients) {
+    contact_ = state.contact().last_contact();
+  }
   clients.front.set_leader_contact(contact_, keeps_clients ? state.contact().contact_while_flushing() : MonoTime{});
   const replica::FrontStats& stats = clients.front.stats();
   const auto [requests, sessions] = std::pair(stats.requests_delayed_by_caps, stats.sessions_delayed_by_caps);
