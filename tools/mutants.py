@@ -59,6 +59,8 @@ PROGRAMS = [
 ]
 # Mutants of repair show only when stored data is damaged, which few runs of the default profile do.
 DAMAGE_OPTIONS = ["--profile", "rot"]
+# These mutants need a situation that only some runs of one profile have.
+PROFILES = {"peer_counts_a_non_member": "scenes", "sole_voter_ignores_another_cluster": "disks"}
 # A mutant whose tests take so many times the processor time that they take without it, and so many seconds at least, does
 # not end. Processor time: a machine that is busy with something else kills nobody.
 TIMES_SOUND = 20
@@ -89,6 +91,8 @@ class Mutant:
         program = next(options for room, options in PROGRAMS if all(room.match(file) for file in self.files()))
         if re.search(r"R-12[4-6]", self.rule):  # The registers have the same disks, and longer logs between snapshots.
             return DAMAGE_OPTIONS
+        if self.name in PROFILES:
+            return [*program, "--profile", PROFILES[self.name]]
         return [*program, *DAMAGE_OPTIONS] if re.search(r"R-[17]27", self.rule) else program
 
     def simulator(self):

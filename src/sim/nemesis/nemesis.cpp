@@ -84,7 +84,7 @@ void Nemesis::until(std::int64_t for_us, std::function<void()> undo) {
 // do without, is spared.
 void Nemesis::strike(const Fault& drawn) {
   if (drawn.kind <= Fault::Kind::long_road) {
-    has_struck_network_ = true;
+    may_hide_answers_ = true;
   }
   Server& server = chosen(drawn.server);
   Fault fault = drawn;
@@ -351,18 +351,26 @@ void Nemesis::restart(Server& server, std::int64_t for_us) {
 
 // F-704: at first the second machine runs a server of another cluster, so the sole voter that lists it must not start.
 void Nemesis::host_other_cluster() {
-  constexpr std::int64_t stay_us = 3'000'000;
-  if (servers_.size() < 2) {
-    return;
+  if (servers_.size() > 1) {
+    const Server& second = *servers_[1];
+    other_cluster_.emplace(around_, Stranger::Kind::other_cluster, second, second.server_lines(std::nullopt));
+    watch_sole_voter(0);
   }
-  other_cluster_.emplace(around_, Stranger::Kind::other_cluster, *servers_[1], servers_[1]->server_lines(std::nullopt));
-  around_.scheduler.after(stay_us, [this] {
-    if (other_cluster_ && servers_.front()->has_joined() && !has_struck_network_) {
-      around_.judges.violate("F-704",
-                             "a sole voter starts, although a server that it lists follows in another cluster");
-    }
-    other_cluster_.reset();
-  });
+}
+
+// The other cluster's server leaves when the sole voter has been seen waiting for two seconds.
+void Nemesis::watch_sole_voter(unsigned looks_waiting) {
+  constexpr std::int64_t interval_us = 500'000;
+  constexpr unsigned looks_max = 4;
+  const Server& voter = *servers_.front();
+  if (voter.has_joined() && !may_hide_answers_) {
+    around_.judges.violate("F-704", "a sole voter starts, although a server that it lists follows in another cluster");
+  }
+  if (voter.has_joined() || looks_waiting == looks_max) {
+    return other_cluster_.reset();
+  }
+  until(interval_us,
+        [this, &voter, looks_waiting] { watch_sole_voter(looks_waiting + (voter.is_bootstrapping() ? 1U : 0U)); });
 }
 
 void Nemesis::storm(Server& server, std::int64_t every_us, MonoTime end) {

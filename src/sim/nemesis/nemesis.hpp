@@ -92,6 +92,7 @@ class Nemesis {
   void restart(Server& server, std::int64_t for_us);
   void send_strays(MonoTime end);
   void host_other_cluster();
+  void watch_sole_voter(unsigned looks_waiting);
   [[nodiscard]] bool is_occupied(const Server& server) const { return other_cluster_ && &server == servers_[1].get(); }
   void ruin(std::uint64_t of);
   bool relapse(Server& witness);
@@ -128,8 +129,8 @@ class Nemesis {
   MonoTime led_{};  // When there was a leader last, or a reason not to accept a loss.
   bool awaits_operator_ = false;
   bool has_relapsed_ = false;
-  bool has_struck_network_ = false;
-  std::optional<Stranger> other_cluster_;              // It runs on the second machine.
+  bool may_hide_answers_ = false;          // A fault may have kept a start from hearing the other servers in time.
+  std::optional<Stranger> other_cluster_;  // It runs on the second machine.
   std::map<NodeId, std::unique_ptr<Stranger>> twins_;  // By the id that they use.
   std::vector<MonoTime> down_until_;
   // F-502: waits for so many configurations more that a leader appends, until then.

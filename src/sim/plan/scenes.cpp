@@ -58,6 +58,17 @@ void acknowledge_late(Scene& scene, const Plan& plan) {
   scene.add(Kind::transfer, 500, 0, first, 1);
 }
 
+// one of five is down while another one's disk is replaced. Then those two are alone, and the first asks the new
+// incarnation for the old one's vote.
+void ask_new_incarnation(Scene& scene, const Plan& plan) {
+  const NodeId absent = scene.draw_server();
+  const NodeId replaced{raw(absent) % plan.knobs.servers + 1};
+  const std::int64_t both = (std::int64_t{1} << (raw(absent) - 1)) | (std::int64_t{1} << (raw(replaced) - 1));
+  scene.add(Kind::kill, 0, 700, absent);
+  scene.add(Kind::wipe, 200, 10, replaced);
+  scene.add(Kind::split, 690, 400, absent, both);
+}
+
 // the order to campaign comes when somebody else leads.
 void order_late(Scene& scene) {
   const NodeId heir = scene.draw_server();
@@ -406,6 +417,8 @@ void draw_scenes(Prng& prng, Plan& plan) {
       write_late(scene);
     } else if (plan.knobs.servers == 5 && choice % 2 == 0) {
       acknowledge_late(scene, plan);
+    } else if (plan.knobs.servers == 5 && choice % 8 == 3) {
+      ask_new_incarnation(scene, plan);
     } else {
       answer_old_round(scene);
     }
