@@ -102,6 +102,9 @@ class FrameReader {
   // The next whole frame; nullopt: more has to come. Errors: corrupt, the connection has to be closed.
   Result<std::optional<Frame>> next();
 
+  // Returns whether bytes have arrived that next() has not handed out.
+  [[nodiscard]] bool has_bytes() const { return begin_ != end_; }
+
  private:
   [[nodiscard]] ByteView waiting() const { return ByteView(buffer_).substr(begin_, end_ - begin_); }
   [[nodiscard]] Blob take_payload(std::size_t bytes);

@@ -35,6 +35,7 @@ class PeerLink {
   net::Transfer receive();
   // Returns the next complete frame, or nothing if more has to arrive. It fails if the frame is damaged.
   Result<std::optional<formats::Frame>> next_frame();
+  [[nodiscard]] bool is_inside_frame() const { return reader_ && reader_->has_bytes(); }
 
   // Encoders append greetings and frames here, and flush() sends them.
   [[nodiscard]] std::string& outgoing() { return outgoing_; }

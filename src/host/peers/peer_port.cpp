@@ -423,8 +423,12 @@ void PeerPort::check_open_link(Link& link) {
   } else if (!link.is_pinged && after_ms(link.last_input, timeout_ms / peer_pings_per_timeout) <= clock_.now) {
     link.is_pinged = true;
     link.arrived = link.pipe.arrived_bytes();
-    table_.send_empty_frame(link, formats::FrameType::ping);
-    link.ping_end = link.pipe.queued_bytes();
+    // A peer that owes the rest of a frame needs no ping. If that frame's length is damaged, pings and their answers
+    // would make the link look alive on both sides.
+    if (!link.pipe.is_inside_frame()) {
+      table_.send_empty_frame(link, formats::FrameType::ping);
+      link.ping_end = link.pipe.queued_bytes();
+    }
   }
 }
 

@@ -372,6 +372,21 @@ TEST(peer_port, who_takes_everything_and_answers_no_ping_is_silent) {
   EXPECT_TRUE(member.is_over());
 }
 
+TEST(peer_port, who_owes_the_rest_of_a_frame_is_not_pinged) {  // F-109
+  PeerNode one(identity_of(1));
+  PeerNode two(identity_of(2));
+  one.know({two.as_peer()});
+  Stranger member = greet_as_second(one);
+  const std::size_t greeting_bytes = member.listen().size();
+  member.say("half a header");
+  for (int turns = 0; turns < 80 && !member.is_over(); ++turns) {
+    one.turn();
+    one.let_pass(300);
+    EXPECT_EQ(member.listen().size(), greeting_bytes);
+  }
+  EXPECT_TRUE(member.is_over());
+}
+
 // Whoever answered at the old address would be taken for who lives at the new one.
 TEST(peer_port, a_server_that_has_moved_is_not_at_home_where_it_was) {
   PeerNode one(identity_of(1));
