@@ -47,7 +47,8 @@ bool Nemesis::lose_some(const Fault& fault, Server& server, std::optional<Damage
     return guard_.damage(server, *damage, false, prng_);
   }
   server.wipe();
-  if (prng_.chance(1, 3)) {
+  // With spare machines a majority of the listed servers may be empty, and would elect the backup.
+  if (prng_.chance(1, 3) && around_.knobs.spares == 0) {
     server.restore_backup();
   }
   return true;
