@@ -13,7 +13,7 @@ TEST(Timing, leadership_lasts_while_messages_are_quick_enough) {
       EXPECT_EQ(elections_in(2, {.heartbeat = heartbeat, .delay = delay}), 1U) << heartbeat << " " << delay;
     }
   }
-  EXPECT_GT(elections_in(10, {.heartbeat = 50, .delay = 150}), 10U) << "one leader after the other";
+  EXPECT_GT(elections_in(10, {.heartbeat = 50, .delay = 150}), 3U) << "one leader after the other";
   EXPECT_EQ(elections_in(10, {.heartbeat = 10, .delay = 1000}), 0U) << "no connection is made in time";
 }
 

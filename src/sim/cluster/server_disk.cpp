@@ -242,9 +242,8 @@ void Server::begin_bootstrap(const std::optional<paxos::Cluster>& own_cluster) {
   const Result<paxos::FoundingState> state =
       begun ? host::founding_state(options.cluster, directory) : std::unexpected(begun.error());
   if (!state) {
-    const Error error = state.error();
     waiting.reset();
-    return fail_stop(error);
+    return fail_stop(state.error());
   }
   adopt_incarnation(directory.identity().incarnation_high);
   host::StartStage* stage = nullptr;

@@ -229,14 +229,14 @@ bool TcpConnection::transmit(Side side) {
   const Network::Path path = around_.network.path(from.machine, to.machine);
   const bool is_dropped =
       path == Network::Path::silent || (segment.is_large && around_.network.is_bulk_cut(from.machine, to.machine));
-  if (is_forgotten(side) && (is_dropped || !from.is_closed)) {
+  const bool is_sender_gone = is_forgotten(side) && (is_dropped || !from.is_closed);
+  const bool is_receiver_gone = to.is_closed || to.is_broken || is_forgotten(opposite(side));
+  if (is_sender_gone || (is_receiver_gone && !is_dropped && path == Network::Path::open)) {
     reset(side, "down");
   } else if (is_dropped) {
     retransmit(side);
   } else if (path == Network::Path::rejected) {
     reset(side, "cut");
-  } else if (to.is_closed || to.is_broken || is_forgotten(opposite(side))) {
-    reset(side, "down");
   } else if (segment.resets) {
     reset(side, "loss");
     reset(opposite(side), "loss");
