@@ -7,7 +7,7 @@ namespace quorate::net {
 // The result of one read or one send on a byte stream.
 struct Transfer {
   std::size_t bytes = 0;
-  bool blocked = false;    // There is nothing more to read for now, or no room to write.
+  bool blocked = false;    // The stream has nothing more to read, or no room to write.
   bool ended = false;      // The other side has finished (read) or is gone (send), or the connection has broken.
   bool broken = false;     // The other side has not only finished: nothing reaches it any more.
   bool timed_out = false;  // The connection has broken because sent data did not arrive in time.
