@@ -87,9 +87,17 @@ PeerList MembershipManager::update_peers() {
   remember_members(committed());
   remember_members(current());
   detect_relocation();
-  const Served served{
-      .peers = core.peers(), .leader = core.leader(), .seats = last_seats_, .elsewhere = at_logged_address_};
+  const bool may_be_copy = is_relocated_ || suspected_by_;
+  const Served served{.peers = core.peers(),
+                      .leader = core.leader(),
+                      .seats = last_seats_,
+                      .elsewhere = may_be_copy ? std::span<const NodeId>() : at_logged_address_};
   PeerList list = peers_of(current(), served, settings_.listed, settings_.self.id);
+  // A removal that is not committed may be overwritten, even by the removed server as the next leader.
+  std::erase_if(list.removed, [this](const paxos::Seat& seat) {
+    return std::ranges::count(committed().removed,
+                                  raft::RemovedMember{seat.id, seat.incarnation.high, seat.incarnation.low}) == 0;
+  });
   std::vector<formats::ServerLine> wanted = node_.changes().wanted_members();
   for (const auto& [id, address] : departed_) {
     if (auto line = parse_line(id, address)) {
@@ -97,7 +105,7 @@ PeerList MembershipManager::update_peers() {
     }
   }
   add_wanted(list.peers, wanted, settings_.self.id);
-  if (is_relocated_ || suspected_by_) {
+  if (may_be_copy) {
     forget_unlisted_addresses(list.peers, settings_.listed);
   }
   return list;
@@ -129,9 +137,6 @@ void MembershipManager::detect_relocation() {
       suspected_by_ = differs_from(current()) ? std::optional(current()) : std::nullopt;
     }
     is_relocated_ = suspected_by_ && (was_relocated || !matcher.is_waiting());
-  }
-  if (is_relocated_ || suspected_by_) {
-    at_logged_address_.clear();
   }
   if (is_relocated_ && !was_relocated) {
     log_lines_.push_back(

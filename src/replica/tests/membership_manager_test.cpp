@@ -158,6 +158,47 @@ TEST_F(LeadersManager, retires_an_unreachable_member_once_no_file_lists_it) {  /
   EXPECT_EQ(member(other_), nullptr);
 }
 
+TEST_F(LeadersManager, refuses_a_removed_member_only_once_the_removal_is_committed) {
+  const unsigned third = 6 - leader_ - other_;
+  node::Node& follower = cluster_.replica(third).node();
+  settings_.self.id = NodeId{third};
+  settings_.listed = listed_;
+  manager_.emplace(settings_, raft::Configuration{.members = options().members}, follower, links_);
+  std::vector<raft::Member> kept = leader().core().configuration().members;
+  std::erase_if(kept, [this](const raft::Member& each) { return each.id == NodeId{other_}; });
+  ASSERT_TRUE(leader().node().mutable_core().change_members(kept));
+  cluster_.run_until([&] { return !follower.core().configuration().removed.empty(); });
+  ASSERT_GT(follower.core().configuration_id().index, follower.core().commit_index());
+  EXPECT_TRUE(manager_->tick(now_).removed.empty());
+  cluster_.run_ms(200);
+  EXPECT_EQ(manager_->tick(now_).removed.size(), 1U);
+}
+
+TEST_F(LeadersManager, returns_to_a_logged_address_after_its_own_move_was_taken_back) {  // F-706
+  settings_.reconfig_enabled = true;
+  start();
+  const auto move = [this](unsigned id, const std::string& host) {
+    std::vector<raft::Member> members = leader().core().configuration().members;
+    members[id - 1].address = host + ":2888:3888:participant";
+    ASSERT_TRUE(leader().node().mutable_core().change_members(members));
+    cluster_.run_ms(200);
+  };
+  const auto host_of_other = [this] {
+    now_ = after_ms(now_, 60'000);
+    const node::PeerList list = manager_->tick(now_);
+    return std::ranges::find(list.peers, NodeId{other_}, &node::Peer::id)->host;
+  };
+  (void)host_of_other();
+  move(other_, "moved");
+  links_.up[NodeId{other_}].is_reached = false;
+  ASSERT_EQ(host_of_other(), "moved");
+  links_.up[NodeId{other_}].is_reached = true;  // This link stays open from now on.
+  move(leader_, "elsewhere");
+  EXPECT_NE(host_of_other(), "moved");
+  move(leader_, "s" + std::to_string(leader_));
+  EXPECT_EQ(host_of_other(), "moved");
+}
+
 TEST_F(LeadersManager, dials_no_logged_address_when_relocated_and_updates_the_log) {  // F-706
   listed_[leader_ - 1].addresses[0].host = "elsewhere";
   unlist(other_);

@@ -28,6 +28,12 @@ Disk::Passing draw_passing(const Fault& fault, Prng& prng) {
   return passing;
 }
 
+// While it repairs, a server's mark says how far its log goes. Afterwards only the newest segment does.
+bool is_repairing(Server& server) {
+  const auto directory = storage::DataDirectory::peek(server.format(), server.disk(), machine_paths, NodeId{});
+  return directory && *directory && (*directory)->loss();
+}
+
 }  // namespace
 
 bool PassingFaults::begin(const Fault& fault, Prng& prng) {
@@ -75,18 +81,17 @@ void PassingFaults::end() {
   struck_.clear();
 }
 
-// A volume hides what a leader has written to its mount point meanwhile. If that is the last copy of an entry, the
-// volumes stay away instead (F-004).
+// A volume hides what was written to its mount point meanwhile: a leader's entries, or the end of a repaired log. If
+// that is the last copy of an entry, the volumes stay away instead (F-004).
 void PassingFaults::mount_volumes() {
   const auto exchange = [](Server* server) { server->disk().exchange(machine_paths.log, unmounted_directory); };
   std::ranges::for_each(struck_, exchange);
-  if (around_.judges.leaders() > leaders_) {
-    if (!guard_.has_copies()) {
-      std::ranges::for_each(struck_, exchange);
-    }
-    for (Server* const server : struck_) {
-      server->wear().faults.has_lost_bytes = true;
-    }
+  const bool was_led = around_.judges.leaders() > leaders_;
+  if (was_led && !guard_.has_copies()) {
+    std::ranges::for_each(struck_, exchange);
+  }
+  for (Server* const server : struck_) {
+    server->wear().faults.has_lost_bytes |= was_led || !is_repairing(*server);
   }
   for (const auto& server : servers_) {
     server->disk().erase_all(unmounted_directory);

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <iterator>
 #include <utility>
 
 #include "host/disk/loss_files.hpp"
 #include "raft/describe.hpp"
 #include "sim/cluster/machine_start.hpp"
+#include "storage/founding_file.hpp"
 
 namespace quorate::sim {
 
@@ -16,6 +18,17 @@ bool is_in_first_cluster(const Server& server) {
   Disk durable = server.disk().durable_copy();
   const auto directory = storage::DataDirectory::peek(server.format(), durable, machine_paths, NodeId{});
   return directory && *directory && (*directory)->identity().cluster_high == simulated_cluster.high;
+}
+
+// The others hear of the successor as soon as one server has recorded it, which is before that server restarts in it.
+bool has_recorded_successor(const Server* server) {
+  Disk durable = server->disk().durable_copy();
+  const auto directory = storage::DataDirectory::peek(server->format(), durable, machine_paths, NodeId{});
+  if (!directory || !*directory) {
+    return false;
+  }
+  const auto record = storage::read_founding(**directory).value_or(std::nullopt);
+  return record && record->cluster && record->cluster->id != simulated_cluster;
 }
 
 std::optional<host::Departure> departure_of(const Server& server) {
@@ -218,6 +231,7 @@ bool LossTrial::pass(std::int64_t timeouts, std::int64_t seconds, const std::fun
       }
     }
     run_for_(step_us);
+    note_departures();
     for (const Server* server : listed_) {
       check_successor(*server);
     }
@@ -248,6 +262,15 @@ void LossTrial::supervise(Server& server) {
   server.disk().fail_no_more();
 }
 
+// A member that is too late for the successor follows it with whatever it has. One that leaves before must lose nothing.
+void LossTrial::note_departures() {
+  if (!successor_ && std::ranges::none_of(listed_, has_recorded_successor)) {
+    early_leavers_.clear();
+    std::ranges::copy_if(voters_, std::back_inserter(early_leavers_),
+                         [](const Server* voter) { return departure_of(*voter).has_value(); });
+  }
+}
+
 void LossTrial::check_successor(const Server& server) {
   if (!server.is_serving() || server.cluster().id == simulated_cluster || server.cluster().id == successor_) {
     return;
@@ -265,7 +288,7 @@ void LossTrial::check_successor(const Server& server) {
       founder.core().log().last().index < kept->last.index) {
     fail("the successor lacks entries that the operator was promised");
   }
-  for (const Server* voter : voters_) {
+  for (const Server* voter : early_leavers_) {
     if (const auto left = departure_of(*voter); kept && left && left->last > kept->last) {
       fail(fmt::format("server {} has given up entries that the successor lacks", raw(voter->id())));
     }

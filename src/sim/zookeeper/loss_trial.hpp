@@ -39,6 +39,7 @@ class LossTrial {
   // Lets time pass until `is_done`, for so many election timeouts and seconds at most. Returns whether it is done.
   bool pass(std::int64_t timeouts, std::int64_t seconds, const std::function<bool()>& is_done);
   void supervise(Server& server);
+  void note_departures();
   void check_successor(const Server& server);
   [[nodiscard]] bool is_served() const;
   [[nodiscard]] bool has_converged() const;
@@ -50,6 +51,7 @@ class LossTrial {
   std::function<void(std::int64_t)> run_for_;
   std::vector<Server*> listed_;
   std::vector<Server*> voters_;
+  std::vector<Server*> early_leavers_;  // The voters that left before the successor was chosen.
   MachineSet away_;
   FencedResource resource_;
   std::deque<LockClient> clients_;
