@@ -96,7 +96,7 @@ PeerList MembershipManager::update_peers() {
   // A removal that is not committed may be overwritten, even by the removed server as the next leader.
   std::erase_if(list.removed, [this](const paxos::Seat& seat) {
     return std::ranges::count(committed().removed,
-                                  raft::RemovedMember{seat.id, seat.incarnation.high, seat.incarnation.low}) == 0;
+                              raft::RemovedMember{seat.id, seat.incarnation.high, seat.incarnation.low}) == 0;
   });
   std::vector<formats::ServerLine> wanted = node_.changes().wanted_members();
   for (const auto& [id, address] : departed_) {

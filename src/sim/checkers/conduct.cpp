@@ -72,6 +72,7 @@ void Conduct::hears(const raft::Core& core, NodeId from, const raft::Message& me
   term_ = raft::term_of(message);
   message_ = is_word_of_leader(message) ? std::nullopt : std::optional(message);
   now_ = now;
+  life_.tick_before_message = life_.tick;
   before_ = look_at(core);
   is_contradicted_ = is_contradicted(core, message);
   leader_.hears(core, from, now);
@@ -252,7 +253,8 @@ void Conduct::judge_haste(const raft::Core& core, const raft::Candidate& candida
   }
   const raft::Timing& timing = core.config().timing;
   const std::int64_t wait_us = timing.heartbeat_us << std::min(life_.lost, doublings_max);
-  life_.patience = after_us(life_.tick, std::min(wait_us, timing.election_us));
+  // The last pre-vote has started this election, and the core knew only the time of the tick before that.
+  life_.patience = after_us(life_.tick_before_message, std::min(wait_us, timing.election_us));
   ++life_.lost;
 }
 

@@ -64,6 +64,7 @@ class Conduct {
   struct Life {
     std::optional<MonoTime> began = {};  // Its first tick.
     MonoTime tick{};                     // The newest one.
+    MonoTime tick_before_message{};
     Term first_term{};
     Index needed{};         // Committed anywhere when it began.
     raft::LogId longest{};  // The longest log that another voter has offered since.

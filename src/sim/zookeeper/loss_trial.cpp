@@ -262,9 +262,11 @@ void LossTrial::supervise(Server& server) {
   server.disk().fail_no_more();
 }
 
-// A member that is too late for the successor follows it with whatever it has. One that leaves before must lose nothing.
+// A member that is too late for the successor follows it with whatever it has. One that leaves before must lose
+// nothing.
 void LossTrial::note_departures() {
-  if (!successor_ && std::ranges::none_of(listed_, has_recorded_successor)) {
+  is_successor_chosen_ = is_successor_chosen_ || std::ranges::any_of(listed_, has_recorded_successor);
+  if (!is_successor_chosen_) {
     early_leavers_.clear();
     std::ranges::copy_if(voters_, std::back_inserter(early_leavers_),
                          [](const Server* voter) { return departure_of(*voter).has_value(); });

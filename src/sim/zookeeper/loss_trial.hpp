@@ -52,6 +52,7 @@ class LossTrial {
   std::vector<Server*> listed_;
   std::vector<Server*> voters_;
   std::vector<Server*> early_leavers_;  // The voters that left before the successor was chosen.
+  bool is_successor_chosen_ = false;
   MachineSet away_;
   FencedResource resource_;
   std::deque<LockClient> clients_;
