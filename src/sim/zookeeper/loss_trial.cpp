@@ -28,7 +28,9 @@ bool has_recorded_successor(const Server* server) {
     return false;
   }
   const auto record = storage::read_founding(**directory).value_or(std::nullopt);
-  return record && record->cluster && record->cluster->id != simulated_cluster;
+  const std::uint64_t cluster =
+      record && record->cluster ? record->cluster->id.high : (*directory)->identity().cluster_high;
+  return cluster != 0 && cluster != simulated_cluster.high;
 }
 
 std::optional<host::Departure> departure_of(const Server& server) {
