@@ -12,6 +12,7 @@ NAMES = {
     "array": "array",
     "atomic": "atomic memory_order_relaxed memory_order_acquire memory_order_release memory_order_acq_rel",
     "bit": "bit_width endian byteswap bit_cast countl_zero rotl",
+    "bitset": "bitset",
     "charconv": "from_chars to_chars errc",
     "chrono": "chrono",
     "compare": "strong_ordering weak_ordering",

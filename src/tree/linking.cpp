@@ -1,7 +1,7 @@
 // The end of loading: znodes that were read one by one become a tree, and what does not hold together is refused
 // (I-303): unknown parents, wrong keys, doubled names, cycles, ephemerals without session, unknown ACLs, a digest that
 // differs. A big tree is mostly cache misses and hashing here, so the steps are cut into tasks that do not touch each
-// other's memory.
+// other's memory. SnapshotChecker has to refuse the same.
 
 #include <algorithm>
 #include <cstddef>
@@ -55,14 +55,7 @@ class Linker {
       : state_(state), loaded_(state.loading.znodes), executor_(executor) {}
 
   Result<void> link() {
-    if (!state_.loading.has_state) {
-      return corrupt("it has no state record");
-    }
-    if (state_.loading.state.znodes != loaded_.size() || state_.loading.state.sessions != state_.sessions.size()) {
-      return corrupt("it does not have as many znodes and sessions as it says");
-    }
-    adopt_state();
-    if (Result<void> adopted = adopt_corrections(); !adopted) {
+    if (Result<void> adopted = adopt_loaded_state(state_, loaded_.size()); !adopted) {
       return adopted;
     }
     if (Result<void> result = find_root(); !result) {
@@ -88,25 +81,6 @@ class Linker {
     std::uint64_t digest = 0;
     std::int64_t data_size = 0;
   };
-
-  void adopt_state() {
-    const StateImage& image = state_.loading.state;
-    state_.hash_secret = image.hash_secret;
-    state_.root_path_key = root_key(image.hash_secret);
-    state_.switches = image.switches;
-    state_.last_zxid = image.last_zxid;
-    state_.time.last = image.last_time;
-  }
-
-  Result<void> adopt_corrections() {
-    std::ranges::sort(state_.loading.corrections, {}, &TimeCorrection::zxid);
-    for (const TimeCorrection& correction : state_.loading.corrections) {
-      if (!state_.time.corrections.add(correction)) {
-        return corrupt("a correction of the time is impossible");
-      }
-    }
-    return {};
-  }
 
   Result<void> find_root() {
     for (std::size_t i = 0; i < loaded_.size(); ++i) {

@@ -228,6 +228,14 @@ std::size_t Tree::live_bytes() const {
          state_->sessions.size() * session_bytes;
 }
 
+std::size_t Tree::idle_bytes() const {
+  return state_->znodes.idle_bytes();
+}
+
+void Tree::trim_memory() {
+  state_->znodes.trim();
+}
+
 std::size_t Tree::memory_bytes() const {
   return state_->znodes.bytes() + state_->index.bytes() + state_->acls.bytes() +
          state_->sessions.size() * session_bytes;

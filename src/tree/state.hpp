@@ -133,6 +133,11 @@ struct Loading {
 
 // What is said of a snapshot that cannot be a tree's (I-303).
 [[nodiscard]] std::unexpected<Error> corrupt(const std::string& what);
+// Checks what can be said of a znode without the others.
+[[nodiscard]] Result<void> check_shape(const ZnodeImage& image);
+struct TreeState;
+// Checks the state record against the `znodes` and the sessions that were loaded, and takes over its contents.
+[[nodiscard]] Result<void> adopt_loaded_state(TreeState& state, std::uint64_t znodes);
 
 struct TreeTime {
   WallTime last{};  // The log time of the newest entry.

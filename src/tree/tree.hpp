@@ -208,10 +208,14 @@ class Tree {
   // The total length of the paths of the session's ephemerals. O(1).
   [[nodiscard]] std::size_t ephemeral_path_bytes(SessionId owner) const;
   [[nodiscard]] std::int64_t approximate_data_size() const;  // Path lengths and data lengths.
-  [[nodiscard]] std::size_t memory_bytes() const;            // Walks over all blocks of memory.
+  [[nodiscard]] std::size_t memory_bytes() const;            // Walks over all ACLs.
   // What znodes, ACLs and sessions hold, about: the same but for memory that deletes left and creates will take. O(1),
   // for a budget (S-206).
   [[nodiscard]] std::size_t live_bytes() const;
+  // The memory that deletes have left and that has not gone back to the system. O(1).
+  [[nodiscard]] std::size_t idle_bytes() const;
+  // Gives some of that back, in a few milliseconds at most. It changes nothing that a reader of the tree can see.
+  void trim_memory();
   [[nodiscard]] std::size_t expirable_count() const;  // Containers and TTL znodes.
   // The znodes whose sequence counters are at least HighCounter::warning_from (S-240): how many there are, and the
   // HighCounter::listed_max highest in descending order. Neither walks the tree.
@@ -241,6 +245,7 @@ class Tree {
 
  private:
   friend class Mirror;
+  friend class SnapshotChecker;
 
   explicit Tree(std::unique_ptr<TreeState> state);
 

@@ -71,7 +71,7 @@ struct Filled {
 void advise_huge_pages(void* start, std::size_t bytes) {
   madvise(start, bytes, MADV_HUGEPAGE);
 }
-const bool advised = (set_memory_advice(advise_huge_pages), true);
+const bool advised = (set_memory_advice(advise_huge_pages, nullptr), true);
 
 Filled& million() {
   static const auto filled = std::make_unique<Filled>(1'000'000);

@@ -1,6 +1,7 @@
 // From a snapshot's items back to a tree. Items come in any order, so a znode is only put into its place in memory
 // here; linking.cpp makes a tree of them all.
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -15,6 +16,37 @@ namespace quorate::tree {
 
 std::unexpected<Error> corrupt(const std::string& what) {
   return failure(ErrorCode::corrupt, "the snapshot does not hold together: " + what);
+}
+
+Result<void> check_shape(const ZnodeImage& image) {
+  const bool is_root = image.slot == image.parent;
+  if (image.name.empty() != is_root || image.name.find('/') != std::string_view::npos ||
+      image.name.size() > limits::entry_bytes_max || image.data.size() > limits::entry_bytes_max) {
+    return corrupt("a znode has an impossible name or size");
+  }
+  return {};
+}
+
+Result<void> adopt_loaded_state(TreeState& state, std::uint64_t znodes) {
+  if (!state.loading.has_state) {
+    return corrupt("it has no state record");
+  }
+  const StateImage& image = state.loading.state;
+  if (image.znodes != znodes || image.sessions != state.sessions.size()) {
+    return corrupt("it does not have as many znodes and sessions as it says");
+  }
+  state.hash_secret = image.hash_secret;
+  state.root_path_key = root_key(image.hash_secret);
+  state.switches = image.switches;
+  state.last_zxid = image.last_zxid;
+  state.time.last = image.last_time;
+  std::ranges::sort(state.loading.corrections, {}, &TimeCorrection::zxid);
+  for (const TimeCorrection& correction : state.loading.corrections) {
+    if (!state.time.corrections.add(correction)) {
+      return corrupt("a correction of the time is impossible");
+    }
+  }
+  return {};
 }
 
 namespace {
@@ -65,10 +97,8 @@ class Loader {
   }
 
   Result<void> take(const ZnodeImage& image) {
-    const bool is_root = image.slot == image.parent;
-    if (image.name.empty() != is_root || image.name.find('/') != std::string_view::npos ||
-        image.name.size() > limits::entry_bytes_max || image.data.size() > limits::entry_bytes_max) {
-      return corrupt("a znode has an impossible name or size");
+    if (Result<void> possible = check_shape(image); !possible) {
+      return possible;
     }
     const SlotNumber slot = state_.znodes.allocate(image.name, image.data);
     Znode& znode = state_.znodes.at(slot);

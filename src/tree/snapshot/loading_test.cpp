@@ -8,7 +8,9 @@
 #include <variant>
 #include <vector>
 
+#include "base/prng.hpp"
 #include "base/testing/backwards.hpp"
+#include "tree/snapshot/snapshot_checker.hpp"
 #include "tree/testing/ticking_tree.hpp"
 
 namespace quorate::tree {
@@ -47,6 +49,20 @@ class LoadingTest : public TickingTree {
       return std::unexpected(result.error());
     }
     return loaded;
+  }
+  static Result<void> check(const std::vector<SnapshotItem>& items) {
+    SnapshotChecker checker;
+    for (Result<bool> goes_on = true; !goes_on || *goes_on; goes_on = checker.end_pass()) {
+      if (!goes_on) {
+        return std::unexpected(goes_on.error());
+      }
+      for (const SnapshotItem& item : items) {
+        if (Result<void> taken = checker.take(item); !taken) {
+          return taken;
+        }
+      }
+    }
+    return {};
   }
   static ZnodeImage& image(std::vector<SnapshotItem>& items, std::string_view name) {
     for (SnapshotItem& item : items) {
@@ -156,11 +172,14 @@ TEST_F(LoadingTest, refuses_what_does_not_hold_together) {  // I-303.
       {"digest", [](auto& items) { std::get<StateImage>(items[0]).switches.skip_acl = true; }},
   };
   const std::vector<SnapshotItem> whole = take();
-  ASSERT_TRUE(load(whole));
+  ASSERT_TRUE(load(whole) && check(whole));
   for (const Damage& damage : damages) {
     SCOPED_TRACE(damage.complaint);
     std::vector<SnapshotItem> items = whole;
     damage.inflict(items);
+    const Result<void> checked = check(items);
+    ASSERT_FALSE(checked);
+    EXPECT_TRUE(checked.error().message.contains(damage.complaint)) << checked.error().message;
     for (const Executor& executor : {Executor{}, backwards}) {
       const Result<Tree> loaded = load(items, executor);
       ASSERT_FALSE(loaded);
@@ -168,6 +187,32 @@ TEST_F(LoadingTest, refuses_what_does_not_hold_together) {  // I-303.
       EXPECT_NE(loaded.error().message.find(damage.complaint), std::string::npos) << loaded.error().message;
     }
   }
+}
+
+TEST_F(LoadingTest, the_checker_agrees_with_loading_on_shuffled_and_mixed_up_items) {  // I-303
+  const std::vector<SnapshotItem> whole = take();
+  Prng prng(1);
+  std::size_t accepted = 0;
+  for (int round = 0; round < 3000; ++round) {
+    std::vector<SnapshotItem> items = whole;
+    for (std::size_t at = 1; at < items.size(); ++at) {
+      std::swap(items[at], items[prng.below(at + 1)]);
+    }
+    auto* one = std::get_if<ZnodeImage>(&items[prng.below(items.size())]);
+    const auto* other = std::get_if<ZnodeImage>(&items[prng.below(items.size())]);
+    if (one != nullptr && other != nullptr) {
+      one->slot = prng.chance(1, 6) ? Slot{77'777} : one->slot;
+      one->parent = prng.chance(1, 6) ? other->slot : one->parent;
+      one->name = prng.chance(1, 6) ? other->name : one->name;
+      one->key = prng.chance(1, 6) ? other->key : one->key;
+      one->owner = prng.chance(1, 6) ? other->owner : one->owner;
+      one->pzxid = prng.chance(1, 6) ? other->pzxid : one->pzxid;
+    }
+    ASSERT_EQ(check(items).has_value(), load(items).has_value()) << round;
+    accepted += check(items) ? 1U : 0U;
+  }
+  EXPECT_GT(accepted, 300U);
+  EXPECT_LT(accepted, 2700U);
 }
 
 TEST_F(LoadingTest, a_big_tree_is_put_together_from_many_stretches) {

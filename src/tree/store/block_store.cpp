@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 #include <new>
+#include <numeric>
 #include <utility>
 
 #include "base/ensure.hpp"
@@ -88,10 +89,13 @@ void BlockStore::unlink(Class& size_class, std::uint32_t chunk) {
 SlotNumber BlockStore::take_free(Class& size_class) {
   const std::uint32_t chunk = size_class.first_spare;
   Upkeep& upkeep = upkeep_[chunk];
+  if (upkeep.first_free == no_slot) [[unlikely]] {
+    unpark(chunk);
+  }
   const SlotNumber slot = upkeep.first_free;
   std::memcpy(&upkeep.first_free, address(slot) + link_offset, sizeof(SlotNumber));
   ++upkeep.live;
-  if (upkeep.first_free == no_slot) {
+  if (upkeep.first_free == no_slot && upkeep.returned_pages == 0) {
     unlink(size_class, chunk);
   }
   return slot;
@@ -102,12 +106,20 @@ SlotNumber BlockStore::take_fresh(std::uint32_t chunk) {
   Upkeep& upkeep = upkeep_[chunk];
   const SlotNumber slot = slot_at(chunk, from.used++);
   ++upkeep.live;
-  upkeep.touched = std::max(upkeep.touched, from.used * from.block_bytes);
+  if (const std::uint32_t end = from.used * from.block_bytes; end > upkeep.touched) {
+    resident_bytes_ += end - std::exchange(upkeep.touched, end);
+  }
   return slot;
 }
 
 [[gnu::noinline]] void BlockStore::open_chunk(Class& size_class, std::size_t block_bytes) {
+  if (empty_.empty() || upkeep_[empty_.back()].touched == 0) {
+    trim();  // The store is about to grow.
+  }
   if (!empty_.empty()) {
+    if (size_class.open_chunk != no_chunk && upkeep_[empty_.back()].touched == 0) {
+      advise_memory(chunks_[empty_.back()].base, chunk_bytes);
+    }
     size_class.open_chunk = empty_.back();
     empty_.pop_back();
   } else {
@@ -117,6 +129,7 @@ SlotNumber BlockStore::take_fresh(std::uint32_t chunk) {
     size_class.open_chunk = static_cast<std::uint32_t>(chunks_.size());
     chunks_.push_back(Chunk{.base = base});
     upkeep_.emplace_back();
+    returned_.emplace_back();
   }
   Chunk& chunk = chunks_[size_class.open_chunk];
   chunk.block_bytes = static_cast<std::uint32_t>(block_bytes);
@@ -126,14 +139,15 @@ SlotNumber BlockStore::take_fresh(std::uint32_t chunk) {
 SlotNumber BlockStore::allocate(std::size_t bytes) {
   Class& size_class = classes_[class_of(bytes)];
   const std::size_t block_bytes = rounded(bytes);
-  live_bytes_ += block_bytes;
   if (size_class.first_spare != no_chunk) {
+    live_bytes_ += block_bytes;
     return take_free(size_class);
   }
   if (size_class.open_chunk == no_chunk ||
       (std::size_t{chunks_[size_class.open_chunk].used} + 1) * block_bytes > chunk_bytes) {
     open_chunk(size_class, block_bytes);
   }
+  live_bytes_ += block_bytes;
   return take_fresh(size_class.open_chunk);
 }
 
@@ -143,7 +157,7 @@ void BlockStore::release(SlotNumber slot) {
   Upkeep& upkeep = upkeep_[chunk];
   Class& size_class = classes_[class_of(block_bytes(slot))];
   live_bytes_ -= block_bytes(slot);
-  if (upkeep.first_free == no_slot) {
+  if (upkeep.first_free == no_slot && upkeep.returned_pages == 0) {
     link(size_class, chunk);
   }
   std::memcpy(address(slot) + link_offset, &upkeep.first_free, sizeof(SlotNumber));
@@ -154,16 +168,129 @@ void BlockStore::release(SlotNumber slot) {
     size_class.open_chunk = size_class.open_chunk == chunk ? no_chunk : size_class.open_chunk;
     upkeep.first_free = no_slot;
     chunks_[chunk].used = 0;
+    upkeep.idle_after_trim = 0;
     empty_.push_back(chunk);
+    if (upkeep.returned_pages > 0) [[unlikely]] {
+      return_chunk(chunk);  // Its next class starts with no parked blocks.
+    }
   }
 }
 
 std::size_t BlockStore::bytes() const {
-  std::size_t total = chunks_.capacity() * (sizeof(Chunk) + sizeof(Upkeep));
-  for (const Upkeep& upkeep : upkeep_) {
-    total += upkeep.touched;
+  return (chunks_.capacity() * (sizeof(Chunk) + sizeof(Upkeep) + sizeof(Pages))) + resident_bytes_;
+}
+
+// ---- Giving memory back.
+
+void BlockStore::push_free(std::uint32_t chunk, std::uint32_t position) {
+  const SlotNumber slot = slot_at(chunk, position);
+  std::memcpy(address(slot) + link_offset, &upkeep_[chunk].first_free, sizeof(SlotNumber));
+  upkeep_[chunk].first_free = slot;
+}
+
+// A block is at most half a page long, so it touches at most two.
+bool BlockStore::is_parked(std::uint32_t chunk, std::uint32_t position) const {
+  const std::size_t begin = std::size_t{position} * chunks_[chunk].block_bytes;
+  return returned_[chunk][begin / page_bytes] ||
+         returned_[chunk][(begin + chunks_[chunk].block_bytes - 1) / page_bytes];
+}
+
+// Takes one page back into use. At least one block lies wholly inside it.
+[[gnu::noinline]] void BlockStore::unpark(std::uint32_t chunk) {
+  std::size_t page = 0;
+  while (!returned_[chunk].test(page)) {
+    ++page;
   }
-  return total;
+  returned_[chunk].reset(page);
+  --upkeep_[chunk].returned_pages;
+  resident_bytes_ += page_bytes;
+  const std::size_t bytes = chunks_[chunk].block_bytes;
+  for (auto position = static_cast<std::uint32_t>(page * page_bytes / bytes);
+       position * bytes < (page + 1) * page_bytes; ++position) {
+    if (is_slot(chunk, position) && !is_parked(chunk, position)) {
+      push_free(chunk, position);
+    }
+  }
+}
+
+std::uint32_t BlockStore::idle_bytes_of(std::uint32_t chunk) const {
+  const Upkeep& upkeep = upkeep_[chunk];
+  return static_cast<std::uint32_t>(upkeep.touched - (upkeep.returned_pages * page_bytes) -
+                                    (std::size_t{upkeep.live} * chunks_[chunk].block_bytes));
+}
+
+void BlockStore::return_chunk(std::uint32_t chunk) {
+  resident_bytes_ -= idle_bytes_of(chunk);
+  upkeep_[chunk].touched = upkeep_[chunk].returned_pages = 0;
+  returned_[chunk].reset();
+  return_memory(chunks_[chunk].base, chunk_bytes);
+}
+
+void BlockStore::return_free_pages(std::uint32_t chunk) {
+  const Chunk& from = chunks_[chunk];
+  Upkeep& upkeep = upkeep_[chunk];
+  if (upkeep.first_free == no_slot) {
+    return;
+  }
+  std::vector<bool> is_free(from.used);
+  for (SlotNumber slot = std::exchange(upkeep.first_free, no_slot); slot != no_slot;) {
+    is_free[slot & position_mask] = true;
+    std::memcpy(&slot, address(slot) + link_offset, sizeof(SlotNumber));
+  }
+  const std::size_t pages = std::size_t{from.used} * from.block_bytes / page_bytes;  // Fresh blocks come behind them.
+  Pages is_needed;
+  for (std::uint32_t position = 0; position < from.used; ++position) {
+    if (!is_free[position] && !is_parked(chunk, position)) {
+      is_needed.set(std::size_t{position} * from.block_bytes / page_bytes);
+      is_needed.set((((std::size_t{position} + 1) * from.block_bytes) - 1) / page_bytes);
+    }
+  }
+  for (std::size_t page = 0; page < pages; ++page) {
+    const std::size_t first = page;
+    for (; page < pages && !is_needed[page] && !returned_[chunk][page]; ++page) {
+      returned_[chunk].set(page);
+      ++upkeep.returned_pages;
+      resident_bytes_ -= page_bytes;
+    }
+    if (page > first) {
+      return_memory(from.base + (first * page_bytes), (page - first) * page_bytes);
+    }
+  }
+  for (std::uint32_t position = from.used; position-- > 0;) {
+    if (is_free[position] && !is_parked(chunk, position)) {
+      push_free(chunk, position);
+    }
+  }
+}
+
+// Memory that is freed and soon used again, as in a queue, is not worth the system calls and page faults.
+void BlockStore::trim() {
+  constexpr std::size_t tolerated_bytes_min = 4U << 20;
+  constexpr std::size_t worthwhile_bytes = chunk_bytes / 16;
+  constexpr std::size_t blocks_a_call = 1U << 14;
+  idle_after_trim_ = std::min(idle_after_trim_, idle_bytes());
+  if (chunks_to_trim_ == 0 && idle_bytes() > idle_after_trim_ + std::max(tolerated_bytes_min, live_bytes_ / 32)) {
+    chunks_to_trim_ = chunks_.size();
+  }
+  for (std::size_t work = 0; chunks_to_trim_ > 0 && work < blocks_a_call; ++work) {
+    const auto chunk = static_cast<std::uint32_t>(--chunks_to_trim_);
+    Upkeep& upkeep = upkeep_[chunk];
+    upkeep.idle_after_trim = std::min(upkeep.idle_after_trim, idle_bytes_of(chunk));
+    if (idle_bytes_of(chunk) >= upkeep.idle_after_trim + worthwhile_bytes) {
+      work += std::max<std::size_t>(chunks_[chunk].used, chunk_bytes / block_bytes_max);
+      if (upkeep.live == 0) {
+        return_chunk(chunk);
+      } else {
+        return_free_pages(chunk);
+      }
+      upkeep.idle_after_trim = idle_bytes_of(chunk);
+    }
+    if (chunks_to_trim_ == 0) {
+      idle_after_trim_ =
+          std::accumulate(upkeep_.begin(), upkeep_.end(), std::size_t{0},
+                          [](std::size_t sum, const Upkeep& each) { return sum + each.idle_after_trim; });
+    }
+  }
 }
 
 }  // namespace quorate::tree

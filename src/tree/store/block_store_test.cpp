@@ -1,11 +1,14 @@
 #include "tree/store/block_store.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <gtest/gtest.h>
+#include <string_view>
 #include <vector>
 
 #include "base/prng.hpp"
+#include "tree/store/memory_advice.hpp"
 
 namespace quorate::tree {
 namespace {
@@ -25,6 +28,73 @@ TEST(block_store, blocks_that_grow_together_leave_their_memory_to_each_other) {
     }
   }
   EXPECT_LT(store.bytes(), store.live_bytes() + store.live_bytes() / 2);
+}
+
+class BlockStoreWithSystem : public ::testing::Test {
+ protected:
+  BlockStoreWithSystem() {
+    set_memory_advice(nullptr, [](void* start, std::size_t bytes) { std::memset(start, 0, bytes); });
+  }
+  ~BlockStoreWithSystem() override { set_memory_advice(nullptr, nullptr); }
+
+  void add(std::size_t bytes) {
+    blocks.push_back(store.allocate(bytes));
+    std::memset(store.address(blocks.back()), mark_of(blocks.back()), store.block_bytes(blocks.back()));
+  }
+  void keep_one_in(std::uint64_t count) {
+    std::erase_if(blocks, [&](SlotNumber block) {
+      const bool goes = !prng.chance(1, count);
+      if (goes) {
+        store.release(block);
+      }
+      return goes;
+    });
+  }
+  static char mark_of(SlotNumber block) { return static_cast<char>(1 + (block % 100)); }
+  bool is_intact() {
+    return std::ranges::all_of(blocks, [this](SlotNumber block) {
+      return std::string_view(store.address(block), store.block_bytes(block)).find_first_not_of(mark_of(block)) ==
+             std::string_view::npos;
+    });
+  }
+
+  BlockStore store;
+  Prng prng{1};
+  std::vector<SlotNumber> blocks;
+};
+
+TEST_F(BlockStoreWithSystem, a_few_survivors_do_not_keep_the_memory_of_a_cleanup) {  // S-206
+  for (int count = 0; count < 40'000; ++count) {
+    add(1080);
+  }
+  const std::size_t full = store.bytes();
+  keep_one_in(50);
+  for (int count = 0; count < 40'000; ++count) {
+    add(980);
+  }
+  EXPECT_LT(store.bytes(), full + (full / 10));
+  EXPECT_TRUE(is_intact());
+  keep_one_in(1'000'000);
+  for (int call = 0; call < 10; ++call) {
+    store.trim();
+  }
+  EXPECT_LT(store.bytes(), full / 10);
+}
+
+TEST_F(BlockStoreWithSystem, returned_pages_hold_no_live_block_and_are_used_again) {
+  for (int round = 0; round < 30; ++round) {
+    const std::size_t bytes = std::array<std::size_t, 4>{64, 200, 1080, 2048}.at(prng.below(4));
+    for (std::size_t total = 0; total < (8U << 20); total += bytes) {
+      add(bytes);
+    }
+    keep_one_in(2 + prng.below(100));
+    for (std::uint64_t calls = prng.below(4); calls > 0; --calls) {
+      store.trim();
+    }
+    ASSERT_TRUE(is_intact()) << round;
+    ASSERT_GE(store.bytes(), store.live_bytes());
+  }
+  EXPECT_LT(store.chunk_count(), 30U);
 }
 
 TEST(block_store, keeps_apart_what_lives_whatever_is_released_in_between) {

@@ -11,10 +11,12 @@ namespace quorate::tree {
 // of at least 2 MiB. A small tree has none, so huge pages never make an idle server big.
 using MemoryAdvice = void (*)(void* start, std::size_t bytes);
 
-// For the whole process, before the first tree is made. Null, the default: nobody is told.
-void set_memory_advice(MemoryAdvice advice);
+// For the whole process, before the first tree is made. Null, the default: nobody is told. `unneeded` is told of whole
+// pages of 4 KiB inside one chunk of a BlockStore, which it may replace with zeros.
+void set_memory_advice(MemoryAdvice advice, MemoryAdvice unneeded);
 
 // This room's side.
 void advise_memory(void* start, std::size_t bytes);
+void return_memory(void* start, std::size_t bytes);
 
 }  // namespace quorate::tree

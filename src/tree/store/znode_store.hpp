@@ -112,6 +112,11 @@ class ZnodeStore {
 
   [[nodiscard]] std::size_t bytes() const;
   [[nodiscard]] std::size_t live_bytes() const;  // Without what was released and waits for its reuse.
+  [[nodiscard]] std::size_t idle_bytes() const { return blocks_.idle_bytes() + outside_.idle_bytes(); }
+  void trim() {
+    blocks_.trim();
+    outside_.trim();
+  }
 
  private:
   static constexpr unsigned data_length_bits = 28;
