@@ -9,6 +9,7 @@
 #include "formats/entry/batch.hpp"
 #include "formats/entry/configuration.hpp"
 #include "raft/common/types.hpp"
+#include "storage/old_sectors.hpp"
 
 namespace quorate::storage {
 
@@ -37,8 +38,6 @@ void look_into(const Blob& payload, Evidence& evidence) {
     }
   }
 }
-
-constexpr std::size_t sector_bytes = 512;  // The unit that a disk writes as a whole or not at all.
 
 bool is_blank(ByteView bytes) {
   return bytes.find_first_not_of('\0') == ByteView::npos;
@@ -70,8 +69,9 @@ std::pair<std::size_t, std::size_t> first_bad_batch(const Blob& record) {
 }  // namespace
 
 Remains examine(SegmentReader& segment, std::uint64_t offset, std::uint64_t generation) {
+  const std::string written = segment.written(offset, 2 * formats::log_block_bytes);
   const ByteView blocks = segment.view(offset, 2 * formats::log_block_bytes).substr(0, 2 * formats::log_block_bytes);
-  if (is_nearly_blank(blocks.substr(0, sector_bytes))) {
+  if (is_nearly_blank(ByteView(written).substr(0, sector_bytes))) {
     return Remains::nothing;
   }
   const auto claim = formats::peek_record(blocks, generation);
@@ -82,7 +82,8 @@ Remains examine(SegmentReader& segment, std::uint64_t offset, std::uint64_t gene
   // One that verifies was written for another place, and may have overwritten entries.
   const std::uint64_t written_as = formats::peek_generation(blocks);
   const bool is_own = written_as == generation || formats::peek_record(blocks, written_as).has_value();
-  if (is_own && is_nearly_blank(blocks.substr(empty_record_bytes)) && !formats::decode_record(blocks, written_as)) {
+  if (is_own && is_nearly_blank(ByteView(written).substr(empty_record_bytes)) &&
+      !formats::decode_record(blocks, written_as)) {
     return Remains::empty_record;
   }
   if (!claim || claim->position != offset || claim->payload_bytes > formats::record_payload_bytes_max) {
@@ -95,8 +96,9 @@ Remains examine(SegmentReader& segment, std::uint64_t offset, std::uint64_t gene
     return Remains::damage;  // A block of it is unreadable, and its blank sectors may be a client's zeros.
   }
   const auto [from, to] = first_bad_batch(Blob::copy(whole.substr(0, bytes)));
+  const std::string sectors = segment.written(offset, formats::record_bytes(claim->payload_bytes));
   for (std::size_t sector = from / sector_bytes * sector_bytes; sector < to && from < to; sector += sector_bytes) {
-    if (is_blank(whole.substr(sector, sector_bytes))) {
+    if (is_blank(ByteView(sectors).substr(sector, sector_bytes))) {
       return Remains::torn_write;
     }
   }

@@ -24,7 +24,8 @@ struct Evidence {
 // position under the checksum, so looking at every border finds whatever a search byte by byte would.
 Evidence search(SegmentReader& segment, std::uint64_t from, std::uint64_t generation);
 
-// What stands where no valid record does, in a segment that was filled with zeros before it was used.
+// What stands where no valid record does. A sector is unwritten if it is blank, or as it was when its segment was
+// recycled.
 enum class Remains : std::uint8_t {
   nothing,       // The first sector is unwritten.
   empty_record,  // A damaged record that held no entries.

@@ -266,13 +266,11 @@ Result<void> Wal::Flush::Job::housekeep() {
   return done;
 }
 
-// A recycled segment is filled with zeros again, so that a start can tell a sector that was never written from a
-// damaged one.
 Result<void> Wal::Flush::Job::recycle() {
   std::vector<Spare> emptied;
   Result<void> done = let_go(emptied);
   for (Spare& each : emptied) {
-    done = done ? clear_spare(*directory, each) : done;
+    done = done ? recycle_spare(*directory, each) : done;
     if (done) {
       made.push_back(std::move(each));
     } else {

@@ -8,6 +8,7 @@
 #include "base/ensure.hpp"
 #include "base/text.hpp"
 #include "storage/disk_error.hpp"
+#include "storage/old_sectors.hpp"
 
 namespace quorate::storage {
 namespace {
@@ -153,13 +154,27 @@ Result<void> clear_spare(DataDirectory& directory, const Spare& spare) {
   }
   std::string beginning(std::min<std::uint64_t>(spare.bytes, zeros_unsynced_max), '\0');
   const bool is_blank = (*file)->read(0, beginning) && beginning.find_first_not_of('\0') == std::string::npos;
-  Result<void> done;
+  // Without its table, an interrupted attempt does not pass for a recycled spare.
+  Result<void> done = (*file)->size().value_or(0) > spare.bytes ? (*file)->truncate(spare.bytes) : Result<void>{};
   if (!is_blank) {
-    done = write_zeros(**file, beginning.size(), spare.bytes - beginning.size());
+    done = done ? write_zeros(**file, beginning.size(), spare.bytes - beginning.size()) : done;
     done = done ? write_zeros(**file, 0, beginning.size()) : done;
   }
   (*file)->forget_contents();
   return done;
+}
+
+Result<void> recycle_spare(DataDirectory& directory, const Spare& spare) {
+  auto file = directory.disk().open(spare.path, Disk::Open::existing);
+  const Result<bool> is_recorded = file ? record_old_sectors(**file, spare.bytes) : false;
+  if (!is_recorded) {
+    return std::unexpected(is_recorded.error());
+  }
+  if (!*is_recorded) {
+    return clear_spare(directory, spare);
+  }
+  (*file)->forget_contents();
+  return {};
 }
 
 void SegmentWriter::lay(std::string& buffer, ByteView payload, std::optional<raft::LogId> follows) {

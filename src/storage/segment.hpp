@@ -61,6 +61,9 @@ Result<void> lengthen(DataDirectory& directory, const Spare& spare, std::uint64_
 // Overwrites a spare with zeros, durably, unless it is blank. Its beginning tells, because that is cleared last. After
 // an error it must not become a segment, because its old records would look like damage after a crash.
 Result<void> clear_spare(DataDirectory& directory, const Spare& spare);
+// The same, but it keeps the old contents if it can record them as such (old_sectors.hpp). The file must then keep its
+// length until it is a segment.
+Result<void> recycle_spare(DataDirectory& directory, const Spare& spare);
 
 // The open end of the log: where the next record goes and what it must say.
 struct SegmentWriter {

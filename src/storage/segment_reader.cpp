@@ -5,6 +5,7 @@
 #include <span>
 
 #include "storage/disk_error.hpp"
+#include "storage/old_sectors.hpp"
 
 namespace quorate::storage {
 
@@ -17,7 +18,7 @@ Result<SegmentReader> SegmentReader::open(Disk& disk, std::string path, std::siz
   if (!bytes) {
     return std::unexpected(bytes.error());
   }
-  return SegmentReader{std::move(path), std::move(*file), *bytes, chunk_bytes, is_uncached};
+  return SegmentReader{std::move(path), std::move(*file), bytes_before_table(*bytes), chunk_bytes, is_uncached};
 }
 
 ByteView SegmentReader::view(std::uint64_t offset, std::size_t bytes) {
@@ -31,6 +32,14 @@ ByteView SegmentReader::view(std::uint64_t offset, std::size_t bytes) {
     read_on(std::min(std::max(needed, offset + chunk_bytes_), bytes_));
   }
   return ByteView{buffer_}.substr(offset - buffer_start_);
+}
+
+std::string SegmentReader::written(std::uint64_t offset, std::size_t bytes) {
+  std::string contents(view(offset, bytes).substr(0, bytes));
+  if (const Result<void> blanked = blank_old_sectors(*file_, offset, contents); !blanked) {
+    access_ = blanked;
+  }
+  return contents;
 }
 
 // Behind what the buffer holds, up to `end`.

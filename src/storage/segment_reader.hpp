@@ -28,12 +28,14 @@ class SegmentReader {
   // What stands at `offset`, `bytes` of it at least; fewer at the end of the file. Valid until the next call.
   // A block that the disk does not give back is damage like any other (F-304), and reads as bytes of 0xFF.
   ByteView view(std::uint64_t offset, std::size_t bytes);
+  // A copy of exactly that part, in which the sectors that a recycled segment has kept from its last use are zeros.
+  std::string written(std::uint64_t offset, std::size_t bytes);
   // The record at `offset`; nullopt: none that checks under `generation` and knows its place. Valid until the next
   // call.
   std::optional<formats::DecodedRecord> record(std::uint64_t offset, std::uint64_t generation);
 
   [[nodiscard]] const std::string& path() const { return path_; }
-  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }  // Of the file, when it was opened.
+  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }  // Without a table of old sectors.
   // The error of the first block that could not be read; empty if there was none.
   [[nodiscard]] const std::string& read_error() const { return read_error_; }
   // An error if the environment has refused a read. Nothing may then be concluded from what was read.

@@ -52,6 +52,12 @@ class SnapshotReader {
   };
   // An empty wave: all was read and everything agrees with the footer.
   Result<Wave> next_wave();
+  // Goes back to the first wave.
+  Result<void> rewind() {
+    blocks_ = 0;
+    return read_header();
+  }
+  [[nodiscard]] std::uint64_t offset() const { return offset_; }  // All blocks before it have verified.
   // What the items' consumer counted must agree as well.
   [[nodiscard]] std::uint64_t items() const { return footer_.items; }
 
@@ -237,17 +243,11 @@ Result<void> deliver(const OpenWave& wave, const SnapshotFile& file, const forma
   return {};
 }
 
-Result<formats::SnapshotHeader> load_opened(Result<SnapshotReader> reader, const SnapshotFile& file,
-                                            const formats::SnapshotSink& sink, const Executor& executor) {
-  if (!reader) {
-    return std::unexpected(reader.error());
-  }
-  if (sink.reset) {
-    sink.reset();
-  }
+Result<void> deliver_all(SnapshotReader& reader, const SnapshotFile& file, const formats::SnapshotSink& sink,
+                         const Executor& executor) {
   std::uint64_t items = 0;
   OpenWave open;
-  Result<SnapshotReader::Wave> coming = reader->next_wave();
+  Result<SnapshotReader::Wave> coming = reader.next_wave();
   while (coming && !(coming->blocks.empty() && open.blocks.empty())) {
     // At the same time one wave is delivered, by one task, the next one is decompressed and the one after it is read.
     const SnapshotReader::Wave wave = std::move(*coming);
@@ -255,8 +255,8 @@ Result<formats::SnapshotHeader> load_opened(Result<SnapshotReader> reader, const
     Result<void> delivered;
     std::vector<std::function<void()>> tasks;
     tasks.reserve(wave.blocks.size() + 2);
-    tasks.emplace_back([&] { delivered = deliver(open, file, reader->format(), sink, items); });
-    tasks.emplace_back([&] { coming = reader->next_wave(); });
+    tasks.emplace_back([&] { delivered = deliver(open, file, reader.format(), sink, items); });
+    tasks.emplace_back([&] { coming = reader.next_wave(); });
     for (std::size_t i = 0; i < wave.blocks.size(); ++i) {
       tasks.emplace_back([&opening, &wave, i] { opening.blocks[i] = formats::open_block(wave.blocks[i]); });
     }
@@ -269,7 +269,7 @@ Result<formats::SnapshotHeader> load_opened(Result<SnapshotReader> reader, const
   if (!coming) {
     return std::unexpected(coming.error());
   }
-  if (items != reader->items()) {
+  if (items != reader.items()) {
     return damaged(file, 0, Error{ErrorCode::corrupt, "the number of items differs from the count in the footer"});
   }
   if (sink.finish) {
@@ -277,7 +277,23 @@ Result<formats::SnapshotHeader> load_opened(Result<SnapshotReader> reader, const
       return failure(ErrorCode::corrupt, fmt::format("{}: {}", file.path, finished.error().message));
     }
   }
-  return reader->header();
+  return {};
+}
+
+Result<formats::SnapshotHeader> load_opened(Result<SnapshotReader> reader, const SnapshotFile& file,
+                                            const formats::SnapshotSink& sink, const Executor& executor) {
+  if (!reader) {
+    return std::unexpected(reader.error());
+  }
+  if (sink.reset) {
+    sink.reset();
+  }
+  Result<void> done = deliver_all(*reader, file, sink, executor);
+  while (done && sink.repeats && sink.repeats()) {
+    done = reader->rewind();
+    done = done ? deliver_all(*reader, file, sink, executor) : done;
+  }
+  return done ? Result<formats::SnapshotHeader>(reader->header()) : std::unexpected(done.error());
 }
 
 Result<std::vector<SnapshotFile>> list_files(DataDirectory& directory, const std::string& folder,
@@ -414,14 +430,14 @@ Result<formats::SnapshotHeader> verify_snapshot(DataDirectory& directory, const 
   }
 }
 
-Result<SnapshotScan> scan_snapshot(DataDirectory& directory, const SnapshotFile& file) {
-  auto opened = SnapshotReader::open(directory, file, true);
+Result<SnapshotScan> scan_snapshot(DataDirectory& directory, const SnapshotFile& file, bool is_uncached) {
+  auto opened = SnapshotReader::open(directory, file, is_uncached);
   if (!opened) {
     return std::unexpected(opened.error());
   }
   return SnapshotScan([reader = std::move(*opened)]() mutable -> Result<std::uint64_t> {
     const Result<SnapshotReader::Wave> wave = reader.next_wave();
-    return wave ? Result<std::uint64_t>(wave->bytes.size()) : std::unexpected(wave.error());
+    return wave ? Result<std::uint64_t>(reader.offset() - wave->offset) : std::unexpected(wave.error());
   });
 }
 

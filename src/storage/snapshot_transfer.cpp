@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "storage/disk_error.hpp"
 
 namespace quorate::storage {
 namespace {
@@ -19,20 +20,23 @@ bool is_same(const raft::SnapshotId& a, const raft::SnapshotId& b) {
 
 }  // namespace
 
-Result<SnapshotSender::Open*> SnapshotSender::open_newest() {
+Result<SnapshotSender::Open*> SnapshotSender::open_newest(Index below) {
   const auto files = list_snapshots(*directory_);
   if (!files) {
     return std::unexpected(files.error());
   }
   for (const SnapshotFile& file : *files) {
+    if (file.index >= below || damaged_.contains(file.index)) {
+      continue;
+    }
     const auto known = std::ranges::find(open_, file.index, [](const Open& open) { return open.id.point.index; });
     if (known != open_.end()) {
       std::rotate(known, known + 1, open_.end());
       return &open_.back();
     }
-    // Every byte is checked once: a follower could do nothing with a damaged file but refuse it, again and again.
-    const auto header = verify_snapshot(*directory_, file);
-    if (!header) {
+    const auto header = read_snapshot_header(*directory_, file);
+    Result<SnapshotScan> scan = scan_snapshot(*directory_, file, false);
+    if (!header || !scan) {
       continue;
     }
     auto handle = directory_->disk().open(file.path, Disk::Open::existing);
@@ -49,13 +53,14 @@ Result<SnapshotSender::Open*> SnapshotSender::open_newest() {
     open_.push_back(
         Open{.id = {.sender_term = Term{}, .point = header->point, .configuration = header->configuration_entry},
              .bytes = *bytes,
-             .file = std::move(*handle)});
+             .file = std::move(*handle),
+             .scan = std::move(*scan)});
     return &open_.back();
   }
   return nullptr;
 }
 
-Result<SnapshotSender::Open*> SnapshotSender::find(const raft::SnapshotRead& wanted) {
+Result<SnapshotSender::Open*> SnapshotSender::find(const raft::SnapshotRead& wanted, Index below) {
   if (wanted.id) {
     const auto found = std::ranges::find_if(open_, [&](const Open& open) { return is_same(open.id, *wanted.id); });
     if (found != open_.end() && wanted.offset < found->bytes) {
@@ -63,23 +68,53 @@ Result<SnapshotSender::Open*> SnapshotSender::find(const raft::SnapshotRead& wan
       return &open_.back();
     }
   }
-  return open_newest();
+  return open_newest(below);
 }
 
 Result<std::optional<raft::SnapshotChunk>> SnapshotSender::read(const raft::SnapshotRead& wanted,
                                                                 std::size_t bytes_max) {
   ensure(bytes_max > 0, "a part has bytes");
-  const auto found = find(wanted);
-  if (!found) {
-    return std::unexpected(found.error());
+  bool has_retried = false;
+  for (Index below{UINT64_MAX};;) {
+    const auto found = find(wanted, below);
+    if (!found) {
+      return std::unexpected(found.error());
+    }
+    if (*found == nullptr) {
+      return std::optional<raft::SnapshotChunk>{};
+    }
+    Open& open = **found;
+    const bool goes_on = wanted.id && is_same(open.id, *wanted.id) && wanted.offset < open.bytes;
+    const std::uint64_t offset = goes_on ? wanted.offset : 0;
+    const Result<void> verified = verify_up_to(open, offset + std::min<std::uint64_t>(bytes_max, open.bytes));
+    if (verified) {
+      return read_part(open, offset, bytes_max);
+    }
+    if (is_damage(verified.error())) {
+      damaged_.insert(open.id.point.index);
+    }
+    // A newer file may have appeared since the transfer began.
+    below = goes_on && !std::exchange(has_retried, true) ? below : open.id.point.index;
+    open_.pop_back();
   }
-  if (*found == nullptr) {
-    return std::optional<raft::SnapshotChunk>{};
+}
+
+Result<void> SnapshotSender::verify_up_to(Open& open, std::uint64_t end) {
+  while (open.scan && open.verified < end) {
+    const Result<std::uint64_t> more = open.scan();
+    if (!more) {
+      return std::unexpected(more.error());
+    }
+    open.verified += *more;
+    if (*more == 0) {
+      open.scan = nullptr;
+    }
   }
-  const Open& open = **found;
-  const bool goes_on = wanted.id && is_same(open.id, *wanted.id) && wanted.offset < open.bytes;
-  raft::SnapshotChunk chunk{
-      .term = {}, .id = open.id, .offset = goes_on ? wanted.offset : 0, .total = open.bytes, .bytes = {}};
+  return {};
+}
+
+Result<raft::SnapshotChunk> SnapshotSender::read_part(const Open& open, std::uint64_t offset, std::size_t bytes_max) {
+  raft::SnapshotChunk chunk{.term = {}, .id = open.id, .offset = offset, .total = open.bytes, .bytes = {}};
   std::string bytes(static_cast<std::size_t>(std::min<std::uint64_t>(bytes_max, open.bytes - chunk.offset)), '\0');
   const auto got = open.file->read(chunk.offset, bytes);
   if (!got) {
@@ -90,7 +125,7 @@ Result<std::optional<raft::SnapshotChunk>> SnapshotSender::read(const raft::Snap
                                                    raw(open.id.point.index)));
   }
   chunk.bytes = Blob::adopt(std::move(bytes));
-  return std::optional{std::move(chunk)};
+  return chunk;
 }
 
 void SnapshotReceiver::discard() {

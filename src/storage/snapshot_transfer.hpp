@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,29 +21,40 @@ namespace quorate::storage {
 
 // Reads parts of snapshots. The files it is asked about stay open, so that a purge takes their names and not what a
 // transfer still needs; those of the two newest transfers, as many as a leader has under way.
+//
+// No byte is sent before it has verified, because a follower could only refuse a damaged file again and again. The file
+// is verified as it is sent, so that the first part does not wait for the last one.
 class SnapshotSender {
  public:
   // Keeps a reference to `directory`.
   explicit SnapshotSender(DataDirectory& directory) : directory_(&directory) {}
 
   // The part that was asked for, `bytes_max` long at most. Of another snapshot from its beginning on if the one under
-  // way is not known here any more. nullopt: there is none that checks. Term and sender's term are the core's to fill
-  // in. Errors: io, corrupt (what was whole when it was opened is so no more).
+  // way is not known here any more, or turns out to be damaged. nullopt: there is none that checks. Term and sender's
+  // term are the core's to fill in. Errors: io, corrupt (what was whole when it was opened is so no more).
   Result<std::optional<raft::SnapshotChunk>> read(const raft::SnapshotRead& wanted, std::size_t bytes_max);
   // Leadership is over: the files are closed.
-  void close() { open_.clear(); }
+  void close() {
+    open_.clear();
+    damaged_.clear();
+  }
 
  private:
   struct Open {
     raft::SnapshotId id;
     std::uint64_t bytes = 0;
     std::unique_ptr<File> file;
+    SnapshotScan scan;  // Empty once the whole file has verified.
+    std::uint64_t verified = 0;
   };
-  Result<Open*> find(const raft::SnapshotRead& wanted);
-  Result<Open*> open_newest();
+  Result<Open*> find(const raft::SnapshotRead& wanted, Index below);
+  Result<Open*> open_newest(Index below);
+  static Result<void> verify_up_to(Open& open, std::uint64_t end);
+  static Result<raft::SnapshotChunk> read_part(const Open& open, std::uint64_t offset, std::size_t bytes_max);
 
   DataDirectory* directory_;
   std::vector<Open> open_;  // The one used last at the end.
+  std::set<Index> damaged_;
 };
 
 // Puts the parts of one snapshot at a time together, in a file that is no snapshot yet: a start removes it. Memory is

@@ -57,10 +57,10 @@ Result<SnapshotBeginning> read_snapshot_beginning(DataDirectory& directory, cons
 // The same checks without decompression: that all bytes are what was written.
 Result<formats::SnapshotHeader> verify_snapshot(DataDirectory& directory, const SnapshotFile& file);
 
-// The checks of verify_snapshot() in steps of a few MiB, reading past the page cache. Each call returns how many bytes
-// it has read, and 0 once the whole file has verified.
+// The checks of verify_snapshot() in steps of a few MiB. Each call returns how many more bytes have verified, and 0
+// once the whole file has. `is_uncached`: it reads past the page cache.
 using SnapshotScan = std::move_only_function<Result<std::uint64_t>()>;
-[[nodiscard]] Result<SnapshotScan> scan_snapshot(DataDirectory& directory, const SnapshotFile& file);
+[[nodiscard]] Result<SnapshotScan> scan_snapshot(DataDirectory& directory, const SnapshotFile& file, bool is_uncached);
 
 // Takes items on the loop, compresses and writes blocks wherever the shell runs the jobs. Over 8 MiB is_full() asks the
 // loop to let the jobs catch up (design chapter 7); over 64 MiB, is_overfull(), it has to wait for them.

@@ -363,8 +363,11 @@ std::optional<Wal::Flush> Wal::take_spare_job() {
   job->kind = Flush::Job::Kind::housekeeping;
   job->directory = state.directory;
   job->segment_bytes = state.config.segment_bytes;
-  job->recycle_max =
-      state.config.recycled_segments_max - std::min(state.config.recycled_segments_max, state.spares.size());
+  // What stays is one interval between snapshots. The next interval is at most twice as long, and rarely so.
+  const std::size_t staying = state.voided.size() + state.closed.size() + 1 - job->released.size();
+  const std::size_t spares_max =
+      std::max(state.config.recycled_segments_max, state.config.spares_follow_log ? staying * 3 / 2 : 0);
+  job->recycle_max = spares_max - std::min(spares_max, state.spares.size());
   job->name_counter = state.counter + 1;
   state.counter += job->released.size();
   state.housekeeping = true;

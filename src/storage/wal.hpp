@@ -1,6 +1,6 @@
 #pragma once
 
-// The write-ahead log: segments that are filled with zeros before each use (design chapter 8,
+// The write-ahead log: segments that are allocated before their use, and recycled (design chapter 8,
 // docs/internals/formats/log.md and data-directory.md).
 //
 // A flush is a value: stage() and take_flush() belong to the loop, Flush::run() does the I/O on whatever thread the
@@ -32,6 +32,9 @@ struct WalConfig {
   bool force_sync = true;                   // forceSync=no: nothing is durable, and the log says so loudly.
   // Segments start at 4 MiB and double each time up to segment_bytes, so that a log with few writes takes little space.
   bool segments_grow = false;
+  // More spares are kept while the log is long, so that all of what a snapshot releases is used again. A new segment
+  // has to be filled with zeros, which doubles the bytes written for it.
+  bool spares_follow_log = false;
 };
 
 // Of one part that is read back: commands and entry headers, and entries. One entry is always read.
@@ -172,7 +175,8 @@ class Wal {
   // after it begins: release() takes it from there on.
   Index condemn(std::uint64_t sequence);
 
-  [[nodiscard]] std::uint64_t bytes_since(Index index) const;  // Log volume after the snapshot (snapSizeLimitInKb).
+  // About how many bytes on disk the log after `index` has, with the padding of its records.
+  [[nodiscard]] std::uint64_t bytes_since(Index index) const;
   // So much log has followed the newest snapshot, at `newest`, that there may soon be no room for the next one beside
   // it: that is due now, and lets the log go before the disk is full.
   [[nodiscard]] bool crowds_snapshot(Index newest) const;

@@ -8,6 +8,7 @@
 #include "formats/disk/log_format.hpp"
 #include "formats/entry/batch.hpp"
 #include "storage/install.hpp"
+#include "storage/old_sectors.hpp"
 #include "storage/wal_state.hpp"
 
 namespace quorate::storage {
@@ -19,7 +20,7 @@ constexpr std::uint64_t start_room_bytes = 4 * formats::log_block_bytes;
 
 }  // namespace
 
-// Spares that an earlier start left are as good as new once they are blank. Those of another
+// Spares that an earlier start left are as good as new once their old sectors are known. Those of another
 // size may be all that a start on a full disk has.
 Result<void> Wal::State::adopt_spares() {
   Disk& disk = directory->disk();
@@ -50,14 +51,17 @@ Result<void> Wal::State::adopt_spares() {
     if (!bytes) {
       return std::unexpected(bytes.error());
     }
-    if (auto cleared = clear_spare(*directory, Spare{path, *bytes}); !cleared) {
+    // A start may shorten or lengthen the reserve, which a table of old sectors would not survive.
+    const Spare found{path, bytes_before_table(*bytes)};
+    if (auto cleared = name == reserve_name ? clear_spare(*directory, found) : recycle_spare(*directory, found);
+        !cleared) {
       if (cleared.error().code != ErrorCode::no_space || !drop()) {
         return cleared;
       }
     } else if (name == reserve_name) {
-      reserve = Spare{path, *bytes};
+      reserve = found;
     } else {
-      spares.push_back(Spare{path, *bytes});
+      spares.push_back(found);
     }
   }
   return {};

@@ -23,7 +23,6 @@ constexpr std::uint32_t block_mark = 0x4B4C4251;  // "QBLK". Its layout goes wit
 constexpr std::size_t block_checked_from = 8;     // Behind the checksum itself.
 constexpr std::uint32_t codec_stored = 0;
 constexpr std::uint32_t codec_zstd = 1;
-constexpr int compression_level = -1;  // Twice as fast as 1, and as short where values do not compress.
 
 constexpr std::uint64_t footer_mark = 0x00444E45524F5551;  // "QUOREND", a zero.
 
@@ -197,7 +196,7 @@ Result<std::pair<SnapshotHeader, std::size_t>> decode_snapshot_header(ByteView b
   return std::pair(std::move(header), header_fixed_bytes + length);
 }
 
-void encode_block(std::string& out, ByteView items) {
+void encode_block(std::string& out, ByteView items, int compression_level) {
   ensure(items.size() <= snapshot_block_raw_bytes_max, "a block is closed before it outgrows what readers take");
   const std::size_t start = out.size();
   const std::size_t data_at = start + snapshot_block_header_bytes;

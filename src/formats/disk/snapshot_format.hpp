@@ -57,7 +57,8 @@ inline constexpr std::size_t snapshot_block_raw_bytes_max = (1U << 20) + snapsho
 inline constexpr std::size_t snapshot_block_header_bytes = 24;
 static_assert(snapshot_block_bytes < (1U << 20));
 
-void encode_block(std::string& out, ByteView items);
+// The default level of zstd is twice as fast as 1, and as short where values do not compress.
+void encode_block(std::string& out, ByteView items, int compression_level = -1);
 struct BlockFrame {
   ByteView compressed;
   std::size_t raw_bytes = 0;

@@ -3,8 +3,10 @@
 // What the replicated log needs to know about an application's bytes, without running the application. Storage and the
 // node use it to keep everything out that could not be applied or loaded.
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <utility>
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
@@ -52,7 +54,18 @@ struct SnapshotSink {
   std::function<Result<std::uint64_t>(ByteView block)> block = nullptr;
   // After the last block. An error makes the file a damaged one, and the older one is tried.
   std::function<Result<void>()> finish = nullptr;
+  // After finish(): whether the sink needs all blocks, and then finish(), once more.
+  std::function<bool()> repeats = nullptr;
 };
+
+// Returns a sink that also tells `on_block` the size of each block. `sink` must take blocks.
+[[nodiscard]] inline SnapshotSink observed(SnapshotSink sink, std::function<void(std::size_t)> on_block) {
+  sink.block = [take = std::move(sink.block), on_block = std::move(on_block)](ByteView block) {
+    on_block(block.size());
+    return take(block);
+  };
+  return sink;
+}
 
 // Takes the items of a snapshot that is being written, one in each call.
 using ItemWriter = std::function<void(ByteView item)>;

@@ -8,6 +8,7 @@
 
 #include "formats/disk/log_format.hpp"
 #include "formats/entry/batch.hpp"
+#include "sim/damage/file_damage.hpp"
 #include "storage/segment.hpp"
 #include "storage/snapshots.hpp"
 
@@ -46,22 +47,23 @@ void add_records(ByteView segment, std::uint64_t sequence, Copies& copies) {
   }
 }
 
-// Whether the marked segment is whole, and only valid records and blank blocks follow the mark.
+// Whether the marked segment is whole, and only valid records and unwritten blocks follow the mark.
 bool shows_end(Disk& disk, const std::string& folder, std::uint64_t sequence, const storage::LogMark& mark) {
   const std::string path = folder + "/" + storage::segment_name(sequence);
   const std::string bytes = read_around_bad_sectors(disk, path);
-  const ByteView segment = bytes;
+  const std::string written = without_old_sectors(bytes);
+  const ByteView segment = ByteView(bytes).substr(0, written.size());
   const auto header = formats::decode_segment_header(segment.substr(0, formats::log_block_bytes));
   std::size_t at = storage::offset_of(mark.end);
   if (!header || header->generation != mark.generation || segment.size() < header->file_bytes ||
-      segment.find_first_not_of('\0', at - formats::log_block_bytes) >= at) {
+      written.find_first_not_of('\0', at - formats::log_block_bytes) >= at) {
     return false;
   }
   for (auto record = formats::decode_record(segment.substr(at), mark.generation);
        record && record->header.position == at; record = formats::decode_record(segment.substr(at), mark.generation)) {
     at += record->bytes;
   }
-  return segment.find_first_not_of('\0', at) == ByteView::npos;
+  return written.find_first_not_of('\0', at) == ByteView::npos;
 }
 
 }  // namespace

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <span>
 #include <vector>
+
+#include "storage/old_sectors.hpp"
 
 namespace quorate::sim {
 
@@ -11,7 +14,8 @@ namespace {
 constexpr std::uint64_t damaged_block_bytes = 4096;
 
 // Most of a segment is still empty.
-std::uint64_t written_bytes(const std::string& contents) {
+std::uint64_t written_bytes(const Disk& disk, const std::string& path) {
+  const std::string contents = path.ends_with(".log") ? without_old_sectors(disk.contents(path)) : disk.contents(path);
   return std::max<std::uint64_t>(contents.find_last_not_of('\0') + 1, 1);
 }
 
@@ -71,12 +75,19 @@ std::string age_block(Disk& disk, const std::string& path, const Disk* earlier, 
 std::string misplace_block(Disk& disk, const std::string& path, std::uint64_t offset, const std::string& source,
                            Prng& prng) {
   const std::string from = disk.contents(source);
-  const std::uint64_t at = prng.below(written_bytes(from)) / damaged_block_bytes * damaged_block_bytes;
+  const std::uint64_t at = prng.below(written_bytes(disk, source)) / damaged_block_bytes * damaged_block_bytes;
   return replace_bytes(disk, path, offset, ByteView(from).substr(at, damaged_block_bytes),
                        fmt::format("those of {} at {}", source, at));
 }
 
 }  // namespace
+
+std::string without_old_sectors(std::string file) {
+  const std::size_t bytes = storage::bytes_before_table(file.size());
+  storage::blank_old_sectors(ByteView(file).substr(bytes), std::span(file).first(bytes));
+  file.resize(bytes);
+  return file;
+}
 
 DamageDone damage_file(Disk& disk, const Disk* earlier, Damage how, Prng& prng) {
   const std::vector<std::string> files = list_written_files(disk);
@@ -84,7 +95,7 @@ DamageDone damage_file(Disk& disk, const Disk* earlier, Damage how, Prng& prng) 
     return {};
   }
   const std::string& path = prng.chance(1, 2) ? files.back() : files[prng.below(files.size())];
-  const std::uint64_t written = written_bytes(disk.contents(path));
+  const std::uint64_t written = written_bytes(disk, path);
   const std::uint64_t offset = draw_offset(written, prng);
   const std::uint64_t sector = offset / Disk::sector_bytes * Disk::sector_bytes;
   const std::uint64_t block = offset / damaged_block_bytes * damaged_block_bytes;

@@ -27,6 +27,9 @@ inline constexpr std::uint64_t damage_kinds = 8;
   return how <= Damage::zeros;
 }
 
+// Returns a segment as it would be if it had been filled with zeros when it was recycled.
+[[nodiscard]] std::string without_old_sectors(std::string file);
+
 struct DamageDone {
   std::string path;
   std::string words;          // Empty: there was nothing to damage.

@@ -144,6 +144,36 @@ TEST(StorageDamage, whatever_sectors_of_the_last_write_arrive_nothing_before_it_
   }
 }
 
+TEST(StorageDamage, a_recycled_segment_is_not_zeroed_and_still_tells_a_torn_write_from_damage) {
+  Disk before;
+  Promises promises;
+  Life life{before, promises, small_segments};
+  ASSERT_TRUE(life.start());
+  std::string path;
+  for (std::size_t round = 0; round < 100 && (path.empty() || before.contents(path).size() % 2 == 0); ++round) {
+    ASSERT_TRUE(life.snapshot() || round == 0);
+    ASSERT_TRUE(life.purge() && life.keep_house() && life.append(1, 7000 + round));
+    path = "data/log/" + storage::segment_name(life.wal().extent().last);
+  }
+  const std::uint64_t end = life.wal().extent().end;
+  ASSERT_NE(before.contents(path).substr(end, 512), std::string(512, '\0')) << "an old record follows the log";
+  life.stage(1, 3900);
+  before.crash_at(2, false);
+  ASSERT_FALSE(life.flush());
+  for (std::uint32_t arrived = 0; arrived < 256; ++arrived) {
+    Disk disk = before;
+    std::uint32_t rest = arrived;
+    disk.lose_power([&] { return std::exchange(rest, rest / 2) % 2 == 1 ? Disk::Fate::kept : Disk::Fate::lost; });
+    const auto recovery = look(disk);
+    ASSERT_TRUE(recovery.may_start()) << "sectors " << arrived << ": " << all_of(recovery);
+    ASSERT_GE(last_of(recovery), promises.last());
+  }
+  Disk flipped = before;
+  flipped.lose_power([] { return Disk::Fate::kept; });
+  flipped.corrupt(path, end + 2000, 0x10);
+  EXPECT_FALSE(look(flipped).may_start());
+}
+
 TEST(StorageDamage, a_flipped_bit_in_what_was_synced_is_never_cut_in_silence) {  // F-304, I-107, K-88
   const Sample sample{true};
   std::size_t stopped = 0;

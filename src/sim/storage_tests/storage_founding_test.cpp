@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "host/startup/cluster_record.hpp"
 #include "sim/kernel/disk.hpp"
 #include "storage/data_directory.hpp"
 #include "storage/founding_file.hpp"
@@ -77,6 +78,18 @@ TEST(StorageFounding, a_crash_leaves_the_old_record_or_the_new_one) {
       ASSERT_TRUE(directory->begin_start(0));
       EXPECT_TRUE(storage::write_founding(*directory, states.back()));
     }
+  }
+}
+
+TEST(StorageFounding, the_record_of_another_cluster_is_refused) {
+  for (const std::uint64_t cluster_low : {8U, 9U}) {
+    Disk disk;
+    storage::Identity identity = fresh;
+    identity.cluster_high = 7;
+    identity.cluster_low = cluster_low;
+    auto directory = storage::DataDirectory::open(wire::content_format, disk, paths, identity);
+    ASSERT_TRUE(directory && storage::write_founding(*directory, life_of_a_founder().back()));
+    EXPECT_EQ(host::founding_state({}, *directory).has_value(), cluster_low == 8);
   }
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sim/testing/storage_life.hpp"
+#include "storage/old_sectors.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -88,7 +89,7 @@ std::uint64_t bytes_in_log_directory(Disk& disk) {
   std::uint64_t bytes = 0;
   const std::vector<std::string> names = disk.list("data/log").value();
   for (const std::string& name : names) {
-    bytes += disk.contents("data/log/" + name).size();
+    bytes += storage::bytes_before_table(disk.contents("data/log/" + name).size());
   }
   return bytes;
 }
@@ -127,6 +128,24 @@ TEST(StorageSpace, growing_segments_double_up_to_their_limit_and_a_start_keeps_t
   ASSERT_TRUE(second.start()) << second.complaint;
   EXPECT_EQ(second.complaint, "");
   EXPECT_EQ(bytes_of_spare(disk), 12 * mebibyte);
+}
+
+TEST(StorageSpace, nearly_all_segments_that_a_snapshot_releases_are_used_again) {
+  Disk disk;
+  Promises promises;
+  Life life{disk, promises, {.segment_bytes = 12 * 4096, .spares_follow_log = true}};
+  ASSERT_TRUE(life.start());
+  std::size_t recycled = 0;
+  for (std::size_t interval = 0; interval < 8; ++interval) {
+    recycled = 0;
+    for (std::size_t flush = 0; flush < 110; ++flush) {
+      ASSERT_TRUE(life.append(1, 10) && life.keep_house());
+      recycled += disk.contents("data/log/" + storage::segment_name(life.wal().extent().last)).size() % 2;
+    }
+    ASSERT_TRUE(life.snapshot() && life.purge());
+  }
+  EXPECT_EQ(recycled, 110U);
+  EXPECT_LE(disk.count("data/log/spare"), 18U);
 }
 
 // Otherwise the disk could be filled by others before the next one is made.

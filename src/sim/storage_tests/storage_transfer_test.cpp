@@ -90,6 +90,32 @@ TEST_F(Transfer, a_damaged_snapshot_is_not_sent) {  // R-603, R-608
   EXPECT_EQ(read(sender, std::nullopt, 0, 10).id.point.index, Index{3});
 }
 
+TEST_F(Transfer, the_first_part_does_not_wait_for_the_whole_file_and_no_damaged_part_is_sent) {
+  storage::SnapshotWriter writer(life_.directory(),
+                                 {.point = {.term = Term{1}, .index = Index{9}},
+                                  .configuration = {.members = {{.id = NodeId{1}, .incarnation_high = 42}}}});
+  Prng prng(1);
+  for (int item = 0; item < 12; ++item) {
+    std::string noise(1U << 20, '\0');
+    std::ranges::generate(noise, [&prng] { return static_cast<char>(prng.next_u64()); });
+    writer.add(noise);
+  }
+  writer.end();
+  while (writer.work().value()) {
+  }
+  constexpr std::uint64_t damage_at = 11U << 20;
+  disk_.corrupt("data/snapshots/00000000000000000009.snapshot", damage_at, 1);
+  storage::SnapshotSender sender{life_.directory()};
+  raft::SnapshotChunk chunk = read(sender, std::nullopt, 0, 1U << 20);
+  EXPECT_EQ(chunk.id.point.index, Index{9});
+  while (chunk.id.point.index == Index{9}) {
+    ASSERT_LE(chunk.offset + chunk.bytes.size(), damage_at);
+    chunk = read(sender, chunk.id, chunk.offset + chunk.bytes.size(), 1U << 20);
+  }
+  EXPECT_EQ(chunk.id.point.index, Index{3});
+  EXPECT_EQ(chunk.offset, 0U);
+}
+
 TEST_F(Transfer, a_part_that_does_not_continue_ends_the_transfer_and_one_at_the_start_begins_anew) {
   storage::SnapshotReceiver receiver{*other_};
   storage::SnapshotSender sender{life_.directory()};

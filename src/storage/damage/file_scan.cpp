@@ -43,7 +43,7 @@ std::uint64_t FileScan::step_snapshot(std::vector<BadFile>& found) {
   const SnapshotFile& file = snapshots_->back();
   Result<std::uint64_t> bytes = 0;
   if (!snapshot_) {
-    Result<SnapshotScan> opened = scan_snapshot(directory_, file);
+    Result<SnapshotScan> opened = scan_snapshot(directory_, file, true);
     snapshot_ = opened ? std::move(*opened) : SnapshotScan();
     bytes = opened ? bytes : std::unexpected(opened.error());
   }

@@ -111,8 +111,8 @@ void Salvage::read_records(SegmentReader& segment, std::uint64_t sequence, std::
   }
   const std::uint64_t marked = mark_ && segment_of(mark_->end) == sequence ? offset_of(mark_->end) : 0;
   if (marked > end_.offset) {
-    const ByteView block = segment.view(marked - formats::log_block_bytes, formats::log_block_bytes);
-    end_.has_zeroed_mark = block.substr(0, formats::log_block_bytes).find_first_not_of('\0') == ByteView::npos;
+    const std::string block = segment.written(marked - formats::log_block_bytes, formats::log_block_bytes);
+    end_.has_zeroed_mark = block.find_first_not_of('\0') == std::string::npos;
   }
   // Without the header, only a block behind the last record shows that the file was not cut short.
   const bool knows_length = header && header->sequence == sequence;

@@ -24,7 +24,7 @@ class Salvage {
     std::uint64_t offset = 0;         // Behind the last valid record.
     std::optional<raft::LogId> last;  // The log's last entry there, if the records tell.
     Remains remains{};                // What follows that record, or the mark if that is later.
-    bool has_zeroed_mark = false;     // The last block that the mark covers is blank.
+    bool has_zeroed_mark = false;     // The last block that the mark covers is unwritten.
   };
 
   // Entries up to `after` are not kept.

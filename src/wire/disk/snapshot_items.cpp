@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <memory>
 #include <utility>
 #include <variant>
 
@@ -275,6 +276,21 @@ formats::SnapshotSink sink_of(tree::Tree& tree, const Executor& executor) {
   return sink_of({.reset = [&tree] { tree = tree::Tree::for_loading(); },
                   .item = [&tree](const tree::SnapshotItem& item) { return tree.load(item); },
                   .finish = [&tree, executor] { return tree.finish_loading(executor); }});
+}
+
+formats::SnapshotSink sink_of(tree::SnapshotChecker& checker) {
+  const auto goes_on = std::make_shared<bool>(false);
+  const auto end_pass = [&checker, goes_on] {
+    const Result<bool> ended = checker.end_pass();
+    *goes_on = ended.value_or(false);
+    return ended ? Result<void>() : std::unexpected(ended.error());
+  };
+  formats::SnapshotSink sink =
+      sink_of({.reset = [&checker] { checker = tree::SnapshotChecker(); },
+               .item = [&checker](const tree::SnapshotItem& item) { return checker.take(item); },
+               .finish = end_pass});
+  sink.repeats = [goes_on] { return *goes_on; };
+  return sink;
 }
 
 std::function<void(const tree::SnapshotItem&)> encoding_to(formats::ItemWriter write) {

@@ -11,6 +11,7 @@
 
 #include "formats/disk/snapshot_format.hpp"
 #include "formats/entry/content_format.hpp"
+#include "tree/snapshot/snapshot_checker.hpp"
 #include "tree/tree.hpp"
 #include "wire/entry/erasure.hpp"
 #include "wire/migration/state.hpp"
@@ -44,6 +45,8 @@ struct ItemSink {
 [[nodiscard]] formats::SnapshotSink sink_of(ItemSink items);
 // A sink that builds `tree`, which must outlive it.
 [[nodiscard]] formats::SnapshotSink sink_of(tree::Tree& tree, const Executor& executor = {});
+// A sink that makes the same checks without building a tree. `checker` must outlive it.
+[[nodiscard]] formats::SnapshotSink sink_of(tree::SnapshotChecker& checker);
 // Encodes each item for `write`.
 [[nodiscard]] std::function<void(const tree::SnapshotItem&)> encoding_to(formats::ItemWriter write);
 
