@@ -240,6 +240,14 @@ def a_history_that_was_off(options):
         check("history_gap" not in doctor(options, server, "--ignore", "history_gap").stdout, "--ignore")
 
 
+def a_journal_that_is_too_small(options):
+    with alone(options, {"history.maxSize": "1MiB"}) as server:
+        client = protocol.opened(server.port)
+        client.create("/busy")
+        finds(options, server, "short_history", "warning", "server 1 reaches back only",
+              before=lambda: client.set("/busy", os.urandom(30_000)))
+
+
 def a_cap_that_is_reached(options):
     with alone(options) as server:
         subprocess.run([options.quorate, "limit", "set", "--subtree", "/busy", "--requests", "2", "--auth",
@@ -380,6 +388,7 @@ def main():
     has_mounts, has_network = may_mount(), has_only_loopback()
     for case, can_run in ((a_healthy_cluster, True), (members_that_differ_and_fail, True),
                           (large_znodes_and_little_memory, True), (sessions_that_keep_expiring, True),
+                          (a_journal_that_is_too_small, True),
                           (a_history_that_was_off, True), (sequence_counters_near_their_limit, True),
                           (a_cap_that_is_reached, True), (a_damaged_member, True),
                           (certificates_near_expiry, True), (little_disk_and_memory, has_mounts),

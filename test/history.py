@@ -10,7 +10,7 @@ import re
 import subprocess
 
 from console_api import Api, digest_entry, refused, root
-from harness import cases, protocol, servers, waiting, web
+from harness import cases, journals, protocol, servers, waiting, web
 from harness.cases import check, same
 from harness.cluster import figures
 
@@ -200,7 +200,7 @@ def permissions(options):
                  "the owner's view")
             check("secret" not in at("undo", "/p", "--to", 1, fails=True).stdout, "a plan shows a secret")
             at.restart()
-        check(all(b"excluded" not in file.read_bytes() for file in at.journal()), "an excluded value is in the journal")
+        check(not servers.files_hold(at.journal(), b"excluded"), "an excluded value is in the journal")
 
 
 def differences_are_shown(options):
@@ -262,7 +262,7 @@ def over_http(options):
         check(api.get("history", path="/h")["rows"], "a refused request has erased the history")
         dropped = web.get(at.server.admin_port, f"/commands/drop_history?before_ms={2**50}", web.SUPER, "POST")
         same(dropped.status, 200, f"drop_history: {dropped.body}")
-        check(all(b"later" not in file.read_bytes() for file in at.journal()),
+        check(not servers.files_hold(at.journal(), b"later"),
               "a dropped value is still in the journal")
         at("get", "/h", "--at", start, fails=True)
 
@@ -364,13 +364,15 @@ def gaps_and_limits(options):
             at.restart()
 
         def damage():
-            file = next(file for file in at.journal() if b"value1" in file.read_bytes())
-            file.write_bytes(file.read_bytes().replace(b"value1", b"VALUE1", 1))
+            file = next(file for file in at.journal() if b"value1" in journals.readable(file))
+            content = bytearray(file.read_bytes())
+            content[next(end for end, body in journals.blocks(bytes(content)) if b"value1" in body) - 3] ^= 1
+            file.write_bytes(content)
 
         at.restart(damage)
         last = at.client.set("/g", b"last").zxid
         listed = at("history", "/g")
-        check("gap" in listed.stderr and "value0" in listed.stdout and "VALUE1" not in listed.stdout, listed.stderr)
+        check("gap" in listed.stderr and "value0" in listed.stdout, listed.stderr)
         at("undo", "/g", "--to", start, "--yes", fails=True)
         same(at("get", "/g", "--at", last - 1).stdout.strip(), "value2", "the past after the gap")
         check("resync /g" in at("watch", "/g", "--from", start, "--count", 601).stdout,

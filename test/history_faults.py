@@ -162,7 +162,7 @@ def full_disk(options):
             at("undo", "/d", "--to", start, fails=True)
             disk.free()
             waiting.until(lambda: at.client.set("/d", b"again")
-                          and any(b"again" in file.read_bytes() for file in at.journal()),
+                          and servers.files_hold(at.journal(), b"again"),
                           60, "the journal is written again", every=0.2)
             same(lines(at("history", "/d", "--json", "-n", 1))[0]["after"]["data"], "again", "the newest change")
     finally:

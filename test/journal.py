@@ -60,12 +60,7 @@ def changes(api, path, zxid, gaps_allowed=False, **parameters):
 
 
 def in_files(server, value):
-    def holds(file):
-        with contextlib.suppress(FileNotFoundError):
-            return value in file.read_bytes()
-        return False
-
-    return any(holds(file) for file in (server.data / "history").glob("*"))
+    return servers.files_hold((server.data / "history").glob("*"), value)
 
 
 def settle(server):

@@ -12,6 +12,7 @@ cluster of three <name>-1.tar.gz and <name>-2.tar.gz, which are enough to go on.
     python3 test/landings.py --make NAME --servers 3 --erased   with an erased history and an entry in parts, at level 8
     python3 test/landings.py --make NAME --corrected   with corrections of the time, at feature level 8
     python3 test/landings.py --make NAME --servers 3 --damaged   with marks, and a member that waits for a repair
+    python3 test/landings.py --make NAME --recycled    with a log that ends in a recycled segment, and a packed journal
 """
 
 import base64
@@ -223,6 +224,12 @@ def make(options, name, stack):
         fill_imports(options, server, "/in-log")
     if options.erased:
         fill_erasures(members)
+    if options.recycled:
+        waiting.until(lambda: owner.set("/missing", b"") and segments.newest_segment(server).stat().st_size % 2, 60,
+                      "a segment is recycled", every=0)
+        owner.set("/empty", b"the journal has all " * 50)
+        waiting.until(lambda: servers.files_hold(server.data.glob("history/*.journal"), b"the journal has all"),
+                      60, "the journal is written")
     reader = as_super(server.port)
     session = {"id": owner.session.id, "password": owner.session.password.hex()}
     expected = {"znodes": walk(reader), "session": session, "last_zxid": reader.ping().zxid}
@@ -301,6 +308,7 @@ def main():
     parser.add_argument("--damaged", action="store_true", help="with a member whose log is incomplete")
     parser.add_argument("--erased", action="store_true", help="with --make and --servers 3: erase the history too")
     parser.add_argument("--corrected", action="store_true", help="with --make: correct the time twice")
+    parser.add_argument("--recycled", action="store_true", help="with --make: write until a segment is used again")
     options = parser.parse_args()
     if options.make:
         with contextlib.ExitStack() as stack:

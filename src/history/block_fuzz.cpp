@@ -7,6 +7,7 @@
 #include "base/ensure.hpp"
 #include "history/final_acls.hpp"
 #include "history/search.hpp"
+#include "wire/disk/journal_packing.hpp"
 
 namespace {
 
@@ -30,7 +31,13 @@ class OneBlock final : public history::BlockSource {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::vector<char> exact(data, data + size);
   const ByteView bytes(exact.data(), exact.size());
-  const ByteView body = wire::decode_journal_header(bytes) ? bytes.substr(wire::JournalHeader::bytes) : bytes;
+  const ByteView stored = wire::decode_journal_header(bytes) ? bytes.substr(wire::JournalHeader::bytes) : bytes;
+  (void)wire::body_without(stored.substr(0, wire::journal_index_bytes(stored)), "/a/b", true);
+  const Result<std::string> unpacked = wire::unpack_journal_body(stored);
+  const ByteView body = unpacked ? *unpacked : stored;
+  if (const std::optional<std::string> packed = wire::pack_journal_body(body)) {
+    ensure(wire::unpack_journal_body(*packed).value_or("") == body, "packing loses nothing");
+  }
   history::FinalAcls().add_block(body);
   OneBlock block(body);
   for (const bool backwards : {true, false}) {

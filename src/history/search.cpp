@@ -158,7 +158,7 @@ class BlockSearch {
   // Lists the block's matching changes from `from` up to but not including `to`. False: the block is damaged.
   bool collect(std::size_t block, zk::Position from, zk::Position to) {
     matches_.clear();
-    const std::optional<ByteView> body = blocks_.body_of(block);
+    const std::optional<ByteView> body = blocks_.body_for(block, path_, query_.recursive);
     const wire::JournalSpan span = blocks_.span_of(block);
     zk::Position earliest = span.start();
     bool is_ordered = true;

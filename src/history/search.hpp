@@ -26,6 +26,11 @@ class BlockSource {
   [[nodiscard]] virtual const wire::JournalSpan& span_of(std::size_t block) const = 0;
   // nullopt if it is damaged. The view is valid until the next call.
   [[nodiscard]] virtual std::optional<ByteView> body_of(std::size_t block) = 0;
+  // The same, but it may leave out the entries if none of them changes `path`, or its subtree if `is_recursive`.
+  [[nodiscard]] virtual std::optional<ByteView> body_for(std::size_t block, std::string_view /*path*/,
+                                                         bool /*is_recursive*/) {
+    return body_of(block);
+  }
 };
 
 struct SearchBounds {

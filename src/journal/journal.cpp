@@ -10,6 +10,7 @@
 #include "base/text.hpp"
 #include "storage/disk_error.hpp"
 #include "storage/whole_file.hpp"
+#include "wire/disk/journal_packing.hpp"
 
 namespace quorate::journal {
 namespace {
@@ -105,7 +106,7 @@ Result<JournalHeader> Journal::read_header(storage::File& file, std::uint64_t of
   return header;
 }
 
-Result<void> Journal::read_body(storage::File& file, const JournalHeader& header, std::uint64_t offset) {
+Result<ByteView> Journal::read_body(storage::File& file, const JournalHeader& header, std::uint64_t offset) {
   if (buffer_.size() < header.body_bytes) {
     buffer_.resize(header.body_bytes);
   }
@@ -114,8 +115,19 @@ Result<void> Journal::read_body(storage::File& file, const JournalHeader& header
   if (!read) {
     return std::unexpected(read.error());
   }
-  const bool is_intact = *read == body.size() && checksum(ByteView(body.data(), body.size())) == header.body_checksum;
-  return is_intact ? Result<void>() : failure(ErrorCode::corrupt, "a journal block fails its checksum");
+  const ByteView stored(body.data(), body.size());
+  if (*read != body.size() || checksum(stored) != header.body_checksum) {
+    return failure(ErrorCode::corrupt, "a journal block fails its checksum");
+  }
+  if (!header.is_packed) {
+    return stored;
+  }
+  Result<std::string> unpacked = wire::unpack_journal_body(stored);
+  if (!unpacked) {
+    return std::unexpected(unpacked.error());
+  }
+  unpacked_ = std::move(*unpacked);
+  return ByteView(unpacked_);
 }
 
 // ---- Starting.
@@ -152,7 +164,7 @@ Result<std::optional<JournalSpan>> Journal::recover_file(const std::string& name
     if (!header && header.error().code == ErrorCode::unsupported && offset == 0) {
       return end;  // A newer release has written it, and may want it back.
     }
-    const Result<void> read = header ? read_body(**file, *header, offset) : std::unexpected(header.error());
+    const Result<ByteView> read = header ? read_body(**file, *header, offset) : std::unexpected(header.error());
     if (!read && is_read_failure(read.error())) {
       return std::unexpected(read.error());
     }
@@ -163,7 +175,7 @@ Result<std::optional<JournalSpan>> Journal::recover_file(const std::string& name
     if (header->span.end_ordinal == 0) {
       end = header->span;
       whole_bytes = offset;
-      ByteView body(buffer_.data(), header->body_bytes);
+      ByteView body = *read;
       std::vector<std::string_view> excluded;
       (void)wire::take_journal_exclusions(body, excluded);
       recovered_exclusions_.assign(excluded.begin(), excluded.end());
@@ -274,24 +286,39 @@ Result<void> Journal::append_if_allowed(const history::Block& block) {
   return written;
 }
 
+std::optional<std::string> Journal::pack(const history::Block& block) {
+  constexpr std::int64_t day_ms = 86'400'000;
+  const std::int64_t passed_ms = end_ ? std::clamp<std::int64_t>(block.span.last_time - end_->last_time, 0, day_ms) : 0;
+  packing_debt_ -= std::min(packing_debt_, static_cast<std::uint64_t>(passed_ms) * config_.packed_bytes_a_ms);
+  if (block.body.size() < journal_block_weight_min || config_.packed_bytes_a_ms == 0 ||
+      packing_debt_ + block.body.size() > wire::journal_packed_bytes_max) {
+    return std::nullopt;
+  }
+  packing_debt_ += block.body.size();
+  return wire::pack_journal_body(block.body);
+}
+
 Result<void> Journal::write(const history::Block& block) {
   // The mark of the end is named after the zxid before it, so that no later block shares its sector.
   const std::int64_t first = std::min(block.span.first, block.span.last);
   if (Result<void> begun = writing_ ? Result<void>() : begin_file(first); !begun) {
     return begun;
   }
+  const std::optional<std::string> packed = pack(block);
+  const ByteView body = packed ? *packed : block.body;
   const std::uint64_t offset = files_.back().bytes;
   const std::uint64_t page = config_.page_bytes;
-  const std::uint64_t end = offset + JournalHeader::bytes + block.body.size();
-  const bool is_large = block.body.size() >= journal_uncached_pages_min * page;
+  const std::uint64_t end = offset + JournalHeader::bytes + body.size();
+  const bool is_large = body.size() >= journal_uncached_pages_min * page;
   const JournalHeader header{.cluster_high = config_.cluster_high,
                              .cluster_low = config_.cluster_low,
                              .span = block.span,
-                             .body_bytes = static_cast<std::uint32_t>(block.body.size()),
+                             .body_bytes = static_cast<std::uint32_t>(body.size()),
                              .has_final_acls = block.has_final_acls,
+                             .is_packed = packed.has_value(),
                              .padding_bytes = static_cast<std::uint16_t>(is_large ? (page - end % page) % page : 0),
-                             .body_checksum = checksum(block.body)};
-  if (Result<void> written = write_block(header, block.body, offset); !written) {
+                             .body_checksum = checksum(body)};
+  if (Result<void> written = write_block(header, body, offset); !written) {
     (void)writing_->truncate(offset);
     (void)close_file();
     if (offset == 0 && disk_.remove(path_of(files_.back().name))) {
@@ -329,8 +356,10 @@ Result<void> Journal::write_block(const JournalHeader& header, ByteView body, st
 }
 
 void Journal::trim_buffer() {
-  if (buffer_.size() > journal_buffer_bytes_kept) {
-    std::string().swap(buffer_);
+  for (std::string* buffer : {&buffer_, &unpacked_}) {
+    if (buffer->size() > journal_buffer_bytes_kept) {
+      std::string().swap(*buffer);
+    }
   }
 }
 
@@ -496,17 +525,41 @@ Result<void> Journal::cut_oldest_file(std::size_t blocks) {
 
 // ---- Reading.
 
-std::optional<ByteView> Journal::body_of(std::size_t block) {
-  Stored& stored = blocks_[block];
+storage::File* Journal::file_of(const Stored& stored) {
   if (!reading_ || read_file_ != stored.file) {
     reading_ = open_file(stored.file->name).value_or(nullptr);
     read_file_ = stored.file;
   }
-  const bool is_damaged = !reading_ || !read_body(*reading_, stored.header, stored.offset);
-  if (std::exchange(stored.is_damaged, is_damaged) != is_damaged) {
+  return reading_.get();
+}
+
+std::optional<ByteView> Journal::body_of(std::size_t block) {
+  Stored& stored = blocks_[block];
+  storage::File* const file = file_of(stored);
+  const Result<ByteView> body = file != nullptr ? read_body(*file, stored.header, stored.offset)
+                                                : failure(ErrorCode::io, "the file cannot be opened");
+  if (std::exchange(stored.is_damaged, !body) == body.has_value()) {
     gaps_.reset();
   }
-  return is_damaged ? std::nullopt : std::optional(ByteView(buffer_.data(), stored.header.body_bytes));
+  return body ? std::optional(*body) : std::nullopt;
+}
+
+// A block that is known to be damaged is read again, so that it is a gap for every path alike.
+std::optional<ByteView> Journal::body_for(std::size_t block, std::string_view path, bool is_recursive) {
+  const Stored& stored = blocks_[block];
+  storage::File* const file = stored.header.is_packed && !stored.is_damaged ? file_of(stored) : nullptr;
+  const auto read_start = [&](std::size_t bytes) {
+    buffer_.resize(std::max<std::size_t>(buffer_.size(), stored.header.body_bytes));
+    const std::span<char> start(buffer_.data(), std::min<std::size_t>(bytes, stored.header.body_bytes));
+    return ByteView(start.data(), file->read(stored.offset + JournalHeader::bytes, start).value_or(0));
+  };
+  if (file != nullptr) {
+    const std::size_t index_bytes = wire::journal_index_bytes(read_start(wire::journal_index_head_bytes));
+    if (const std::optional<ByteView> without = wire::body_without(read_start(index_bytes), path, is_recursive)) {
+      return without;
+    }
+  }
+  return body_of(block);
 }
 
 zk::ChangePage Journal::find(const wire::ChangesRequest& request, const history::SearchBounds& bounds) {
@@ -533,6 +586,8 @@ JournalSummary Journal::summary() {
   summary.failed_through = failed_through_;
   summary.oldest = blocks_.empty() ? std::nullopt : std::optional(span_of(0));
   summary.bytes = file_bytes();
+  summary.last_time = end_ ? end_->last_time : 0;
+  summary.is_full = weight() > bytes_allowed_ - (2 * (bytes_allowed_ / journal_files_min));
   summary.other_files = other_files_.size();
   return summary;
 }

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -23,6 +24,8 @@ struct JournalConfig {
   std::uint64_t bytes_max = 1U << 30;
   std::uint64_t reserved_bytes = 256U << 20;  // Of the free space. The journal takes a tenth of the rest at most.
   std::uint16_t page_bytes = 4096;            // A power of two. Large blocks end at a multiple of it.
+  // Blocks beyond this rate are stored as they are, so that compression takes little from a server at full load.
+  std::uint64_t packed_bytes_a_ms = 4000;
 };
 
 // Zxids that the journal lacks, wholly or in part.
@@ -36,6 +39,8 @@ struct JournalSummary {
 
   std::optional<wire::JournalSpan> oldest{};  // The first block.
   std::uint64_t bytes = 0;
+  std::int64_t last_time = 0;  // Of the newest block.
+  bool is_full = false;        // Its size, and not the age of its files, decides how far it reaches.
   std::uint64_t gaps = 0;
   std::vector<JournalGap> newest_gaps{};  // Oldest first.
   std::int64_t whole_through = 0;         // The last zxid whose end was written.
@@ -109,6 +114,8 @@ class Journal final : private history::BlockSource {
     return blocks_[block].header.span;
   }
   [[nodiscard]] std::optional<ByteView> body_of(std::size_t block) override;
+  [[nodiscard]] std::optional<ByteView> body_for(std::size_t block, std::string_view path, bool is_recursive) override;
+  [[nodiscard]] storage::File* file_of(const Stored& stored);
 
   [[nodiscard]] std::string path_of(const std::string& name) const { return config_.directory + "/" + name; }
   [[nodiscard]] std::string name_for(std::int64_t first) const;
@@ -117,12 +124,14 @@ class Journal final : private history::BlockSource {
   Result<std::unique_ptr<storage::File>> open_file(const std::string& name);
   [[nodiscard]] Result<wire::JournalHeader> read_header(storage::File& file, std::uint64_t offset,
                                                         std::uint64_t size) const;
-  Result<void> read_body(storage::File& file, const wire::JournalHeader& header, std::uint64_t offset);
+  // The view is into a buffer that the next call overwrites.
+  Result<ByteView> read_body(storage::File& file, const wire::JournalHeader& header, std::uint64_t offset);
   Result<std::optional<wire::JournalSpan>> recover_file(const std::string& name, std::int64_t log_end);
   void index_file(const std::string& name, std::int64_t now);
   void add_to_index(const wire::JournalHeader& header, std::uint64_t offset);
   Result<void> append_if_allowed(const history::Block& block);
   [[nodiscard]] bool needs_new_file(const wire::JournalSpan& span) const;
+  [[nodiscard]] std::optional<std::string> pack(const history::Block& block);
   Result<void> write(const history::Block& block);
   Result<void> write_block(const wire::JournalHeader& header, ByteView body, std::uint64_t offset);
   void trim_buffer();
@@ -146,6 +155,8 @@ class Journal final : private history::BlockSource {
   std::unique_ptr<storage::File> reading_;    // Of `read_file_`, within one call.
   const JournalFile* read_file_ = nullptr;
   std::string buffer_;
+  std::string unpacked_;
+  std::uint64_t packing_debt_ = 0;  // Bytes that were packed lately. It shrinks as the log's time passes.
   std::vector<std::string> recovered_exclusions_;
   std::int64_t failed_through_ = 0;
   std::uint64_t bytes_cut_ = 0;

@@ -18,7 +18,7 @@ import subprocess
 import sys
 import tempfile
 
-from . import protocol, waiting
+from . import journals, protocol, waiting
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 # Holds for super:secret (protocol 16: the golden vectors' server).
@@ -76,7 +76,7 @@ def files_hold(paths, needle):
     """Whether one of a running server's files contains these bytes. It may rename or delete a file meanwhile."""
     for path in paths:
         with contextlib.suppress(FileNotFoundError):
-            if needle in path.read_bytes():
+            if needle in journals.readable(path):
                 return True
     return False
 

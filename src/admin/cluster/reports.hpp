@@ -93,8 +93,12 @@ struct HistoryReport {
   std::uint64_t gap_count = 0;
   std::vector<GapReport> gaps = {};  // The newest few, oldest first.
   Zxid erased_until{};               // It has carried out the log's erasure with this zxid, and all earlier ones.
+  // How far back the journal reaches, if its size limits that to less than half of history.maxAge. Otherwise it is 0.
+  std::uint64_t short_reach_ms = 0;
 
-  static void fields(auto& it, auto& pass) { pass(it.is_enabled, it.oldest, it.gap_count, it.gaps, it.erased_until); }
+  static void fields(auto& it, auto& pass) {
+    pass(it.is_enabled, it.oldest, it.gap_count, it.gaps, it.erased_until, it.short_reach_ms);
+  }
 };
 
 struct MemberReport {

@@ -68,6 +68,14 @@ TEST(doctor, a_gap_is_a_warning_only_if_no_member_has_its_changes) {
   EXPECT_THAT(summaries_of(survey), ElementsAre("history_gap .", "history_gap .", "history_gap ."));
 }
 
+TEST(doctor, a_full_journal_that_reaches_back_less_than_an_hour_is_a_warning) {
+  Survey survey = sound_survey(3);
+  survey.members[0].report.member->history = HistoryReport{.is_enabled = true, .short_reach_ms = 600'000};
+  EXPECT_THAT(summaries_of(survey), ElementsAre("short_history ?"));
+  survey.members[0].report.member->history->short_reach_ms = 10'000'000;
+  EXPECT_THAT(summaries_of(survey), ElementsAre("short_history ."));
+}
+
 TEST(doctor, an_observer_may_keep_the_history_alone) {
   Survey survey = sound_survey(4);
   const auto configure = [&survey](std::size_t member, const char* enabled, const char* age, const char* exclude) {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <optional>
 
+#include "admin/cluster/leader_history.hpp"
 #include "admin/doctor/checks.hpp"
 #include "base/text.hpp"
 
@@ -42,9 +43,27 @@ bool is_kept_elsewhere(const Survey& survey, const GapReport& gap) {
   return true;
 }
 
+// An hour is little time to notice a mistake and undo it.
+void check_reach(const Survey& survey, Diagnoses& findings) {
+  constexpr std::uint64_t hour_ms = 3'600'000;
+  for (const MemberAnswer& answer : survey.members) {
+    if (const HistoryReport* journal = journal_of(answer); journal != nullptr && journal->short_reach_ms > 0) {
+      findings.push_back({journal->short_reach_ms < hour_ms ? Diagnosis::Severity::warning : Diagnosis::Severity::note,
+                          "short_history",
+                          {answer.server},
+                          fmt::format("The history of server {} reaches back only {}, far less than history.maxAge, "
+                                      "because its journal is full.",
+                                      raw(answer.server), duration_text(journal->short_reach_ms)),
+                          "Raise history.maxSize, or put busy subtrees into history.exclude. The journal also takes at "
+                          "most a tenth of the free disk space."});
+    }
+  }
+}
+
 }  // namespace
 
 void check_history(const Survey& survey, Diagnoses& findings) {
+  check_reach(survey, findings);
   for (const MemberAnswer& answer : survey.members) {
     const HistoryReport* journal = journal_of(answer);
     if (journal == nullptr || journal->gaps.empty()) {

@@ -26,7 +26,8 @@ constexpr auto finding_ids = std::to_array<std::string_view>(
      "clock_difference",  "time_shift",         "low_disk",           "low_memory",     "certificate_expiry",
      "unprotected_port",  "version_difference", "setting_difference", "unsafe_setting", "large_znode",
      "large_directory",   "expiring_sessions",  "history_gap",        "cap_reached",    "not_examined",
-     "zookeeper_revived", "sequence_counter",   "incomplete_log",     "damaged_data",   "accepted_loss"});
+     "zookeeper_revived", "sequence_counter",   "incomplete_log",     "damaged_data",   "accepted_loss",
+     "short_history"});
 
 // A newer server may report an id that is not in the list.
 Result<ApiAnswer> with_known_ids(Result<ApiAnswer> answer, const ReportOptions& options) {

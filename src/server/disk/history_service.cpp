@@ -355,6 +355,10 @@ admin::HistoryReport HistoryService::report() const {
   if (config_.is_enabled) {
     const journal::JournalSummary summary = summary_with_losses();
     report.oldest = Zxid{summary.oldest.value_or(recorder_.oldest()).first};
+    const std::int64_t reach_ms = summary.oldest ? summary.last_time - summary.oldest->last_time : 0;
+    if (summary.is_full && summary.oldest && reach_ms < config_.age_ms_max / 2) {
+      report.short_reach_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(reach_ms, 1));
+    }
     report.gap_count = summary.gaps;
     for (const journal::JournalGap& gap : summary.newest_gaps) {
       if (gap.first <= replica_.migration().zxid) {

@@ -64,6 +64,50 @@ TEST_F(StorageJournal, a_power_loss_at_any_operation_keeps_what_was_synced) {
   }
 }
 
+TEST_F(StorageJournal, packs_blocks_and_finds_a_quiet_path_without_their_entries) {
+  config.age_ms_max = INT32_MAX;
+  open();
+  std::string deep;
+  for (int level = 0; level < 20; ++level) {
+    deep += "/d";
+  }
+  std::size_t plain_bytes = 0;
+  for (std::int64_t block = 0; block < 20; ++block) {
+    std::string body;
+    wire::encode_journal_exclusions(body, std::vector<std::string>{"/app/secret"});
+    for (std::int64_t zxid = (100 * block) + 1; zxid <= 100 * (block + 1); ++zxid) {
+      const std::size_t start = body.size();
+      const std::string path = zxid == 555 ? "/app" : (zxid == 777 ? deep : "/app/busy/" + std::to_string(zxid % 50));
+      wire::begin_journal_entry(body, zxid, zxid, {.session = SessionId{7}, .server = NodeId{1}});
+      wire::encode_journal_change(
+          body, 0, {.type = tree::ChangeType::data, .path = path, .znode = {.data = "state=old"}, .data = "state=new"});
+      wire::end_journal_entry(body, start);
+    }
+    plain_bytes += body.size();
+    ASSERT_TRUE(journal->append({.span = {.first = (100 * block) + 1, .last = 100 * (block + 1)}, .body = body}));
+  }
+  EXPECT_LT(journal->summary().bytes, plain_bytes / 4);
+  ASSERT_EQ(open(2000), 2000);
+  const auto find = [this](std::string_view path, bool is_recursive) {
+    return journal->find({.path = std::string(path), .query = {.recursive = is_recursive, .from = zk::Position{1}}},
+                         {.applied = 2000, .resumes = 2001});
+  };
+  EXPECT_EQ(find("/", true).changes.size(), 2000U);
+  EXPECT_EQ(find("/app/busy", true).changes.size(), 1998U);
+  for (std::size_t length = 2; length <= deep.size(); length += 2) {
+    EXPECT_EQ(find(deep.substr(0, length), true).changes.size(), 1U) << length;
+  }
+  EXPECT_TRUE(find("/app/secret", false).is_incomplete);
+
+  // The entries of the last block are destroyed, and a search for another path does not notice.
+  const std::string file = "/history/" + disk.list("/history").value().back();
+  disk.corrupt(file, disk.contents(file).size() - 10, 1);
+  EXPECT_EQ(find("/app", false).changes.size(), 1U);
+  EXPECT_EQ(journal->summary().gaps, 0U);
+  EXPECT_EQ(find("/app/busy/1", false).changes.size(), 38U);
+  EXPECT_EQ(journal->summary().gaps, 1U);
+}
+
 // H-302: otherwise a replay of the log would record again what has expired or was dropped.
 TEST_F(StorageJournal, a_power_loss_after_expiry_keeps_the_end) {
   for (std::uint64_t seed = 1; seed < 60; ++seed) {
@@ -88,6 +132,7 @@ TEST_F(StorageJournal, an_expired_time_is_not_kept_while_the_log_is_replayed) {
 
 TEST_F(StorageJournal, large_blocks_end_at_a_page_border) {
   config.page_bytes = 16;
+  config.packed_bytes_a_ms = 0;
   open();
   ASSERT_TRUE(append(1, 2));
   history::Recorder recorder({.block_bytes = 1}, Zxid{2}, WallTime{2000}, std::nullopt);

@@ -12,7 +12,7 @@ namespace quorate::wire {
 namespace {
 
 constexpr std::string_view journal_magic = "QJNL";
-constexpr std::uint32_t journal_version = 1;
+constexpr std::uint32_t journal_version = 2;  // Version 1 has no packed blocks.
 constexpr std::size_t journal_logins_max = 8;
 constexpr std::size_t journal_id_bytes_max = 256;
 // An entry's length, zxid, time, and the length of its author.
@@ -25,6 +25,7 @@ constexpr std::size_t journal_fingerprint_digits = 12;
 // The flags of a header.
 constexpr unsigned journal_has_final_acls = 1;
 constexpr unsigned journal_is_part = 2;
+constexpr unsigned journal_is_packed = 4;
 
 // The flags of an image. Its kind is in the two lowest bits.
 constexpr unsigned journal_kind_mask = 3;
@@ -201,7 +202,7 @@ void encode_journal_header(std::string& out, const JournalHeader& header) {
   }
   packer.write_fixed32(header.body_bytes);
   packer.write_fixed32((header.has_final_acls ? journal_has_final_acls : 0U) | (span.is_part() ? journal_is_part : 0U) |
-                       std::uint32_t{header.padding_bytes} << 16U);
+                       (header.is_packed ? journal_is_packed : 0U) | std::uint32_t{header.padding_bytes} << 16U);
   packer.write_fixed64(header.body_checksum);
   packer.write_fixed64(checksum(ByteView(out).substr(start)));
 }
@@ -213,7 +214,7 @@ Result<JournalHeader> decode_journal_header(ByteView bytes) {
     return failure(ErrorCode::corrupt, "the header of a journal block is damaged");
   }
   Unpacker unpacker(bytes.substr(journal_magic.size()));
-  if (const std::uint32_t version = unpacker.read_fixed32(); version != journal_version) {
+  if (const std::uint32_t version = unpacker.read_fixed32(); version == 0 || version > journal_version) {
     return newer_than_known("journal", "version " + std::to_string(version));
   }
   JournalHeader header{.cluster_high = unpacker.read_fixed64(), .cluster_low = unpacker.read_fixed64()};
@@ -226,6 +227,7 @@ Result<JournalHeader> decode_journal_header(ByteView bytes) {
   const auto flags = static_cast<std::uint16_t>(flags_and_padding);
   header.padding_bytes = static_cast<std::uint16_t>(flags_and_padding >> 16U);
   header.has_final_acls = (flags & journal_has_final_acls) != 0;
+  header.is_packed = (flags & journal_is_packed) != 0;
   header.body_checksum = unpacker.read_fixed64();
   const bool is_part = (flags & journal_is_part) != 0;
   if (is_part) {
@@ -235,8 +237,9 @@ Result<JournalHeader> decode_journal_header(ByteView bytes) {
   }
   const bool has_possible_ordinals = is_part == span.is_part() && span.first_ordinal >= 0 &&
                                      (span.end_ordinal == 0 || span.end_ordinal > span.first_ordinal);
-  if (flags > (journal_has_final_acls | journal_is_part) || !has_possible_ordinals || span.first < 1 ||
-      span.last < span.first - 1 || span.last == INT64_MAX || header.body_bytes > JournalHeader::body_bytes_max) {
+  if (flags > (journal_has_final_acls | journal_is_part | journal_is_packed) || !has_possible_ordinals ||
+      span.first < 1 || span.last < span.first - 1 || span.last == INT64_MAX ||
+      header.body_bytes > JournalHeader::body_bytes_max) {
     return failure(ErrorCode::corrupt, "the header of a journal block has impossible values");
   }
   return header;

@@ -47,6 +47,7 @@ struct JournalHeader {
   JournalSpan span{};
   std::uint32_t body_bytes = 0;
   bool has_final_acls = false;      // It holds the deletion of a znode whose ACL had been changed (H-412).
+  bool is_packed = false;           // See journal_packing.hpp. The length and the checksum are those of that form.
   std::uint16_t padding_bytes = 0;  // Zeros between the body and the next block.
   std::uint64_t body_checksum = 0;
 
