@@ -438,7 +438,7 @@ TEST(Members, pings_are_answered_while_a_change_is_under_way) {
 // Design chapter 10: whoever leads next carries it out, and the caller notices a pause.
 TEST(Members, pings_meanwhile_never_tell_of_an_older_state) {  // I-201
   ServerOptions options = with_founders(1);
-  options.front.mail_a_call = 1;
+  options.front.mail_a_call = options.front.events_a_call = 1;
   Server server(options);
   Client client = super_client(server);
   Client other = Client::with_session(server);

@@ -49,6 +49,16 @@ std::uint64_t entries_worth_a_snapshot(const tree::Tree& tree) {
   return std::max<std::uint64_t>(tree.znode_count() / 2, std::min(by_bytes, entries_by_bytes_max));
 }
 
+// A snapshot from the leader that is checked, and not loaded beside the present tree.
+class CheckedTree final : public node::DetachedState {
+ public:
+  [[nodiscard]] formats::SnapshotSink sink() override { return wire::sink_of(checker_); }
+  [[nodiscard]] bool keeps_state() const override { return false; }
+
+ private:
+  tree::SnapshotChecker checker_;
+};
+
 }  // namespace
 
 formats::SnapshotSink DetachedTree::sink() {
@@ -104,10 +114,9 @@ bool Replica::submit(std::uint32_t front, const Submission& submission) {
   Origin origin{.front = front,
                 .connection = submission.connection,
                 .with_read_only_flag = submission.with_read_only_flag,
-                .read_dialect = submission.read_dialect,
-                .earlier_bytes = static_cast<std::uint32_t>(submission.earlier_reads.size())};
-  if (submission.reads_before + submission.reads_behind > 0) {
-    origin.reads.append(submission.earlier_reads).append(submission.reads);
+                .read_dialect = submission.read_dialect};
+  if (submission.read_count > 0) {
+    origin.reads = submission.reads;
   }
   if (!admission_->admit(submission, service().takes_writes(), origin.growth)) {
     node_.disk().transfer_if_full(node_.clock().now());
@@ -218,7 +227,7 @@ bool Replica::can_apply() {
 bool Replica::execute(const node::Committed& committed) {
   const bool is_own = committed.is_own;
   Origin origin = is_own ? queue_->resolve(committed.command.number) : Origin{};
-  if (origin.earlier_bytes > 0) {
+  if (!origin.reads.empty()) {
     router_->answer_reads_before(committed, origin);
   }
   const Outcome& outcome = machine_->apply(committed);
@@ -292,6 +301,12 @@ bool Replica::is_intact() const {
 }
 
 std::unique_ptr<node::DetachedState> Replica::load() const {
+  // The leader's tree may have grown up to the limit. The default limit leaves room for two.
+  const std::uint64_t present = tree().live_bytes() + tree().idle_bytes();
+  const std::uint64_t both = present + std::max<std::uint64_t>(present, config_.tree_bytes_max);
+  if (config_.memory_bytes != 0 && present > config_.memory_bytes / 32 && both > config_.memory_bytes / 100 * 85) {
+    return std::make_unique<CheckedTree>();
+  }
   return std::make_unique<DetachedTree>();
 }
 
@@ -306,6 +321,7 @@ void Replica::install(const formats::SnapshotHeader& header, node::DetachedState
 }
 
 void Replica::on_tick(std::int64_t interval_us, bool is_ready_leader) {
+  tree().trim_memory();
   expirer_->begin_tick(interval_us);
   if (is_ready_leader) {
     expirer_->tick_as_leader(service().expires_sessions());

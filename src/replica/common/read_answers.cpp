@@ -3,6 +3,7 @@
 #include <variant>
 
 #include "base/ensure.hpp"
+#include "base/utf8.hpp"
 #include "replica/common/submission.hpp"
 
 namespace quorate::replica {
@@ -109,6 +110,11 @@ tree::Status answer_simple_read(const ReadingClient& client, const tree::Tree& t
     case wire::Opcode::remove_watches:
       return answer_watch_check(client, header, std::get<wire::WatcherRequest>(request),
                                 opcode == wire::Opcode::remove_watches);
+    case wire::Opcode::sync: {  // The caller has made sure that the tree is recent enough.
+      std::string storage;
+      wire::encode_string_reply(client.out, header, as_utf8(std::get<wire::PathRequest>(request).path, storage), true);
+      return tree::Status::ok;
+    }
     case wire::Opcode::ping:
       wire::encode_header_only(client.out, {.xid = wire::ping_xid, .zxid = header.zxid});
       return tree::Status::ok;

@@ -19,7 +19,8 @@
 
 namespace quorate::replica {
 
-inline constexpr std::size_t length_bytes = 4;  // Before each frame (protocol 1.1).
+inline constexpr std::size_t length_bytes = 4;          // Before each frame (protocol 1.1).
+inline constexpr std::size_t small_reply_bytes = 4096;  // Such a reply costs no more work than any request.
 
 // The empty path is another name of the root in these requests (protocol 3.3).
 [[nodiscard]] constexpr std::string_view named(std::string_view path) {
@@ -38,9 +39,9 @@ struct ReadingClient {
 [[nodiscard]] tree::Status read_access(const tree::Tree& tree, tree::CredentialsView credentials,
                                        const std::optional<tree::ZnodeView>& znode);
 
-// Answers getData, exists, getACL, getAllChildrenNumber, addWatch, checkWatches, removeWatches or a ping. It appends
-// the reply and returns ok, or appends nothing and returns the error. A read whose watch exceeds the limits fails, and
-// returns no data (S-202).
+// Answers getData, exists, getACL, getAllChildrenNumber, addWatch, checkWatches, removeWatches, sync or a ping. It
+// appends the reply and returns ok, or appends nothing and returns the error. A read whose watch exceeds the limits
+// fails, and returns no data (S-202).
 [[nodiscard]] tree::Status answer_simple_read(const ReadingClient& client, const tree::Tree& tree,
                                               const wire::ReplyHeader& header, wire::Opcode opcode,
                                               const wire::Request& request);

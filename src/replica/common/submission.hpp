@@ -48,11 +48,8 @@ struct Submission {
   std::int32_t xid = 0;
   wire::Opcode opcode{};
   ByteView request;
-  // The frames of the reads that go with it (CarriedReads): those before it, and those behind it.
-  ByteView earlier_reads = {};
-  ByteView reads = {};
-  std::uint32_t reads_before = 0;
-  std::uint32_t reads_behind = 0;
+  ByteView reads = {};  // The frames of the reads before it, which go with it (CarriedReads).
+  std::uint32_t read_count = 0;
   ReadDialect read_dialect = ReadDialect::zookeeper;
   bool with_read_only_flag = false;  // create_session, resume_session: the reply's form.
   std::uint64_t ordinal = 0;         // How many writes of the connection came before it; for refused().

@@ -142,6 +142,9 @@ void Front::serve_ready() {
 
 // Returns the work that it did, counted in requests.
 std::size_t Front::serve_turn(Connection& connection) {
+  if (!connection.writes.refused_reads.empty()) [[unlikely]] {
+    delivery_->answer_refused_writes(connection);  // Their barrier may have passed.
+  }
   const std::size_t served = serve_slice(connection);
   const std::size_t cost = reads_->take_cost();
   shares_->charge(connection, served + cost);
@@ -221,7 +224,7 @@ void Front::take_output(FrontOutput& into, FrontOutput::Wanted wanted) {
   into.actions.clear();
   if (wanted.socket_work) {
     into.sasl_tokens = authenticator_->take_sasl_tokens();
-    table_->take_actions(into.actions);
+    table_->take_actions(into.actions, config_->event_sends_a_call);
   }
 }
 
@@ -235,8 +238,7 @@ void Front::free_taken_writes() {
 
 void Front::take_news(FrontNews& news) {
   for (FrontNews::RefusedWrite& each : news.refused) {
-    each.write.earlier_reads = ByteView(each.reads).substr(0, each.write.earlier_reads.size());
-    each.write.reads = ByteView(each.reads).substr(each.write.earlier_reads.size());
+    each.write.reads = each.reads;
     refused(each.write, each.refusal);
   }
   for (const FrontNews::EndedBarrier& barrier : news.barriers) {
@@ -397,6 +399,9 @@ bool Front::is_read_only() const {
 
 bool Front::has_ready() const {
   return !table_->ready().empty() || window_->has_turn() || shares_->has_waiting();
+}
+bool Front::has_waiting_events() const {
+  return table_->has_waiting_events();
 }
 std::size_t Front::take_most_waiting() {
   return flow_->take_peak_bytes();

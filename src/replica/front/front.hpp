@@ -53,7 +53,7 @@ class WriteWindow;
 // time, and takes out bytes to send and writes to submit. The front decides when each request runs; its parts run it.
 //
 // A session's requests take effect in arrival order, so it reads its own writes. Consecutive writes are in
-// flight together, with the plain reads between them. Any other request waits until the writes before it are answered,
+// flight together, with the reads between them. Any other request waits until the writes before it are answered,
 // and so does everything after it.
 class Front {
  public:
@@ -114,6 +114,8 @@ class Front {
   [[nodiscard]] std::size_t take_given_up();
   // Whether serve() has requests to look at, for example because sending has made room for their replies.
   [[nodiscard]] bool has_ready() const;
+  // Whether take_output() has held back connections with watch events. Call it again in the next turn.
+  [[nodiscard]] bool has_waiting_events() const;
   // False while the socket must not be read. An action announces each change.
   [[nodiscard]] bool wants_input(ConnectionRef connection) const;
 

@@ -19,7 +19,7 @@ FrontOutput FrontOutput::detach() {
   std::size_t bytes = 0;
   std::size_t identities = 0;
   for (const Submission& each : copy.writes) {
-    bytes += each.request.size() + each.earlier_reads.size() + each.reads.size();
+    bytes += each.request.size() + each.reads.size();
     identities += each.credentials.size();
     for (const tree::Identity& identity : each.credentials) {
       bytes += identity.scheme.size() + identity.id.size();
@@ -43,7 +43,6 @@ FrontOutput FrontOutput::detach() {
     }
     each.credentials = tree::CredentialsView(copy.identities_).subspan(first);
     each.request = keep(each.request);
-    each.earlier_reads = keep(each.earlier_reads);
     each.reads = keep(each.reads);
   }
   ensure(copy.bytes_.size() == bytes && copy.identities_.size() == identities, "what was counted was copied");
@@ -52,10 +51,7 @@ FrontOutput FrontOutput::detach() {
 
 void FrontNews::refuse(const Submission& write, Refusal refusal) {
   Submission& kept =
-      refused
-          .emplace_back(RefusedWrite{
-              .write = write, .reads = std::string(write.earlier_reads).append(write.reads), .refusal = refusal})
-          .write;
+      refused.emplace_back(RefusedWrite{.write = write, .reads = std::string(write.reads), .refusal = refusal}).write;
   kept.request = {};
   kept.credentials = {};
 }

@@ -118,15 +118,15 @@ TEST(ReadBarrier, what_follows_waits_and_other_connections_do_not) {  // R-720
   Client waits = reader(server, "linearizable");
   Client goes_on = Client::with_session(server);
   waits.post(Opcode::get_data, watch_body("/a"));
-  const std::int32_t write = waits.post(Opcode::create, create_body("/a"));
-  waits.post(Opcode::get_data, watch_body("/a"));
+  const std::int32_t later = waits.post(Opcode::who_am_i);
+  waits.post(Opcode::get_data, watch_body("/"));
   EXPECT_EQ(goes_on.call(Opcode::get_data, watch_body("/a")).error, -101);
   EXPECT_TRUE(waits.take_all().empty());
   server.pass(0);
   const auto replies = waits.take_all();
   ASSERT_EQ(replies.size(), 3U);
   EXPECT_EQ(replies[0].error, -101);
-  EXPECT_EQ(replies[1].xid, write);
+  EXPECT_EQ(replies[1].xid, later);
   EXPECT_EQ(replies[2].error, 0);
 }
 

@@ -371,6 +371,12 @@ class Server {
   }
 
   void obey() {
+    do {
+      obey_once();
+    } while (front.has_waiting_events());
+  }
+
+  void obey_once() {
     take_output({.barrier = false, .touches = false});
     for (const Front::Action& action : from_front_.actions) {
       for (std::string_view bytes = front.outgoing(action.connection); reads_output && !bytes.empty();

@@ -383,7 +383,9 @@ TEST(Limits, watches_of_a_closed_connection_go_in_slices_and_reach_no_successor)
 
 TEST(Limits, many_events_are_delivered_in_slices_and_before_newer_reads) {  // Design chapter 4
   constexpr int many = 20'000;
-  Server server;
+  ServerOptions options;
+  options.front.events_a_call = many / 2;
+  Server server(options);
   Client owner = Client::with_session(server);
   Client watcher = Client::with_session(server);
   watcher.call(Opcode::add_watch, Body().text("/").number(1).bytes);

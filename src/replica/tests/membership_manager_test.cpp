@@ -71,7 +71,8 @@ class LeadersManager : public ::testing::Test {
  protected:
   using Kind = node::MembershipManager::Change::Kind;
 
-  LeadersManager() : cluster_(3, options()), leader_(cluster_.settle()), other_(cluster_.follower()) {
+  explicit LeadersManager(bool allows_reconfig = false)
+      : cluster_(3, options(allows_reconfig)), leader_(cluster_.settle()), other_(cluster_.follower()) {
     cluster_.run_ms(200);
     for (std::uint32_t id = 1; id <= 3; ++id) {
       list(id, "s" + std::to_string(id));
@@ -82,8 +83,9 @@ class LeadersManager : public ::testing::Test {
     settings_.self = {.id = NodeId{leader_}, .incarnation = {.high = testing::Server::incarnation}};
   }
 
-  static testing::ServerOptions options() {
+  static testing::ServerOptions options(bool allows_reconfig = false) {
     testing::ServerOptions made;
+    made.switches.reconfig_enabled = allows_reconfig;
     for (std::uint32_t id = 1; id <= 3; ++id) {
       made.members.push_back({.id = NodeId{id},
                               .incarnation_high = testing::Server::incarnation,
@@ -174,7 +176,12 @@ TEST_F(LeadersManager, refuses_a_removed_member_only_once_the_removal_is_committ
   EXPECT_EQ(manager_->tick(now_).removed.size(), 1U);
 }
 
-TEST_F(LeadersManager, returns_to_a_logged_address_after_its_own_move_was_taken_back) {  // F-706
+class ManagerWithReconfig : public LeadersManager {
+ protected:
+  ManagerWithReconfig() : LeadersManager(true) {}
+};
+
+TEST_F(ManagerWithReconfig, returns_to_a_logged_address_after_its_own_move_was_taken_back) {  // F-706
   settings_.reconfig_enabled = true;
   start();
   const auto move = [this](unsigned id, const std::string& host) {

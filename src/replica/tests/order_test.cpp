@@ -104,6 +104,7 @@ TEST(Order, a_read_of_any_kind_goes_with_the_next_write_and_gets_the_fronts_answ
       {Opcode::get_data, watch_body("/a/b", true)},
       {Opcode::multi_read, multi_read},
       {Opcode::get_acl, Body().text("/a").bytes},
+      {Opcode::sync, Body().text("/a").bytes},
       {Opcode::get_all_children_number, Body().text("/a").bytes},
       {Opcode::add_watch, Body().text("/a/b").number(0).bytes},
       {Opcode::remove_watches, Body().text("/a").number(3).bytes}};
@@ -171,7 +172,7 @@ TEST(Order, reads_before_a_refused_write_are_answered_in_their_turn) {  // R-720
               request_frame(103, Opcode::set_data, set_body("/a", "2")) +
               request_frame(104, Opcode::exists, watch_body("/a")));
   server.turn();
-  EXPECT_EQ(server.front.stats().outstanding, 4U);
+  EXPECT_EQ(server.front.stats().outstanding, 3U);
   const std::vector<Reply> replies = take_after_disk(server, client);
   ASSERT_EQ(replies.size(), 4U);
   EXPECT_EQ(replies[1].xid, 102);
@@ -181,42 +182,99 @@ TEST(Order, reads_before_a_refused_write_are_answered_in_their_turn) {  // R-720
   EXPECT_EQ(server.front.watches().watch_count(), 1U);
 }
 
-TEST(Order, a_large_reply_waits_for_the_writes_before_it) {  // R-720, S-203
-  Server server;
+// Returns `rounds` times a read and a set of `value`.
+std::string reads_and_sets(int rounds, Opcode read, const std::string& body, const std::string& value = "1") {
+  std::string requests;
+  for (int round = 1; round <= rounds; ++round) {
+    requests += request_frame(100 + (2 * round), read, body);
+    requests += request_frame(101 + (2 * round), Opcode::set_data, set_body("/a", value));
+  }
+  return requests;
+}
+
+TEST(Order, carried_replies_are_bounded_by_the_budget_of_the_connection) {  // R-720, S-203
+  ServerOptions options;
+  options.front.carried_bytes_max = 550'000;
+  Server server(options);
   Client client = Client::with_session(server);
   client.create("/a", "0");
   client.create("/large", std::string(100'000, 'x'));
-  send_between_sets(server, client, request_frame(102, Opcode::get_data, watch_body("/large")));
-  EXPECT_EQ(server.front.stats().outstanding, 1U);
-  EXPECT_EQ(take_after_disk(server, client).size(), 3U);
-}
-
-// They would go with it where it is small: what waits for others' disks is bounded before its size is known.
-TEST(Order, reads_of_what_is_or_becomes_large_wait_for_the_write) {  // R-720, S-203
-  Server server;
-  Client client = Client::with_session(server);
-  client.create("/large", std::string(100'000, 'x'));
-  client.create("/small", "1");
-  server.set_disk_slow(true);
-  const auto outstanding_after = [&](const std::string& requests) {
+  const auto writes_in_flight = [&](const std::string& requests) {
+    server.set_disk_slow(true);
     client.send(requests);
     server.turn();
-    const std::size_t outstanding = server.front.stats().outstanding;
-    server.finish_disk();
-    server.run();
-    server.finish_disk();
-    server.run();
-    for (const Reply& reply : client.take_all()) {
-      EXPECT_EQ(reply.error, 0) << reply.xid;
-    }
-    return outstanding;
+    const std::size_t count = server.output.append.size();
+    const std::vector<Reply> replies = take_after_disk(server, client);
+    EXPECT_EQ(std::ranges::count(replies, 0, &Reply::error), 20);
+    return count;
   };
-  const std::string set = request_frame(101, Opcode::set_data, set_body("/small", "2"));
-  EXPECT_EQ(outstanding_after(set + request_frame(102, Opcode::get_data, watch_body("/small"))), 2U);
-  EXPECT_EQ(outstanding_after(set + request_frame(102, Opcode::get_data, watch_body("/large"))), 1U);
-  EXPECT_EQ(outstanding_after(request_frame(101, Opcode::create, create_body("/new", std::string(100'000, 'x'))) + set +
-                              request_frame(102, Opcode::get_data, watch_body("/small"))),
-            2U);
+  // The first read of each run is answered at once, and its reply counts until it is sent.
+  EXPECT_EQ(writes_in_flight(reads_and_sets(10, Opcode::get_data, watch_body("/large"))), 5U);
+  EXPECT_EQ(writes_in_flight(reads_and_sets(10, Opcode::get_data, watch_body("/a"))), 10U);
+  EXPECT_EQ(writes_in_flight(reads_and_sets(10, Opcode::get_data, watch_body("/a"), std::string(100'000, 'x'))), 6U)
+      << "the session's own writes make the value large";
+}
+
+TEST(Order, syncs_and_linearizable_reads_go_with_the_next_write_and_need_no_barrier) {
+  for (const bool is_sync : {true, false}) {
+    ServerOptions options;
+    options.front.read_level = is_sync ? ReadLevel::session : ReadLevel::linearizable;
+    Server server(options);
+    Client client = Client::with_session(server);
+    client.create("/a", "0");
+    server.set_disk_slow(true);
+    server.barriers.clear();
+    client.send(is_sync ? reads_and_sets(10, Opcode::sync, Body().text("/").bytes)
+                        : reads_and_sets(10, Opcode::get_data, watch_body("/a")));
+    server.turn();
+    EXPECT_EQ(server.output.append.size(), 10U);
+    EXPECT_TRUE(client.take_all().empty()) << "not even the first is answered before its write is committed";
+    EXPECT_EQ(take_after_disk(server, client).size(), 20U);
+    EXPECT_TRUE(server.barriers.empty());
+  }
+}
+
+TEST(Order, a_sync_that_no_write_follows_is_not_confirmed_by_the_write_before_it) {
+  Server server;
+  Client client = Client::with_session(server);
+  client.create("/a", "0");
+  server.barriers_are_kept = true;
+  client.send(request_frame(101, Opcode::set_data, set_body("/a", "1")) +
+              request_frame(102, Opcode::sync, Body().text("/").bytes));
+  server.run();
+  EXPECT_EQ(client.take_all().size(), 1U);
+  client.send(request_frame(103, Opcode::set_data, set_body("/a", "2")));
+  server.run();
+  EXPECT_EQ(client.take_all().size(), 2U) << "a write that arrives later takes the waiting sync along";
+
+  // The barrier that the first sync has asked for is older than this one.
+  client.send(request_frame(104, Opcode::sync, Body().text("/").bytes));
+  server.run();
+  server.replica.node().read_index(server.barriers.back(), server.now, false);
+  server.run();
+  EXPECT_TRUE(client.take_all().empty());
+  server.replica.node().read_index(server.barriers.back(), server.now, false);
+  server.run();
+  EXPECT_EQ(client.take_all().size(), 1U);
+}
+
+TEST(Order, a_sync_before_a_refused_write_takes_a_barrier_of_its_own) {
+  Server server;
+  Client client = Client::with_session(server);
+  client.create("/a", "0");
+  server.replica.node().disk().set_disk_space(node::DiskSpace::none);
+  server.barriers_are_kept = true;
+  server.barriers.clear();
+  client.send(reads_and_sets(1, Opcode::sync, Body().text("/").bytes));
+  server.run();
+  EXPECT_TRUE(client.take_all().empty());
+  ASSERT_EQ(server.barriers.size(), 1U);
+  server.replica.node().read_index(server.barriers.back(), server.now, false);
+  server.run();
+  const std::vector<Reply> replies = client.take_all();
+  ASSERT_EQ(replies.size(), 2U);
+  EXPECT_EQ(replies[0].error, 0);
+  EXPECT_EQ(replies[1].error, -1);
 }
 
 TEST(Order, reads_go_with_long_writes_and_beside_zookeepers_checks_of_writes) {

@@ -486,7 +486,7 @@ TEST(Session, a_vanished_client_leaves_its_session_until_it_expires) {  // Proto
 // leaves.
 TEST(Session, a_ping_is_answered_while_events_wait_and_tells_nothing_of_them) {
   ServerOptions options;
-  options.front.mail_a_call = 3;
+  options.front.mail_a_call = options.front.events_a_call = 3;
   Server server(options);
   Client watcher = Client::with_session(server);
   Client writer = Client::with_session(server);
@@ -520,7 +520,7 @@ TEST(Session, a_ping_is_answered_while_events_wait_and_tells_nothing_of_them) {
 // never ask for the other event.
 TEST(Session, a_write_refused_between_two_events_of_a_change_is_answered_after_both) {
   ServerOptions options;
-  options.front.mail_a_call = 1;
+  options.front.mail_a_call = options.front.events_a_call = 1;
   Server server(options);
   Client watcher = Client::with_session(server);
   Client writer = Client::with_session(server);
@@ -554,15 +554,16 @@ TEST(Session, a_write_refused_between_two_events_of_a_change_is_answered_after_b
 }
 
 // As a client loop hears of it: before the mail that came with it.
-TEST(Session, reads_behind_a_refused_write_are_answered_after_what_has_happened) {
+TEST(Session, reads_before_a_refused_write_are_answered_after_what_has_happened) {
   Server server;
   Client client = Client::with_session(server);
   Client writer = Client::with_session(server);
   server.set_disk_slow(true);
   writer.post(Opcode::create, create_body("/a"));
   server.turn();
+  client.post(Opcode::sync, Body().text("/").bytes);
+  client.post(Opcode::exists, watch_body("/a"));
   client.post(Opcode::create, create_body("/refused"));
-  client.post(Opcode::exists, watch_body("/"));
   server.front.serve(server.mail, server.now);
   const std::vector<Submission>& writes = server.take_writes();
   ASSERT_EQ(writes.size(), 1U);
@@ -576,9 +577,9 @@ TEST(Session, reads_behind_a_refused_write_are_answered_after_what_has_happened)
   server.set_disk_slow(false);
   server.run();
   const std::vector<Reply> told = client.take_all();
-  ASSERT_EQ(told.size(), 2U);
-  EXPECT_EQ(told[0].error, -7);
+  ASSERT_EQ(told.size(), 3U);
   EXPECT_EQ(told[1].error, 0);
+  EXPECT_EQ(told[2].error, -7);
 }
 
 TEST(Session, who_says_no_more_is_answered_and_keeps_no_session) {  // Protocol 8.2

@@ -1,5 +1,6 @@
 #include "replica/writes/growth.hpp"
 
+#include <algorithm>
 #include <variant>
 
 namespace quorate::replica {
@@ -68,6 +69,12 @@ bool may_grow(wire::Opcode opcode) {
 }
 
 }  // namespace
+
+std::size_t used_budget(const tree::Tree& tree, std::size_t limit) {
+  constexpr std::size_t tolerated_bytes_min = 16U << 20;
+  const std::size_t idle = tree.idle_bytes();
+  return tree.live_bytes() + idle - std::min(idle, std::max(tolerated_bytes_min, limit / 8));
+}
 
 std::size_t growth_of(const Submission& submission, const tree::Tree& tree, wire::DecodeScratch& scratch,
                       wire::Request& request) {

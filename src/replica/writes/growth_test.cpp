@@ -179,6 +179,26 @@ TEST(Growth, without_a_budget_nothing_is_refused) {
   EXPECT_EQ(server.replica.stats().refused_for_memory, 0U);
 }
 
+TEST(Growth, memory_that_only_other_sizes_can_use_counts_against_the_budget) {  // S-206
+  ServerOptions options;
+  options.tree_bytes_max = 64U << 20;
+  Server server(options);
+  Client client = Client::with_session(server);
+  const auto grow = [&client](int first, std::size_t bytes) {
+    int number = first;
+    while (client.create(path_of(number), std::string(bytes, 'x')).error == 0) {
+      ++number;
+    }
+    return number;
+  };
+  const int count = grow(0, 2000);
+  for (int number = 0; number < count; number += 2) {
+    ASSERT_EQ(client.call(Opcode::remove, Body().text(path_of(number)).number(-1).bytes).error, 0);
+  }
+  EXPECT_GT(grow(count, 1500), count + 5000);
+  EXPECT_LT(server.replica.tree().memory_bytes(), 82U << 20);
+}
+
 // Also when an earlier write is still under way, and after writes that succeed.
 TEST(Growth, reads_behind_what_is_refused_are_answered) {  // S-206
   Server server(with_budget());

@@ -61,7 +61,7 @@ void ReplyRouter::answer_reads_before(const node::Committed& write, const Origin
   post_events();  // The end of a large session may have fired some since the last entry (S-213).
   wire::Command command;
   wire::decode_checked_command(write.command, write.body, identities_, command);
-  post_reads(ByteView(origin.reads).substr(0, origin.earlier_bytes), command.credentials, origin);
+  post_reads(origin.reads, command.credentials, origin);
 }
 
 void ReplyRouter::route(const Outcome& outcome, const Origin& origin) {
@@ -80,11 +80,6 @@ void ReplyRouter::route(const Outcome& outcome, const Origin& origin) {
 [[gnu::noinline]] void ReplyRouter::post_outcome(const Outcome& outcome, const Origin& origin) {
   switch (outcome.kind) {
     case Outcome::Kind::write:
-      post_reply(outcome, origin);
-      if (origin.reads.size() > origin.earlier_bytes) {
-        post_reads(ByteView(origin.reads).substr(origin.earlier_bytes), outcome.command.credentials, origin);
-      }
-      break;
     case Outcome::Kind::reconfig_rejected:
       post_reply(outcome, origin);
       break;
@@ -162,8 +157,8 @@ void ReplyRouter::post_reads(ByteView frames, tree::CredentialsView credentials,
   if (front.mailbox->is_gone(origin.connection)) {
     return;
   }
-  // The znodes were small when the reads arrived, but other writes may have grown them since (S-203). If none has, the
-  // replies stay below this bound, because no entry is applied to a full mailbox.
+  // The replies fitted the budget when the reads arrived, but other writes may have grown them (S-203). If none has,
+  // the replies stay below this bound, because no entry is applied to a full mailbox.
   const std::size_t reply_bytes_max = std::max(front.mailbox->reply_bytes_max, Mailbox::bytes_max);
   const std::size_t mail_bytes_max = 2 * reply_bytes_max;
   const Zxid zxid = machine_.tree().last_zxid();

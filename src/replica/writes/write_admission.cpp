@@ -35,7 +35,7 @@ bool WriteAdmission::has_memory(const Submission& write, std::size_t& growth) {
   if (limit == 0) {
     return true;
   }
-  const std::size_t used = tree_.live_bytes() + queue_.pending_growth();
+  const std::size_t used = used_budget(tree_, limit) + queue_.pending_growth();
   if (used + margin_bytes <= limit) {
     return true;
   }

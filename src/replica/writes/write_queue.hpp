@@ -23,9 +23,8 @@ struct Origin {
   ConnectionRef connection;
   bool with_read_only_flag = false;
   ReadDialect read_dialect = ReadDialect::zookeeper;
-  std::uint32_t earlier_bytes = 0;  // So much of `reads` stood before the write.
-  std::size_t growth = 0;           // Of the tree, at most, where there is a budget.
-  std::string reads = {};           // The frames that go with it (CarriedReads).
+  std::size_t growth = 0;  // Of the tree, at most, where there is a budget.
+  std::string reads = {};  // The frames that go with it (CarriedReads).
 };
 
 class WriteQueue {

@@ -218,7 +218,7 @@ void ClientLoop::end_turn() {
     port_.tick(now_);
     front_.tick(now_);
   }
-  work_left_ = work_left_ || front_.has_ready();
+  work_left_ = work_left_ || front_.has_ready() || front_.has_waiting_events();
 }
 
 // New writes go nowhere any more.
@@ -226,8 +226,8 @@ void ClientLoop::send_last_replies() {
   do {
     serve();
     front_.take_output(output_, {.socket_work = !has_mail_});
-  } while (has_mail_);
-  port_.obey(output_.actions);
+    port_.obey(output_.actions);
+  } while (has_mail_ || front_.has_waiting_events());
 }
 
 }  // namespace quorate::server

@@ -17,6 +17,7 @@ constexpr std::size_t loops_by_themselves_max = 6;
 replica::FrontConfig in_portions(replica::FrontConfig config) {
   config.requests_a_call = 64;
   config.mail_a_call = 256;
+  config.events_a_call = 8192;
   return config;
 }
 

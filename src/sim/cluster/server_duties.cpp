@@ -41,6 +41,7 @@ void Server::end_member() {
   if (const std::optional<node::Divergence> divergence = member.divergence()) {
     return stop_diverged(*divergence);
   }
+  counters_.reloads += member.sequel() == host::Sequel::reload ? 1U : 0U;
   if (member.sequel() == host::Sequel::begin_anew) {
     recalled_ = incarnation_;
     ++counters_.resets;

@@ -70,6 +70,7 @@ struct Counters {
   std::array<std::uint64_t, 4> membership_changes{};  // Accepted ones, by MembershipManager::Change::Kind.
   std::uint64_t running_members_retired = 0;
   std::uint64_t resets = 0;
+  std::uint64_t reloads = 0;
   std::uint64_t relocated_rounds = 0;
   std::uint64_t logged_address_rounds = 0;  // A member is reached at its logged address, and listed at another.
   std::uint64_t forming_rounds = 0;

@@ -10,9 +10,9 @@ namespace {
 
 PipelineStep draw_pipelined_read(Prng& prng, const std::string& path) {
   using wire::Opcode;
-  constexpr std::array opcodes{Opcode::get_data, Opcode::exists, Opcode::get_children, Opcode::get_acl};
+  constexpr std::array opcodes{Opcode::get_data, Opcode::exists, Opcode::get_children, Opcode::get_acl, Opcode::sync};
   const Opcode opcode = opcodes.at(prng.below(opcodes.size()));
-  if (opcode == Opcode::get_acl) {
+  if (opcode == Opcode::get_acl || opcode == Opcode::sync) {
     return {.opcode = opcode, .path = path, .body = path_body(path)};
   }
   const std::string read = opcode == Opcode::get_children ? path.substr(0, path.rfind('/')) : path;

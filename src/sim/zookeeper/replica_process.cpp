@@ -51,6 +51,7 @@ void ReplicaProcess::begin(Restart restart) {
   const Knobs& knobs = around_.knobs;
   replica::ReplicaConfig config;
   static_cast<node::NodeConfig&>(config) = restart.config;
+  config.memory_bytes = restart.prng.chance(1, 6) ? 1 : 0;  // It has to restart to load a leader's snapshot.
   config.term_start = wire::TermStart{.leader = id_,
                                       .switches = {.extended_types = true,
                                                    .reconfig_enabled = knobs.scenario != Scenario::files,
@@ -69,7 +70,8 @@ void ReplicaProcess::begin(Restart restart) {
     replica::FrontConfig front;
     front.min_session_timeout_ms = 1;
     front.serves_read_only = true;  // It begins at once, because the shortest session timeout is 1 ms.
-    front.mail_a_call = knobs.mail_a_call;
+    front.mail_a_call = front.events_a_call = front.event_sends_a_call = knobs.mail_a_call;
+    front.carried_bytes_max = knobs.mail_a_call * 512;
     // A few writes fill such a window, so that sessions take turns (S-210).
     front.shared_window_bytes = knobs.mail_a_call * 32;
     front.shared_window_requests = knobs.mail_a_call;

@@ -129,9 +129,11 @@ void ReplicaServer::serve(std::size_t number) {
   clients.front.set_leader_contact(contact_, keeps_clients ? state.contact().contact_while_flushing() : MonoTime{});
   const replica::FrontStats& stats = clients.front.stats();
   const auto [requests, sessions] = std::pair(stats.requests_delayed_by_caps, stats.sessions_delayed_by_caps);
+  const std::uint64_t saved = stats.barriers_saved;
   if (clients.front.serve(clients.mail, now())) {
     wake(number);
   }
+  barriers_saved_ += stats.barriers_saved - saved;
   delayed_requests_ += stats.requests_delayed_by_caps - requests;
   delayed_sessions_ += stats.sessions_delayed_by_caps - sessions;
   set_alarm(number);
@@ -146,6 +148,9 @@ void ReplicaServer::serve(std::size_t number) {
     }
   }
   answer(number);
+  if (clients.front.has_waiting_events()) {
+    wake(number);
+  }
   if (needs_turn) {
     turn();
   }

@@ -53,6 +53,8 @@ class ReplicaServer final : public Server {
   // Requests and new sessions that had to wait for a cap, in all of its lives.
   [[nodiscard]] std::uint64_t delayed_requests() const { return delayed_requests_; }
   [[nodiscard]] std::uint64_t delayed_sessions() const { return delayed_sessions_; }
+  // Syncs and linearizable reads that went with a write, in all of its lives.
+  [[nodiscard]] std::uint64_t barriers_saved() const { return barriers_saved_; }
 
   // Of the process that is up.
   [[nodiscard]] Zxid read_floor() const { return read_floor_.zxid(); }
@@ -131,6 +133,7 @@ class ReplicaServer final : public Server {
   std::vector<Loop> loops_;
   std::vector<Connection> connections_;
   std::uint64_t last_connection_ = 0;
+  std::uint64_t barriers_saved_ = 0;
   std::uint64_t delayed_requests_ = 0;
   std::uint64_t delayed_sessions_ = 0;
   replica::FrontOutput output_;

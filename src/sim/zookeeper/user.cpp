@@ -37,29 +37,6 @@ std::int64_t value_of(ByteView text) {
 
 }  // namespace
 
-bool Society::is_timed() const {
-  return std::ranges::none_of(servers, [](ReplicaServer* server) { return server->clock().has_drifted(); });
-}
-
-bool Society::has_wishes() const {
-  return std::ranges::any_of(
-      wishes, [this](const Wish& wish) { return chronicle.may_come(wish.session, wish.xid, wish.generation); });
-}
-
-bool Society::may_change_members() const {
-  const auto is_sound = [this](const raft::Member& member) {
-    const ReplicaServer& server = *servers[raw(member.id) - 1];
-    return server.incarnation() == member.incarnation_high && !server.is_out() && !server.is_in_doubt();
-  };
-  const auto leads = [](const ReplicaServer* server) {
-    return server->is_serving() && server->core().role() == raft::Role::leader;
-  };
-  return !chronicle.members().configuration().members.empty() && std::ranges::any_of(servers, leads) &&
-         std::ranges::all_of(servers, [&](const ReplicaServer* server) {
-           return !leads(server) || std::ranges::all_of(server->core().configuration().members, is_sound);
-         });
-}
-
 User::User(Society& society, unsigned number, Prng prng)
     : society_(society),
       number_(number),
@@ -264,7 +241,8 @@ User::Request& User::ask(Opcode opcode, std::string_view path, const std::string
   request.xid = xid;
   request.opcode = opcode;
   request.path = path;
-  request.is_linearizable = op_class == wire::OpClass::write || (reads_newest_ && op_class == wire::OpClass::read);
+  request.is_linearizable =
+      op_class == wire::OpClass::write || opcode == Opcode::sync || (reads_newest_ && op_class == wire::OpClass::read);
   request.floor = society_.told;
   request.asked = society_.around.scheduler.now();
   server_->send(connection_, request_frame(xid, opcode, body));
@@ -289,6 +267,21 @@ void User::think() {
     think();
     if (phase_ == Phase::here && requests_.empty()) {
       act();
+      sync_later();
+    }
+  });
+}
+
+// A sync that arrives while earlier writes are in flight must see what others were told after those were sent.
+void User::sync_later() {
+  constexpr std::int64_t delay_us_max = 1 << 16;
+  society_.around.scheduler.after(prng_.between(1, delay_us_max >> prng_.below(8)), [this] {
+    if (phase_ == Phase::here && !society_.is_over && !requests_.empty() &&
+        requests_.back().opcode != Opcode::close_session) {
+      ask(Opcode::sync, "/", path_body("/"));
+      if (prng_.chance(1, 2)) {
+        use_multi();
+      }
     }
   });
 }

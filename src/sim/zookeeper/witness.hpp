@@ -27,7 +27,7 @@ struct Call {
   std::string path = {};         // Of a read.
   bool watches = false;          // It sets a one-shot watch.
   std::int32_t mode = 0;         // Of addWatch; the type of removeWatches.
-  bool is_linearizable = false;  // A write, or a read behind a sync.
+  bool is_linearizable = false;  // A write, a sync, or a read behind a sync.
   Zxid floor{};                  // The newest state that anybody was told of by such a call before this one.
 
   std::vector<KeeperRead> keeper_reads = {};  // A read of ClickHouse Keeper's, or the elements of a multiRead.

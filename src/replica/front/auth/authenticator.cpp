@@ -43,7 +43,8 @@ void Authenticator::handle_auth(Connection& connection, std::int32_t xid, ByteVi
     const std::optional<ReadLevel> level = parse_read_level(packet->auth);
     if (level && *level != connection.barrier.level) {
       connection.barrier.level = *level;
-      connection.barrier.covered_until = 0;  // The last barrier may be too weak for the new level.
+      // The last barrier may be too weak for the new level.
+      connection.barrier.covered_until = connection.barrier.requested_until = 0;
     }
     reply_to_auth(connection, xid, level.has_value(), CloseReason::auth_failed);
   } else {

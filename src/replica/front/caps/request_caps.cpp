@@ -6,6 +6,7 @@
 #include "replica/common/read_answers.hpp"
 #include "replica/front/connections/frames.hpp"
 #include "replica/front/requests/carried_reads.hpp"
+#include "replica/front/requests/read_barriers.hpp"
 
 namespace quorate::replica {
 namespace {
@@ -44,10 +45,20 @@ bool RequestCaps::admit(Connection& connection, ByteView frame, CapBudgets& budg
   Client& client = client_of(connection);
   charge_reply(connection, client);
   const wire::OpcodeInfo* info = request_in(frame, config_);
-  if (info != nullptr && info->op_class != wire::OpClass::write && !connection.writes.unanswered.empty()) {
-    // It may go with the next write, and then neither that nor the reads around it come here.
-    connection.writes.attaches_reads = client.own_caps.empty() && !has_capped_requests(connection.input.view(), 1);
+  if (!charge_request(connection, client, info, frame, budgets)) {
+    return false;
   }
+  if (info != nullptr && info->op_class != wire::OpClass::write &&
+      (!connection.writes.unanswered.empty() || ReadBarriers::is_needed(connection, info))) {
+    // It may go with the next write, and then neither that nor the reads before it come here.
+    connection.writes.attaches_reads =
+        client.credentials_seen > 0 && client.own_caps.empty() && !has_capped_requests(connection.input.view());
+  }
+  return true;
+}
+
+bool RequestCaps::charge_request(Connection& connection, Client& client, const wire::OpcodeInfo* info, ByteView frame,
+                                 CapBudgets& budgets) {
   if (info == nullptr || is_never_capped(*info) || !connection.auth.is_authenticated) {
     return true;
   }
@@ -66,11 +77,7 @@ bool RequestCaps::admit(Connection& connection, ByteView frame, CapBudgets& budg
     client.is_held = false;
     client.paid_until = connection.receiving.consumed + 1;
   }
-  if (info->op_class == wire::OpClass::write) {
-    // Reads that go with a write never come here.
-    connection.writes.attaches_reads =
-        client.own_caps.empty() && !has_capped_requests(connection.input.view().substr(length_bytes + frame.size()), 0);
-  } else {
+  if (info->op_class != wire::OpClass::write) {
     client.output_before = connection.output.size();
   }
   return true;
@@ -131,16 +138,18 @@ bool RequestCaps::is_exempt(const Connection& connection, std::span<const Reques
          caps_.is_administrator(connection.credentials());
 }
 
-// Looks at as many requests as may be submitted together, up to the write that follows the first `writes`.
-bool RequestCaps::has_capped_requests(ByteView following, std::size_t writes) {
+// Looks at as many requests as may be submitted together, up to and including the first write.
+bool RequestCaps::has_capped_requests(ByteView following) {
   charged_.clear();
-  const std::size_t count_max = (writes * (CarriedReads::before_max + 1)) + CarriedReads::behind_max;
-  for (std::size_t count = 0; caps_.has_subtrees() && charged_.empty() && count < count_max; ++count) {
+  bool has_write = false;
+  for (std::size_t count = 0;
+       caps_.has_subtrees() && charged_.empty() && !has_write && count <= CarriedReads::count_max; ++count) {
     const std::optional<ByteView> frame = next_frame(following, config_);
     const wire::OpcodeInfo* info = frame ? request_in(*frame, config_) : nullptr;
-    if (info == nullptr || (info->op_class == wire::OpClass::write && writes-- == 0)) {
+    if (info == nullptr) {
       break;
     }
+    has_write = info->op_class == wire::OpClass::write;
     if (is_never_capped(*info)) {
       continue;
     }

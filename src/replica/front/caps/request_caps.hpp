@@ -52,10 +52,12 @@ class RequestCaps {
   };
 
   Client& client_of(const Connection& connection);
+  bool charge_request(Connection& connection, Client& client, const wire::OpcodeInfo* info, ByteView frame,
+                      CapBudgets& budgets);
   bool pay(Connection& connection, Client& client, const wire::OpcodeInfo& info, ByteView frame, CapBudgets& budgets);
   [[nodiscard]] bool is_ping_overdue(const Connection& connection) const;
   [[nodiscard]] bool is_exempt(const Connection& connection, std::span<const RequestPaths::Named> paths) const;
-  [[nodiscard]] bool has_capped_requests(ByteView following, std::size_t writes);
+  [[nodiscard]] bool has_capped_requests(ByteView following);
   void note_held(const Connection& connection, Client& client, CapBudgets& budgets) const;
   static void charge_reply(const Connection& connection, Client& client);
   void set_timer(std::uint32_t slot, std::optional<MonoTime> time);

@@ -70,7 +70,13 @@ struct FrontConfig {
   bool drops_late_requests = false;  // Those that waited longer than their session's timeout; with the connection.
   // What one call of serve() does at most: the shell's other work must not starve, nor who waits to change the tree.
   std::size_t requests_a_call = 1U << 14;
-  std::size_t mail_a_call = 2048;  // Replies and events: each may be for another connection, and a send of its own.
+  std::size_t mail_a_call = 2048;        // Replies: each may be for another connection, and a send of its own.
+  std::size_t events_a_call = 1U << 16;  // Watch events, which are only copied.
+  // One output names at most so many connections that have only events to send. The others collect more meanwhile, so
+  // a storm of events costs few system calls and delays no reply (S-214).
+  std::size_t event_sends_a_call = 256;
+  // A connection's unsent output and the likely replies to its carried reads have at most so many bytes.
+  std::size_t carried_bytes_max = 4U << 20;
   bool checks_acls_early = false;  // enableEagerACLCheck (protocol 14.9).
   bool stmk_is_allowed = true;     // By the whitelist; if not, it is refused without its mask (operations 2.1).
   // Of sessions that do not choose one themselves, by an auth packet of scheme read_level_scheme.

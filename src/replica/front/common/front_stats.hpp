@@ -66,6 +66,7 @@ struct FrontCounters {
   std::uint64_t connections_rate_limited = 0;  // Protocol 14.5.
   std::uint64_t requests_delayed_by_caps = 0;  // S-216
   std::uint64_t sessions_delayed_by_caps = 0;
+  std::uint64_t barriers_saved = 0;  // A sync or a linearizable read went with a write instead.
 };
 
 // All but `since_reset` is of the front's whole life: who takes rates of counters must never see them go back

@@ -111,11 +111,18 @@ struct Unanswered {
   std::uint32_t large_bytes = 0;       // Counted against largeRequestMaxBytes (protocol 14.4); 0 unless it is large.
   std::uint32_t multi_operations = 0;  // 0 unless it is a multi.
   std::uint32_t ephemeral_bytes = 0;   // Of the paths of the ephemerals that it creates.
+  std::uint32_t reply_bytes = 0;       // The likely size of the replies to the reads that go with it.
   bool is_refused = false;             // Of a read: it is the first of those before a refused write.
   Refusal refusal = Refusal::busy;
   bool is_reconfig = false;
   bool is_read = false;
-  bool has_reads = false;  // It was refused together with the reads behind it.
+  bool needs_barrier = false;  // Of the first read before a write: without that write, they need a barrier.
+};
+
+// The reads that went with a write that was refused.
+struct RefusedReads {
+  std::string frames;
+  std::uint64_t arrived_by = 0;  // An input offset at or behind their beginning.
 };
 
 enum class Phase : std::uint8_t {
@@ -149,6 +156,7 @@ struct Connection {
   struct Queued {  // ConnectionTable: the queues in which the connection stands.
     bool is_ready = false;
     bool has_action = false;
+    bool has_events = false;
     bool is_touched = false;
     MonoTime touched{};  // When the session last showed a sign of life.
   };
@@ -214,18 +222,20 @@ struct Connection {
     ReadLevel level = ReadLevel::session;
     bool is_waiting = false;
     MonoTime waiting_since{};
-    std::uint64_t covered_until = 0;        // Its latest barrier covers requests that begin before this input offset.
+    std::uint64_t covered_until = 0;        // A passed barrier covers requests that begin before this input offset.
+    std::uint64_t requested_until = 0;      // The same for the barrier that it waits for.
     std::optional<MonoTime> refused_since;  // Since when all its writes have been refused for lack of disk space.
   };
   struct Writes {  // WriteSubmitter appends, ReplyDelivery removes.
     Ring<Unanswered> unanswered;
-    std::uint64_t first_ordinal = 0;         // Of unanswered[0].
-    std::size_t ephemeral_bytes = 0;         // The sum over `unanswered`.
-    std::size_t reads_attached = 0;          // Frames behind the first that were submitted with it.
-    bool attaches_reads = true;              // False while those frames may be capped (RequestCaps).
-    std::size_t value_bytes_max = 0;         // No unanswered write has a longer value.
-    std::uint64_t value_bytes_end = 0;       // The ordinal after the newest write with a long value.
-    std::vector<std::string> refused_reads;  // The frames that were attached to refused writes, in order.
+    std::uint64_t first_ordinal = 0;          // Of unanswered[0].
+    std::size_t ephemeral_bytes = 0;          // The sum over `unanswered`.
+    std::size_t reply_bytes = 0;              // The sum over `unanswered`.
+    std::size_t reads_attached = 0;           // Frames behind the first that were submitted with it.
+    bool attaches_reads = true;               // False while those frames may be capped (RequestCaps).
+    std::size_t value_bytes_max = 0;          // No unanswered write has a longer value.
+    std::uint64_t value_bytes_end = 0;        // The ordinal after the newest write with a long value.
+    std::vector<RefusedReads> refused_reads;  // In order.
   };
   struct Reads {                          // ReadExecutor
     bool has_discovered_keeper = false;   // The client has read which of Keeper's extensions it may use (KE-402).

@@ -70,7 +70,14 @@ Connection* ConnectionTable::rotate_ready() {
   return &connection;
 }
 
-void ConnectionTable::take_actions(std::vector<ConnectionAction>& into) {
+void ConnectionTable::take_actions(std::vector<ConnectionAction>& into, std::size_t event_sends_max) {
+  while (event_sends_max > 0 && !with_events_.empty()) {
+    Connection& connection = *slots_[with_events_.pop_front()];
+    if (std::exchange(connection.queued.has_events, false) && !connection.output.empty()) {
+      notify_shell(connection);
+      --event_sends_max;
+    }
+  }
   into.clear();
   for (const std::uint32_t slot : actions_) {
     Connection& connection = *slots_[slot];

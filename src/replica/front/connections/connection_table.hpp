@@ -13,7 +13,7 @@
 
 namespace quorate::replica {
 
-// Owns the connections of one front, and decides when a slot may be used again. It also keeps three queues of them:
+// Owns the connections of one front, and decides when a slot may be used again. It also keeps queues of them:
 // those with requests to serve, those that the shell has to look at, and those whose session showed a sign of life.
 //
 // Watch events address a connection by its slot alone. So a slot is reused only after the watches of its last
@@ -68,7 +68,16 @@ class ConnectionTable {
       actions_.push_back(connection.self.slot);
     }
   }
-  void take_actions(std::vector<ConnectionAction>& into);
+  // The same for a connection that has only got a watch event, which may wait for a later call.
+  void notify_shell_of_event(Connection& connection) {
+    if (!connection.queued.has_events) {
+      connection.queued.has_events = true;
+      with_events_.push_back(connection.self.slot);
+    }
+  }
+  // Reports all connections of the first kind, and the `event_sends_max` of the second that have waited longest.
+  void take_actions(std::vector<ConnectionAction>& into, std::size_t event_sends_max);
+  [[nodiscard]] bool has_waiting_events() const { return !with_events_.empty(); }
 
   // Records a sign of life of the connection's session.
   void touch(Connection& connection);
@@ -91,6 +100,7 @@ class ConnectionTable {
   // A slot can be reused while it stands in one of these queues. The flags in Connection::Queued tell.
   Ring<std::uint32_t> ready_;
   std::vector<std::uint32_t> actions_;
+  Ring<std::uint32_t> with_events_;
   std::vector<std::uint32_t> touched_;
   std::vector<SessionTouch> touches_of_dead_;
   MonoTime touches_taken_{};

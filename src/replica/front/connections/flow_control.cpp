@@ -4,15 +4,6 @@
 
 namespace quorate::replica {
 
-bool FlowControl::try_grow_write(Connection& connection, std::size_t bytes) {
-  if (write_bytes_ + bytes > config_.outstanding_bytes_max) {
-    return false;
-  }
-  connection.writes.unanswered.back().bytes += static_cast<std::uint32_t>(bytes);
-  write_bytes_ += bytes;
-  return true;
-}
-
 bool FlowControl::admit_request(Connection& connection) {
   if (output_bytes_ > config_.queued_bytes_max) [[unlikely]] {
     if (!connection.output.empty()) {

@@ -42,6 +42,7 @@ class FlowControl {
     write_bytes_ += request.bytes;
     large_bytes_ += request.large_bytes;
     connection.writes.ephemeral_bytes += request.ephemeral_bytes;
+    connection.writes.reply_bytes += request.reply_bytes;
     connection.writes.unanswered.push_back(request);
   }
   Unanswered pop_unanswered(Connection& connection) {
@@ -51,10 +52,9 @@ class FlowControl {
     write_bytes_ -= request.bytes;
     large_bytes_ -= request.large_bytes;
     connection.writes.ephemeral_bytes -= request.ephemeral_bytes;
+    connection.writes.reply_bytes -= request.reply_bytes;
     return request;
   }
-  // Adds `bytes` to the size of the connection's newest write. False, and no change, if they do not fit.
-  [[nodiscard]] bool try_grow_write(Connection& connection, std::size_t bytes);
 
   // Whether a frame counts as large, and whether it would exceed largeRequestMaxBytes (protocol 14.4).
   [[nodiscard]] bool is_large(std::size_t bytes) const {

@@ -37,11 +37,20 @@ void ReplyWriter::send_event(Connection& connection, Zxid zxid, ByteView event) 
   ++stats_.events_sent;
   stats_.event_bytes += event.size();
   sample_.count_watch_event(connection, event, clock_.now());
-  send(connection, event);
+  const std::size_t before = connection.output.bytes().size();
+  connection.output.bytes().append(event);
+  count_packet(connection, before);
+  queue(connection, before);
+  table_.notify_shell_of_event(connection);
   connection.output.end_reply();
 }
 
 void ReplyWriter::finish_reply(Connection& connection, std::size_t before) {
+  count_packet(connection, before);
+  finish_part(connection, before);
+}
+
+inline void ReplyWriter::count_packet(Connection& connection, std::size_t before) {
   ++connection.stats.traffic.packets_sent;
   ++stats_.since_reset.traffic.packets_sent;
   const auto bytes = static_cast<std::int64_t>(connection.output.bytes().size() - before);
@@ -49,24 +58,20 @@ void ReplyWriter::finish_reply(Connection& connection, std::size_t before) {
   stats_.reply_bytes_min = stats_.reply_bytes_min < 0 ? bytes : std::min(stats_.reply_bytes_min, bytes);
   stats_.reply_bytes_max = std::max(stats_.reply_bytes_max, bytes);
   if (TrafficSample::wants_reply(connection, static_cast<std::size_t>(bytes))) [[unlikely]] {
-    finish_sampled_reply(connection, before);
-  } else {
-    finish_part(connection, before);
+    sample_.take_reply(connection, ByteView(connection.output.bytes()).substr(before), clock_.now());
   }
 }
 
-// Inlined, it would make every reply save and restore registers.
-[[gnu::noinline]] void ReplyWriter::finish_sampled_reply(Connection& connection, std::size_t before) {
-  sample_.take_reply(connection, ByteView(connection.output.bytes()).substr(before), clock_.now());
-  finish_part(connection, before);
+void ReplyWriter::finish_part(Connection& connection, std::size_t before) {
+  table_.notify_shell(connection);
+  queue(connection, before);
 }
 
-void ReplyWriter::finish_part(Connection& connection, std::size_t before) {
+void ReplyWriter::queue(Connection& connection, std::size_t before) {
   if (connection.wide_xids) [[unlikely]] {
     connection.wide_xids->widen(connection.output.bytes(), before);
   }
   flow_.recount(connection);
-  table_.notify_shell(connection);
   const std::size_t added = connection.output.bytes().size() - before;
   const std::size_t backlog = connection.output.size() - added;
   Connection::Sending& sending = connection.sending;

@@ -44,7 +44,9 @@ class ReplyWriter {
   [[nodiscard]] TrafficSample& sample() { return sample_; }
 
  private:
-  void finish_sampled_reply(Connection& connection, std::size_t before);
+  void count_packet(Connection& connection, std::size_t before);
+  // Accounts for new output, and disconnects a client that is too far behind.
+  void queue(Connection& connection, std::size_t before);
   [[nodiscard]] bool is_stalled(const Connection& connection, std::int64_t timeout_us) const;
   [[nodiscard]] bool is_slow(const Connection& connection) const;
   void cut_off(Connection& connection);

@@ -104,7 +104,12 @@ tree::Status ReadBatch::list(wire::KeeperReadReply& reply, const wire::ReadOpera
     });
     body.patch_int(count_at, count);
   };
-  write_vector(true, [&body](std::string_view name, const tree::ZnodeView&) { body.write_string(name); });
+  if (needs_read || view_.is_extended_root(operation.path) || !view_.stored().find(operation.path)) {
+    write_vector(true, [&body](std::string_view name, const tree::ZnodeView&) { body.write_string(name); });
+  } else {  // The names alone are several times faster to visit.
+    body.write_int(stat.num_children);
+    view_.stored().for_each_child(operation.path, [&body](std::string_view name) { body.write_string(name); });
+  }
   if (operation.opcode != wire::Opcode::get_children) {
     wire::write_stat(body, stat);
   }

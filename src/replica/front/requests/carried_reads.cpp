@@ -13,8 +13,6 @@
 namespace quorate::replica {
 namespace {
 
-constexpr std::size_t behind_data_bytes_max = 4096;
-constexpr std::size_t before_bytes_max = 512U << 10;
 constexpr std::size_t stat_reply_bytes = 100;
 
 bool is_ever_carried(wire::Opcode opcode, bool has_keeper_extensions) {
@@ -29,6 +27,7 @@ bool is_ever_carried(wire::Opcode opcode, bool has_keeper_extensions) {
     case wire::Opcode::add_watch:
     case wire::Opcode::check_watches:
     case wire::Opcode::remove_watches:
+    case wire::Opcode::sync:
     case wire::Opcode::ping:
       return true;
     case wire::Opcode::filtered_list:
@@ -60,45 +59,27 @@ std::optional<wire::RequestHeader> CarriedReads::decode(ByteView frame, bool has
   return is_decoded ? header : std::nullopt;
 }
 
-CarriedReads::Run CarriedReads::behind(ByteView input, const FrontConfig& config, std::string_view written) {
-  Run run{.frames = input.substr(0, 0)};
-  for (ByteView rest = input; run.count < behind_max; ++run.count) {
-    const std::optional<ByteView> frame = next_frame(rest, config);
-    const auto header = frame && frame->size() <= behind_frame_bytes_max ? wire::decode_header(*frame) : std::nullopt;
-    const wire::Opcode opcode = header ? wire::Opcode{header->type} : wire::Opcode::error;
-    const bool is_exists = opcode == wire::Opcode::exists;
-    if ((!is_exists && opcode != wire::Opcode::get_data) || !decode(*frame, false)) {
-      break;
-    }
-    if (run.count == 0) {
-      prefetch_reads(view_.stored(), input);
-    }
-    const auto& wanted = std::get<wire::PathWatchRequest>(request_);
-    const auto znode = is_exists ? std::nullopt : view_.stored().find(named(wanted.path));
-    const std::size_t data_bytes = znode ? znode->data.size() : 0;
-    const bool is_small = is_exists || (znode ? data_bytes <= behind_data_bytes_max : wanted.path == written);
-    if (!is_small || depends_on_server(wanted.path, config)) {
-      break;
-    }
-    run.frames = input.substr(0, input.size() - rest.size());
-    run.bytes += length_bytes + frame->size() + stat_reply_bytes + data_bytes;
-  }
-  return run;
-}
-
-std::optional<CarriedReads::Run> CarriedReads::before(ByteView frames, const FrontConfig& config,
-                                                      tree::CredentialsView credentials) {
+std::optional<CarriedReads::Run> CarriedReads::measure(ByteView frames, const FrontConfig& config,
+                                                       tree::CredentialsView credentials, Budget budget) {
   Run run{.frames = frames, .bytes = frames.size()};
-  for (ByteView rest = frames; !rest.empty(); ++run.count) {
-    const std::optional<ByteView> frame = run.bytes <= before_bytes_max ? next_frame(rest, config) : std::nullopt;
+  prefetch_reads(view_.stored(), frames);
+  for (ByteView rest = frames; !rest.empty() && run.bytes <= budget.bytes; ++run.count) {
+    const std::optional<ByteView> frame = next_frame(rest, config);
     const auto header = frame ? decode(*frame, config.keeper_extensions) : std::nullopt;
-    const auto reply = header ? reply_bytes(wire::Opcode{header->type}, config, credentials) : std::nullopt;
+    if (header && wire::Opcode{header->type} == wire::Opcode::sync) {
+      run.has_sync = true;
+      run.bytes += stat_reply_bytes + frame->size();
+      continue;
+    }
+    const auto reply =
+        header ? reply_bytes(wire::Opcode{header->type}, config, credentials, budget.bytes - run.bytes) : std::nullopt;
     if (!reply) {
       return std::nullopt;
     }
-    run.bytes += *reply;
+    run.bytes += std::max(*reply, budget.reply_bytes_min);
+    run.cost += *reply > small_reply_bytes ? *reply : 0;
   }
-  return run;
+  return run.bytes <= budget.bytes ? std::optional(run) : std::nullopt;
 }
 
 std::span<const wire::ReadOperation> CarriedReads::batch(wire::Opcode opcode) {
@@ -115,7 +96,7 @@ std::span<const wire::ReadOperation> CarriedReads::batch(wire::Opcode opcode) {
 }
 
 std::optional<std::size_t> CarriedReads::reply_bytes(wire::Opcode opcode, const FrontConfig& config,
-                                                     tree::CredentialsView credentials) {
+                                                     tree::CredentialsView credentials, std::size_t limit) {
   const auto is_local = [&config](const auto& request) {
     if constexpr (requires { request.path; }) {
       return depends_on_server(request.path, config);
@@ -128,8 +109,7 @@ std::optional<std::size_t> CarriedReads::reply_bytes(wire::Opcode opcode, const 
     return std::nullopt;
   }
   const SizeLimits& sizes = config.sizes;
-  const std::size_t limit = std::min(
-      {before_reply_bytes_max, sizes.list_bytes_max, sizes.multi_read_bytes_max, sizes.keeper_reply_bytes_max});
+  limit = std::min({limit, sizes.list_bytes_max, sizes.multi_read_bytes_max, sizes.keeper_reply_bytes_max});
   std::size_t bytes = operations.empty() ? stat_reply_bytes : cost_of_reads(view_, credentials, operations, limit);
   if (opcode == wire::Opcode::get_data) {
     const auto znode = view_.stored().find(named(std::get<wire::PathWatchRequest>(request_).path));

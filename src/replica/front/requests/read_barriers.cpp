@@ -13,13 +13,15 @@ bool ReadBarriers::is_needed(const Connection& connection, const wire::OpcodeInf
          (connection.barrier.level != ReadLevel::session && info->op_class == wire::OpClass::read);
 }
 
-bool ReadBarriers::pass_or_wait(Connection& connection) {
-  if (connection.receiving.consumed < connection.barrier.covered_until) {
+bool ReadBarriers::pass_or_wait(Connection& connection, std::uint64_t offset) {
+  if (offset < connection.barrier.covered_until) {
     return true;
   }
-  connection.barrier.is_waiting = true;
+  if (std::exchange(connection.barrier.is_waiting, true)) {
+    return false;  // If that barrier is too old for this request, it asks again afterwards.
+  }
   connection.barrier.waiting_since = clock_.now();
-  connection.barrier.covered_until = connection.receiving.consumed + connection.input.size();
+  connection.barrier.requested_until = connection.receiving.consumed + connection.input.size();
   barriers_.join(connection.self, connection.barrier.level == ReadLevel::lease);
   return false;
 }
@@ -29,6 +31,7 @@ void ReadBarriers::on_passed(std::uint64_t id) {
   for (const ConnectionRef ref : released_) {
     Connection* connection = table_.find(ref);
     if (connection != nullptr && std::exchange(connection->barrier.is_waiting, false)) {
+      connection->barrier.covered_until = connection->barrier.requested_until;
       table_.make_ready(*connection);
     }
   }

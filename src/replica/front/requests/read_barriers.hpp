@@ -11,9 +11,10 @@ namespace quorate::replica {
 
 // Decides which requests wait for a read barrier (Raft's ReadIndex), and how long a client waits for a leader.
 //
-// A sync or a linearizable read is answered only after a barrier has passed that was requested after the request began
-// to arrive. Without a leader, a client is disconnected after half of its session timeout or after
-// syncLimit, whichever is shorter, which leaves it time to resume the session on another server.
+// A sync or a linearizable read that goes with no write is answered only after a barrier has passed that was requested
+// after the request began to arrive. Without a leader, a client is disconnected after half of its
+// session timeout or after syncLimit, whichever is shorter, which leaves it time to resume the session on another
+// server.
 class ReadBarriers {
  public:
   ReadBarriers(const FrontConfig& config, const FrontClock& clock, ConnectionTable& table, ConnectionCloser& closer)
@@ -21,9 +22,15 @@ class ReadBarriers {
 
   // Whether this operation must see everything that is committed. `info` is null for an unknown one.
   [[nodiscard]] static bool is_needed(const Connection& connection, const wire::OpcodeInfo* info);
-  // True if a barrier that has passed covers the connection's first request. If not, the connection waits for the next
-  // one, and is made ready when that has passed.
-  [[nodiscard]] bool pass_or_wait(Connection& connection);
+  // True if a barrier that has passed covers the request at the input offset `offset`, by default the first one. If
+  // not, the connection waits for a barrier, and is made ready when that has passed.
+  [[nodiscard]] bool pass_or_wait(Connection& connection, std::uint64_t offset);
+  [[nodiscard]] bool pass_or_wait(Connection& connection) {
+    return pass_or_wait(connection, connection.receiving.consumed);
+  }
+  [[nodiscard]] static bool is_covered(const Connection& connection) {
+    return connection.receiving.consumed < connection.barrier.covered_until;
+  }
   // The barrier for all that began to wait since the last call. If it is refused, they join the next one.
   [[nodiscard]] std::optional<ReadBarrier> take() { return barriers_.begin(); }
   void on_passed(std::uint64_t id);

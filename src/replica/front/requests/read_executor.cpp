@@ -7,7 +7,6 @@
 #include <variant>
 #include <vector>
 
-#include "base/utf8.hpp"
 #include "replica/common/read_answers.hpp"
 #include "replica/front/keeper/keeper_requests.hpp"
 #include "replica/front/keeper/read_cost.hpp"
@@ -19,7 +18,6 @@ namespace {
 
 constexpr std::size_t path_cost_bytes = 256;       // For each ephemeral that is examined, or watch that is restored.
 constexpr std::size_t watches_set_a_slice = 4096;  // About a millisecond of work.
-constexpr std::size_t small_reply_bytes = 4096;    // It costs no more than any request.
 constexpr tree::Status watch_limit_error = status_of(Refusal::lasting);
 
 std::vector<tree::Identity> without_permits(tree::CredentialsView credentials) {
@@ -124,12 +122,6 @@ tree::Status ReadExecutor::answer(Connection& connection, const wire::ReplyHeade
     case wire::Opcode::who_am_i:
       wire::encode_who_am_i_reply(out, header, without_permits(connection.credentials()));
       break;
-    case wire::Opcode::sync: {
-      // Its barrier has passed, so everything that was committed when the client asked is applied here.
-      std::string storage;
-      wire::encode_string_reply(out, header, as_utf8(std::get<wire::PathRequest>(request).path, storage), true);
-      break;
-    }
     default: {
       const std::size_t before = out.size();
       const tree::Status status = answer_simple_read(connection.reader(watches_), tree_, header, opcode, request);

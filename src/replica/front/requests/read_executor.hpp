@@ -29,6 +29,7 @@ class ReadExecutor {
   [[nodiscard]] bool execute(Connection& connection, std::int32_t xid, wire::Opcode opcode, ByteView body);
   // The work of expensive requests since the last take, in bytes written or examined.
   [[nodiscard]] std::size_t cost() const { return cost_; }
+  void add_cost(std::size_t bytes) { cost_ += bytes; }
   std::size_t take_cost() { return std::exchange(cost_, 0); }
 
   [[nodiscard]] tree::WatchTable& watches() { return watches_; }

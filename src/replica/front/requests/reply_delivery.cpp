@@ -18,17 +18,18 @@ bool has_refused_write(const Connection& connection) {
 }  // namespace
 
 bool ReplyDelivery::drain(Mailbox& mail) {
+  std::size_t events_left = config_.events_a_call;
   for (std::size_t budget = config_.mail_a_call; next_item_ < mail.items.size(); ++next_item_) {
+    const MailItem& item = mail.items[next_item_];
     if (budget == 0) {
       return false;
     }
-    const MailItem& item = mail.items[next_item_];
     if (item.kind != MailItem::Kind::event) {
       deliver(item, ByteView(mail.bytes).substr(item.offset, item.length));
       --budget;
       continue;
     }
-    budget -= deliver_event(item, mail, budget);
+    events_left -= deliver_event(item, mail, events_left);
     if (event_deliveries_ < item.watchers) {
       return false;
     }
@@ -94,7 +95,7 @@ void ReplyDelivery::deliver(const MailItem& item, ByteView bytes) {
 
 void ReplyDelivery::deliver_reply(Connection& connection, const MailItem& item, ByteView bytes) {
   if (has_refused_write(connection)) {
-    answer_refused_writes(connection);  // All events before this reply have been delivered.
+    answer_refused_writes(connection, true);  // All events before this reply have been delivered.
   }
   if (connection.phase == Phase::closing) {
     return;
@@ -127,20 +128,16 @@ void ReplyDelivery::deliver_reply(Connection& connection, const MailItem& item, 
 
 void ReplyDelivery::refuse(Connection& connection, const Submission& write, Refusal refusal) {
   const std::size_t position = write.ordinal - connection.writes.first_ordinal;
-  if (write.reads_before > 0) {
-    Unanswered& first = connection.writes.unanswered[position - write.reads_before];
+  if (write.read_count > 0) {
+    Unanswered& first = connection.writes.unanswered[position - write.read_count];
     first.is_refused = true;
     first.refusal = refusal;
-    connection.writes.refused_reads.emplace_back(write.earlier_reads);
+    connection.writes.refused_reads.push_back(
+        {.frames = std::string(write.reads), .arrived_by = connection.receiving.consumed - 1});
   }
   Unanswered& request = connection.writes.unanswered[position];
   request.is_refused = true;
   request.refusal = refusal;
-  request.has_reads = write.reads_behind > 0;
-  if (request.has_reads) {
-    ensure(!write.reads.empty(), "a refused write comes back with the reads that went with it");
-    connection.writes.refused_reads.emplace_back(write.reads);
-  }
   if (write.opcode == wire::Opcode::close_session) {
     connection.receiving.is_closed = false;
   }
@@ -153,10 +150,14 @@ void ReplyDelivery::refuse(Connection& connection, const Submission& write, Refu
 }
 
 // The error repeats the connection's last zxid, because later replies in the mailbox may be older than the tree.
-void ReplyDelivery::answer_refused_writes(Connection& connection) {
+void ReplyDelivery::answer_refused_writes(Connection& connection, bool is_forced) {
   while (has_refused_write(connection)) {
     if (const Unanswered& first = connection.writes.unanswered[0]; first.is_read) {
-      answer_refused_reads(connection, status_of(first.refusal));
+      // After a later write of the session the tree has a state that these reads must not see.
+      if (!is_forced && !may_answer_refused_reads(connection)) {
+        return;
+      }
+      answer_refused_reads(connection, is_forced ? status_of(first.refusal) : tree::Status::ok);
       continue;
     }
     const Unanswered write = flow_.pop_unanswered(connection);
@@ -168,27 +169,34 @@ void ReplyDelivery::answer_refused_writes(Connection& connection) {
     } else {
       replies_.send_header(connection, header);
     }
-    if (write.has_reads && connection.is_serving()) {
-      answer_refused_reads(connection, header.status);
-    }
     if (!connection.input.empty()) {
       table_.make_ready(connection);
     }
   }
 }
 
-// The reads that were attached to a refused write are answered from the tree. If the tree is ahead of the delivered
-// mail, they would show a change before its event or its reply, so they get the write's error instead.
-void ReplyDelivery::answer_refused_reads(Connection& connection, tree::Status refusal) {
-  std::vector<std::string>& pending = connection.writes.refused_reads;
+// While the tree is ahead of the delivered mail, a read would show a change before its event or its reply.
+bool ReplyDelivery::may_answer_refused_reads(Connection& connection) {
+  if (connection.writes.unanswered[0].needs_barrier &&
+      !barriers_.pass_or_wait(connection, connection.writes.refused_reads.front().arrived_by)) {
+    return false;
+  }
+  if (tree_.last_zxid() > delivered_up_to_) {
+    deferred_refusals_.push_back(connection.self);
+    return false;
+  }
+  return true;
+}
+
+// Unless `status` is ok, it is the answer to each of the reads.
+void ReplyDelivery::answer_refused_reads(Connection& connection, tree::Status status) {
+  std::vector<RefusedReads>& pending = connection.writes.refused_reads;
   ensure(!pending.empty(), "a refused write leaves its reads");
-  const std::string frames = std::move(pending.front());
+  const std::string frames = std::move(pending.front().frames);
   pending.erase(pending.begin());
-  const bool is_tree_ahead = tree_.last_zxid() > delivered_up_to_;
-  const tree::Status status = is_tree_ahead ? refusal : tree::Status::ok;
   for (ByteView rest = frames; !rest.empty() && connection.is_serving();) {
     replies_.record_latency(connection, flow_.pop_unanswered(connection).received, false);
-    connection.last_zxid = is_tree_ahead ? connection.last_zxid : tree_.last_zxid();
+    connection.last_zxid = status == tree::Status::ok ? tree_.last_zxid() : connection.last_zxid;
     replies_.send_encoded(connection, [&](std::string& out) {
       const ReadingClient client{
           .out = out, .credentials = connection.credentials(), .watches = watches_, .watcher = connection.watcher()};

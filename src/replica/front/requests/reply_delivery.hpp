@@ -29,20 +29,24 @@ class ReplyDelivery {
         watches_(watches),
         carried_(tree) {}
 
-  // Delivers at most mail_a_call replies and events. If that was all, it clears the mailbox and returns true.
+  // Delivers at most mail_a_call replies and events_a_call events. If that was all, it clears the mailbox and returns
+  // true.
   [[nodiscard]] bool drain(Mailbox& mail);
   // The zxid of the first item that is not completely delivered, after drain() has returned false.
   [[nodiscard]] Zxid next_zxid(const Mailbox& mail) const { return mail.items[next_item_].zxid; }
   // Answers a write of a serving connection with an error, as soon as everything before it has been delivered.
   void refuse(Connection& connection, const Submission& write, Refusal refusal);
+  // Answers the refused writes that are next in the connection's order. The reads that went with one wait until the
+  // mailbox is drained, and for a barrier if they need one. `is_forced`: a later reply has come, so they cannot wait.
+  void answer_refused_writes(Connection& connection, bool is_forced = false);
 
  private:
   // Sends the event to at most `budget` more of its watchers, and returns to how many.
   std::size_t deliver_event(const MailItem& item, const Mailbox& mail, std::size_t budget);
   void deliver(const MailItem& item, ByteView bytes);
   void deliver_reply(Connection& connection, const MailItem& item, ByteView bytes);
-  void answer_refused_writes(Connection& connection);
-  void answer_refused_reads(Connection& connection, tree::Status refusal);
+  [[nodiscard]] bool may_answer_refused_reads(Connection& connection);
+  void answer_refused_reads(Connection& connection, tree::Status status);
 
   const FrontConfig& config_;
   const tree::Tree& tree_;

@@ -29,7 +29,7 @@ TEST(ReplyDeliveryTest, a_refusal_waits_for_the_reply_before_it_and_repeats_its_
 
 TEST(ReplyDeliveryTest, an_event_for_many_watchers_is_delivered_over_several_calls) {
   FrontParts parts;
-  parts.config.mail_a_call = 1;
+  parts.config.mail_a_call = parts.config.events_a_call = 1;
   const Connection& first = parts.client(1);
   const Connection& second = parts.client(2);
   Mailbox mail;
@@ -42,6 +42,41 @@ TEST(ReplyDeliveryTest, an_event_for_many_watchers_is_delivered_over_several_cal
   EXPECT_TRUE(parts.delivery.drain(mail));
   EXPECT_EQ(first.output.view(), "event");
   EXPECT_EQ(second.output.view(), "event");
+}
+
+TEST(ReplyDeliveryTest, a_storm_of_events_takes_few_sends_and_delays_no_reply) {  // S-214
+  constexpr std::size_t watchers = 1000;
+  constexpr std::size_t changes = 200;
+  FrontParts parts;
+  parts.config.events_a_call = 10 * watchers;
+  Mailbox mail;
+  mail.bytes = "event";
+  std::vector<std::uint32_t> slots;
+  for (std::size_t each = 1; each <= watchers; ++each) {
+    slots.push_back(parts.client(static_cast<std::int64_t>(each)).self.slot);
+  }
+  for (std::size_t change = 0; change < changes; ++change) {
+    mail.watchers.insert(mail.watchers.end(), slots.begin(), slots.end());
+    mail.items.push_back({.kind = MailItem::Kind::event, .zxid = Zxid{5}, .length = 5, .watchers = watchers});
+  }
+  Connection& bystander = parts.client(5000);
+  std::size_t sends = 0;
+  std::size_t bytes = 0;
+  std::vector<ConnectionAction> actions;
+  for (bool is_drained = false; !is_drained || parts.table.has_waiting_events();) {
+    is_drained = parts.delivery.drain(mail);
+    parts.replies.send_header(bystander, {.xid = wire::ping_xid});
+    parts.table.take_actions(actions, 100);
+    ASSERT_EQ(actions.front().connection, bystander.self);
+    for (const ConnectionAction& action : std::span(actions).subspan(1)) {
+      Connection& watcher = *parts.table.find(action.connection);
+      ++sends;
+      bytes += watcher.output.size();
+      watcher.output.release();
+    }
+  }
+  EXPECT_EQ(bytes, watchers * changes * 5);
+  EXPECT_LE(sends, 3 * watchers);
 }
 
 }  // namespace

@@ -7,8 +7,8 @@
 namespace quorate::replica {
 
 bool RequestDispatcher::may_serve(Connection& connection) {
-  if ((!connection.is_serving() && connection.phase != Phase::handshake) || connection.barrier.is_waiting ||
-      connection.receiving.is_closed || connection.output.size() > parts_.config.outgoing_bytes_pause) {
+  if ((!connection.is_serving() && connection.phase != Phase::handshake) || connection.receiving.is_closed ||
+      !connection.writes.refused_reads.empty() || connection.output.size() > parts_.config.outgoing_bytes_pause) {
     return false;
   }
   if (connection.auth.awaits_login || connection.history.is_waiting) {
@@ -40,7 +40,7 @@ bool RequestDispatcher::handle_frame(Connection& connection, ByteView frame) {
     return true;
   }
   if (connection.phase == Phase::handshake) {
-    return parts_.handshake.handle_connect(connection, frame, degradation_);
+    return !connection.barrier.is_waiting && parts_.handshake.handle_connect(connection, frame, degradation_);
   }
   const auto header = wire::decode_header(frame);
   const wire::OpcodeInfo* info = header ? wire::find_opcode(header->type, dialect_of(parts_.config)) : nullptr;
@@ -95,25 +95,37 @@ bool RequestDispatcher::handle_request(Connection& connection, std::int32_t xid,
       return true;
     }
   }
-  // The barrier is requested even behind unanswered writes, so that both round trips overlap.
-  if (ReadBarriers::is_needed(connection, info) && !parts_.barriers.pass_or_wait(connection)) {
-    return false;
+  const bool needs_barrier = ReadBarriers::is_needed(connection, info) && !ReadBarriers::is_covered(connection);
+  if (is_in_turn && !needs_barrier) {
+    return handle_locally(connection, xid, info, frame);
   }
-  return is_in_turn ? handle_locally(connection, xid, info, frame) : submit_with_next_write(connection);
+  if (submit_with_next_write(connection)) {
+    parts_.stats.barriers_saved += needs_barrier ? 1U : 0U;
+    return true;
+  }
+  if (needs_barrier) {
+    (void)parts_.barriers.pass_or_wait(connection);  // Even behind unanswered writes, so that both round trips overlap.
+  }
+  return false;
 }
 
 bool RequestDispatcher::submit_with_next_write(Connection& connection) {
-  if (degradation_ >= Degradation::read_only || connection.share.awaits_window || connection.flow.is_paused) {
+  if (degradation_ >= Degradation::read_only || connection.share.awaits_window || connection.flow.is_paused ||
+      connection.session.is_read_only || !connection.auth.is_authenticated) {
     return false;
   }
   const std::optional<WriteSubmitter::Carrier> write = parts_.writes.find_carrier(connection);
-  if (!write) {
+  if (!write || parts_.flow.is_too_large(write->frame.size())) {
     return false;
   }
   const std::size_t bytes = write->frame.size() + connection.auth.credentials_bytes;
-  return parts_.flow.admit_write(connection, bytes + write->reads.bytes) && parts_.window.admit(connection, bytes) &&
-         parts_.writes.submit(connection, wire::Reader(write->frame).read_int(), *write->info, write->frame,
-                              write->reads);
+  if (!parts_.flow.admit_write(connection, bytes + write->reads.bytes) || !parts_.window.admit(connection, bytes) ||
+      !parts_.writes.submit(connection, wire::Reader(write->frame).read_int(), *write->info, write->frame,
+                            write->reads)) {
+    return false;
+  }
+  parts_.reads.add_cost(write->reads.cost);
+  return true;
 }
 
 // Everything that is answered without the log.

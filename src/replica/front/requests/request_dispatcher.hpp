@@ -14,8 +14,8 @@
 
 namespace quorate::replica {
 
-// Decides whether a connection's first request may run now, and which part runs it: a write goes to the log, a read may
-// wait for a barrier, and a read behind unanswered writes goes with the next write or waits for them.
+// Decides whether a connection's first request may run now, and which part runs it: a write goes to the log, and a
+// read that would have to wait, for earlier writes or for a barrier, goes with the next write if there is one.
 class RequestDispatcher {
  public:
   struct Parts {

@@ -45,27 +45,31 @@ void note_value(Connection& connection, std::uint64_t ordinal, std::size_t bytes
 }  // namespace
 
 std::optional<WriteSubmitter::Carrier> WriteSubmitter::find_carrier(const Connection& connection) {
-  if (connection.receiving.pings_answered > connection.receiving.consumed) {
-    return std::nullopt;  // A ping ahead has had its reply.
+  if (!may_attach_reads(connection)) {
+    return std::nullopt;
   }
   const ByteView input = connection.input.view();
   ByteView rest = input;
-  for (std::size_t count = 0; count <= CarriedReads::before_max; ++count) {
+  for (std::size_t count = 0; count <= CarriedReads::count_max; ++count) {
     const ByteView reads = input.substr(0, input.size() - rest.size());
     const std::optional<ByteView> frame = next_frame(rest, config_);
     const wire::OpcodeInfo* info = frame ? request_in(*frame, config_) : nullptr;
     if (info == nullptr || !info->from_client) {
       break;
     }
-    if (info->op_class == wire::OpClass::write) {
-      auto run = count > 0 && may_attach_reads(connection, info->opcode, reads.size())
-                     ? carried_.before(reads, config_, connection.credentials())
-                     : std::nullopt;
-      if (run) {
-        run->bytes += run->count * growth_in_flight(connection);
-      }
-      return run ? std::optional(Carrier{.reads = *run, .info = info, .frame = *frame}) : std::nullopt;
+    if (info->op_class != wire::OpClass::write) {
+      continue;
     }
+    // A reconfig may be answered without an entry, and a closeSession may outlive its connection.
+    if (count == 0 || info->opcode == wire::Opcode::reconfig || info->opcode == wire::Opcode::close_session ||
+        flow_.is_large(reads.size())) {
+      break;
+    }
+    const std::size_t used = connection.output.size() + connection.writes.reply_bytes;
+    const CarriedReads::Budget budget{.bytes = config_.carried_bytes_max - std::min(used, config_.carried_bytes_max),
+                                      .reply_bytes_min = growth_in_flight(connection)};
+    const auto run = carried_.measure(reads, config_, connection.credentials(), budget);
+    return run ? std::optional(Carrier{.reads = *run, .info = info, .frame = *frame}) : std::nullopt;
   }
   return std::nullopt;
 }
@@ -83,7 +87,7 @@ bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire
   const auto* multi = info.opcode == wire::Opcode::multi ? std::get_if<wire::MultiRequest>(&request) : nullptr;
   const ByteView body = with_valid_utf8(received);
   if (before.count > 0) {
-    push_reads(connection, before.frames);
+    push_reads(connection, before);
   }
   const std::uint64_t ordinal = connection.writes.first_ordinal + connection.writes.unanswered.size();
   submissions_.push_back({.kind = wire::CommandKind::client_request,
@@ -95,8 +99,8 @@ bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire
                           .xid = xid,
                           .opcode = info.opcode,
                           .request = body,
-                          .earlier_reads = before.frames,
-                          .reads_before = static_cast<std::uint32_t>(before.count),
+                          .reads = before.frames,
+                          .read_count = static_cast<std::uint32_t>(before.count),
                           .read_dialect = connection.read_dialect(config_.keeper_extensions),
                           .ordinal = ordinal,
                           .level_needed = wire::level_needed_by(request)});
@@ -107,6 +111,7 @@ bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire
       .large_bytes = static_cast<std::uint32_t>(flow_.is_large(frame.size()) ? frame.size() : 0),
       .multi_operations = static_cast<std::uint32_t>(multi ? multi->operations.size() : 0),
       .ephemeral_bytes = static_cast<std::uint32_t>(ephemeral_bytes_of(request)),
+      .reply_bytes = static_cast<std::uint32_t>(before.bytes),
       .is_reconfig = info.opcode == wire::Opcode::reconfig};
   flow_.push_unanswered(connection, write);
   connection.stats.last_operation = info.short_name;
@@ -114,10 +119,6 @@ bool WriteSubmitter::submit(Connection& connection, std::int32_t xid, const wire
   connection.receiving.is_closed = info.opcode == wire::Opcode::close_session;
   if (frame.size() > small_value_bytes) {
     note_value(connection, ordinal, multi != nullptr ? longest_value_in(*multi) : frame.size());
-  }
-  if (may_attach_reads(connection, info.opcode, CarriedReads::behind_frame_bytes_max)) {
-    attach_reads(connection, submissions_.back(),
-                 connection.input.view().substr(before.frames.size() + length_bytes + frame.size()));
   }
   return true;
 }
@@ -130,38 +131,28 @@ ByteView WriteSubmitter::with_valid_utf8(ByteView body) {
   return is_as_sent ? body : rewritten_bodies_.emplace_back(std::move(storage));
 }
 
-// An attached read of up to `read_bytes` skips the front's checks of each request, so there must be none. It also must
-// not follow a write in flight that could make its reply too large to be carried.
-bool WriteSubmitter::may_attach_reads(const Connection& connection, wire::Opcode opcode, std::size_t read_bytes) const {
+// An attached read skips the front's checks of each request, so there must be none. A ping that was answered out of
+// turn must not be answered again.
+bool WriteSubmitter::may_attach_reads(const Connection& connection) const {
   constexpr std::int64_t refusals_last_us = 1'000'000;
   const bool checks_each_request = config_.throttled_op_wait_ms > 0 || config_.drops_late_requests ||
-                                   flow_.is_large(read_bytes) || config_.request_throttle_max > 0 ||
-                                   connection.barrier.level != ReadLevel::session;
-  return opcode != wire::Opcode::reconfig && opcode != wire::Opcode::close_session && !checks_each_request &&
-         connection.writes.attaches_reads &&
-         !(last_refusal_ && elapsed_us(*last_refusal_, clock_.now()) < refusals_last_us) &&
-         growth_in_flight(connection) <= CarriedReads::before_reply_bytes_max;
+                                   config_.request_throttle_max > 0 || !connection.writes.attaches_reads;
+  return !checks_each_request && connection.receiving.pings_answered <= connection.receiving.consumed &&
+         !(last_refusal_ && elapsed_us(*last_refusal_, clock_.now()) < refusals_last_us);
 }
 
-void WriteSubmitter::attach_reads(Connection& connection, Submission& write, ByteView following) {
-  const std::string_view written = write.opcode == wire::Opcode::multi ? "" : wire::Reader(write.request).read_string();
-  const CarriedReads::Run reads = carried_.behind(following, config_, written);
-  if (reads.count == 0 || !flow_.try_grow_write(connection, reads.bytes + reads.count * growth_in_flight(connection))) {
-    return;
-  }
-  write.reads_behind = static_cast<std::uint32_t>(reads.count);
-  write.reads = reads.frames;
-  push_reads(connection, reads.frames);
-}
-
-void WriteSubmitter::push_reads(Connection& connection, ByteView frames) {
-  for (ByteView rest = frames; !rest.empty(); ++connection.writes.reads_attached) {
+void WriteSubmitter::push_reads(Connection& connection, const CarriedReads::Run& reads) {
+  bool needs_barrier = reads.has_sync || connection.barrier.level != ReadLevel::session;
+  for (ByteView rest = reads.frames; !rest.empty(); ++connection.writes.reads_attached) {
     wire::Reader reader(rest);
     const std::int32_t length = reader.read_int();
     const std::int32_t xid = reader.read_int();
     connection.stats.last_xid = xid;
     connection.stats.last_operation = wire::find_opcode(reader.read_int(), dialect_of(config_))->short_name;
-    flow_.push_unanswered(connection, {.received = connection.receiving.received, .xid = xid, .is_read = true});
+    flow_.push_unanswered(connection, {.received = connection.receiving.received,
+                                       .xid = xid,
+                                       .is_read = true,
+                                       .needs_barrier = std::exchange(needs_barrier, false)});
     rest.remove_prefix(length_bytes + static_cast<std::size_t>(length));
   }
 }

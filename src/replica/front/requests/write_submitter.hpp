@@ -13,7 +13,7 @@
 
 namespace quorate::replica {
 
-// Turns a client's write into a submission, and decides which of the reads around it go along.
+// Turns a client's write into a submission, and decides whether the reads before it go along.
 //
 // Each submitted write and attached read has one element in the connection's unanswered queue, in request order.
 class WriteSubmitter {
@@ -48,9 +48,8 @@ class WriteSubmitter {
 
  private:
   [[nodiscard]] ByteView with_valid_utf8(ByteView body);
-  [[nodiscard]] bool may_attach_reads(const Connection& connection, wire::Opcode opcode, std::size_t read_bytes) const;
-  void attach_reads(Connection& connection, Submission& write, ByteView following);
-  void push_reads(Connection& connection, ByteView frames);
+  [[nodiscard]] bool may_attach_reads(const Connection& connection) const;
+  void push_reads(Connection& connection, const CarriedReads::Run& reads);
 
   const FrontConfig& config_;
   const FrontClock& clock_;

@@ -8,31 +8,23 @@
 namespace quorate::replica::testing {
 namespace {
 
-// Submits a setData that has a getData behind it, on a new connection.
-bool submit_set_before_get(FrontParts& parts, const std::string& body) {
-  Connection& connection = parts.client();
-  const std::string write = request_frame(1, wire::Opcode::set_data, body);
-  parts.reader.receive(connection, write + request_frame(2, wire::Opcode::get_data, watch_body("/a")));
-  const wire::OpcodeInfo* info = wire::find_opcode(static_cast<std::int32_t>(wire::Opcode::set_data));
-  return parts.writes.submit(connection, 1, *info, connection.input.view().substr(4, write.size() - 4));
-}
-
-TEST(WriteSubmitterTest, attaches_reads_except_for_a_second_after_a_refusal) {
+TEST(WriteSubmitterTest, finds_a_carrier_except_for_a_second_after_a_refusal) {
   FrontParts parts;
-  ASSERT_TRUE(submit_set_before_get(parts, set_body("/a", "x")));
-  EXPECT_EQ(parts.submissions.back().reads_behind, 1U);
-  EXPECT_EQ(parts.stats.outstanding, 2U);
+  Connection& connection = parts.client();
+  parts.reader.receive(connection, request_frame(1, wire::Opcode::get_data, watch_body("/a")) +
+                                       request_frame(2, wire::Opcode::set_data, set_body("/a", "x")));
+  EXPECT_EQ(parts.writes.find_carrier(connection).value().reads.count, 1U);
   parts.writes.on_refused();
-  ASSERT_TRUE(submit_set_before_get(parts, set_body("/a", "x")));
-  EXPECT_EQ(parts.submissions.back().reads_behind, 0U);
+  EXPECT_FALSE(parts.writes.find_carrier(connection));
   parts.pass_ms(1000);
-  ASSERT_TRUE(submit_set_before_get(parts, set_body("/a", "x")));
-  EXPECT_EQ(parts.submissions.back().reads_behind, 1U);
+  EXPECT_TRUE(parts.writes.find_carrier(connection));
 }
 
 TEST(WriteSubmitterTest, a_malformed_write_is_not_submitted) {
   FrontParts parts;
-  EXPECT_FALSE(submit_set_before_get(parts, "x"));
+  const std::string write = request_frame(1, wire::Opcode::set_data, "x");
+  const wire::OpcodeInfo* info = wire::find_opcode(static_cast<std::int32_t>(wire::Opcode::set_data));
+  EXPECT_FALSE(parts.writes.submit(parts.client(), 1, *info, ByteView(write).substr(4)));
   EXPECT_TRUE(parts.submissions.empty());
   EXPECT_EQ(parts.stats.outstanding, 0U);
 }
