@@ -12,12 +12,16 @@ import subprocess
 from collections.abc import Callable, Iterator
 from typing import Any
 
+import session_end
 import sides
 import systems
 
 SOURCES = pathlib.Path(__file__).resolve().parent
 CLIENT_LOOPS = 6  # Quorate's default from 8 cores on.
 KEYS = ("--keys", 10_000)
+LONG_ROOT, LONG_CHILDREN = "/long", 10_000
+LONG_KEYS = ("--root", LONG_ROOT, *KEYS)
+LARGE_KEYS = ("--root", "/large", "--value-bytes", 100_000, "--keys", 50)
 USER = "bench:bench"
 FAR_ROUND_TRIP_MS = 40
 
@@ -41,6 +45,7 @@ class Load:
     goals: dict[str, float]  # The ratio that is wanted, by model.
     multi_sets: int = 1
     has_neighbor: bool = False  # Another client makes 20 sets a second.
+    keys: tuple[object, ...] = KEYS  # The generator's arguments for the znodes. The last one is their number.
 
 
 MODELS = {"slow-disk": Model("2 ms flush", 2000), "sites": Model("20 ms link", 1000, 20)}
@@ -50,6 +55,10 @@ LOADS = [
     Load("sets and watched gets 1x64", "set,watch", 1, 64, {"slow-disk": 1.5, "sites": 1}),
     Load("like ClickHouse 1x64", "get=38,churn=17,set=9,multi=11,children=4", 1, 64, {"slow-disk": 1.5, "sites": 1}, 5),
     Load("70% multis, 20% lists 3x64", "multi=70,children=20,set=5,churn=3", 3, 64, {"slow-disk": 1.5, "sites": 1}, 2),
+    Load("sets, syncs and gets 1x64", "set,sync,get", 1, 64, {"slow-disk": 1.3, "sites": 1}),
+    Load("sets, lists of 10,000 1x64", "set=10,top=1", 1, 64, {"slow-disk": 1, "sites": 1}, keys=LONG_KEYS),
+    Load("sets and gets of 100 KB 1x16", "set,get", 1, 16, {"slow-disk": 1, "sites": 1}, keys=LARGE_KEYS),
+    Load("lone sync at a follower", "sync", 1, 1, {}),
 ]
 SECURED_LOADS = [Load("sets 16x16", "set", 16, 16, {}), Load("gets 16x16", "get", 16, 16, {}), LOADS[3]]
 GOALS = {f"{MODELS[model].title}: {load.title}": goal for load in LOADS for model, goal in load.goals.items()}
@@ -78,19 +87,24 @@ def modelled(system: systems.System, model: Model, folder: pathlib.Path) -> Iter
         yield
 
 
-def start_warm(tool: systems.Tool, system: systems.System, options: argparse.Namespace) -> None:
+def start_warm(tool: systems.Tool, system: systems.System, loads: list[Load], options: argparse.Namespace) -> None:
     if isinstance(system, systems.Quorate):
         system.settings["clientLoops"] = CLIENT_LOOPS
     system.start()
-    tool.run(system, "--prepare", KEYS[1])
+    for keys in {load.keys for load in loads}:
+        tool.run(system, *keys, "--prepare", keys[-1])
+    if any(load.keys == LONG_KEYS for load in loads):
+        with contextlib.closing(session_end.Session(system.port)) as session:
+            names = [f"n{number:09}" for number in range(LONG_CHILDREN - session.children(LONG_ROOT))]
+            session.create_children(LONG_ROOT, names, session_end.PERSISTENT)
     seconds = options.warmup if isinstance(system, systems.ZooKeeper) else min(1, options.warmup)  # For the JVM.
-    for mix in ("get=4,watch=1,set=4,multi=1,churn=1,children=1", "get,set"):
-        tool.run(system, *KEYS, "--existing-keys", "--mix", mix, "--depth", 64, "--seconds", seconds, "--warmup", 0)
+    mixes = ("get=4,watch=1,set=4,multi=1,churn=1,children=1,sync=1", "get,set")
+    tool.warm_until_steady(system, seconds, *((*KEYS, "--existing-keys", "--mix", mix, "--depth", 64) for mix in mixes))
 
 
 def rate_of(tool: systems.Tool, system: systems.System, load: Load, options: argparse.Namespace) -> float:
     """A single connection goes to a follower, as two of three clients do."""
-    common = (*KEYS, "--existing-keys")
+    common = (*load.keys, "--existing-keys")
     servers = system.servers if load.connections > 1 else system.leader_and_others()[1][:1]
     with contextlib.ExitStack() as stack:
         if load.has_neighbor:
@@ -121,7 +135,7 @@ def run_model(model: Model, tool: systems.Tool, running: list[systems.System], o
     with contextlib.ExitStack() as stack:
         for system in running:
             stack.enter_context(modelled(system, model, tool.file.parent))
-            start_warm(tool, system, options)
+            start_warm(tool, system, LOADS, options)
         results = run_rounds(tool, running, model.title, LOADS, options, say)
     return results
 
@@ -144,7 +158,7 @@ def run_secured(tool: systems.Tool, running: list[systems.System], options: argp
         for system in running:
             stack.enter_context(modelled(system, MODELS["slow-disk"], tool.file.parent))
             secure(system, store)
-            start_warm(secured, system, options)
+            start_warm(secured, system, SECURED_LOADS, options)
             subprocess.run([str(tool.binary), "acl", "-R", sides.ROOT, "auth::cdrwa", "--auth", USER, "--server",
                             f"127.0.0.1:{system.port}"], check=True, capture_output=True)
         results = run_rounds(secured, running, "TLS, ACLs, audit", SECURED_LOADS, options, say)

@@ -51,12 +51,15 @@ class Session:
 
     def create_ephemerals(self, parent: str, names: Sequence[str]) -> None:
         self.call(CREATE, create_body(parent, PERSISTENT))
+        self.create_children(parent, names, EPHEMERAL)
+        if (made := self.children(parent)) != len(names):
+            raise RuntimeError(f"only {made} of {len(names)} ephemeral znodes were created")
+
+    def create_children(self, parent: str, names: Sequence[str], mode: int) -> None:
         header, end = struct.pack(">i?i", CREATE, False, -1), struct.pack(">i?i", -1, True, -1)
         for start in range(0, len(names), CREATES_A_MULTI):
             part = names[start:start + CREATES_A_MULTI]
-            self.call(MULTI, b"".join(header + create_body(f"{parent}/{name}", EPHEMERAL) for name in part) + end)
-        if (made := self.children(parent)) != len(names):
-            raise RuntimeError(f"only {made} of {len(names)} ephemeral znodes were created")
+            self.call(MULTI, b"".join(header + create_body(f"{parent}/{name}", mode) for name in part) + end)
 
     def close(self) -> None:
         self.stream.close()

@@ -43,7 +43,7 @@ def load(tool, system, options, mix, connections, depth, **where):
 
 
 def warm_up(tool, system, options):
-    tool.run(system, "--mix", "get,set", "--connections", 16, "--depth", 16, "--seconds", options.warmup, "--warmup", 0)
+    tool.warm_until_steady(system, options.warmup, ("--mix", "get,set", "--connections", 16, "--depth", 16))
 
 
 def start_warm(tool, system, options):

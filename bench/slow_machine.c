@@ -1,21 +1,26 @@
 // Preloaded into the servers of a benchmark, so that they meet a cloud's disks and links on one machine.
 //   BENCH_FLUSH_US=N            fsync() and fdatasync() sleep so long, and flush nothing.
 //   BENCH_RELAYS=PORT:RELAY,... a connection to PORT goes to RELAY instead, where bench/relay.cpp listens.
+//   BENCH_READ_BYTES_A_SECOND=N all calls of pread() together get no more, as from a disk without a cache.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
 #include <netinet/in.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
 enum { relays_max = 16, microseconds_a_second = 1000000 };
 
 static long flush_us;
+static double read_bytes_a_second;
+static pthread_mutex_t disk = PTHREAD_MUTEX_INITIALIZER;
 static struct {
   unsigned short port;
   unsigned short relay;
@@ -26,6 +31,8 @@ static int (*next_connect)(int, const struct sockaddr*, socklen_t);
 __attribute__((constructor)) static void read_environment(void) {
   const char* const flush = getenv("BENCH_FLUSH_US");
   flush_us = flush != NULL ? atol(flush) : 0;
+  const char* const reading = getenv("BENCH_READ_BYTES_A_SECOND");
+  read_bytes_a_second = reading != NULL ? atof(reading) : 0;
   const char* rest = getenv("BENCH_RELAYS");
   while (rest != NULL && relay_count < relays_max &&
          sscanf(rest, "%hu:%hu", &relays[relay_count].port, &relays[relay_count].relay) == 2) {
@@ -36,13 +43,27 @@ __attribute__((constructor)) static void read_environment(void) {
   next_connect = dlsym(RTLD_NEXT, "connect");
 }
 
+static void sleep_us(long us) {
+  prctl(PR_SET_TIMERSLACK, 1UL);  // The default of 50 microseconds would be added to each sleep.
+  struct timespec rest = {us / microseconds_a_second, us % microseconds_a_second * 1000};
+  while (us > 0 && nanosleep(&rest, &rest) != 0 && errno == EINTR) {
+  }
+}
+
 int fdatasync(int file) {
   (void)file;
-  prctl(PR_SET_TIMERSLACK, 1UL);  // The default of 50 microseconds would be added to each sleep.
-  struct timespec rest = {flush_us / microseconds_a_second, flush_us % microseconds_a_second * 1000};
-  while (nanosleep(&rest, &rest) != 0 && errno == EINTR) {
-  }
+  sleep_us(flush_us);
   return 0;
+}
+
+ssize_t pread(int file, void* into, size_t bytes, off_t offset) {
+  const ssize_t got = syscall(SYS_pread64, file, into, bytes, offset);
+  if (got > 0 && read_bytes_a_second > 0) {
+    pthread_mutex_lock(&disk);
+    sleep_us((long)((double)got / read_bytes_a_second * microseconds_a_second));
+    pthread_mutex_unlock(&disk);
+  }
+  return got;
 }
 
 int fsync(int file) {

@@ -7,6 +7,7 @@ import random
 import shutil
 import signal
 import socket
+import statistics
 import subprocess
 import time
 
@@ -16,6 +17,7 @@ ZOOKEEPER_JAR = pathlib.Path("/usr/share/java/zookeeper.jar")
 START_SECONDS_MAX = 300
 STOP_SECONDS_MAX = 60
 BENCH_SECONDS_MAX = 3600
+WARM_UP_ROUNDS_MAX = 30
 
 
 def free_port():
@@ -262,6 +264,17 @@ class Tool:
         if load.returncode != 0:
             raise RuntimeError(f"{' '.join(load.args)}: exit code {load.returncode}: {outcome}")
         return outcome
+
+    def warm_until_steady(self, system, seconds, *loads):
+        """Runs the loads in turn for so many seconds each. A JVM goes on until two rounds in a row gain less than 3 %."""
+        best, steady = [0] * len(loads), 0
+        for rounds in range(1, WARM_UP_ROUNDS_MAX + 1):
+            rates = [self.run(system, *load, "--seconds", seconds, "--warmup", 0)["load"]["operations_per_second"] for load in loads]
+            steady = steady + 1 if statistics.mean(rate / max(old, 1) for rate, old in zip(rates, best)) < 1.03 else 0
+            best = [max(pair) for pair in zip(rates, best)]
+            if steady == 2 or not isinstance(system, ZooKeeper):
+                break
+        print(f"{system.name} is {'' if rounds < WARM_UP_ROUNDS_MAX else 'NOT '}warm after {rounds * seconds * len(loads):.0f} s", flush=True)
 
     def begin(self, servers, *arguments, watched=None):
         """The process, under way on these servers; finish() has what it measured."""

@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 from harness import cases, protocol, servers
 from harness.cases import check, same
 
-KINDS = {"create", "set", "get", "exists", "children", "multi", "lock", "watch", "churn"}
+KINDS = {"create", "set", "get", "exists", "children", "multi", "lock", "watch", "churn", "sync", "top"}
 
 
 class Generator:
@@ -48,7 +48,7 @@ def judge_load(load, kinds, operations_min):
 def every_kind(generator):
     load = generator.run(
         *("--connections", 8, "--depth", 4, "--seconds", 1, "--warmup", 0.2, "--keys", 500),
-        *("--mix", "create=1,set=3,get=3,exists=1,children=1,multi=1,lock=1,watch=1,churn=1"),
+        *("--mix", "create=1,set=3,get=3,exists=1,children=1,multi=1,lock=1,watch=1,churn=1,sync=1,top=1"),
     )[0]["load"]
     judge_load(load, KINDS, 100)
     return f"{load['operations_per_second']:.0f} operations a second"

@@ -492,7 +492,7 @@ void add_load_options(CLI::App& command, BenchOptions& options) {
       .add_option(
           "--mix", options.mix,
           "Operations and their weights: create, set, get, exists, children, multi, lock (ephemeral lock cycle), "
-          "watch (get with a watch), churn (create and delete)")
+          "watch (get with a watch), churn (create and delete), sync, top (list the root)")
       ->capture_default_str();
   command.add_option("--value-bytes", options.layout.value_bytes, "Bytes of data in each znode")
       ->check(CLI::Range(0, 1'000'000))

@@ -10,8 +10,8 @@ namespace quorate::client::load {
 
 namespace {
 
-constexpr std::array<std::string_view, kind_count> names = {"create", "set",  "get",   "exists", "children",
-                                                            "multi",  "lock", "watch", "churn"};
+constexpr std::array<std::string_view, kind_count> names = {"create", "set",   "get",   "exists", "children", "multi",
+                                                            "lock",   "watch", "churn", "sync",   "top"};
 constexpr std::uint32_t weight_max = 1'000'000;
 
 std::optional<std::size_t> find_kind(std::string_view name) {
@@ -32,9 +32,10 @@ Result<Mix> Mix::parse(std::string_view text) {
     const std::size_t equals = part.find('=');
     const std::optional<std::size_t> kind = find_kind(part.substr(0, equals));
     if (!kind) {
-      return failure(ErrorCode::invalid,
-                     "\"" + std::string(part) +
-                         "\" is not an operation; use create, set, get, exists, children, multi, lock, watch or churn");
+      return failure(
+          ErrorCode::invalid,
+          "\"" + std::string(part) +
+              "\" is not an operation; use create, set, get, exists, children, multi, lock, watch, churn, sync or top");
     }
     const std::optional<std::uint32_t> weight = equals == std::string_view::npos
                                                     ? std::optional<std::uint32_t>(1)

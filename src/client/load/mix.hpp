@@ -23,8 +23,10 @@ enum class Kind : std::uint8_t {
   lock,      // Ephemeral lock cycle: create ephemeral sequential, getChildren, delete; counted once.
   watch,     // getData of a key, with a watch.
   churn,     // A create and, without waiting for its reply, the delete of that znode; counted once.
+  sync,      // sync of the root.
+  top,       // getChildren of the root, which has the directories of keys.
 };
-inline constexpr std::size_t kind_count = 9;
+inline constexpr std::size_t kind_count = 11;
 
 [[nodiscard]] std::string_view kind_name(Kind kind);
 

@@ -192,6 +192,12 @@ void MixLoad::submit_key_operation(std::size_t position, std::uint32_t slot) {
     case Kind::multi:
       connection.submit_frame(workload_.multi_frame(operation.key), slot);
       return;
+    case Kind::sync:
+      connection.submit(wire::Opcode::sync, wire::encode_path(workload_.layout().root), slot);
+      return;
+    case Kind::top:
+      connection.submit(wire::Opcode::get_children, wire::encode_read(workload_.layout().root, false), slot);
+      return;
     case Kind::create:
     case Kind::lock:
     case Kind::churn:

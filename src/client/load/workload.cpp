@@ -185,6 +185,12 @@ std::string_view Workload::judge(Kind kind, std::uint64_t key, ByteView body) {
     }
     case Kind::churn:
       return body.empty() ? std::string_view{} : "the reply to a delete is not empty";
+    case Kind::sync:
+      return wire::Reader(body).read_string() == layout_.root ? std::string_view{} : "sync returned an unexpected path";
+    case Kind::top:
+      return wire::Reader(body).read_count(length_bytes) >= static_cast<std::int64_t>(directories())
+                 ? std::string_view{}
+                 : "the root lacks some directories of keys";
     case Kind::lock:
       break;
   }
