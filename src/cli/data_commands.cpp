@@ -63,16 +63,28 @@ storage::Paths locked_once(storage::Paths paths) {
   return paths;
 }
 
-// Builds the tree as a restore does, so the structure and the digest are checked as well as the checksums.
+// The line is gone before the command prints its result.
+template <class Work>
+auto with_progress(std::string_view command, const Work& work) {
+  const ProgressLine progress(command);
+  progress_step("reading", "bytes");
+  return work();
+}
+
+// Checks a snapshot as a start does, without the memory for its tree.
+formats::SnapshotSink checking_sink(tree::SnapshotChecker& checker) {
+  return formats::observed(wire::sink_of(checker), progress_add);
+}
+
+// The structure and the digest are checked as well as the checksums.
 int verify_backup_file(const std::string& file) {
-  const Result<replica::Restored> backup = server::read_backup(file);
+  const Result<server::BackupFacts> backup =
+      with_progress("verify", [&] { return server::check_backup(file, progress_add); });
   if (!backup) {
     return fail_command("verify", backup.error());
   }
-  const tree::Tree& tree = backup->tree;
-  const std::int64_t zxid = raw(backup->header.zxid_base) + static_cast<std::int64_t>(raw(backup->log.snapshot.index));
-  print_line(fmt::format("OK: {} is an intact backup: {} znodes as of zxid 0x{:x}, {}", file, tree.znode_count(), zxid,
-                         past::time_text(raw(tree.last_cluster_time()))));
+  print_line(fmt::format("OK: {} is an intact backup: {} znodes as of zxid 0x{:x}, {}", file, backup->znodes,
+                         raw(backup->zxid), past::time_text(raw(backup->time))));
   return flush_stdout() ? 0 : static_cast<int>(server::ExitCode::unexpected);
 }
 
@@ -81,9 +93,11 @@ int run_verify(const storage::Paths& paths, bool is_verbose) {
     return verify_backup_file(paths.data);
   }
   storage::PosixDisk disk;
-  tree::Tree tree = tree::Tree::for_loading();
-  const auto report = storage::verify(wire::content_format, disk, locked_once(paths), server::run_in_parallel,
-                                      is_verbose, wire::sink_of(tree, server::run_in_parallel));
+  tree::SnapshotChecker checker;
+  const auto report = with_progress("verify", [&] {
+    return storage::verify(wire::content_format, disk, locked_once(paths), server::run_in_parallel, is_verbose,
+                           checking_sink(checker));
+  });
   if (!report) {
     return fail_command("verify", report.error());
   }
@@ -112,12 +126,13 @@ struct RepairOptions {
 int run_repair(const RepairOptions& options) {
   storage::PosixDisk disk;
   const storage::Paths paths = locked_once(options.paths);
-  tree::Tree tree = tree::Tree::for_loading();
-  const auto report =
-      options.accepts_loss
-          ? server::accept_loss(disk, paths, options.act)
-          : storage::repair(wire::content_format, disk, paths, server::run_in_parallel, options.act,
-                            /*is_log_named=*/!options.paths.log.empty(), wire::sink_of(tree, server::run_in_parallel));
+  tree::SnapshotChecker checker;
+  const auto report = with_progress("repair", [&] {
+    return options.accepts_loss
+               ? server::accept_loss(disk, paths, options.act)
+               : storage::repair(wire::content_format, disk, paths, server::run_in_parallel, options.act,
+                                 /*is_log_named=*/!options.paths.log.empty(), checking_sink(checker));
+  });
   if (!report) {
     return fail_command("repair", report.error());
   }

@@ -18,6 +18,7 @@
 #include "cli/commands.hpp"
 #include "cli/connect/flags.hpp"
 #include "cli/connect/outage.hpp"
+#include "cli/connect/reconfig.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/consistency.hpp"
 #include "cli/status/leader.hpp"
@@ -43,7 +44,6 @@ namespace {
 
 constexpr zk::Duration answer_timeout{5000};
 constexpr std::int32_t members_connect_ms = 60'000;
-constexpr std::int64_t change_ms = 120'000;   // Who joins gets everything first.
 constexpr zk::Duration long_session{30'000};  // A server answers no ping while it works on a change.
 constexpr std::int64_t transfer_ms = 5000;
 constexpr std::int64_t look_ms = 20;
@@ -200,7 +200,8 @@ int change(const Target& target, const zk::Reconfig& wanted) {
   if (!session) {
     return complain(session.error().message);
   }
-  const zk::Result<zk::Data> members = session->reconfig(wanted, {.timeout = zk::Duration(change_ms)});
+  const ProgressLine progress("members");
+  const zk::Result<zk::Data> members = await_reconfig(*session, wanted);
   return members ? show_members(members->bytes) : complain(explain(members.error()));
 }
 

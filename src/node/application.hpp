@@ -25,6 +25,9 @@ class DetachedState {
   virtual ~DetachedState() = default;
   // It refers to this object.
   [[nodiscard]] virtual formats::SnapshotSink sink() = 0;
+  // False if the sink only checks the snapshot, because the memory does not hold two states. The member then restarts
+  // to load it.
+  [[nodiscard]] virtual bool keeps_state() const { return true; }
 };
 
 class Application {
@@ -66,7 +69,7 @@ class Application {
   // Writes about so many items more. host::Snapshotter calls it between entries. True: that was all.
   virtual bool step_snapshot(std::size_t /*items*/) { return true; }
   virtual void abandon_snapshot() {}
-  // An empty state, for a snapshot from the leader. Any thread may call it.
+  // An empty state, for a snapshot from the leader.
   [[nodiscard]] virtual std::unique_ptr<DetachedState> load() const = 0;
   // Swaps the state in use with one that load() has returned, and whose sink has taken a whole snapshot. The
   // outcome of commands under way is unknown afterwards.

@@ -406,8 +406,12 @@ void Loop::tick(MonoTime /*now*/) {
     // Where a reconfig may move members, the port that clients read in /zookeeper/config counts, and not the file's.
     clients_.follow_port(peers_->may_reconfig_move() ? peers_->client_port() : std::uint16_t{0});
   }
-  // The log that the start replayed was in memory all at once, and the allocator would keep that space for good.
-  if (service_log_.has_announced() && !std::exchange(has_trimmed_, true)) {
+  // The allocator would keep for good what deleted values took, and the log that the start held in memory.
+  constexpr std::size_t freed_bytes_min = 32U << 20;
+  const std::size_t tree_bytes = replica_.tree().live_bytes();
+  tree_bytes_peak_ = std::max(tree_bytes_peak_, tree_bytes);
+  if (service_log_.has_announced() && tree_bytes_peak_ - tree_bytes > std::max(freed_bytes_min, tree_bytes / 8)) {
+    tree_bytes_peak_ = tree_bytes;
     (void)::malloc_trim(0);
   }
   degradation_.tick(now_);

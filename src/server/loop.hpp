@@ -109,8 +109,8 @@ class Loop final : private host::MemberApplication {
   ClusterDesk cluster_;
 
   const bool was_forming_ = replica_.node().is_forming();
-  bool has_trimmed_ = false;  // The memory that the start needed has been returned to the system.
-  bool work_left_ = false;    // The next turn must not wait.
+  std::size_t tree_bytes_peak_ = SIZE_MAX;  // Since free memory was last returned to the system.
+  bool work_left_ = false;                  // The next turn must not wait.
   std::vector<net::Ready> ready_;
   std::vector<Task> tasks_;
 };

@@ -7,6 +7,7 @@
 #include "net/clock.hpp"
 #include "node/state/clock_keeper.hpp"
 #include "replica/front/keeper/keeper_tree.hpp"
+#include "replica/writes/growth.hpp"
 
 namespace quorate::server {
 
@@ -47,7 +48,8 @@ void ServiceLog::tick() {
   const raft::Core& core = replica_.core();
   for (const std::optional<EventLine>& line :
        {changes_.expiries(stats), changes_.quotas(replica_.tree().quota_excess()),
-        changes_.memory(stats, replica_.tree().live_bytes(), config_.tree_bytes_max.value_or(0)),
+        changes_.memory(stats, replica::used_budget(replica_.tree(), config_.tree_bytes_max.value_or(0)),
+                        config_.tree_bytes_max.value_or(0)),
         changes_.log_length(stats, replica_.node().snapshots().log_exceeds_memory()),
         changes_.dispute(replica_.node().stats(), core.configuration()),
         changes_.clock(replica_.node().clock().cluster_time(), net::wall_now()),

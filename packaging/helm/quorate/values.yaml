@@ -157,7 +157,7 @@ serviceMonitor:
 startupProbe:
   periodSeconds: 2
   timeoutSeconds: 2
-  failureThreshold: 300
+  failureThreshold: 1800
 livenessProbe:
   periodSeconds: 10
   timeoutSeconds: 5

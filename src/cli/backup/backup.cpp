@@ -17,16 +17,14 @@ namespace quorate::cli::backup {
 
 namespace {
 
-// Reads the file back, and builds the tree as a restore does.
+// Reads the file back, and makes the checks of a restore.
 Result<std::string> verify_backup(const std::string& path) {
-  progress_step("verifying", "znodes");
-  const Result<replica::Restored> backup =
-      server::read_backup(path, {.on_step = nullptr, .on_znode_read = [] { progress_add(); }});
+  progress_step("verifying", "bytes");
+  const Result<server::BackupFacts> backup = server::check_backup(path, progress_add);
   if (!backup) {
     return std::unexpected(backup.error());
   }
-  return fmt::format("{} znodes as of zxid 0x{:x}", backup->tree.znode_count(),
-                     raw(backup->header.zxid_base) + static_cast<std::int64_t>(raw(backup->header.point.index)));
+  return fmt::format("{} znodes as of zxid 0x{:x}", backup->znodes, raw(backup->zxid));
 }
 
 // Downloads into `file`, which is at `path`, and verifies it.

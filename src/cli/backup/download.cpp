@@ -37,6 +37,15 @@ Result<void> receive_more(net::BlockingStream& stream, std::int64_t silence_ms, 
   return {};
 }
 
+// The server sends these while it writes a large snapshot. Returns whether something else has begun to arrive.
+bool skip_interim_answers(std::string& input) {
+  constexpr std::string_view interim = "HTTP/1.1 102 Processing\r\n\r\n";
+  while (input.starts_with(interim)) {
+    input.erase(0, interim.size());
+  }
+  return !interim.starts_with(input);
+}
+
 // The body comes from whatever listens there, and goes to a terminal.
 std::unexpected<Error> refusal(unsigned status, std::string body) {
   body.resize(std::min(body.size(), refusal_bytes_max));
@@ -58,6 +67,9 @@ Result<void> read_response(net::BlockingStream& stream, const Download& request,
     if (Result<void> received = needs_input ? receive_more(stream, request.silence_ms, body, input) : Result<void>();
         !received) {
       return received;
+    }
+    if (!parser.got_some() && !skip_interim_answers(input)) {
+      continue;
     }
     parser.get().body().data = body.data();
     parser.get().body().size = body.size();
@@ -90,8 +102,8 @@ Result<void> download(const Download& request, const BodyReceiver& take, unsigne
   }
   const std::string& host = request.server.host;
   const std::string message = fmt::format(
-      "{} {} HTTP/1.1\r\nHost: {}:{}\r\n{}{}Connection: close\r\n\r\n{}", request.post ? "POST" : "GET", request.target,
-      with_brackets(host), request.server.port,
+      "{} {} HTTP/1.1\r\nHost: {}:{}\r\n{}{}Prefer: processing\r\nConnection: close\r\n\r\n{}",
+      request.post ? "POST" : "GET", request.target, with_brackets(host), request.server.port,
       request.authorization.empty() ? "" : "Authorization: " + request.authorization + "\r\n",
       request.post ? fmt::format("{}Content-Length: {}\r\n",
                                  request.is_json ? "Content-Type: application/json\r\n" : "", request.post->size())

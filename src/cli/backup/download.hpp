@@ -19,7 +19,7 @@ struct Download {
   net::HostPort server;
   std::shared_ptr<const client::TlsConnector> tls;  // Null: plain HTTP.
   std::int64_t connect_ms = 10'000;
-  std::int64_t silence_ms = 90'000;  // Longer than the server waits for its snapshot.
+  std::int64_t silence_ms = 90'000;  // Longer than the server's pauses between signs of progress.
   std::string target{};
   std::optional<std::string> post{};  // The body of a POST. Without one, the request is a GET.
   bool is_json = false;               // That body is.

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/text.hpp"
+#include "cli/connect/reconfig.hpp"
 #include "cli/connect/terminal.hpp"
 #include "cli/input/input_file.hpp"
 #include "cli/shell/quotas.hpp"
@@ -303,10 +304,9 @@ zk::Result<void> shell_reconfig(ShellSession& session, const Call& call) {
   if (!members) {
     return outcome_of(members);
   }
-  // A joining server receives all the data before the change is committed.
-  const auto config = session.client().reconfig(
-      {.joining = call.value("add"), .leaving = call.value("remove"), .members = *members, .from_version = *version},
-      {.timeout = zk::Duration(120'000)});
+  const auto config = await_reconfig(
+      session.client(),
+      {.joining = call.value("add"), .leaving = call.value("remove"), .members = *members, .from_version = *version});
   if (config) {
     print_line("Committed new configuration:\n" + config->bytes, Lines::keep);
     print_stat_if_asked(call, config->stat);

@@ -176,8 +176,8 @@ void CatchUpDesk::give_up(const raft::SnapshotId& id, const Error& error) {
 void CatchUpDesk::verify(const raft::SnapshotId& id) {
   options_.logger.info(
       fmt::format("resyncing from the leader: received the snapshot at index {}, verifying it", raw(id.point.index)));
-  environment_.run_on(DiskThread::catch_up, [this, id] {
-    Result<Arrival> arrival = check(id);
+  environment_.run_on(DiskThread::catch_up, [this, id, state = parts_.node.application().load()]() mutable {
+    Result<Arrival> arrival = check(id, std::move(state));
     environment_.run_on_loop([this, id, arrival = std::move(arrival)]() mutable {
       if (arrival) {
         install(std::move(*arrival));
@@ -190,8 +190,9 @@ void CatchUpDesk::verify(const raft::SnapshotId& id) {
   });
 }
 
-Result<CatchUpDesk::Arrival> CatchUpDesk::check(const raft::SnapshotId& id) {
-  Arrival arrival{.id = id, .header = {}, .state = parts_.node.application().load(), .staged = {}};
+Result<CatchUpDesk::Arrival> CatchUpDesk::check(const raft::SnapshotId& id,
+                                                std::unique_ptr<node::DetachedState> state) {
+  Arrival arrival{.id = id, .header = {}, .state = std::move(state), .staged = {}};
   formats::SnapshotSink sink = arrival.state->sink();
   sink.block = [this, load = std::move(sink.block)](ByteView block) {
     return is_stopping_ ? failure(ErrorCode::refused, "this server is stopping") : load(block);
@@ -219,6 +220,12 @@ void CatchUpDesk::install(Arrival&& arrival) {
     const Index index = arrival.id.point.index;
     refusal_ms_ = 0;
     parts_.snapshotter.abandon();
+    if (!arrival.state->keeps_state()) {
+      must_reload_ = true;
+      options_.logger.info(fmt::format(
+          "restarting to load the snapshot at index {}, because the memory does not hold two trees", raw(index)));
+      return;
+    }
     environment_.exclusively([&] {
       parts_.node.install(arrival.id, arrival.header, *arrival.state);
       environment_.on_snapshot_installed(arrival.id.point);

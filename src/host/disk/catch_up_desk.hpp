@@ -37,6 +37,8 @@ class CatchUpDesk {
   // A write or sync failed: the process must stop.
   [[nodiscard]] const std::optional<Error>& failed() const { return failed_; }
   [[nodiscard]] std::uint64_t snapshots_sent() const { return snapshots_sent_; }  // Begun ones.
+  // A snapshot has replaced the log, and only a restart can load it.
+  [[nodiscard]] bool must_reload() const { return must_reload_; }
   // A part of the log cannot be read any more: another server can get past it by a newer snapshot alone.
   [[nodiscard]] bool wants_snapshot() const { return parts_.snapshotter.newest() < unreadable_; }
 
@@ -54,7 +56,8 @@ class CatchUpDesk {
   void write_snapshot(raft::SnapshotWrite&& part);
   void wrote(const raft::SnapshotId& id, const Result<std::uint64_t>& stored);
   void verify(const raft::SnapshotId& id);
-  [[nodiscard]] Result<Arrival> check(const raft::SnapshotId& id);  // On the worker.
+  [[nodiscard]] Result<Arrival> check(const raft::SnapshotId& id,
+                                      std::unique_ptr<node::DetachedState> state);  // On the worker.
   void install(Arrival&& arrival);
   void put_off(const raft::SnapshotId& id, const Error& error, bool has_come);
   [[nodiscard]] bool is_refusal_due() const;
@@ -68,6 +71,7 @@ class CatchUpDesk {
   std::optional<Error> failed_;
   Index unreadable_{};  // What does not read stands before this.
   std::atomic<bool> is_stopping_ = false;
+  bool must_reload_ = false;
   bool is_sending_ = false;
   bool has_read_lately_ = false;  // For a peer's repair, since the last tick.
   bool is_receiving_ = false;

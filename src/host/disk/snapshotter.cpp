@@ -218,6 +218,7 @@ void Snapshotter::make_room() {
 
 void Snapshotter::took(const Result<bool>& more) {
   job_under_way_ = false;
+  ++jobs_done_;
   purges_ += more && !*more ? 1 : 0;  // Which is what the worker does next.
   if (!more && is_final(more.error())) {
     failed_ = more.error();

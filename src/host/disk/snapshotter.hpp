@@ -40,6 +40,8 @@ class Snapshotter {
   // loop.
   [[nodiscard]] bool is_overfull() const { return walking_ && writer_->is_overfull(); }
   [[nodiscard]] bool is_running() const { return writer_ != nullptr; }
+  // Grows with each block that is written.
+  [[nodiscard]] std::uint64_t progress() const { return jobs_done_; }
   [[nodiscard]] Index newest() const { return newest_; }  // Of the snapshots that count.
   [[nodiscard]] WallTime newest_time() const { return newest_time_; }
   // Another server's snapshot is about to take the place of the state: one that is being taken leads nowhere.
@@ -88,6 +90,7 @@ class Snapshotter {
   raft::LogId point_;
   MonoTime began_{};
   bool walking_ = false;
+  std::uint64_t jobs_done_ = 0;
   bool job_under_way_ = false;
   MonoTime job_began_{};
   int purges_ = 0;             // Under way, or waiting for the worker.

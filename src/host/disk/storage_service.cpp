@@ -37,7 +37,10 @@ std::optional<raft::PersistToken> StorageService::report_durable() {
 
 bool StorageService::step_snapshot(bool is_wanted, MonoTime now) {
   const Index newest = snapshotter_.newest();
-  const bool is_due = is_wanted || (catch_up_ && catch_up_->wants_snapshot()) || file_scrubber_.wants_snapshot() ||
+  const std::uint64_t logged = wal_->bytes_since(newest);
+  const std::uint64_t applied = logged - std::min(logged, wal_->bytes_since(node_.applied()));
+  const bool is_due = is_wanted || node_.snapshots().is_due_on_disk(applied, now) ||
+                      (catch_up_ && catch_up_->wants_snapshot()) || file_scrubber_.wants_snapshot() ||
                       (node_.applied() > newest && wal_->crowds_snapshot(newest));
   snapshotter_.consider(is_due, log_.is_disk_full(), wal_->segments(), now);
   const bool has_work = snapshotter_.step(now);

@@ -57,6 +57,7 @@ class StorageService {
   [[nodiscard]] LogWriter& log() { return log_; }
   [[nodiscard]] const LogWriter& log() const { return log_; }
   [[nodiscard]] Snapshotter& snapshotter() { return snapshotter_; }
+  [[nodiscard]] bool must_reload() const { return catch_up_ && catch_up_->must_reload(); }
   [[nodiscard]] LossWatch& loss() { return loss_watch_; }
   [[nodiscard]] const LossWatch& loss() const { return loss_watch_; }
   // Null on a standalone server.

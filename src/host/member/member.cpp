@@ -98,7 +98,8 @@ void Member::carry_out_output() {
 
 // Tells the node about the flushes that have completed, and returns whether there was one.
 bool Member::report_durable() {
-  const std::optional<raft::PersistToken> token = storage_.report_durable();
+  // After an installation that the core does not know of, the token covers entries that were dropped.
+  const std::optional<raft::PersistToken> token = storage_.must_reload() ? std::nullopt : storage_.report_durable();
   if (token) {
     observer_.after_flush(*token);
   }
@@ -157,7 +158,8 @@ Result<void> Member::hand_over(NodeId successor, HandoverCause cause) {
 }
 
 bool Member::is_over() {
-  if (disk_failure() || divergence_ || application_.has_failed() || sequel() != Sequel::none) {
+  if (disk_failure() || divergence_ || storage_.must_reload() || application_.has_failed() ||
+      sequel() != Sequel::none) {
     return true;
   }
   return is_stopping_ && !is_handing_over();
@@ -181,7 +183,7 @@ bool Member::is_handing_over() {
 }
 
 void Member::finish() {
-  if (disk_failure() || is_state_wrong()) {
+  if (disk_failure() || is_state_wrong() || storage_.must_reload()) {
     application_.abort();
   } else {
     finish_application();
@@ -232,6 +234,9 @@ Sequel Member::sequel() const {
   }
   if (storage_.loss().must_restart()) {
     return Sequel::leave;
+  }
+  if (storage_.must_reload()) {
+    return Sequel::reload;
   }
   if (!peers_) {
     return Sequel::none;

@@ -45,7 +45,7 @@ void Connection::enter(Phase phase, std::int64_t timeout_ms) {
 
 std::pair<int, MonoTime> Connection::worth() const {
   const bool is_answering = phase_ == Phase::writing || phase_ == Phase::awaiting_piece;
-  return {is_answering ? 2 : static_cast<int>(phase_ == Phase::handling && !*has_hung_up_), entered_};
+  return {is_answering ? 2 : static_cast<int>(phase_ == Phase::handling && !signals_->has_hung_up), entered_};
 }
 
 void Connection::drop(std::string_view reason) {
@@ -187,6 +187,8 @@ void Connection::hand_over(RequestParser& parser) {
   request.is_secure = stream_.is_encrypted();
   request.client_subject = client_subject_;
   request.client_chain = client_chain_;
+  wants_interim_answers_ = request.header("prefer") == "processing";
+  signals_->has_progressed = false;
   enter(Phase::handling, limits_.answer_ms);
   port_.handler(request, owner_.responder_for(*this));
 }
@@ -303,6 +305,10 @@ void Connection::time_out(MonoTime now) {
   now_ = now;
   if (phase_ == Phase::reading && parser_) {
     refuse(408, "the request took more than " + std::to_string(limits_.request_ms) + " ms");
+  } else if (phase_ == Phase::handling && signals_->has_progressed.exchange(false)) {
+    deadline_ = after_ms(now_, limits_.answer_ms);
+    output_ += wants_interim_answers_ && output_.empty() ? "HTTP/1.1 102 Processing\r\n\r\n" : "";
+    (void)flush();  // What the socket does not take goes before the response.
   } else if (phase_ == Phase::handling) {
     refuse(503, "the server had no answer within " + std::to_string(limits_.answer_ms) + " ms");
   } else if (phase_ == Phase::handshaking) {

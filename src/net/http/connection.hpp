@@ -53,7 +53,7 @@ class Connection {
   // Closes at once. A reason is reported to the owner.
   void drop(std::string_view reason = {});
   // The client will send nothing more.
-  void note_hangup() { *has_hung_up_ = true; }
+  void note_hangup() { signals_->has_hung_up = true; }
 
   [[nodiscard]] std::uint64_t id() const { return id_; }
   [[nodiscard]] const std::string& peer_host() const { return peer_host_; }
@@ -61,7 +61,7 @@ class Connection {
   // The handshake limit has put it off: advance() is due at HandshakeLimit::next_turn().
   [[nodiscard]] bool is_waiting() const { return phase_ == Phase::handshaking && ticket_.is_waiting; }
   [[nodiscard]] MonoTime deadline() const { return deadline_; }
-  [[nodiscard]] std::shared_ptr<const std::atomic<bool>> has_hung_up() const { return has_hung_up_; }
+  [[nodiscard]] std::shared_ptr<RequestSignals> signals() const { return signals_; }
   // The memory of the request that is being read or handled, or of the response that the client has yet to take.
   [[nodiscard]] std::size_t held_bytes() const { return request_bytes_ + input_.size() + output_.size(); }
   // When connections are scarce, the one with the lowest value is closed: no request before one in progress, then the
@@ -120,7 +120,8 @@ class Connection {
   std::optional<std::uint64_t> body_bytes_left_;
   std::size_t discarded_bytes_ = 0;
   std::size_t request_bytes_ = 0;  // What the parser has taken of the present request.
-  const std::shared_ptr<std::atomic<bool>> has_hung_up_ = std::make_shared<std::atomic<bool>>(false);
+  const std::shared_ptr<RequestSignals> signals_ = std::make_shared<RequestSignals>();
+  bool wants_interim_answers_ = false;
 };
 
 }  // namespace quorate::net::http

@@ -140,8 +140,8 @@ struct Responder::State {
   std::atomic<bool> is_used{false};
 };
 
-Responder::Responder(Receiver receiver, std::shared_ptr<const std::atomic<bool>> has_hung_up)
-    : state_(std::make_shared<State>(std::move(receiver))), has_hung_up_(std::move(has_hung_up)) {}
+Responder::Responder(Receiver receiver, std::shared_ptr<RequestSignals> signals)
+    : state_(std::make_shared<State>(std::move(receiver))), signals_(std::move(signals)) {}
 
 void Responder::send(Response response) const {
   if (!state_->is_used.exchange(true)) {

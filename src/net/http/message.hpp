@@ -74,23 +74,35 @@ struct Response {
 // Transfer-Encoding line, or empty.
 [[nodiscard]] std::string format_head(const Response& response, std::string_view framing, bool keeps_alive);
 
+// What a connection and the responders to its requests tell each other, from any thread.
+struct RequestSignals {
+  std::atomic<bool> has_hung_up = false;
+  std::atomic<bool> has_progressed = false;
+};
+
 // Answers one request. It may be copied, kept, and used later from any thread, even after the connection or the service
 // has ended; the first call counts. If the last copy is destroyed without a call, the client gets status 503.
 class Responder {
  public:
   // Called exactly once, on the thread that answers.
   using Receiver = std::function<void(Response)>;
-  // `has_hung_up` is set by the connection.
-  explicit Responder(Receiver receiver, std::shared_ptr<const std::atomic<bool>> has_hung_up = nullptr);
+  explicit Responder(Receiver receiver, std::shared_ptr<RequestSignals> signals = nullptr);
 
   void send(Response response) const;
   // The client has closed at least its sending side, so it probably no longer waits for the answer.
-  [[nodiscard]] bool has_hung_up() const { return has_hung_up_ && *has_hung_up_; }
+  [[nodiscard]] bool has_hung_up() const { return signals_ && signals_->has_hung_up; }
+  // The work for the answer has advanced, so Limits::answer_ms does not end it. A client that has sent
+  // "Prefer: processing" gets status 102 each time that this limit is extended.
+  void note_progress() const {
+    if (signals_) {
+      signals_->has_progressed = true;
+    }
+  }
 
  private:
   struct State;
   std::shared_ptr<State> state_;
-  std::shared_ptr<const std::atomic<bool>> has_hung_up_;
+  std::shared_ptr<RequestSignals> signals_;
 };
 
 // Runs on the service's thread and must not block. `request` is valid only during the call.

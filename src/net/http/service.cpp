@@ -91,7 +91,7 @@ class Service::Engine final : public Connection::Owner {
   }
   tls::HandshakeLimit& handshake_limit() override { return handshakes_; }
   Responder responder_for(const Connection& connection) override {
-    return Responder(deliver_to(connection, &Connection::respond), connection.has_hung_up());
+    return Responder(deliver_to(connection, &Connection::respond), connection.signals());
   }
   BodySink sink_for(const Connection& connection) override {
     return BodySink(deliver_to(connection, &Connection::add_piece));

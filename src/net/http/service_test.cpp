@@ -156,6 +156,18 @@ TEST_F(HttpService, a_handler_that_takes_too_long_gets_503) {
   kept.get_future().get().send({});
 }
 
+TEST_F(HttpService, a_handler_that_has_made_progress_gets_more_time) {
+  std::vector<Responder> kept;
+  router_.add("GET", "/later", [&kept](const Request&, const Responder& responder) {
+    responder.note_progress();
+    kept.push_back(responder);
+  });
+  start({.request_ms = 60'000, .answer_ms = 20});
+  EXPECT_THAT(exchange("GET /later HTTP/1.1\r\nPrefer: processing\r\n\r\n"),
+              StartsWith("HTTP/1.1 102 Processing\r\n\r\nHTTP/1.1 503"));
+  EXPECT_THAT(exchange("GET /later HTTP/1.1\r\n\r\n"), StartsWith("HTTP/1.1 503"));
+}
+
 TEST_F(HttpService, streams_are_framed_and_an_incomplete_one_is_reset) {
   const auto add = [this](const char* path, std::size_t piece_bytes, std::optional<std::uint64_t> length, bool ends) {
     router_.add("GET", path, [=](const Request&, const Responder& responder) {

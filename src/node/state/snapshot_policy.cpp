@@ -50,6 +50,17 @@ bool SnapshotPolicy::is_due(MonoTime now) const {
          now >= not_before_ && !size.is_busy;
 }
 
+bool SnapshotPolicy::is_due_on_disk(std::uint64_t bytes, MonoTime now) const {
+  constexpr std::uint64_t small_bytes_on_disk = 768U << 20;  // Six seconds of a restart on a disk of 125 MB/s.
+  if (is_in_progress_ || bytes < std::min(bytes_threshold_, small_bytes_on_disk / 2)) {
+    return false;
+  }
+  const StateSize size = size_();
+  const std::uint64_t bytes_for_state =
+      std::max<std::uint64_t>(small_bytes_on_disk, size.bytes / 3) * state_share_ / whole_share;
+  return bytes >= std::min(bytes_threshold_, bytes_for_state) && now >= not_before_ && !size.is_busy;
+}
+
 void SnapshotPolicy::on_begun() {
   entries_ = 0;
   uncovered_bytes_ += std::exchange(bytes_, 0);

@@ -24,6 +24,9 @@ class SnapshotPolicy {
     bytes_ += sizeof(raft::Entry) + entry.command.size();
   }
   [[nodiscard]] bool is_due(MonoTime now) const;
+  // The same question for the `bytes` that the applied entries since the newest snapshot take on disk. A small write
+  // that is flushed alone takes a whole block there, and a restart has to read them all.
+  [[nodiscard]] bool is_due_on_disk(std::uint64_t bytes, MonoTime now) const;
 
   // A snapshot that has begun either becomes durable or fails. After a failure, the next one is due in ten seconds.
   void on_begun();

@@ -22,6 +22,19 @@ TEST(SnapshotPolicy, a_snapshot_is_due_by_the_configured_count_and_again_after_a
   EXPECT_TRUE(policy.is_due(after_ms(MonoTime{}, 10000)));
 }
 
+TEST(SnapshotPolicy, the_bytes_on_disk_are_bounded_although_the_entries_are_small) {
+  constexpr std::uint64_t mebibyte = 1U << 20;
+  NodeConfig config;
+  StateSize size{.bytes = 1700 * mebibyte};
+  const SnapshotPolicy policy(config, [&size] { return size; }, Prng(1));
+  EXPECT_FALSE(policy.is_due_on_disk(383 * mebibyte, MonoTime{}));
+  EXPECT_TRUE(policy.is_due_on_disk(768 * mebibyte, MonoTime{}));
+  size.bytes *= 10;
+  EXPECT_FALSE(policy.is_due_on_disk(768 * mebibyte, MonoTime{}));
+  config.snapshot_log_bytes = 4 * mebibyte;
+  EXPECT_TRUE(SnapshotPolicy(config, [&size] { return size; }, Prng(1)).is_due_on_disk(4 * mebibyte, MonoTime{}));
+}
+
 TEST(SnapshotPolicy, a_log_that_exceeds_memory_counts_until_a_snapshot_is_durable) {
   NodeConfig config;
   config.memory_bytes = 1;

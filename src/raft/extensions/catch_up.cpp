@@ -25,7 +25,17 @@ std::optional<std::string_view> CatchUp::update(const State& state) {
   const bool is_quick = elapsed_us(began, state.now) < state.timing().election_us;
   if (peer->match() >= goal) {
     is_done = is_quick;
-    slow_rounds = is_quick ? 0 : slow_rounds + 1;
+    // A large backlog may take many rounds, each shorter than the last. That ends by itself, so it is not counted.
+    const std::int64_t took_us = elapsed_us(began, state.now);
+    if (is_quick) {
+      slow_rounds = 0;
+      shortest_us = 0;
+    } else if (took_us < shortest_us - (shortest_us / 16)) {
+      shortest_us = took_us;
+    } else {
+      ++slow_rounds;
+      shortest_us = shortest_us == 0 ? took_us : shortest_us;
+    }
     began = state.now;
     goal = state.log.last().index;
   } else if (!is_quick) {

@@ -10,7 +10,8 @@ namespace {
 
 // A transfer is given up when its deadline has passed this often without progress.
 constexpr unsigned silent_rounds_max = 5;
-// A follower that has all chunks gets this many election timeouts to install the snapshot.
+// A follower that has all chunks gets this many election timeouts to install the snapshot, and a second more for each
+// megabyte, because it reports no progress meanwhile.
 constexpr unsigned installing_rounds_max = 60;
 // The reply to one chunk is awaited for at most this many election timeouts.
 constexpr std::int64_t chunk_timeouts_max = 16;
@@ -54,7 +55,8 @@ void SnapshotSender::tick() {
 void SnapshotSender::start_or_repeat(Progress& peer) {
   SnapshotTransfer& transfer = *peer.snapshot;
   ensure(transfer.offset <= transfer.total, "a follower has at most the whole snapshot");
-  if (transfer.silent_rounds > (transfer.is_complete() ? installing_rounds_max : silent_rounds_max)) {
+  const std::uint64_t rounds_for_size = transfer.total / static_cast<std::uint64_t>(state_->timing().election_us);
+  if (transfer.silent_rounds > (transfer.is_complete() ? installing_rounds_max + rounds_for_size : silent_rounds_max)) {
     give_up(peer);
     return;
   }

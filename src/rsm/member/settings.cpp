@@ -139,7 +139,7 @@ Result<Settings> settings_of(const Options& options) {
   return Settings{.application = options.application,
                   .start = {.format = &content_format,
                             .paths = {.data = directory, .log = directory},
-                            .wal = {.recycled_segments_max = 4, .segments_grow = true},
+                            .wal = {.segments_grow = true, .spares_follow_log = true},
                             .node = node_id(options.id),
                             .cluster = cluster,
                             .reconfig_enabled = true,

@@ -73,7 +73,7 @@ constexpr std::array storage_rows = std::to_array<Setting>({
     {"snapCount", "", Kind::integer, "100000", -int_max, int_max, "entries", Effect::active,
      "Log entries between snapshots: a random number between half this value and all of it. Values below 2 count as 2. If it is not set, it grows with the tree: to one entry per 32 bytes of paths and data, up to 500,000, or to half the number of znodes if that is more."},
     {"snapSizeLimitInKb", "", Kind::integer, "4194304", -int_max, INT64_MAX / 1024, "KiB", Effect::active,
-     "Log size between snapshots; 0 or less: no limit. A snapshot is also taken when the log since the last one exceeds 256 MiB and also exceeds the tree's size, half of the remaining memory or half of the remaining disk space."},
+     "Size on disk of the log between snapshots; 0 or less: no limit. A snapshot is also taken when that exceeds 768 MiB and a third of the tree, or when the entries since the last one exceed 256 MiB and also the tree's size, half of the remaining memory or half of the remaining disk space."},
     {"treeMemoryLimitInMb", "", Kind::integer, "-1", -1, INT64_MAX >> 20, "MiB", Effect::active,
      "Memory limit for the tree. Creates and sets that would exceed it are refused with error -1. Deletes still work, and so do new sessions while sessions use less than an eighth of the limit. 0: no limit. -1: 75% of the memory that the machine, cgroup or ulimit -v allows, leaving at least 192 MiB free, but no less than 25%; in a cluster 40%, because a resync holds two trees. Quorate only."},
     {"preAllocSize", "", Kind::integer, "65536", 1024, 1'048'576, "KiB", Effect::active,

@@ -17,12 +17,13 @@ SnapshotOrder::SnapshotOrder(const replica::Replica& replica, const host::Snapsh
                              const storage::DataDirectory& directory, AskBarrier ask_barrier)
     : replica_(replica), snapshotter_(snapshotter), directory_(directory), ask_barrier_(std::move(ask_barrier)) {}
 
-void SnapshotOrder::place(Done done, MonoTime now) {
+void SnapshotOrder::place(Done done, std::function<void()> on_progress, MonoTime now) {
   if (done_) {
     done(failure(ErrorCode::busy, "another snapshot request is in progress"));
     return;
   }
   done_ = std::move(done);
+  on_progress_ = std::move(on_progress);
   wanted_.reset();
   failures_before_ = snapshotter_.stats().failed;
   is_barrier_refused_ = false;
@@ -42,6 +43,9 @@ bool SnapshotOrder::step(MonoTime now) {
   if (!done_) {
     return false;
   }
+  if (std::exchange(progress_, snapshotter_.progress()) != snapshotter_.progress()) {
+    on_progress_();
+  }
   const Index newest = snapshotter_.newest();
   if (!wanted_ && now >= barrier_deadline_) {
     finish(failure(ErrorCode::refused, "this server has no leader, or has not caught up with it"));
@@ -58,6 +62,7 @@ bool SnapshotOrder::step(MonoTime now) {
 }
 
 void SnapshotOrder::finish(Result<OrderedSnapshot> outcome) {
+  on_progress_ = nullptr;
   std::exchange(done_, nullptr)(std::move(outcome));
 }
 

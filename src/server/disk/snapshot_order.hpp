@@ -32,8 +32,9 @@ class SnapshotOrder {
   SnapshotOrder(const replica::Replica& replica, const host::Snapshotter& snapshotter,
                 const storage::DataDirectory& directory, AskBarrier ask_barrier);
 
-  // `done` is called once, on the main loop, unless the loop ends first.
-  void place(Done done, MonoTime now);
+  // `done` is called once, on the main loop, unless the loop ends first. `on_progress` is called there as blocks are
+  // written.
+  void place(Done done, std::function<void()> on_progress, MonoTime now);
   void end_barrier(std::uint64_t id, bool has_passed);
   // Call it once a turn. True: a snapshot is due.
   [[nodiscard]] bool step(MonoTime now);
@@ -46,6 +47,8 @@ class SnapshotOrder {
   const storage::DataDirectory& directory_;
   AskBarrier ask_barrier_;
   Done done_;  // Empty: there is no order.
+  std::function<void()> on_progress_;
+  std::uint64_t progress_ = 0;
   std::uint64_t barrier_ = 0;
   bool is_barrier_refused_ = false;
   MonoTime barrier_asked_{};

@@ -272,6 +272,19 @@ Result<replica::Restored> read_backup(const std::string& file, const RestoreProg
                            .header = std::move(*header)};
 }
 
+Result<BackupFacts> check_backup(const std::string& file, const std::function<void(std::size_t)>& on_read) {
+  tree::SnapshotChecker checker;
+  const formats::SnapshotSink sink = formats::observed(wire::sink_of(checker), on_read);
+  const Result<formats::SnapshotHeader> header =
+      storage::load_backup(wire::content_format, file, sink, run_in_parallel);
+  if (!header) {
+    return std::unexpected(header.error());
+  }
+  return BackupFacts{.znodes = checker.znode_count(),
+                     .zxid = Zxid{raw(header->zxid_base) + static_cast<std::int64_t>(raw(header->point.index))},
+                     .time = checker.last_cluster_time()};
+}
+
 Result<std::string> restore(storage::Disk& disk, const std::string& file, std::string to, NodeId node,
                             const std::optional<PointInTime>& point, const RestoreProgress& progress) {
   const auto begin_step = [&progress](std::string_view step) { progress.on_step ? progress.on_step(step) : void(); };

@@ -49,4 +49,13 @@ Result<std::string> restore(storage::Disk& disk, const std::string& file, std::s
 // The whole state in a backup file, with every check. Errors: those of storage::load_backup().
 Result<replica::Restored> read_backup(const std::string& file, const RestoreProgress& progress = {});
 
+struct BackupFacts {
+  std::uint64_t znodes = 0;
+  Zxid zxid{};
+  WallTime time{};
+};
+// Makes the same checks in a twentieth of the memory, so that it can run beside a server. It reads the file twice, and
+// tells `on_read` the bytes of each block of items.
+Result<BackupFacts> check_backup(const std::string& file, const std::function<void(std::size_t)>& on_read);
+
 }  // namespace quorate::server

@@ -8,6 +8,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <system_error>
+#include <unistd.h>
 #include <utility>
 #include <vector>
 
@@ -28,6 +29,7 @@
 #include "storage/install.hpp"
 #include "storage/posix_disk.hpp"
 #include "storage/recovery.hpp"
+#include "tree/store/block_store.hpp"
 #include "tree/store/memory_advice.hpp"
 #include "tree/tree.hpp"
 #include "wire/disk/content_format.hpp"
@@ -81,14 +83,24 @@ void prepare_memory(void* start, std::size_t bytes) {
   }
 }
 
-host::StartOptions start_options(const Config& config) {
-  storage::WalConfig wal{.segment_bytes = config.segment_bytes, .force_sync = config.force_sync};
-  if (config.segments_grow) {
-    wal.segments_grow = true;
-    // The 256 MiB of log that may lie between two snapshots. A segment that is deleted instead of recycled has to be
-    // filled with zeros again, which doubles the bytes written for it.
-    wal.recycled_segments_max = 4;
+// The kernel would otherwise fill the holes again, to make a huge page of the chunk.
+void discard_memory(void* start, std::size_t bytes) {
+  constexpr std::size_t chunk_bytes = tree::BlockStore::chunk_bytes;
+  static const auto page_bytes = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+  const std::size_t begin = reinterpret_cast<std::uintptr_t>(start) % chunk_bytes;
+  char* const chunk = static_cast<char*>(start) - begin;
+  const std::size_t first = (begin + page_bytes - 1) / page_bytes * page_bytes;
+  if (const std::size_t end = (begin + bytes) / page_bytes * page_bytes; first < end) {
+    (void)::madvise(chunk, chunk_bytes, MADV_NOHUGEPAGE);
+    (void)::madvise(chunk + first, end - first, MADV_DONTNEED);
   }
+}
+
+host::StartOptions start_options(const Config& config) {
+  const storage::WalConfig wal{.segment_bytes = config.segment_bytes,
+                               .force_sync = config.force_sync,
+                               .segments_grow = config.segments_grow,
+                               .spares_follow_log = true};
   return {.format = &wire::content_format,
           .paths = paths_of(config),
           .wal = wal,
@@ -138,7 +150,7 @@ class ServerStart final : public host::PeerStart {
   std::optional<Result<storage::Recovery>> recover(storage::DataDirectory& directory) override {
     began_ = snapshot_read_ = net::monotonic_now();
     // Once a process, which may hold several servers, each started on a thread of its own.
-    [[maybe_unused]] static const bool advised = (tree::set_memory_advice(prepare_memory), true);
+    [[maybe_unused]] static const bool advised = (tree::set_memory_advice(prepare_memory, discard_memory), true);
     StopWatch stop(signals_);
     Result<storage::Recovery> recovery =
         read_state(directory, stop, tree_.emplace(tree::Tree::for_loading()), snapshot_read_);

@@ -52,6 +52,7 @@ TEST(verify, finds_a_snapshot_that_has_right_checksums_and_does_not_load) {
       path = write_empty_tree(*directory, wrong, true);
     }
     EXPECT_FALSE(read_backup(path));
+    EXPECT_FALSE(check_backup(path, [](std::size_t) {}));
     tree::Tree tree = tree::Tree::for_loading();
     const auto report = storage::verify(wire::content_format, disk, paths, {}, false, wire::sink_of(tree));
     ASSERT_TRUE(report) << report.error().message;

@@ -65,7 +65,7 @@ class SnapshotCommand {
           [this, responder, streams](Result<OrderedSnapshot> snapshot) {
             take(std::move(snapshot), responder, streams);
           },
-          loop.now);
+          [responder] { responder.note_progress(); }, loop.now);
     });
     if (!is_posted) {
       responder.send(command_response("snapshot", 503, "this server is not serving"));
