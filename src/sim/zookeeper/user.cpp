@@ -267,22 +267,23 @@ void User::think() {
     think();
     if (phase_ == Phase::here && requests_.empty()) {
       act();
-      sync_later();
+      sync_later(prng_.between(300, 1000));
     }
   });
 }
 
 // A sync that arrives while earlier writes are in flight must see what others were told after those were sent.
-void User::sync_later() {
-  constexpr std::int64_t delay_us_max = 1 << 16;
-  society_.around.scheduler.after(prng_.between(1, delay_us_max >> prng_.below(8)), [this] {
-    if (phase_ == Phase::here && !society_.is_over && !requests_.empty() &&
-        requests_.back().opcode != Opcode::close_session) {
-      ask(Opcode::sync, "/", path_body("/"));
-      if (prng_.chance(1, 2)) {
-        use_multi();
-      }
+void User::sync_later(std::int64_t delay_us) {
+  society_.around.scheduler.after(delay_us, [this, delay_us] {
+    const auto is_write = [](const Request& each) { return info_of(each.opcode).op_class == wire::OpClass::write; };
+    if (phase_ != Phase::here || society_.is_over || std::ranges::none_of(requests_, is_write) ||
+        requests_.back().opcode == Opcode::close_session) {
+      return;
     }
+    if (society_.told > requests_.back().floor) {
+      ask(Opcode::sync, "/", path_body("/"));
+    }
+    sync_later(delay_us + (delay_us / 3));
   });
 }
 

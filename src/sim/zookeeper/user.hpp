@@ -59,7 +59,7 @@ class User final : public ClientEnd {
 
   // ---- What it asks.
   void think();
-  void sync_later();
+  void sync_later(std::int64_t delay_us);
   void act();
   void act_once();
   void prepare();
