@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "sim/cluster/machine_start.hpp"
 #include "sim/cluster/server.hpp"
 #include "sim/cluster/server_process.hpp"
 
@@ -66,7 +67,10 @@ void Server::finish_member() {
   if (!process_->node->has_diverged()) {
     around_.judges.turned(core());  // The last flush may have committed entries, and the log's mark says so.
   }
-  const auto& mark = process_->storage->directory().mark();
+  // The process has the final mark in its memory even if it could not write it.
+  Disk durable = disk_.durable_copy();
+  const auto directory = storage::DataDirectory::peek(format(), durable, machine_paths, NodeId{});
+  const auto mark = directory && *directory ? (*directory)->mark() : std::nullopt;
   wear_.was_stopped_cleanly = !disk_.has_crashed() && !process_->member->disk_failure() && mark && mark->is_final;
   if (wear_.was_stopped_cleanly) {
     ++counters_.clean_stops;

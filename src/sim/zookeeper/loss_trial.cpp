@@ -33,6 +33,15 @@ bool has_recorded_successor(const Server* server) {
   return cluster != 0 && cluster != simulated_cluster.high;
 }
 
+// It was restored from a backup, and has never joined the cluster that began with that.
+bool holds_backup(const Server& server) {
+  Disk durable = server.disk().durable_copy();
+  const auto directory = storage::DataDirectory::peek(server.format(), durable, machine_paths, NodeId{});
+  const auto record =
+      directory && *directory ? storage::read_founding(**directory).value_or(std::nullopt) : std::nullopt;
+  return record && record->restore.backup && !record->cluster;
+}
+
 std::optional<host::Departure> departure_of(const Server& server) {
   Disk durable = server.disk().durable_copy();
   return host::read_departure(durable, machine_paths.data).value_or(std::nullopt);
@@ -176,6 +185,13 @@ bool LossTrial::accept() {
   for (Server* server : waiting) {
     promised_ = std::min(promised_, server->core().log().last());
     server->accept_loss();
+  }
+  // The servers refuse to choose between the kept data and an old backup, and tell the operator to empty one.
+  for (Server* server : listed_) {
+    if (holds_backup(*server) && !departure_of(*server)) {
+      server->crash(false);
+      server->wipe();
+    }
   }
   // As the accepting server's log says, a majority needs usable or empty directories.
   const auto unusable = std::ranges::count_if(voters_, &Server::is_out);
