@@ -259,17 +259,39 @@ TEST(HostRules, a_damaged_segment_stays_until_a_snapshot_has_replaced_it) {  // 
   EXPECT_EQ(machine.application.store.value(0), 8);
 }
 
-TEST(HostRules, the_leaders_snapshot_is_not_used_while_the_log_has_no_space) {
-  HostMachine leader(1, 1, 1);
+// Makes the leader write something and take a snapshot, and returns all of that in one chunk.
+raft::SnapshotChunk take_whole_snapshot(HostMachine& leader) {
   leader.write(7);
   leader.settle(/*wants_snapshot=*/true);
   const raft::LogId point = leader.member->core().log().last();
   const std::string bytes = leader.disk.contents(storage::snapshot_path(leader.files->directory(), point.index));
-  const raft::SnapshotChunk whole{.term = point.term,
-                                  .id = {.point = point, .configuration = leader.member->state().configuration_entry()},
-                                  .total = bytes.size(),
-                                  .bytes = Blob::copy(bytes)};
+  return {.term = point.term,
+          .id = {.point = point, .configuration = leader.member->state().configuration_entry()},
+          .total = bytes.size(),
+          .bytes = Blob::copy(bytes)};
+}
 
+TEST(HostRules, an_own_snapshot_does_not_go_on_after_the_leaders_is_installed) {
+  HostMachine leader(1, 1, 1);
+  const raft::SnapshotChunk whole = take_whole_snapshot(leader);
+  HostMachine joiner(2, 1, 2);
+  raft::AppendRequest first{.term = whole.term, .previous = {}, .entries = std::vector{leader.appended.front()}};
+  first.commit = Index{1};
+  joiner.receive(NodeId{1}, first);
+  joiner.stalled = host::DiskThread::snapshots;
+  joiner.settle(/*wants_snapshot=*/true);
+  ASSERT_TRUE(joiner.files->snapshotter().is_running());
+  joiner.receive(NodeId{1}, whole);
+  joiner.stalled.reset();
+  joiner.settle();
+  EXPECT_EQ(joiner.application.store.value(0), 7);
+  EXPECT_EQ(joiner.files->snapshotter().newest(), whole.id.point.index);
+}
+
+TEST(HostRules, the_leaders_snapshot_is_not_used_while_the_log_has_no_space) {
+  HostMachine leader(1, 1, 1);
+  const raft::SnapshotChunk whole = take_whole_snapshot(leader);
+  const raft::LogId point = whole.id.point;
   HostMachine joiner(2, 1, 2);
   joiner.receive(NodeId{1}, raft::AppendRequest{.term = point.term, .previous = {}, .entries = {}});
   joiner.stalled = host::DiskThread::flush;
