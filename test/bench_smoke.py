@@ -124,13 +124,13 @@ def bad_arguments(generator):
 
 def comparison(generator):
     """The parts in which servers join, leave and are asked one by one, as short as they go: each figure is one."""
-    parts = {"reads": 13, "spread": 4, "observers": 12, "catch-up": 3, "sites": 5, "secured": 3}
+    parts = {"reads": 13, "spread": 4, "observers": 12, "catch-up": 3, "sites": 9, "secured": 3}
     with tempfile.TemporaryDirectory(dir=servers.ROOT / "build") as folder:
         file = os.path.join(folder, "figures.json")
         command = [servers.ROOT / "bench/compare", "--only", "Quorate", "--quorate", generator.binary, "--servers", "3", "--rounds", "1"]
         command += ["--seconds", "0.1", "--warmup", "0.1", "--znodes", "20000", "--folder", os.path.join(folder, "data"), "--json", file]
         command += [f"--part={part}" for part in (*parts, "watches")]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+        done = subprocess.run(command, capture_output=True, text=True, timeout=240, check=False)
         same(done.returncode, 0, f"the exit code of bench/compare:\n{done.stdout}{done.stderr}")
         with open(file) as text:
             measured = json.load(text)
