@@ -22,6 +22,7 @@ KEYS = ("--keys", 10_000)
 LONG_ROOT, LONG_CHILDREN = "/long", 10_000
 LONG_KEYS = ("--root", LONG_ROOT, *KEYS)
 LARGE_KEYS = ("--root", "/large", "--value-bytes", 100_000, "--keys", 50)
+LARGE_SECONDS_MIN = 2  # Large writes go in bursts, and a shorter run may see none of them.
 USER = "bench:bench"
 FAR_ROUND_TRIP_MS = 40
 
@@ -105,6 +106,7 @@ def start_warm(tool: systems.Tool, system: systems.System, loads: list[Load], op
 def rate_of(tool: systems.Tool, system: systems.System, load: Load, options: argparse.Namespace) -> float:
     """A single connection goes to a follower, as two of three clients do."""
     common = (*load.keys, "--existing-keys")
+    seconds = max(options.seconds, LARGE_SECONDS_MIN if load.keys == LARGE_KEYS else 0)
     servers = system.servers if load.connections > 1 else system.leader_and_others()[1][:1]
     with contextlib.ExitStack() as stack:
         if load.has_neighbor:
@@ -113,7 +115,7 @@ def rate_of(tool: systems.Tool, system: systems.System, load: Load, options: arg
             stack.callback(stack.enter_context(neighbor).kill)
         outcome = tool.run(
             system, *common, "--mix", load.mix, "--multi-sets", load.multi_sets, "--connections", load.connections,
-            "--depth", load.depth, "--seconds", options.seconds, "--warmup", min(0.7, options.warmup), on=servers)
+            "--depth", load.depth, "--seconds", seconds, "--warmup", min(0.7, options.warmup), on=servers)
     return float(outcome["load"]["operations_per_second"])
 
 
