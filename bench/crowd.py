@@ -24,6 +24,7 @@ TIMEOUT_MS = 15_000
 PING_SECONDS = TIMEOUT_MS / 3000
 SILENCE_SECONDS_MAX = 2 * TIMEOUT_MS / 3000  # ZooKeeper's clients give up a connection then.
 BATCH = 100
+EXISTS_REPLY_BYTES = 88
 
 
 @dataclasses.dataclass
@@ -42,14 +43,17 @@ def request(opcode: int, body: bytes = b"", xid: int = 1) -> bytes:
     return bytes(probe.frame(struct.pack(">ii", xid, opcode) + body))
 
 
-def first_requests(session: int, sessions: int) -> bytes:
-    """Registers the session, follows one service, and watches single instances of others."""
+def registration(session: int) -> bytes:
     header, end = struct.pack(">i?i", CREATE, False, -1), struct.pack(">i?i", -1, True, -1)
     creates = b"".join(header + create_body(path_of(session, number), EPHEMERAL) for number in range(EPHEMERALS))
+    handshake = probe.frame(struct.pack(">iqiqi16sb", 0, 0, TIMEOUT_MS, 0, 16, bytes(16), 0))
+    return bytes(handshake) + request(MULTI, creates + end)
+
+
+def watches(sessions: int) -> bytes:
+    """Follows one service, and watches single instances of others."""
     others = random.sample(range(sessions), WATCHES)
     return b"".join([
-        probe.frame(struct.pack(">iqiqi16sb", 0, 0, TIMEOUT_MS, 0, 16, bytes(16), 0)),
-        request(MULTI, creates + end),
         *(request(EXISTS, string(path_of(other, other % EPHEMERALS)) + b"\1") for other in others),
         request(ADD_WATCH, string(f"/services/{random.randrange(SERVICES)}") + struct.pack(">i", RECURSIVE))])
 
@@ -69,7 +73,8 @@ class Clients:
         link.sendall(requests)
         link.setblocking(False)
         self.poller.register(link, select.EPOLLIN)
-        self.clients[link.fileno()] = Client(link, time.monotonic(), time.monotonic())
+        now = time.monotonic()
+        self.clients[link.fileno()] = Client(link, now, now)
         return self.clients[link.fileno()]
 
     def drop(self, client: Client) -> None:
@@ -83,7 +88,8 @@ class Clients:
             with contextlib.suppress(ConnectionError):
                 got = len(client.link.recv(1 << 18))
             now = time.monotonic()
-            self.longest_silence = max(self.longest_silence, now - max(client.heard, client.pinged))
+            if client.pinged > client.heard:
+                self.longest_silence = max(self.longest_silence, now - client.pinged)
             client.heard, client.received = now, client.received + got
             if not got:
                 self.drop(client)
@@ -99,18 +105,33 @@ class Clients:
 
 
 def serve_clients(port: int, numbers: range, sessions: int, pipe: multiprocessing.connection.Connection) -> None:
-    """Answers each message on the pipe with the drops and the longest wait since the last one."""
+    """Connects, and then sets the watches. After each step it reports the drops and the longest wait since then."""
     crowd = Clients()
-    for first in range(0, len(numbers), BATCH):
-        batch = [crowd.add(port, first_requests(each, sessions)) for each in numbers[first:first + BATCH]]
-        while any(each.received < 100 and each.link.fileno() >= 0 for each in batch):
-            crowd.turn()
-    while True:
+
+    def report_when_asked() -> None:
         while not pipe.poll():
             crowd.turn()
         pipe.recv()
         pipe.send((crowd.dropped, crowd.longest_silence))
         crowd.dropped, crowd.longest_silence = 0, 0.0
+
+    def await_bytes(batch: list[Client], count: int) -> None:
+        while any(each.received < count and each.link.fileno() >= 0 for each in batch):
+            crowd.turn()
+
+    batches = []
+    for first in range(0, len(numbers), BATCH):
+        batches.append([crowd.add(port, registration(each)) for each in numbers[first:first + BATCH]])
+        await_bytes(batches[-1], 100)
+    report_when_asked()
+    report_when_asked()  # Now the znodes of all servers' sessions exist, so that no creation fires a watch.
+    for batch in batches:
+        for client in batch:
+            client.received = 0
+            client.link.sendall(watches(sessions))
+        await_bytes(batch, WATCHES * EXISTS_REPLY_BYTES)
+    while True:
+        report_when_asked()
 
 
 def figures_of(port: int) -> dict[str, str]:
@@ -159,7 +180,7 @@ def run(binary: pathlib.Path, folder: pathlib.Path, sessions: int, loops: int) -
         def total(name: str) -> int:
             return sum(int(figures_of(server.port)[name]) for server in system.servers if server.process)
 
-        if ask(pipes)[0]:
+        if any(ask(pipes)[0] for _ in ("registered", "told so", "watching")):
             raise RuntimeError("clients were dropped while they connected")
         time.sleep(2)
         ask(pipes)
@@ -168,7 +189,10 @@ def run(binary: pathlib.Path, folder: pathlib.Path, sessions: int, loops: int) -
                    "resident MB of a server": followers[0].resident_bytes() / 1e6}
         leader.stop(signal.SIGKILL)
         workers[0].kill()
+        system.wait_until(lambda: any(figures_of(each.port).get("zk_server_state") == "leader" for each in followers),
+                          "a new leader")
         time.sleep(1)
+        term = int(figures_of(followers[0].port)["zk_term"])
         unready, left = 0, (sessions - len(range(0, sessions, 3))) * EPHEMERALS
         deadline = time.monotonic() + 2 * TIMEOUT_MS / 1000
         while time.monotonic() < deadline:
@@ -178,4 +202,4 @@ def run(binary: pathlib.Path, folder: pathlib.Path, sessions: int, loops: int) -
         dropped, wait = ask(pipes[1:])
     return outcome | {"ephemerals that are wrongly gone or left": abs(int(after["zk_ephemerals_count"]) - left),
                       "surviving clients dropped": dropped, "longest wait for a ping in ms": 1000 * wait,
-                      "elections": int(after["zk_term"]) - int(before["zk_term"]), "failures of /readyz": unready}
+                      "further elections": int(after["zk_term"]) - term, "failures of /readyz": unready}

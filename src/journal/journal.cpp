@@ -289,12 +289,13 @@ Result<void> Journal::append_if_allowed(const history::Block& block) {
 std::optional<std::string> Journal::pack(const history::Block& block) {
   constexpr std::int64_t day_ms = 86'400'000;
   const std::int64_t passed_ms = end_ ? std::clamp<std::int64_t>(block.span.last_time - end_->last_time, 0, day_ms) : 0;
+  const std::uint64_t second_bytes = 1000 * config_.packed_bytes_a_ms;
   packing_debt_ -= std::min(packing_debt_, static_cast<std::uint64_t>(passed_ms) * config_.packed_bytes_a_ms);
-  if (block.body.size() < journal_block_weight_min || config_.packed_bytes_a_ms == 0 ||
-      packing_debt_ + block.body.size() > wire::journal_packed_bytes_max) {
+  const bool is_calm = packing_debt_ < second_bytes;
+  packing_debt_ = std::min(packing_debt_ + block.body.size(), 2 * second_bytes);
+  if (!is_calm || block.body.size() < journal_block_weight_min || block.body.size() > wire::journal_packed_bytes_max) {
     return std::nullopt;
   }
-  packing_debt_ += block.body.size();
   return wire::pack_journal_body(block.body);
 }
 

@@ -24,8 +24,8 @@ struct JournalConfig {
   std::uint64_t bytes_max = 1U << 30;
   std::uint64_t reserved_bytes = 256U << 20;  // Of the free space. The journal takes a tenth of the rest at most.
   std::uint16_t page_bytes = 4096;            // A power of two. Large blocks end at a multiple of it.
-  // Blocks beyond this rate are stored as they are, so that compression takes little from a server at full load.
-  std::uint64_t packed_bytes_a_ms = 4000;
+  // While more than this is recorded, blocks are not compressed, so that a server at full load loses no time to that.
+  std::uint64_t packed_bytes_a_ms = 2000;
 };
 
 // Zxids that the journal lacks, wholly or in part.
@@ -156,7 +156,7 @@ class Journal final : private history::BlockSource {
   const JournalFile* read_file_ = nullptr;
   std::string buffer_;
   std::string unpacked_;
-  std::uint64_t packing_debt_ = 0;  // Bytes that were packed lately. It shrinks as the log's time passes.
+  std::uint64_t packing_debt_ = 0;  // Bytes that were recorded lately. It shrinks as the log's time passes.
   std::vector<std::string> recovered_exclusions_;
   std::int64_t failed_through_ = 0;
   std::uint64_t bytes_cut_ = 0;

@@ -11,6 +11,7 @@ namespace quorate::replica {
 namespace {
 
 constexpr std::size_t sessions_per_tick_max = 4096;     // Checking more would hold up the loop.
+constexpr std::size_t unapplied_expiries_max = 256;     // See propose_expiries().
 constexpr std::size_t sessions_per_message_max = 4096;  // Heartbeats wait behind a report.
 constexpr std::int64_t report_interval_us_max = 250'000;
 
@@ -170,9 +171,14 @@ MonoTime SessionExpirer::next_deadline(MonoTime latest) const {
   return std::min(latest, std::max(next, after_ms(clock_.now(), 1)));
 }
 
+// An expiry is a small entry that may fire thousands of watches. If a crowd of them were committed at once, every
+// server would lag for seconds, and would have to disconnect the clients that are left.
 void SessionExpirer::propose_expiries() {
+  if (forwarder_.first_unapplied() < after_last_expiry_) {
+    return;
+  }
   due_.clear();
-  expiry_.take_expired(after_us(clock_.now(), -report_delay_us()), due_, sessions_per_tick_max);
+  expiry_.take_expired(after_us(clock_.now(), -report_delay_us()), due_, unapplied_expiries_max);
   std::string term;
   wire::encode_term(term, core_.term());
   for (const SessionId id : due_) {
@@ -184,6 +190,7 @@ void SessionExpirer::propose_expiries() {
     } else {
       // The term and the generation fence the expiry against a change of leader and against a resume.
       queue_.decide(wire::CommandKind::expire_session, term, id, session->generation);
+      after_last_expiry_ = forwarder_.first_unapplied() + forwarder_.unapplied();
     }
   }
 }

@@ -84,6 +84,7 @@ class SessionExpirer {
   bool has_discounted_ = false;  // The previous tick discounted a pause.
   MonoTime responsive_at_{};     // The last tick at which clients could be heard and answered.
   Index previous_commit_{};      // As of the previous tick.
+  std::uint64_t after_last_expiry_ = 0;  // The number that follows it in this server's stream.
   std::vector<SessionId> due_;   // Kept to reuse its memory.
 };
 

@@ -51,6 +51,24 @@ TEST_F(SessionExpirerTest, a_pause_of_the_leader_does_not_count) {  // R-716
   EXPECT_EQ(path.stats.sessions_expired, 1U);
 }
 
+TEST_F(SessionExpirerTest, a_crowd_expires_no_faster_than_the_leader_applies) {  // S-213
+  for (int count = 1; count < 600; ++count) {
+    path.open_session();
+  }
+  for (int tick = 0; tick < 80; ++tick) {
+    path.advance_ms(100);
+    expirer.begin_tick(100'000);
+    expirer.tick_as_leader(true);
+    if (path.forwarder.unapplied() > 0) {
+      break;
+    }
+  }
+  expirer.tick_as_leader(true);
+  EXPECT_EQ(path.forwarder.unapplied(), 256U);
+  lead_for(2500);
+  EXPECT_EQ(path.stats.sessions_expired, 600U);
+}
+
 TEST_F(SessionExpirerTest, a_follower_expires_nothing_and_reports_each_session_once) {
   path.advance_ms(60'000);
   expirer.tick_as_follower();

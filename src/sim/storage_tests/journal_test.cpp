@@ -108,6 +108,30 @@ TEST_F(StorageJournal, packs_blocks_and_finds_a_quiet_path_without_their_entries
   EXPECT_EQ(journal->summary().gaps, 1U);
 }
 
+TEST_F(StorageJournal, packs_nothing_while_more_than_its_rate_is_recorded) {
+  config.age_ms_max = INT32_MAX;
+  config.packed_bytes_a_ms = 1;
+  open();
+  std::int64_t zxid = 0;
+  const auto stored_bytes_at = [&](std::int64_t time) {
+    std::string body;
+    wire::encode_journal_exclusions(body, std::vector<std::string>{});
+    const std::size_t start = body.size();
+    const std::string data(3000, 'a');
+    wire::begin_journal_entry(body, ++zxid, time, {.session = SessionId{7}, .server = NodeId{1}});
+    wire::encode_journal_change(body, 0, {.type = tree::ChangeType::data, .path = "/a", .znode = {}, .data = data});
+    wire::end_journal_entry(body, start);
+    const std::uint64_t before = journal->summary().bytes;
+    EXPECT_TRUE(journal->append({.span = {.first = zxid, .last = zxid, .last_time = time}, .body = body}));
+    return journal->summary().bytes - before;
+  };
+  EXPECT_LT(stored_bytes_at(0), 1000U);
+  for (std::int64_t time = 500; time < 10'000; time += 500) {
+    EXPECT_GT(stored_bytes_at(time), 3000U) << time;
+  }
+  EXPECT_LT(stored_bytes_at(12'000), 1000U);
+}
+
 // H-302: otherwise a replay of the log would record again what has expired or was dropped.
 TEST_F(StorageJournal, a_power_loss_after_expiry_keeps_the_end) {
   for (std::uint64_t seed = 1; seed < 60; ++seed) {
