@@ -6,6 +6,12 @@ if(EMSCRIPTEN)
   return()
 endif()
 
+include(cmake/compiler.cmake)
+if(NOT PROJECT_IS_TOP_LEVEL)
+  include(cmake/rsm_subproject.cmake)
+  return()
+endif()
+
 include(cmake/options.cmake)
 include(cmake/dependencies.cmake)
 include(cmake/prelude.cmake)

@@ -1,11 +1,5 @@
 # Language, warnings, sanitizers and fuzzing: the same for every room.
 
-# Older compilers lack std::expected.
-if((CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12) OR
-   (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19))
-  message(FATAL_ERROR "Quorate needs GCC 12 or Clang 19, or newer; found ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}")
-endif()
-
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -35,7 +29,8 @@ target_include_directories(quorate_flags INTERFACE ${CMAKE_SOURCE_DIR}/src)
 target_compile_options(quorate_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor -Woverloaded-virtual
   -Wcast-align -Wunused -Wnull-dereference -Wimplicit-fallthrough $<$<BOOL:${QUORATE_WERROR}>:-Werror>
-  -fno-omit-frame-pointer)
+  -fno-omit-frame-pointer
+  -fPIC -fno-semantic-interposition)  # The installed libraries hold the server's own objects, and link into shared objects.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC 12 reports impossible paths inside the standard library with these.
   target_compile_options(quorate_flags INTERFACE -Wno-null-dereference -Wno-restrict -Wno-array-bounds -Wno-stringop-overflow)

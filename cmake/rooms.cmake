@@ -18,7 +18,7 @@ if(QUORATE_SANITIZE)
     explore.*every_invariant* Founding.two_wipes* Founding.whoever_crashes* Decree.one_value_is_chosen_whatever* World.* Timing.*
     FoundingProgram.one_cluster* *.small_histories_are_judged* StorageMember.a_crash_at_any* StorageDamage.a_flipped_bit*
     CacheTest.jitter* ClusterByChance.* Order.any_number_of_reads* Linearizability.* Campaign.what_replays* OwnSnapshots.*
-    FailedCalls.* SimulateClocks.*)  # The sanitizers bring their own clock_gettime().
+    FailedCalls.* SimulateFiles.* SimulateClocks.*)  # The sanitizers bring their own clock_gettime().
   list(JOIN long_tests : long_tests)
   set(QUORATE_TEST_FILTER --gtest_filter=-${long_tests})
 endif()

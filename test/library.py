@@ -16,6 +16,18 @@ from harness.cases import check, same
 
 EXAMPLES = servers.ROOT / "examples/rsm"
 MEMBERS = (1, 2, 3)
+# The shared objects only have to link.
+MORE_TARGETS = f"""
+add_executable(global_member {servers.ROOT}/test/library/global_member.cpp)
+target_include_directories(global_member PRIVATE .)
+target_compile_options(global_member PRIVATE -fsanitize=thread)
+target_link_libraries(global_member PRIVATE Quorate::rsm -fsanitize=thread)
+add_library(shared_rsm SHARED store_test.cpp)
+target_link_libraries(shared_rsm PRIVATE Quorate::rsm_simulate -Wl,--no-undefined)
+find_package(Quorate REQUIRED)
+add_library(shared_client SHARED {servers.ROOT}/examples/unique_ids.cpp)
+target_link_libraries(shared_client PRIVATE Quorate::client -Wl,--no-undefined)
+"""
 
 
 def run(*command):
@@ -24,12 +36,16 @@ def run(*command):
     return done.stdout
 
 
-def build(tree, folder):
-    run("cmake", "--install", tree, "--prefix", folder / "prefix", "--component", "rsm")
+def build(tree, folder, targets, more=""):
+    """`more` is added to the examples' CMakeLists.txt."""
+    for component in ("rsm", "client"):
+        run("cmake", "--install", tree, "--prefix", folder / "prefix", "--component", component)
     shutil.copytree(EXAMPLES, folder / "source")
+    with open(folder / "source/CMakeLists.txt", "a") as project:
+        project.write(more)
     run("cmake", "-S", folder / "source", "-B", folder, "-GNinja", "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Werror",
         f"-DCMAKE_PREFIX_PATH={folder / 'prefix'}")
-    run("cmake", "--build", folder, "--parallel", os.cpu_count())
+    run("cmake", "--build", folder, "--parallel", os.cpu_count(), "--target", *targets)
 
 
 def page_shows_the_examples():
@@ -37,7 +53,7 @@ def page_shows_the_examples():
     blocks = re.findall(r"```(?:cpp|cmake)\n(.*?)```", (servers.ROOT / "docs/library.md").read_text(), re.DOTALL)
     check(len(blocks) >= 5, f"only {len(blocks)} blocks of code")
     words = [" ".join(source.split()) for source in sources]
-    for block in blocks:
+    for block in (block for block in blocks if "FetchContent" not in block):  # library_fetch.py runs that one.
         check(any(" ".join(block.split()) in source for source in words), f"no example has:\n{block}")
     check(len((EXAMPLES / "counter.cpp").read_text().splitlines()) <= 60, "the counter has more than 60 lines")
 
@@ -45,9 +61,9 @@ def page_shows_the_examples():
 class Counters:
     """Three processes. Each answers one line at a time."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, program="counter"):
         self.folder = pathlib.Path(tempfile.mkdtemp(dir=folder))
-        self.program = folder / "counter"
+        self.program = folder / program
         self.addresses = [f"127.0.0.1:{servers.free_port()}" for _ in MEMBERS]
         self.locks = {number: threading.Lock() for number in MEMBERS}
         self.processes = {}
@@ -63,8 +79,8 @@ class Counters:
 
     def start(self, number):
         command = [self.program, str(number), self.folder / str(number), *self.addresses]
-        with self.locks[number]:
-            self.processes[number] = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
+        with self.locks[number], open(self.folder / f"{number}.log", "ab") as log:
+            self.processes[number] = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, bufsize=0)
 
     def kill(self, number):
         self.processes[number].kill()
@@ -163,6 +179,24 @@ def sample_opens(folder):
     same(done.stdout, b"121\n", "the next increment")
 
 
+def global_members_end_cleanly(folder):
+    addresses = [f"127.0.0.1:{servers.free_port()}" for _ in range(2)]
+    # GCC 12's ThreadSanitizer does not start with every layout of addresses.
+    run("setarch", "-R", folder / "global_member", folder / "global", *addresses)
+
+
+def replaced_phrases_exist(folder):
+    """The library rewrites the server's advice by phrases, which an edit of the shared code must not leave behind."""
+    table = (servers.ROOT / "src/rsm/member/wording.cpp").read_text()
+    phrases = ["".join(re.findall(r'"([^"]*)"', first)) for first in re.findall(r'\{((?:\s*"[^"]*")+),', table)]
+    check(len(phrases) > 15, f"only {len(phrases)} phrases")
+    archive = next((folder / "prefix").rglob("libquorate-rsm.a"))
+    (folder / "objects").mkdir()
+    subprocess.run(["ar", "x", archive], cwd=folder / "objects", check=True)
+    shared = b"".join(file.read_bytes() for file in (folder / "objects").iterdir() if not file.name.startswith("rsm_"))
+    same([phrase for phrase in phrases if phrase.encode() not in shared], [], "phrases that nothing says")
+
+
 def main():
     parser = servers.arguments(__doc__)
     parser.add_argument("--seeds", type=int, default=20, help="of the store's simulation")
@@ -171,7 +205,10 @@ def main():
     report.run("the page shows the examples", page_shows_the_examples)
     with tempfile.TemporaryDirectory(prefix="quorate-test-library-") as name:
         folder = pathlib.Path(name)
-        build(pathlib.Path(options.quorate).resolve().parent, folder)
+        targets = ["counter", "store_test", "global_member", "shared_rsm", "shared_client"]
+        build(pathlib.Path(options.quorate).resolve().parent, folder, targets, MORE_TARGETS)
+        report.run("global members end cleanly, and ThreadSanitizer finds nothing", global_members_end_cleanly, folder)
+        report.run("the phrases that the library replaces exist", replaced_phrases_exist, folder)
         report.run("the counter survives 20 leader kills", survives_leader_kills, folder)
         report.run("a wiped member rejoins and votes", wiped_member_rejoins_and_votes, folder)
         report.run("the server refuses the directory", server_refuses_the_directory, folder, options.quorate)

@@ -11,6 +11,7 @@
 #   ./check --long migration       50 live migrations from ZooKeeper 3.8 and 3.9, under load and with faults
 #   ./check --long containers      live migrations from ZooKeeper containers on Podman, in three layouts; it needs root
 #   ./check --long kubernetes      the built image on Podman, and the Helm chart on a real Kubernetes; it needs root
+#   ./check --long library         the library's RocksDB store with 2 GB through 20 kills, and 2,000 simulated runs with attached files
 #   ./check --long package         the Debian packages, with lintian, and `cmake --install` from a clone
 #   ./check --long playground      the static playground, built with Emscripten: its size, its traces and the browser tests
 #   ./check --long hostile         clients that break the rules, ten times as many
@@ -27,8 +28,8 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-all_parts=(sim explore kill cluster soak differential systems migration containers kubernetes package playground hostile fuzz sanitize threads crash undo mutants headers analyze upgrade bench)
-usage() { sed -n '2,24p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
+all_parts=(sim explore kill cluster soak differential systems migration containers kubernetes library package playground hostile fuzz sanitize threads crash undo mutants headers analyze upgrade bench)
+usage() { sed -n '2,27p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
 
 # Names are judged before anything is installed or built.
 parts=("$@")
@@ -52,6 +53,7 @@ prepare() {  # part
     undo) tools/build.sh release history_test ;;
     crash) tools/build.sh release sim_test ;;
     sim) tools/build.sh release quorate quorate_canary rsm ;;
+    library) tools/build.sh release quorate rsm rsm_test ;;
     fuzz | sanitize) tools/build.sh asan-ubsan all ;;
     headers) tools/build.sh debug quorate ;;
     mutants) tools/configure.sh release ;;
@@ -113,6 +115,10 @@ long_systems() {
 long_migration() { /usr/bin/python3 test/live_migration.py --quorate "$quorate" --long; }
 long_containers() { /usr/bin/python3 test/live_containers.py --quorate "$quorate"; }
 long_kubernetes() { /usr/bin/python3 test/kubernetes.py; }
+long_library() {
+  /usr/bin/python3 test/library_store.py --quorate "$quorate" --megabytes 2000 --kills 20 --seeds 20 &&
+    QUORATE_FIRST_SEED=$((RANDOM * 10000)) QUORATE_SEEDS=2000 build/release/rsm_test --gtest_filter='SimulateFiles.*'
+}
 long_package() { ./check package; }
 long_playground() {
   local folder

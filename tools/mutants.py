@@ -44,6 +44,7 @@ TESTS = {
     "history": ("history_test", {"tables": "*"}),
     "subtree": ("subtree_test", {"tables": "*"}),
     "migrate": ("migrate_test", {"tables": "*"}),
+    "rsm": ("rsm_test", {"simulate": "SimulateFiles.*", "tables": "Attachments.*"}),
     "client": ("client_test", {"tables": "LockTest.*:SemaphoreTest.*:QueueTest.*:FeedTest.*"}),
 }
 # Modules that are judged by the tests of others.
@@ -57,6 +58,7 @@ PROGRAMS = [
     (re.compile(r"src/client/"), ["--program", "recipes"]),
     (re.compile(r""), ["--program", "replica", "--seconds", "20"]),
 ]
+ATTACHMENTS_RULE = "R-614"
 # Mutants of repair show only when stored data is damaged, which few runs of the default profile do.
 DAMAGE_OPTIONS = ["--profile", "rot"]
 # These mutants need a situation that only some runs of one profile have.
@@ -96,10 +98,14 @@ class Mutant:
         return [*program, *DAMAGE_OPTIONS] if re.search(r"R-[17]27", self.rule) else program
 
     def simulator(self):
-        """Versions differ only where a binary knows more than the first feature level."""
+        """Versions differ only where a binary knows more than the first feature level. Only rsm_test has attached files."""
+        if ATTACHMENTS_RULE in self.rule:
+            return None
         return "test/quorate_next" if "R-121" in self.rule else "quorate"
 
     def rooms(self):
+        if ATTACHMENTS_RULE in self.rule:
+            return {"rsm"}
         modules = {pathlib.Path(file).parts[1] for file in self.files()}
         if "replica" in modules:  # Its objects cannot be linked into the node's tests.
             modules.discard("node")
@@ -165,7 +171,7 @@ class Build:
     def __init__(self, directory, ninja_jobs, mutants, simulates):
         self.directory = directory
         targets = {TESTS[room][0] for mutant in mutants for room in mutant.rooms()}
-        targets = sorted(targets | {mutant.simulator() for mutant in mutants if simulates})
+        targets = sorted(targets | {mutant.simulator() for mutant in mutants if simulates and mutant.simulator()})
         if not (directory / "build.ninja").is_file():
             subprocess.run(["cmake", "--preset", "release"], cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
         subprocess.run(["ninja", "-C", directory, "-j", str(ninja_jobs), *targets], check=True, stdout=subprocess.DEVNULL)
@@ -365,7 +371,7 @@ def judge(mutant, build, limits, options):
             binary.unlink()
             if verdict.is_killed():
                 break
-        if options.seeds > 0:
+        if options.seeds > 0 and mutant.simulator():
             verdict.seeds = options.seeds
             binary = build.link(mutant.simulator(), objects, scratch)
             judged_by_simulator(verdict, binary, build, options.seeds)

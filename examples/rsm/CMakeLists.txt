@@ -10,3 +10,13 @@ target_link_libraries(counter PRIVATE Quorate::rsm)
 
 add_executable(store_test store_test.cpp)
 target_link_libraries(store_test PRIVATE Quorate::rsm_simulate)
+
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(ROCKSDB IMPORTED_TARGET rocksdb)  # Debian: librocksdb-dev
+if(ROCKSDB_FOUND)
+  add_executable(rocks rocks.cpp)
+  target_link_libraries(rocks PRIVATE Quorate::rsm PkgConfig::ROCKSDB)
+
+  add_executable(rocks_test rocks_test.cpp)
+  target_link_libraries(rocks_test PRIVATE Quorate::rsm_simulate PkgConfig::ROCKSDB)
+endif()

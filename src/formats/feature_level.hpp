@@ -37,6 +37,9 @@ inline constexpr std::uint32_t corrections_level = 8;
 // A multi in a log entry may hold importZnode (U-205).
 inline constexpr std::uint32_t imported_stats_level = 9;
 
+// The library's snapshots may have attached files. Both uses of this level came with one release.
+inline constexpr std::uint32_t attachments_level = imported_stats_level;
+
 // Whether only the first request that needs this level raises the cluster to it.
 constexpr bool is_raised_on_demand(std::uint32_t level) {
   return level >= local_addresses_level && level <= imported_stats_level;

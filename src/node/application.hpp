@@ -65,9 +65,15 @@ class Application {
   // ---- Snapshots. One holds the state as it is at begin_snapshot(), whatever is executed meanwhile.
   // Adds what the application keeps in the header to what the node has put there.
   virtual void complete_header(formats::SnapshotHeader& /*header*/) const {}
+  // False while no snapshot may begin, for whatever reason one is wanted.
+  [[nodiscard]] virtual bool may_snapshot() const { return true; }
   virtual void begin_snapshot(formats::ItemWriter write) = 0;
   // Writes about so many items more. host::Snapshotter calls it between entries. True: that was all.
   virtual bool step_snapshot(std::size_t /*items*/) { return true; }
+  // Whether step_snapshot() has nothing to write now, because another thread makes the items. It wakes the loop.
+  [[nodiscard]] virtual bool is_snapshot_waiting() const { return false; }
+  // After the last step: the files that belong to the snapshot.
+  [[nodiscard]] virtual formats::AttachedFiles take_attachments() { return {}; }
   virtual void abandon_snapshot() {}
   // An empty state, for a snapshot from the leader.
   [[nodiscard]] virtual std::unique_ptr<DetachedState> load() const = 0;

@@ -14,7 +14,7 @@
 namespace quorate::storage {
 namespace {
 
-const std::string identity_name = "identity";
+constexpr const char* identity_name = "identity";
 // The names that any version gives to files in log/ and snapshots/ (docs/internals/formats/data-directory.md).
 bool is_own_file_name(std::string_view name) {
   if (name == "incoming.tmp") {
@@ -25,6 +25,9 @@ bool is_own_file_name(std::string_view name) {
   }
   if (name.starts_with(spare_prefix)) {
     return name.find_first_not_of("0123456789-", spare_prefix.size()) == std::string_view::npos;
+  }
+  if (name.ends_with(".attached")) {
+    return formats::parse_attachment_name(name).has_value();
   }
   constexpr std::size_t number_digits = 20;
   if (name.find_first_not_of("0123456789") != number_digits) {
@@ -528,7 +531,7 @@ Result<void> DataDirectory::remove_leftovers() {
       return synced;
     }
   }
-  return {};
+  return attachments_->sweep(*this);
 }
 
 }  // namespace quorate::storage

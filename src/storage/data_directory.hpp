@@ -1,7 +1,7 @@
 #pragma once
 
 // A server's data directory: its lock, its identity, and where things lie (docs/internals/formats/data-directory.md).
-//   quorate.lock, identity, log/<sequence>.log, snapshots/<index>.snapshot
+//   quorate.lock, identity, log/<sequence>.log, snapshots/<index>.snapshot and its attachments
 
 #include <array>
 #include <cstdint>
@@ -15,6 +15,7 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "formats/entry/content_format.hpp"
+#include "storage/attachments.hpp"
 #include "storage/disk.hpp"
 #include "storage/identity_slot.hpp"
 
@@ -74,6 +75,7 @@ class DataDirectory {
   [[nodiscard]] const Paths& paths() const { return paths_; }
   [[nodiscard]] const formats::ContentFormat& format() const { return *format_; }
   [[nodiscard]] Disk& disk() const { return *disk_; }
+  [[nodiscard]] AttachmentKeeper& attachments() const { return *attachments_; }
   [[nodiscard]] bool is_new() const { return is_new_; }
   [[nodiscard]] std::string founding_path() const { return paths_.data + "/founding"; }
   [[nodiscard]] std::string log_directory() const { return paths_.log + "/log"; }
@@ -152,6 +154,7 @@ class DataDirectory {
   Paths paths_;
   // The log's thread, the mark's and the scrubber's all write the identity file.
   std::unique_ptr<std::mutex> writing_ = std::make_unique<std::mutex>();
+  std::unique_ptr<AttachmentKeeper> attachments_ = std::make_unique<AttachmentKeeper>();
   IdentitySlot slot_;
   bool are_slots_equal_ = false;
   bool slot_lost_ = false;  // One of the two did not check: its start may have been the last one.

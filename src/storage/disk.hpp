@@ -44,7 +44,8 @@ class File {
 class Disk {
  public:
   virtual ~Disk() = default;
-  enum class Open { existing, create_new, create_or_open };
+  // for_reading: as `existing`, for a file that may be read-only.
+  enum class Open { existing, create_new, create_or_open, for_reading };
   virtual Result<std::unique_ptr<File>> open(const std::string& path, Open how) = 0;
   // Parents too. Fine if it exists: then its name is made durable all the same, because whoever made it may have been
   // killed before doing that.
@@ -57,6 +58,10 @@ class Disk {
   virtual std::uint64_t birth_of(const std::string& /*path*/) { return 0; }
   virtual Result<void> rename(const std::string& from, const std::string& to) = 0;
   virtual Result<void> remove(const std::string& path) = 0;
+  // Gives a file a second name. ErrorCode::invalid: that name exists, or is on another file system.
+  virtual Result<void> link(const std::string& from, const std::string& to) = 0;
+  // Equal for all names of a file, and different for all other files that its file system has now.
+  virtual Result<std::uint64_t> inode_of(const std::string& path) = 0;
   virtual Result<void> sync_directory(
       const std::string& path) = 0;  // Names are data. An error is final.
   virtual Result<std::uint64_t> free_bytes(const std::string& path) = 0;

@@ -313,12 +313,15 @@ Result<std::unique_ptr<File>> PosixDisk::open(const std::string& path, Open how)
     case Open::create_or_open:
       flags |= O_CREAT;
       break;
+    case Open::for_reading:
+      flags = O_RDONLY;
+      break;
   }
   auto descriptor = open_descriptor(path, flags);
   if (!descriptor) {
     return std::unexpected(descriptor.error());
   }
-  if (how != Open::existing) {
+  if ((flags & O_CREAT) != 0) {
     keep_in_place(*descriptor);
   }
   return std::make_unique<PosixFile>(std::move(*descriptor), path);
@@ -410,6 +413,18 @@ Result<void> PosixDisk::remove(const std::string& path) {
     return system_failure("remove", path);
   }
   return {};
+}
+
+Result<void> PosixDisk::link(const std::string& from, const std::string& to) {
+  if (::link(from.c_str(), to.c_str()) != 0) {
+    return system_failure("make the hard link", to);
+  }
+  return {};
+}
+
+Result<std::uint64_t> PosixDisk::inode_of(const std::string& path) {
+  const std::optional<FileId> id = identify(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW);
+  return id ? Result<std::uint64_t>(id->second) : system_failure("inspect", path);
 }
 
 Result<void> PosixDisk::sync_directory(const std::string& path) {

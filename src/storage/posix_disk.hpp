@@ -18,6 +18,8 @@ class PosixDisk final : public Disk {
   std::uint64_t birth_of(const std::string& path) override;
   Result<void> rename(const std::string& from, const std::string& to) override;
   Result<void> remove(const std::string& path) override;
+  Result<void> link(const std::string& from, const std::string& to) override;
+  Result<std::uint64_t> inode_of(const std::string& path) override;
   Result<void> sync_directory(const std::string& path) override;
   Result<std::uint64_t> free_bytes(const std::string& path) override;
   bool share_space(const std::string& one, const std::string& other) override;

@@ -4,7 +4,7 @@
 
 #include "base/ensure.hpp"
 #include "base/text.hpp"
-#include "storage/backup_file.hpp"
+#include "formats/packing.hpp"
 #include "storage/disk_error.hpp"
 #include "storage/install.hpp"
 #include "storage/posix_disk.hpp"
@@ -61,29 +61,46 @@ class SnapshotReader {
   // What the items' consumer counted must agree as well.
   [[nodiscard]] std::uint64_t items() const { return footer_.items; }
 
+  // Empty in a version without attachments.
+  [[nodiscard]] const std::optional<std::vector<formats::Attachment>>& attachments() const { return attachments_; }
+  [[nodiscard]] std::vector<formats::AttachedFile> attached_files() const;
+  // After the last wave: see AttachmentCheck::step().
+  Result<std::uint64_t> check_attachments(bool reads_contents = true);
+
  private:
   SnapshotReader(const formats::ContentFormat& format, SnapshotFile file) : format_(&format), file_(std::move(file)) {}
   Result<void> read_footer();
   Result<void> read_header();
+  Result<void> read_list();
   Result<std::string> read(std::uint64_t offset, std::size_t bytes);
 
   const formats::ContentFormat* format_;
+  DataDirectory* directory_ = nullptr;  // Null for a backup.
+  AttachmentKeeper::Hold hold_;
+  std::optional<std::vector<formats::Attachment>> attachments_;
+  std::string list_;  // Their bytes in the file.
+  std::optional<AttachmentCheck> check_;
   SnapshotFile file_;
   std::unique_ptr<File> handle_;
   bool is_uncached_ = false;
   formats::SnapshotHeader header_;
   formats::SnapshotFooter footer_;
   std::uint64_t offset_ = 0;
-  std::uint64_t end_ = 0;  // Where the footer starts.
+  std::uint64_t end_ = 0;  // Of the blocks with items.
   std::uint64_t digest_ = 0;
   std::uint64_t blocks_ = 0;
   std::size_t read_bytes_ = wave_bytes;  // About as much as a wave takes.
 };
 
 Result<SnapshotReader> SnapshotReader::open(DataDirectory& directory, const SnapshotFile& file, bool is_uncached) {
+  AttachmentKeeper::Hold hold = directory.format().has_attachments ? directory.attachments().hold(file.index) : nullptr;
   auto reader = open_any(directory.format(), directory.disk().open(file.path, Disk::Open::existing), file, is_uncached);
   if (reader && reader->header_.point.index != file.index) {
     return damaged(file, 0, Error{ErrorCode::corrupt, "the index in the header differs from the file name"});
+  }
+  if (reader) {
+    reader->directory_ = &directory;
+    reader->hold_ = std::move(hold);
   }
   return reader;
 }
@@ -102,6 +119,9 @@ Result<SnapshotReader> SnapshotReader::open_any(const formats::ContentFormat& fo
   }
   if (auto header = reader.read_header(); !header) {
     return std::unexpected(header.error());
+  }
+  if (auto list = reader.read_list(); !list) {
+    return std::unexpected(list.error());
   }
   return reader;
 }
@@ -168,11 +188,56 @@ Result<void> SnapshotReader::read_header() {
   return {};
 }
 
+Result<void> SnapshotReader::read_list() {
+  constexpr std::size_t length_bytes = sizeof(std::uint64_t);
+  if (header_.version != formats::snapshot_version_with_attachments) {
+    return {};
+  }
+  if (!format_->has_attachments) {
+    return damaged(file_, 0, formats::newer_than_known("snapshot", "a list of attachments").error());
+  }
+  const Result<std::string> tail = read(end_ - length_bytes, length_bytes);
+  const auto length = tail ? formats::get_little<std::uint64_t>(tail->data()) : 0;
+  if (length > formats::snapshot_block_raw_bytes_max || length + length_bytes > end_ - offset_) {
+    return damaged(file_, end_, Error{ErrorCode::corrupt, "the list of attachments is longer than the file"});
+  }
+  end_ -= length + length_bytes;
+  Result<std::string> list = tail ? read(end_, length + length_bytes) : tail;
+  if (!list) {
+    return std::unexpected(list.error());
+  }
+  list_ = std::move(*list);
+  auto attachments = formats::decode_attachments(ByteView(list_).substr(0, length));
+  if (!attachments) {
+    return damaged(file_, end_, attachments.error());
+  }
+  attachments_ = std::move(*attachments);
+  return {};
+}
+
+std::vector<formats::AttachedFile> SnapshotReader::attached_files() const {
+  std::vector<formats::AttachedFile> files;
+  for (const formats::Attachment& each : attachments_.value_or(std::vector<formats::Attachment>())) {
+    const formats::AttachmentId id{.snapshot = file_.index, .position = files.size(), .checksum = each.checksum};
+    files.push_back({.name = each.name, .path = attachment_path(*directory_, id)});
+  }
+  return files;
+}
+
+Result<std::uint64_t> SnapshotReader::check_attachments(bool reads_contents) {
+  if (attachments_ && !check_) {
+    ensure(directory_ != nullptr, "no application with attachments has backups");
+    check_.emplace(*directory_, file_.index, *attachments_, reads_contents);
+  }
+  return check_ ? check_->step() : 0;
+}
+
 Result<SnapshotReader::Wave> SnapshotReader::next_wave() {
   Wave wave;
   wave.offset = offset_;
   if (offset_ == end_) {
-    if (digest_ != footer_.digest || blocks_ != footer_.blocks) {
+    if ((attachments_ ? formats::extend_digest(digest_, list_) : digest_) != footer_.digest ||
+        blocks_ != footer_.blocks) {
       return damaged(file_, end_, Error{ErrorCode::corrupt, "the digest of the whole file does not match"});
     }
     return wave;
@@ -280,6 +345,37 @@ Result<void> deliver_all(SnapshotReader& reader, const SnapshotFile& file, const
   return {};
 }
 
+// The empty blocks let the sink end a long check.
+Result<void> verify_attachments(SnapshotReader& reader, const formats::SnapshotSink& sink) {
+  for (;;) {
+    const Result<std::uint64_t> bytes = reader.check_attachments();
+    const Result<std::uint64_t> taken = bytes.value_or(0) > 0 && sink.block ? sink.block({}) : bytes;
+    if (!taken || *bytes == 0) {
+      return taken ? Result<void>() : std::unexpected(taken.error());
+    }
+  }
+}
+
+// Reads the file a second time, with one wave in memory.
+Result<void> let_sink_pull(SnapshotReader& reader, const formats::SnapshotSink& sink) {
+  SnapshotReader::Wave wave;
+  std::size_t position = 0;
+  const auto next_block = [&]() -> Result<std::string> {
+    if (position == wave.blocks.size()) {
+      const Result<std::uint64_t> goes_on = sink.block ? sink.block({}) : 0;
+      Result<SnapshotReader::Wave> next = goes_on ? reader.next_wave() : std::unexpected(goes_on.error());
+      if (!next) {
+        return std::unexpected(next.error());
+      }
+      wave = std::move(*next);
+      position = 0;
+    }
+    return wave.blocks.empty() ? std::string() : formats::open_block(wave.blocks[position++]);
+  };
+  const Result<void> rewound = reader.rewind();
+  return rewound ? sink.pull({.next_block = next_block, .files = reader.attached_files()}) : rewound;
+}
+
 Result<formats::SnapshotHeader> load_opened(Result<SnapshotReader> reader, const SnapshotFile& file,
                                             const formats::SnapshotSink& sink, const Executor& executor) {
   if (!reader) {
@@ -293,6 +389,8 @@ Result<formats::SnapshotHeader> load_opened(Result<SnapshotReader> reader, const
     done = reader->rewind();
     done = done ? deliver_all(*reader, file, sink, executor) : done;
   }
+  done = done ? verify_attachments(*reader, sink) : done;
+  done = done && sink.pull ? let_sink_pull(*reader, sink) : done;
   return done ? Result<formats::SnapshotHeader>(reader->header()) : std::unexpected(done.error());
 }
 
@@ -375,6 +473,15 @@ Result<formats::SnapshotHeader> load_backup(const formats::ContentFormat& format
   return load_opened(SnapshotReader::open_any(format, open_for_reading(path), file), file, sink, executor);
 }
 
+Result<std::optional<std::vector<formats::Attachment>>> read_attachments(DataDirectory& directory,
+                                                                         const SnapshotFile& file) {
+  const auto reader = SnapshotReader::open(directory, file);
+  if (!reader) {
+    return std::unexpected(reader.error());
+  }
+  return reader->attachments();
+}
+
 Result<formats::SnapshotHeader> read_snapshot_header(DataDirectory& directory, const SnapshotFile& file) {
   auto reader = SnapshotReader::open(directory, file);
   if (!reader) {
@@ -425,116 +532,24 @@ Result<formats::SnapshotHeader> verify_snapshot(DataDirectory& directory, const 
       return std::unexpected(wave.error());
     }
     if (wave->blocks.empty()) {
-      return reader->header();
+      const Result<void> verified = verify_attachments(*reader, {});
+      return verified ? Result<formats::SnapshotHeader>(reader->header()) : std::unexpected(verified.error());
     }
   }
 }
 
-Result<SnapshotScan> scan_snapshot(DataDirectory& directory, const SnapshotFile& file, bool is_uncached) {
-  auto opened = SnapshotReader::open(directory, file, is_uncached);
+Result<SnapshotScan> scan_snapshot(DataDirectory& directory, const SnapshotFile& file, bool is_scrubbing) {
+  auto opened = SnapshotReader::open(directory, file, is_scrubbing);
   if (!opened) {
     return std::unexpected(opened.error());
   }
-  return SnapshotScan([reader = std::move(*opened)]() mutable -> Result<std::uint64_t> {
+  return SnapshotScan([reader = std::move(*opened), is_scrubbing]() mutable -> Result<std::uint64_t> {
     const Result<SnapshotReader::Wave> wave = reader.next_wave();
-    return wave ? Result<std::uint64_t>(reader.offset() - wave->offset) : std::unexpected(wave.error());
+    if (!wave) {
+      return std::unexpected(wave.error());
+    }
+    return wave->blocks.empty() ? reader.check_attachments(!is_scrubbing) : reader.offset() - wave->offset;
   });
-}
-
-Result<void> SnapshotKeeper::discard(Index index) {
-  const Result<void> gone = remove({.path = snapshot_path(*directory_, index), .index = index});
-  return gone || gone.error().code == ErrorCode::not_found ? Result<void>{} : gone;
-}
-
-void SnapshotKeeper::trust(Index index) {
-  known_[index] = Trust::good;
-}
-
-void SnapshotKeeper::distrust(Index index) {
-  known_[index] = Trust::bad;
-}
-
-// All that can be checked without building the state: blocks that check may still hold what does not decode.
-SnapshotKeeper::Trust SnapshotKeeper::judge(const SnapshotFile& file) {
-  Trust& trust = known_[file.index];
-  if (trust != Trust::unknown) {
-    return trust;
-  }
-  const auto loaded = load_snapshot(*directory_, file, {}, {});
-  if (loaded) {
-    trust = Trust::good;
-  } else if (is_damage(loaded.error()) && !is_unreadable(loaded.error())) {
-    trust = Trust::bad;
-  }
-  return trust;  // Unknown: it could not be read now.
-}
-
-Result<void> SnapshotKeeper::remove(const SnapshotFile& file) {
-  auto gone = directory_->disk().remove(file.path);
-  if (gone) {
-    known_.erase(file.index);
-  }
-  return gone;
-}
-
-Result<Purged> SnapshotKeeper::purge(std::size_t retain) {
-  ensure(retain > 0, "without a snapshot the log could never be cut");
-  const auto files = list_snapshots(*directory_);
-  if (!files) {
-    return std::unexpected(files.error());
-  }
-  std::vector<Index> verified;
-  std::vector<SnapshotFile> surplus;
-  std::vector<SnapshotFile> bad;
-  for (const SnapshotFile& file : *files) {
-    const bool leads_nowhere = file.index < log_start_ && !verified.empty();
-    if (verified.size() >= retain || leads_nowhere) {
-      surplus.push_back(file);
-      continue;
-    }
-    if (retain == 1 && known_[file.index] == Trust::good) {
-      known_[file.index] = Trust::unknown;  // Alone it is one bad sector away from none.
-    }
-    const Trust trust = judge(file);
-    if (trust == Trust::good) {
-      verified.push_back(file.index);
-    } else if (trust == Trust::bad) {
-      bad.push_back(file);
-    }
-  }
-  // After a restart nobody would remember that it did not load.
-  if (verified.size() >= 2) {
-    surplus.insert(surplus.end(), bad.begin(), bad.end());
-  }
-  // An installation that was cut short and then overtaken.
-  const auto installs = list_installs(*directory_);
-  if (!installs) {
-    return std::unexpected(installs.error());
-  }
-  for (const SnapshotFile& file : *installs) {
-    if (!verified.empty() && file.index <= verified.front()) {
-      surplus.push_back(file);
-    }
-  }
-  const std::size_t needed = std::min<std::size_t>(retain, 2);
-  Purged purged{.release = verified.size() >= needed ? next(verified[needed - 1]) : Index{},
-                .bytes = bytes_of(*files),
-                .failures = {}};
-  for (const SnapshotFile& file : surplus) {
-    if (auto gone = remove(file); !gone) {
-      purged.failures.push_back(gone.error());
-    } else {
-      purged.bytes -= std::min(purged.bytes, file.bytes);
-    }
-  }
-  if (!surplus.empty()) {
-    if (auto synced = directory_->disk().sync_directory(directory_->snapshot_directory()); !synced) {
-      // Somebody may have removed the directory. The disk is not to blame then, and the next snapshot makes it again.
-      failed_sync_ = failed_sync_ || (synced.error().code != ErrorCode::not_found && !is_environmental(synced.error()));
-      return std::unexpected(synced.error());
-    }
-  }
-  return purged;
 }
 
 }  // namespace quorate::storage

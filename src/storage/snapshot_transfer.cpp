@@ -2,15 +2,19 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <iterator>
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "formats/packing.hpp"
 #include "storage/disk_error.hpp"
 
 namespace quorate::storage {
 namespace {
 
 constexpr std::size_t open_files_max = 2;
+constexpr std::string_view preamble_mark{"QUORATT\0", 8};
+constexpr std::size_t preamble_bytes = preamble_mark.size() + sizeof(std::uint64_t);
 // The file grows, so its pages go out as they come: one sync of hundreds of megabytes would stall the log's.
 constexpr std::uint64_t unsynced_bytes_max = 4U << 20;
 
@@ -19,6 +23,72 @@ bool is_same(const raft::SnapshotId& a, const raft::SnapshotId& b) {
 }
 
 }  // namespace
+
+// Stores the attachments of a snapshot that is arriving. Each has verified and is durable before it gets its name.
+class AttachmentIntake {
+ public:
+  AttachmentIntake(DataDirectory& directory, Index snapshot, std::vector<formats::Attachment> list)
+      : directory_(directory), snapshot_(snapshot), list_(std::move(list)) {}
+
+  // Takes the next bytes, of which there are no more than the list says.
+  Result<void> add(ByteView bytes) {
+    Result<void> done;
+    while (done && position_ < list_.size()) {
+      const std::size_t piece_bytes =
+          std::min<std::uint64_t>(formats::attachment_piece_bytes, list_[position_].bytes - stored_);
+      const ByteView taken = bytes.substr(0, piece_bytes - piece_.size());
+      piece_.append(taken);
+      bytes.remove_prefix(taken.size());
+      if (piece_.size() < piece_bytes) {
+        break;
+      }
+      done = write_piece();
+    }
+    return done;
+  }
+
+ private:
+  Result<void> write_piece() {
+    Disk& disk = directory_.disk();
+    const formats::Attachment& listed = list_[position_];
+    const std::string path =
+        attachment_path(directory_, {.snapshot = snapshot_, .position = position_, .checksum = listed.checksum});
+    const std::string temporary = path + ".tmp";
+    if (!file_) {
+      (void)disk.remove(temporary);  // An earlier attempt may have failed to.
+      Result<std::unique_ptr<File>> created = disk.open(temporary, Disk::Open::create_new);
+      if (!created) {
+        return std::unexpected(created.error());
+      }
+      file_ = std::move(*created);
+    }
+    Result<void> done = file_->write(stored_, piece_);
+    checksum_ = piece_.empty() ? checksum_ : formats::extend_digest(checksum_, piece_);
+    stored_ += piece_.size();
+    piece_.clear();
+    const bool is_whole = stored_ == listed.bytes;
+    done = done && (is_whole || stored_ % unsynced_bytes_max == 0) ? file_->sync() : done;
+    if (!done || !is_whole) {
+      return done;
+    }
+    if (checksum_ != listed.checksum) {
+      return failure(ErrorCode::invalid, fmt::format("the attachment {} fails its checksum", listed.name));
+    }
+    file_.reset();
+    stored_ = checksum_ = 0;
+    ++position_;
+    return disk.rename(temporary, path);
+  }
+
+  DataDirectory& directory_;
+  Index snapshot_;
+  std::vector<formats::Attachment> list_;
+  std::size_t position_ = 0;  // The following are of this attachment.
+  std::unique_ptr<File> file_;
+  std::uint64_t stored_ = 0;
+  std::uint64_t checksum_ = 0;
+  std::string piece_;
+};
 
 Result<SnapshotSender::Open*> SnapshotSender::open_newest(Index below) {
   const auto files = list_snapshots(*directory_);
@@ -47,17 +117,41 @@ Result<SnapshotSender::Open*> SnapshotSender::open_newest(Index below) {
     if (!bytes) {
       return std::unexpected(bytes.error());
     }
+    Open open{.id = {.sender_term = Term{}, .point = header->point, .configuration = header->configuration_entry},
+              .bytes = *bytes,
+              .file = std::move(*handle),
+              .file_end = *bytes,
+              .scan = std::move(*scan)};
+    if (header->version == formats::snapshot_version_with_attachments && !add_attachments(open, file)) {
+      continue;
+    }
     if (open_.size() == open_files_max) {
       open_.erase(open_.begin());
     }
-    open_.push_back(
-        Open{.id = {.sender_term = Term{}, .point = header->point, .configuration = header->configuration_entry},
-             .bytes = *bytes,
-             .file = std::move(*handle),
-             .scan = std::move(*scan)});
-    return &open_.back();
+    return &open_.emplace_back(std::move(open));
   }
   return nullptr;
+}
+
+// There may be more of them than a process can have open, so they are held by name.
+Result<void> SnapshotSender::add_attachments(Open& open, const SnapshotFile& file) {
+  open.hold = directory_->attachments().hold(file.index);
+  const auto list = read_attachments(*directory_, file);
+  if (!list || !*list) {
+    return failure(ErrorCode::corrupt, file.path + " has no list of attachments");
+  }
+  open.preamble = preamble_mark;
+  formats::Packer(open.preamble).write_fixed64(open.bytes);
+  open.file_end = open.bytes += preamble_bytes;
+  formats::AttachmentId id{.snapshot = file.index};
+  for (const formats::Attachment& attachment : **list) {
+    id.checksum = attachment.checksum;
+    if (attachment.bytes > 0) {
+      open.attachments.emplace(open.bytes += attachment.bytes, attachment_path(*directory_, id));
+    }
+    ++id.position;
+  }
+  return {};
 }
 
 Result<SnapshotSender::Open*> SnapshotSender::find(const raft::SnapshotRead& wanted, Index below) {
@@ -113,10 +207,27 @@ Result<void> SnapshotSender::verify_up_to(Open& open, std::uint64_t end) {
   return {};
 }
 
+// A part ends where its file does.
 Result<raft::SnapshotChunk> SnapshotSender::read_part(const Open& open, std::uint64_t offset, std::size_t bytes_max) {
   raft::SnapshotChunk chunk{.term = {}, .id = open.id, .offset = offset, .total = open.bytes, .bytes = {}};
-  std::string bytes(static_cast<std::size_t>(std::min<std::uint64_t>(bytes_max, open.bytes - chunk.offset)), '\0');
-  const auto got = open.file->read(chunk.offset, bytes);
+  if (offset < open.preamble.size()) {
+    chunk.bytes = Blob::copy(ByteView(open.preamble).substr(offset));
+    return chunk;
+  }
+  std::uint64_t start = open.preamble.size();
+  std::uint64_t end = open.file_end;
+  Result<std::unique_ptr<File>> attachment = nullptr;
+  if (offset >= end) {
+    const auto found = open.attachments.upper_bound(offset);
+    start = found == open.attachments.begin() ? end : std::prev(found)->first;
+    end = found->first;
+    attachment = directory_->disk().open(found->second, Disk::Open::for_reading);
+  }
+  if (!attachment) {
+    return std::unexpected(attachment.error());
+  }
+  std::string bytes(static_cast<std::size_t>(std::min<std::uint64_t>(bytes_max, end - offset)), '\0');
+  const auto got = (*attachment ? *attachment : open.file)->read(offset - start, bytes);
   if (!got) {
     return std::unexpected(got.error());
   }
@@ -128,15 +239,24 @@ Result<raft::SnapshotChunk> SnapshotSender::read_part(const Open& open, std::uin
   return chunk;
 }
 
+SnapshotReceiver::SnapshotReceiver(DataDirectory& directory) : directory_(&directory) {}
+
+SnapshotReceiver::~SnapshotReceiver() {
+  discard();
+}
+
 void SnapshotReceiver::discard() {
+  const Index index = std::exchange(id_, {}).point.index;
   file_.reset();
-  id_ = {};
+  intake_.reset();
   stored_ = 0;
   total_ = 0;
   if (std::exchange(is_staged_, false)) {
     // If this fails, the next start removes it, or the next transfer.
     (void)directory_->disk().remove(path());
+    directory_->attachments().give_up(*directory_, index, hold_);
   }
+  hold_.reset();
 }
 
 Result<void> SnapshotReceiver::begin(const raft::SnapshotWrite& part) {
@@ -163,6 +283,48 @@ Result<void> SnapshotReceiver::begin(const raft::SnapshotWrite& part) {
   id_ = part.id;
   total_ = part.total;
   unsynced_ = 0;
+  const ByteView first = part.bytes.view();
+  const bool has_preamble = first.size() >= preamble_bytes && first.starts_with(preamble_mark);
+  file_start_ = has_preamble ? preamble_bytes : 0;
+  file_end_ = total_;
+  if (has_preamble) {
+    const auto file_bytes = formats::get_little<std::uint64_t>(first.data() + preamble_mark.size());
+    file_end_ = file_start_ + std::min(file_bytes, total_ - file_start_);
+    hold_ = directory_->attachments().hold(id_.point.index);
+  }
+  return {};
+}
+
+Result<void> SnapshotReceiver::store(std::uint64_t offset, ByteView bytes) {
+  const std::uint64_t end = offset + bytes.size();
+  const std::uint64_t from = std::clamp(file_start_, offset, end);
+  const std::uint64_t to = std::clamp(file_end_, offset, end);
+  Result<void> done;
+  if (from < to) {
+    done = file_->write(from - file_start_, bytes.substr(from - offset, to - from));
+    unsynced_ += to - from;
+  }
+  if (done && hold_ && end >= file_end_) {
+    done = intake_ ? done : begin_attachments();
+    done = done ? intake_->add(bytes.substr(to - offset)) : done;
+  }
+  return done;
+}
+
+Result<void> SnapshotReceiver::begin_attachments() {
+  auto list = read_attachments(*directory_, {.path = path(), .index = id_.point.index});
+  if (!list) {
+    const bool is_of_disk = is_unreadable(list.error()) || is_environmental(list.error());
+    return failure(is_of_disk ? list.error().code : ErrorCode::invalid, list.error().message);
+  }
+  std::uint64_t end = file_end_;
+  for (const formats::Attachment& attachment : list->value_or(std::vector<formats::Attachment>())) {
+    end += attachment.bytes;
+  }
+  if (!*list || end != total_) {
+    return failure(ErrorCode::invalid, "the attachments that are sent differ from the snapshot's list");
+  }
+  intake_ = std::make_unique<AttachmentIntake>(*directory_, id_.point.index, std::move(**list));
   return {};
 }
 
@@ -179,9 +341,8 @@ Result<std::uint64_t> SnapshotReceiver::write(const raft::SnapshotWrite& part) {
                     part.offset, raw(part.id.point.index), stored_));
   }
   if (done) {
-    done = file_->write(part.offset, part.bytes.view());
+    done = store(part.offset, part.bytes.view());
   }
-  unsynced_ += part.bytes.size();
   if (done && unsynced_ >= unsynced_bytes_max) {
     unsynced_ = 0;
     done = file_->sync();
@@ -212,7 +373,10 @@ Result<formats::SnapshotHeader> SnapshotReceiver::check(const raft::SnapshotId& 
   if (is_foreign(*header, directory_->identity())) {
     return failure(ErrorCode::invalid, "the snapshot belongs to another cluster");
   }
-  if (auto synced = file_->sync(); !synced) {
+  Result<void> synced = file_->sync();
+  // The attachments' names are durable before the snapshot gets its own.
+  synced = synced && intake_ ? directory_->disk().sync_directory(directory_->snapshot_directory()) : synced;
+  if (!synced) {
     return failure(ErrorCode::io, synced.error().message);
   }
   return header;

@@ -1,7 +1,10 @@
 #include <deque>
+#include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/ensure.hpp"
 #include "storage/disk_error.hpp"
@@ -26,10 +29,96 @@ std::unexpected<Error> removed(const std::string& path) {
 
 }  // namespace
 
+// Gives the application's files their names in one snapshot. A file is durable before it gets such a name.
+//
+// A file that a snapshot has already is not read. It keeps the checksum in its name there, so that damage which it has
+// suffered since is not taken for its contents.
+class AttachmentLinker {
+ public:
+  AttachmentLinker(DataDirectory& directory, Index snapshot, formats::AttachedFiles attached)
+      : directory_(directory), snapshot_(snapshot), attached_(std::move(attached)) {}
+
+  [[nodiscard]] bool is_done() const { return list_.size() == attached_.files.size(); }
+  [[nodiscard]] const std::vector<formats::Attachment>& list() const { return list_; }
+
+  // Reads one piece, or links one file.
+  Result<void> step() {
+    if (Result<void> found = known_ ? Result<void>() : find_known(); !found) {
+      return found;
+    }
+    const std::string& path = attached_.files[list_.size()].path;
+    if (!current_) {
+      const Result<std::uint64_t> inode = try_twice([&] { return directory_.disk().inode_of(path); });
+      auto opened = inode ? FileChecksum::open(directory_.disk(), path) : std::unexpected(inode.error());
+      if (!opened) {
+        return was_removed(opened.error()) ? removed(path) : std::unexpected(opened.error());
+      }
+      if (const auto found = known_->find(*inode); found != known_->end()) {
+        return link(opened->bytes(), found->second);
+      }
+      current_ = std::move(*opened);
+    }
+    if (const Result<std::uint64_t> read = current_->step(); !read || !current_->is_done()) {
+      return read ? Result<void>() : std::unexpected(read.error());
+    }
+    const FileChecksum whole = *std::exchange(current_, std::nullopt);
+    const Result<void> synced = whole.file().sync();
+    return synced ? link(whole.bytes(), whole.value()) : synced;
+  }
+
+ private:
+  Result<void> find_known() {
+    const Result<std::vector<formats::AttachmentId>> ids = list_attachments(directory_);
+    if (!ids) {
+      return failure(ErrorCode::refused, ids.error().message);
+    }
+    known_.emplace();
+    for (const formats::AttachmentId& id : *ids) {
+      const auto inode = try_twice([&] { return directory_.disk().inode_of(attachment_path(directory_, id)); });
+      if (inode) {
+        known_->try_emplace(*inode, id.checksum);
+      } else if (!was_removed(inode.error())) {
+        return failure(ErrorCode::refused, inode.error().message);
+      }
+    }
+    return {};
+  }
+
+  // The name exists if a snapshot with this index is being replaced. Its file may be the damaged one.
+  Result<void> link(std::uint64_t bytes, std::uint64_t checksum) {
+    Disk& disk = directory_.disk();
+    const formats::AttachedFile& file = attached_.files[list_.size()];
+    const std::string path =
+        attachment_path(directory_, {.snapshot = snapshot_, .position = list_.size(), .checksum = checksum});
+    list_.push_back({.name = file.name, .bytes = bytes, .checksum = checksum});
+    Result<void> done = disk.link(file.path, path);
+    if (done || done.error().code != ErrorCode::invalid) {
+      return done || !was_removed(done.error()) ? done : removed(file.path);
+    }
+    const Result<std::uint64_t> present = disk.inode_of(path);
+    if (!present || disk.inode_of(file.path) == *present) {
+      return present ? Result<void>() : failure(ErrorCode::refused, done.error().message);
+    }
+    const std::string temporary = path + ".tmp";
+    (void)disk.remove(temporary);
+    done = disk.link(file.path, temporary);
+    return done ? disk.rename(temporary, path) : done;
+  }
+
+  DataDirectory& directory_;
+  Index snapshot_;
+  formats::AttachedFiles attached_;
+  std::optional<std::map<std::uint64_t, std::uint64_t>> known_;  // Checksums by inode.
+  std::optional<FileChecksum> current_;
+  std::vector<formats::Attachment> list_;
+};
+
 struct SnapshotWriter::State {
   DataDirectory* directory = nullptr;
   std::string path;
   std::string temporary;
+  Index index{};
+  bool has_list = false;
   bool is_log_synced = true;
 
   // The loop's.
@@ -42,7 +131,9 @@ struct SnapshotWriter::State {
   std::size_t queued_bytes = 0;
   bool ended = false;
 
-  // The worker's.
+  // The worker's. The loop sets the first before `ended`.
+  std::optional<AttachmentLinker> linker;
+  AttachmentKeeper::Hold hold;
   std::unique_ptr<File> file;
   bool is_left_behind = false;  // Something of it stands on the disk and is not a snapshot yet.
   std::string header;           // Until it is written.
@@ -61,6 +152,7 @@ struct SnapshotWriter::State {
   Result<void> append(ByteView bytes);
   Result<void> begin();
   Result<void> write_block(ByteView raw);
+  Result<void> write_list();
   Result<void> finish();
   Result<bool> go_on(bool all_queued, ByteView next_block);
   void discard();
@@ -73,6 +165,7 @@ void SnapshotWriter::State::discard() {
     is_left_behind = false;
     // If this fails too, the next start removes it.
     (void)directory->disk().remove(temporary);
+    directory->attachments().give_up(*directory, index, hold);
   }
 }
 
@@ -118,6 +211,7 @@ Result<void> SnapshotWriter::State::begin() {
   }
   file = std::move(*created);
   is_left_behind = true;
+  hold = has_list ? directory->attachments().hold(index) : nullptr;
   footer.digest = formats::extend_digest(0, header);
   return append(std::exchange(header, {}));
 }
@@ -130,8 +224,21 @@ Result<void> SnapshotWriter::State::write_block(ByteView raw) {
   return append(encoded);
 }
 
+// The attachments' names are durable before the snapshot gets its own.
+Result<void> SnapshotWriter::State::write_list() {
+  encoded.clear();
+  formats::encode_attachments(encoded, linker->list());
+  linker.reset();
+  footer.digest = formats::extend_digest(footer.digest, encoded);
+  const Result<void> written = append(encoded);
+  return written ? directory->disk().sync_directory(directory->snapshot_directory()) : written;
+}
+
 // Each step is durable before the next, and only after the last one may anything rely on the file.
 Result<void> SnapshotWriter::State::finish() {
+  if (auto listed = linker ? write_list() : Result<void>(); !listed) {
+    return listed;
+  }
   footer.items = items;
   footer.file_bytes = offset + formats::snapshot_footer_bytes;
   encoded.clear();
@@ -186,6 +293,10 @@ Result<bool> SnapshotWriter::State::go_on(bool all_queued, ByteView next_block) 
   if (!all_queued) {
     return true;
   }
+  if (linker && !linker->is_done()) {
+    const Result<void> linked = linker->step();
+    return linked ? Result<bool>(true) : std::unexpected(linked.error());
+  }
   if (auto done = finish(); !done) {
     return std::unexpected(done.error());
   }
@@ -197,6 +308,8 @@ SnapshotWriter::SnapshotWriter(DataDirectory& directory, const formats::Snapshot
   state_->directory = &directory;
   state_->path = snapshot_path(directory, header.point.index);
   state_->temporary = state_->path + ".tmp";
+  state_->index = header.point.index;
+  state_->has_list = header.version == formats::snapshot_version_with_attachments;
   state_->is_log_synced = is_log_synced;
   formats::encode_snapshot_header(state_->header, header);
 }
@@ -218,9 +331,13 @@ void SnapshotWriter::add(ByteView item) {
   }
 }
 
-void SnapshotWriter::end() {
+void SnapshotWriter::end(formats::AttachedFiles attached) {
   State& state = *state_;
   ensure(!state.ended, "a snapshot ends once");
+  ensure(state.has_list || attached.files.empty(), "the header announces attachments");
+  if (state.has_list) {
+    state.linker.emplace(*state.directory, state.index, std::move(attached));
+  }
   if (!state.block.empty()) {
     state.queue_block();
   }

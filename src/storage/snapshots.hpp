@@ -36,10 +36,19 @@ Result<std::vector<SnapshotFile>> list_snapshots(DataDirectory& directory);
 Result<std::vector<SnapshotFile>> list_salvaged_snapshots(DataDirectory& directory);
 [[nodiscard]] std::uint64_t bytes_of(const std::vector<SnapshotFile>& snapshots);
 
-// Reads the whole file and delivers its blocks; an error (corrupt: a block, the footer, the digest, or the sink's own)
-// may come after some of them. Blocks are decompressed beside the delivery of those before them.
+// Reads the whole file and its attachments, and delivers its blocks; an error (corrupt: a block, the footer, the
+// digest, or the sink's own) may come after some of them. Blocks are decompressed beside the delivery of those before
+// them.
 Result<formats::SnapshotHeader> load_snapshot(DataDirectory& directory, const SnapshotFile& file,
                                               const formats::SnapshotSink& sink, const Executor& executor);
+
+// The same for a backup, which is a snapshot file outside any data directory, under any name.
+Result<formats::SnapshotHeader> load_backup(const formats::ContentFormat& format, const std::string& path,
+                                            const formats::SnapshotSink& sink, const Executor& executor);
+
+// The list of a snapshot that has one; nothing else of the file is verified.
+Result<std::optional<std::vector<formats::Attachment>>> read_attachments(DataDirectory& directory,
+                                                                         const SnapshotFile& file);
 
 // Header and footer alone.
 Result<formats::SnapshotHeader> read_snapshot_header(DataDirectory& directory, const SnapshotFile& file);
@@ -58,9 +67,10 @@ Result<SnapshotBeginning> read_snapshot_beginning(DataDirectory& directory, cons
 Result<formats::SnapshotHeader> verify_snapshot(DataDirectory& directory, const SnapshotFile& file);
 
 // The checks of verify_snapshot() in steps of a few MiB. Each call returns how many more bytes have verified, and 0
-// once the whole file has. `is_uncached`: it reads past the page cache.
+// once the whole snapshot has. `is_scrubbing`: it reads past the page cache, and leaves the contents of the attachments
+// to AttachmentScan.
 using SnapshotScan = std::move_only_function<Result<std::uint64_t>()>;
-[[nodiscard]] Result<SnapshotScan> scan_snapshot(DataDirectory& directory, const SnapshotFile& file, bool is_uncached);
+[[nodiscard]] Result<SnapshotScan> scan_snapshot(DataDirectory& directory, const SnapshotFile& file, bool is_scrubbing);
 
 // Takes items on the loop, compresses and writes blocks wherever the shell runs the jobs. Over 8 MiB is_full() asks the
 // loop to let the jobs catch up (design chapter 7); over 64 MiB, is_overfull(), it has to wait for them.
@@ -74,18 +84,19 @@ class SnapshotWriter {
   SnapshotWriter& operator=(const SnapshotWriter&) = delete;
 
   void add(ByteView item);
-  void end();  // No more items.
+  // No more items. Only a header of formats::snapshot_version_with_attachments allows files.
+  void end(formats::AttachedFiles attached = {});
 
   [[nodiscard]] bool is_full() const;
   [[nodiscard]] bool is_overfull() const;
   // For the walk over the state: the other half of the buffer is for what changes, and so cannot wait.
   [[nodiscard]] bool has_room() const;
   [[nodiscard]] bool has_work() const;
-  // One block, or the finish (footer, sync, rename, sync of the directory). Called by one thread at a time, which may
-  // be another than the one that adds. False when everything is on disk under its name. After an error the snapshot is
-  // lost, nothing of it is left on the disk, and the writer is to be destroyed. After an error of the environment
-  // or refused, which means that no file could be made, the server goes on; any other error is a failed write
-  // or sync, and final.
+  // One block, one piece of an attachment, or the finish (footer, sync, rename, sync of the directory). Called by one
+  // thread at a time, which may be another than the one that adds. False when everything is on disk under its name.
+  // After an error the snapshot is lost, nothing of it is left on the disk, and the writer is to be destroyed. After an
+  // error of the environment or refused, which means that no file could be made, the server goes on; any other
+  // error is a failed write or sync, and final.
   Result<bool> work();
 
  private:

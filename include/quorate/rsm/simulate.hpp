@@ -1,7 +1,8 @@
 #pragma once
 
 // Tests a StateMachine in a simulated cluster, through crashes, partitions, disk faults and changes of members. The
-// cluster runs the same log, storage and repair code as a Member, on the calling thread, without sockets or files.
+// cluster runs the same log, storage and repair code as a Member, on the calling thread and without sockets. Only a
+// state on disk has real files, in the system's temporary directory.
 // Link with Quorate::rsm_simulate.
 
 #include <concepts>
@@ -41,6 +42,7 @@ struct Subject {
   std::function<std::string(Random&)> next_command{};
   std::function<bool(const StateMachine&)> invariant{};
   std::function<std::string(const StateMachine&)> observe{};
+  Maker maker{};  // It is used if `make` is null.
 };
 [[nodiscard]] Report simulate(Seeds seeds, const Subject& subject);
 
@@ -52,17 +54,24 @@ struct Subject {
 // `invariant` must hold for the empty state and after every command. `observe` describes what your reads can see, so
 // that a field which affects no reply is compared too. Both are optional.
 //
+// A view from freeze() is saved after later commands, and must still give the earlier state. For three seeds of four,
+// Command::time runs 100 to 1,000,000 times as fast as the simulation, so that leases of up to months run out.
+//
 // One of the objects sees clocks that are years off. For that, Quorate::rsm_simulate defines clock_gettime(),
 // gettimeofday() and time() in the test program; they are unchanged outside of that object's apply(). All objects live
 // in one process, so a static variable is found only if it makes them differ: one that is set once is not.
 //
 // It stops at the first failure, and prints Report::message to standard error. It takes at least a second, because it
 // applies the first run's log once more at the end. Call it on one thread at a time.
-template <std::derived_from<StateMachine> Machine>
-[[nodiscard]] Report simulate(Seeds seeds, const std::function<std::string(Random&)>& next_command,
+//
+// With a factory that takes a directory, records and files may differ between equal states. Only replies, digests and
+// `observe` are compared then, so `observe` is required and should describe the whole state. Attached files must stay
+// unchanged. The extra object is loaded before each of the first 32 commands, and then before every 16th.
+template <std::derived_from<StateMachine> Machine, FactoryOf<Machine> Make>
+[[nodiscard]] Report simulate(Make make, Seeds seeds, const std::function<std::string(Random&)>& next_command,
                               const std::function<bool(const Machine&)>& invariant = {},
                               const std::function<std::string(const Machine&)>& observe = {}) {
-  Subject subject{.make = make_empty<Machine>, .next_command = next_command};
+  Subject subject{.next_command = next_command, .maker = maker_of<Machine>(std::move(make))};
   if (invariant) {
     subject.invariant = [&](const StateMachine& state) { return invariant(static_cast<const Machine&>(state)); };
   }
@@ -70,6 +79,14 @@ template <std::derived_from<StateMachine> Machine>
     subject.observe = [&](const StateMachine& state) { return observe(static_cast<const Machine&>(state)); };
   }
   return simulate(seeds, subject);
+}
+
+// The same for a state machine with a default constructor.
+template <std::derived_from<StateMachine> Machine>
+[[nodiscard]] Report simulate(Seeds seeds, const std::function<std::string(Random&)>& next_command,
+                              const std::function<bool(const Machine&)>& invariant = {},
+                              const std::function<std::string(const Machine&)>& observe = {}) {
+  return simulate<Machine>([] { return std::make_unique<Machine>(); }, seeds, next_command, invariant, observe);
 }
 
 }  // namespace quorate::rsm

@@ -154,7 +154,7 @@ std::uint64_t header_sum(ByteView bytes, std::size_t length) {
 }  // namespace
 
 void encode_snapshot_header(std::string& out, const SnapshotHeader& header) {
-  ensure(header.version == header_version, "only the current version is written");
+  ensure(header.version >= header_version, "only the current versions are written");
   const std::size_t start = out.size();
   out.resize(start + header_fixed_bytes);
   Packer packer(out);
@@ -186,7 +186,7 @@ Result<std::pair<SnapshotHeader, std::size_t>> decode_snapshot_header(ByteView b
   if (sum != header_sum(bytes, length)) {
     return corrupt("the header's checksum does not match");
   }
-  if (header.version < first_header_version || header.version > header_version) {
+  if (header.version < first_header_version || header.version > snapshot_version_with_attachments) {
     return newer_than_known("snapshot", "format version " + std::to_string(header.version));
   }
   Unpacker body(bytes.substr(header_fixed_bytes, length));

@@ -26,8 +26,11 @@ struct StreamPosition {
   std::uint64_t number = 0;  // The last one executed.
 };
 
+// A file of this version has a list of attachments before its footer. It is written only where there may be some.
+inline constexpr std::uint32_t snapshot_version_with_attachments = 3;
+
 struct SnapshotHeader {
-  std::uint32_t version = 2;  // As read; the newest is what is written.
+  std::uint32_t version = 2;  // Version 1 is only read.
   std::uint64_t cluster_high = 0;
   std::uint64_t cluster_low = 0;
   raft::LogId point = {};  // The last entry that the state includes.

@@ -6,7 +6,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
@@ -40,22 +43,44 @@ struct ContentFormat {
   Result<std::uint64_t> (*count_items)(ByteView block);
   // The time of the last entry that a snapshot includes, from its first block.
   Result<WallTime> (*read_time)(ByteView first_block);
+  // Its snapshots may have attached files.
+  bool has_attachments = false;
 };
 
 // Checks an entry of any kind.
 Result<EntryFacts> check_entry(const ContentFormat& format, const raft::Entry& entry);
+
+// An immutable file that is part of a snapshot.
+struct AttachedFile {
+  std::string name;  // The application's.
+  std::string path;  // On the member's disk.
+};
+
+// The files that an application wants attached. They stay at their paths while `owner` lives.
+struct AttachedFiles {
+  std::vector<AttachedFile> files = {};
+  std::shared_ptr<const void> owner = nullptr;
+};
+
+// A snapshot that has verified, for an application that asks for its blocks one by one.
+struct SnapshotContents {
+  std::function<Result<std::string>()> next_block;  // It returns an empty one after the last.
+  std::vector<AttachedFile> files = {};
+};
 
 // Takes what a snapshot holds. Calls come one at a time and in the file's order, but from any thread. A function may be
 // empty: the default sink only has the blocks checked.
 struct SnapshotSink {
   // Before the first block, and again if the blocks of a damaged file have to be forgotten.
   std::function<void()> reset = nullptr;
-  // A block holds whole items. Returns how many.
+  // A block holds whole items. Returns how many. It also gets empty blocks while attachments are read.
   std::function<Result<std::uint64_t>(ByteView block)> block = nullptr;
   // After the last block. An error makes the file a damaged one, and the older one is tried.
   std::function<Result<void>()> finish = nullptr;
   // After finish(): whether the sink needs all blocks, and then finish(), once more.
   std::function<bool()> repeats = nullptr;
+  // Last of all, when every block and every attachment has verified. Its error is that of the load.
+  std::function<Result<void>(const SnapshotContents& contents)> pull = nullptr;
 };
 
 // Returns a sink that also tells `on_block` the size of each block. `sink` must take blocks.

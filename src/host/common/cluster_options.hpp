@@ -29,6 +29,7 @@ struct ClusterOptions {
   bool reconfig_moves = true;                       // reconfigMovesServers
   bool allows_single_voter = false;                 // standaloneEnabled=false
   bool is_told_to_found = false;                    // `quorate serve --found`
+  bool only_joins = false;                          // It never helps to found an empty cluster.
   std::int64_t heartbeat_ms = 100;                  // T_hb of the Raft rules.
   std::int64_t election_ms = 1000;                  // T_el
   std::shared_ptr<const ServerLineSource> watcher;  // Null if the lines cannot change.

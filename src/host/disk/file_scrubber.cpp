@@ -14,7 +14,14 @@ constexpr std::int64_t pause_a_pass = 4;
 
 }  // namespace
 
+FileScrubber::FileScrubber(const StorageOptions& options, StorageParts parts, DiskEnvironment& environment,
+                           RepairStats& stats)
+    : options_(options), parts_(parts), environment_(environment), stats_(stats) {
+  (void)parts_.directory.attachments().take_damage();  // The start has dealt with it.
+}
+
 void FileScrubber::tick(MonoTime now) {
+  take_damaged_attachments();
   std::erase_if(bad_, [this](Repair& repair) { return finish_repair(repair); });
   if (is_reading_ || failed_ || now < next_slice_) {
     return;
@@ -80,6 +87,7 @@ void FileScrubber::take(const Slice& slice) {
         fmt::format("scrubbing found a damaged file, and has written it again; check the disk. {}", fault));
     stats_.note_repaired(fault);
   }
+  take_damaged_attachments();
   for (const storage::BadFile& file : slice.found) {
     begin_repair(file);
   }
@@ -95,6 +103,16 @@ void FileScrubber::take(const Slice& slice) {
   }
 }
 
+void FileScrubber::take_damaged_attachments() {
+  for (const auto& [snapshot, fault] : parts_.directory.attachments().take_damage()) {
+    if (snapshot != parts_.snapshotter.newest()) {
+      begin_repair({.snapshot = snapshot, .fault = fault});
+    } else if (!std::exchange(must_reload_, true)) {
+      options_.logger.error("restarting, because the state in use has a damaged file; check the disk. " + fault);
+    }
+  }
+}
+
 void FileScrubber::begin_repair(const storage::BadFile& file) {
   const auto is_same = [&file](const Repair& repair) {
     return repair.file.segment == file.segment && repair.file.snapshot == file.snapshot;
@@ -102,7 +120,8 @@ void FileScrubber::begin_repair(const storage::BadFile& file) {
   // The server may have released the segment, or replaced the snapshot by two newer ones, since the pass began.
   const bool is_snapshot = file.segment == 0;
   const bool is_purged = is_snapshot && file.is_gone && file.snapshot < parts_.snapshotter.newest();
-  if (is_purged || (!is_snapshot && file.segment < parts_.wal.extent().first) || std::ranges::any_of(bad_, is_same)) {
+  if (must_reload_ || is_purged || (!is_snapshot && file.segment < parts_.wal.extent().first) ||
+      std::ranges::any_of(bad_, is_same)) {
     return;
   }
   options_.logger.error(

@@ -2,7 +2,8 @@
 
 // FileScrubber rereads the data directory in the background, at a bounded rate, and replaces the files that are damaged
 // . A running server has all of their contents in memory: a new snapshot makes a damaged snapshot or segment
-// needless, and the small files are written again.
+// needless, and the small files are written again. The attachments of the newest snapshot are the exception, because
+// the state in use shares them. The member then restarts, and so loads only what verifies.
 
 #include <cstdint>
 #include <memory>
@@ -18,12 +19,12 @@ namespace quorate::host {
 
 class FileScrubber {
  public:
-  FileScrubber(const StorageOptions& options, StorageParts parts, DiskEnvironment& environment, RepairStats& stats)
-      : options_(options), parts_(parts), environment_(environment), stats_(stats) {}
+  FileScrubber(const StorageOptions& options, StorageParts parts, DiskEnvironment& environment, RepairStats& stats);
 
   // Once a second: reads the next slice, and continues the repairs.
   void tick(MonoTime now);
   [[nodiscard]] bool wants_snapshot() const { return !bad_.empty() && is_snapshot_due(); }
+  [[nodiscard]] bool must_reload() const { return must_reload_; }
   // A write or sync failed: the process must stop.
   [[nodiscard]] const std::optional<Error>& failed() const { return failed_; }
 
@@ -45,6 +46,7 @@ class FileScrubber {
   [[nodiscard]] Slice read_slice(bool is_first);  // On the worker, as is the next one.
   void scrub_small_files(Slice& slice);
   void take(const Slice& slice);
+  void take_damaged_attachments();
   void begin_repair(const storage::BadFile& file);
   [[nodiscard]] bool finish_repair(Repair& repair);
   [[nodiscard]] bool is_covered(const Repair& repair) const;
@@ -60,6 +62,7 @@ class FileScrubber {
   bool is_hindered_ = false;                      // This pass has skipped a file,
   bool was_hindered_ = false;                     // and so has the one before.
   bool is_reading_ = false;
+  bool must_reload_ = false;
   MonoTime pass_began_{};
   MonoTime next_slice_{};
   std::vector<Repair> bad_;  // One for each file at most.

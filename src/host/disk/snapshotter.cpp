@@ -62,7 +62,8 @@ void Snapshotter::consider(bool due, bool disk_full, std::uint64_t log_segments,
   // While writes are refused none becomes due by their number. None begins behind a purge, which may have to read an
   // old snapshot first: what changes meanwhile would wait in memory.
   const bool relieves = disk_full && log_segments > 1 && node_.applied() > newest_;
-  if ((due || relieves) && !is_running() && !failed_ && !node_.has_diverged() && purges_ == 0 && now >= not_before_) {
+  if ((due || relieves) && !is_running() && !failed_ && !node_.has_diverged() && purges_ == 0 && now >= not_before_ &&
+      node_.application().may_snapshot()) {
     begin(now);
   }
 }
@@ -109,7 +110,7 @@ bool Snapshotter::step(MonoTime turn) {
   if (!is_running() || is_abandoned_) {
     return false;
   }
-  if (walking_ && writer_->has_room()) {
+  if (can_walk()) {
     walk(turn);
   }
   if (!is_running() || is_abandoned_) {
@@ -117,7 +118,11 @@ bool Snapshotter::step(MonoTime turn) {
   }
   hand_over();
   give_up_if_stalled(turn);
-  return walking_ && writer_->has_room();
+  return can_walk();
+}
+
+bool Snapshotter::can_walk() const {
+  return walking_ && writer_->has_room() && !node_.application().is_snapshot_waiting();
 }
 
 // The more a turn has to do, the more the log grows meanwhile, all of which a start would have to carry out again: so a
@@ -133,13 +138,13 @@ void Snapshotter::walk(MonoTime turn) {
       const std::size_t items = std::min(items_a_step, left);
       left -= items;
       done = node_.application().step_snapshot(items);
-    } while (!done && left > 0 && writer_->has_room() && environment_.now() < end);
+    } while (!done && left > 0 && can_walk() && environment_.now() < end);
   });
   if (done && !node_.confirm_state()) {
     abandon();  // It would not load, and must not displace one that does.
   } else if (done) {
     walking_ = false;
-    writer_->end();
+    writer_->end(node_.application().take_attachments());
   }
 }
 

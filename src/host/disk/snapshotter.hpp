@@ -73,6 +73,7 @@ class Snapshotter {
   void begin(MonoTime now);
   void purge(std::size_t retain);  // On the worker.
   void purged(const Purge& purge);
+  [[nodiscard]] bool can_walk() const;
   void walk(MonoTime turn);
   void hand_over();
   void took(const Result<bool>& more);

@@ -57,7 +57,10 @@ class StorageService {
   [[nodiscard]] LogWriter& log() { return log_; }
   [[nodiscard]] const LogWriter& log() const { return log_; }
   [[nodiscard]] Snapshotter& snapshotter() { return snapshotter_; }
-  [[nodiscard]] bool must_reload() const { return catch_up_ && catch_up_->must_reload(); }
+  [[nodiscard]] Index newest_snapshot() const { return snapshotter_.newest(); }
+  [[nodiscard]] bool must_reload() const {
+    return file_scrubber_.must_reload() || (catch_up_ && catch_up_->must_reload());
+  }
   [[nodiscard]] LossWatch& loss() { return loss_watch_; }
   [[nodiscard]] const LossWatch& loss() const { return loss_watch_; }
   // Null on a standalone server.

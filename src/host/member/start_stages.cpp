@@ -77,6 +77,9 @@ std::string ClusterSearch::describe(const paxos::Report& report) const {
     return "this server has left its cluster after an accepted loss, and waits for a majority of the listed voters to "
            "follow. Start them all with their data; one that does not follow says why in its log";
   }
+  if (options_.cluster.only_joins && report.standing == paxos::Standing::asking) {
+    return "waiting to join: none of the listed servers has answered as a member of a cluster";
+  }
   return paxos::describe(report);
 }
 

@@ -104,8 +104,7 @@ bool DepartureStage::must_found(const OpenedData& opened) const {
 
 Result<void> DepartureStage::found(OpenedData opened) {
   const raft::Recovered& log = opened.stored.log;
-  const raft::LogId last =
-      log.entries.empty() ? log.snapshot : raft::LogId{log.entries.back().term, log.entries.back().index};
+  const raft::LogId last = last_of(log);
   if (last != departure_->last || !opened.directory->loss()) {
     return withdraw();
   }

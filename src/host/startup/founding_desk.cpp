@@ -22,7 +22,7 @@ paxos::FoundingConfig founding_config(const PeerOptions& options, const storage:
                                       bool has_imported, bool is_restored) {
   const storage::Identity& identity = directory.identity();
   paxos::FoundingConfig made;
-  made.has_had_cluster = storage::has_set_aside(directory);
+  made.has_had_cluster = options.cluster.only_joins || storage::has_set_aside(directory);
   const bool may_found = !made.has_had_cluster && !has_imported;
   made.self = identity.node;
   made.incarnation = incarnation_of(identity);

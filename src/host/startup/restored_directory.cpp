@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/checksum.hpp"
 #include "storage/founding_file.hpp"
 #include "storage/snapshots.hpp"
 
@@ -49,7 +50,7 @@ Result<void> write_first_snapshot(storage::DataDirectory& directory, node::Node&
       return failure(ErrorCode::refused, "the state is not intact");
     }
     if (is_written) {
-      writer.end();
+      writer.end(node.application().take_attachments());
     }
     while (is_written || !writer.has_room()) {
       const Result<bool> more = writer.work();
@@ -65,6 +66,46 @@ Result<void> write_first_snapshot(storage::DataDirectory& directory, node::Node&
 }
 
 }  // namespace
+
+raft::LogId last_of(const raft::Recovered& log) {
+  return log.entries.empty() ? log.snapshot : raft::LogId{log.entries.back().term, log.entries.back().index};
+}
+
+// The entry's time tells clones apart.
+paxos::Backup identify_backup(const raft::Recovered& log, const formats::SnapshotHeader& header) {
+  const raft::LogId last = last_of(log);
+  const WallTime time = log.entries.empty() ? log.time : log.entries.back().time;
+  const std::string entry = fmt::format("{} {} {}", raw(last.term), raw(last.index), raw(time));
+  return {.fingerprint = checksum(entry, header.cluster_high),
+          .source = {.high = header.cluster_high, .low = header.cluster_low}};
+}
+
+Result<void> refuse_to_overwrite(storage::Disk& disk, const std::string& path) {
+  for (const std::string& name : {path, path + ".unfinished"}) {
+    const Result<bool> exists = disk.exists(name);
+    if (!exists) {
+      return std::unexpected(exists.error());
+    }
+    if (*exists) {
+      return failure(ErrorCode::refused,
+                     fmt::format("{} already exists: choose a new directory, or move this one away", name));
+    }
+  }
+  return {};
+}
+
+Result<void> write_new_directory(storage::Disk& disk, const std::string& path,
+                                 const std::function<Result<void>(const std::string& unfinished)>& fill) {
+  const std::string unfinished = path + ".unfinished";
+  if (Result<void> written = fill(unfinished); !written) {
+    return written;
+  }
+  if (Result<void> named = disk.rename(unfinished, path); !named) {
+    return named;
+  }
+  const std::size_t slash = path.find_last_of('/');
+  return disk.sync_directory(slash == std::string::npos ? "." : path.substr(0, std::max<std::size_t>(slash, 1)));
+}
 
 Result<void> write_restored(const formats::ContentFormat& format, storage::Disk& disk, const std::string& path,
                             node::Node& node, const formats::SnapshotHeader& header, const paxos::Backup& backup) {

@@ -10,9 +10,8 @@ namespace {
 
 constexpr std::int64_t snapshot_retry_ms = 10000;
 constexpr std::uint64_t whole_share = 1024;
-constexpr std::uint64_t small_log_bytes = 256U << 20;     // A smaller log does not cause a snapshot by its size,
-constexpr std::uint64_t smallest_log_bytes = 16U << 20;   // unless memory is short. Then this is the lower bound.
-constexpr std::uint64_t base_process_bytes = 128U << 20;  // The process without its state, with requests in flight.
+constexpr std::uint64_t small_log_bytes = 256U << 20;    // A smaller log does not cause a snapshot by its size,
+constexpr std::uint64_t smallest_log_bytes = 16U << 20;  // unless memory is short. Then this is the lower bound.
 
 }  // namespace
 

@@ -17,6 +17,9 @@ namespace quorate::node {
 
 class SnapshotPolicy {
  public:
+  // Of NodeConfig::memory_bytes: the process without its state, with requests in flight.
+  static constexpr std::uint64_t base_process_bytes = 128U << 20;
+
   SnapshotPolicy(const NodeConfig& config, std::function<StateSize()> size, Prng prng);
 
   void count_applied(const raft::Entry& entry) {

@@ -1,10 +1,10 @@
 #include "node/state/voter_clocks.hpp"
 
 #include <algorithm>
-#include <boost/container/small_vector.hpp>
 #include <cstdlib>
 #include <functional>
 #include <utility>
+#include <vector>
 
 namespace quorate::node {
 
@@ -17,7 +17,7 @@ void VoterClocks::keep_members(const raft::Configuration& configuration, NodeId 
 // During joint consensus the incoming voters count. A leader is in contact with a majority of them too.
 std::optional<VoterClocks::Majority> VoterClocks::majority(const raft::Configuration& configuration, MonoTime now,
                                                            std::int64_t age_ms_max) const {
-  boost::container::small_vector<std::int64_t, 9> times;
+  std::vector<std::int64_t> times;
   std::size_t voters = 0;
   for (const raft::Member& member : configuration.members) {
     const auto found = readings_.find(member.id);

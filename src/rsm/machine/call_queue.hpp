@@ -3,6 +3,7 @@
 // CallQueue holds the calls that no node has taken yet. It outlives the restarts of a member, and any thread may use
 // it. A call that ends here has had no effect.
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -19,10 +20,12 @@
 namespace quorate::rsm {
 
 struct Call {
-  enum class Kind : std::uint8_t { write, set_members, read };
+  enum class Kind : std::uint8_t { write, set_members, read, local_read, transfer, snapshot };
   Kind kind = Kind::write;
   std::string bytes{};  // The command, or the server lines.
+  NodeId target{};      // Of a transfer.
   MonoTime deadline{};
+  const void* owner = nullptr;       // Names the call of a thread that waits for it.
   Callback<std::string> on_reply{};  // A read has the other one.
   Callback<const StateMachine*> on_read{};
 
@@ -33,22 +36,32 @@ struct Call {
 
 class CallQueue {
  public:
-  static constexpr std::size_t calls_max = 65536;
-  static constexpr std::size_t queued_bytes_max = 4 * bytes_max;
+  static constexpr std::size_t calls_max = 65536;  // In each lane.
 
-  // Returns whether the queue was empty, so that its reader has to be woken. Errors: refused, if it is full or closed.
+  // Calls keep their order within a lane, and never wait for another lane.
+  enum class Lane : std::uint8_t { writes, reads, local_reads, requests };
+
+  // One call is taken whatever its size.
+  explicit CallQueue(std::size_t queued_bytes_max = 4 * bytes_max) : queued_bytes_max_(queued_bytes_max) {}
+
+  // Returns whether its lane was empty, so that the reader has to be woken. Errors: refused, if it is full or closed.
   Result<bool> push(Call&& call);
   // Offers the calls in order, and removes them while `take` returns true. It must not use the queue.
-  void take_while(const std::function<bool(Call&)>& take);
+  void take_while(Lane lane, const std::function<bool(Call&)>& take);
   // Refuses the calls whose deadline has passed, with this reason.
-  void expire(MonoTime now, const char* reason);
+  void expire(MonoTime now, const std::function<std::string()>& reason);
+  // Removes this owner's call without its callback. False: it has been taken.
+  bool withdraw(const void* owner);
   // Refuses all calls with this reason, now and from now on.
   void close(const std::string& reason);
   [[nodiscard]] bool empty() const;
 
  private:
+  std::vector<Call> remove_if(const std::function<bool(const Call&)>& is_removed);
+
+  const std::size_t queued_bytes_max_;
   mutable std::mutex mutex_;
-  std::deque<Call> calls_;
+  std::array<std::deque<Call>, 4> lanes_;
   std::size_t bytes_ = 0;
   std::optional<std::string> closed_;
 };

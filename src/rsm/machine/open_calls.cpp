@@ -20,6 +20,10 @@ bool OpenCalls::take(Call& call, MonoTime now) {
   if (ended_writes_.size() + ended_reads_.size() >= CallQueue::calls_max) {
     return false;  // The callbacks are slower than the calls.
   }
+  if (call.kind == Call::Kind::local_read) {
+    ended_reads_.emplace_back(std::move(call.on_read), std::nullopt);
+    return true;
+  }
   if (call.kind == Call::Kind::read) {
     if (reads_.size() >= CallQueue::calls_max) {
       return false;
@@ -32,7 +36,7 @@ bool OpenCalls::take(Call& call, MonoTime now) {
     ended_writes_.emplace_back(std::move(call.on_reply), error(Code::refused, "this member's disk is full"));
     return true;
   }
-  if (!node_.writes().has_room(call.bytes.size())) {
+  if (writes_.size() >= window_.size(now) || !node_.writes().has_room(call.bytes.size())) {
     return false;
   }
   const std::uint64_t number = node_.writes().first_unapplied() + node_.writes().unapplied();
@@ -59,19 +63,18 @@ void OpenCalls::tick(MonoTime now) {
 }
 
 void OpenCalls::expire(MonoTime now) {
-  const auto too_late = [] { return error(Code::unknown, "no majority of the members answered until the timeout"); };
   for (std::size_t position = 0; position < writes_.size(); ++position) {
     if (Write& write = writes_[position]; write.done && now >= write.deadline) {
       node_.writes().withdraw(caller_of(write.number));  // The next leader does not get it.
-      end(write, too_late());
+      end(write, error(Code::unknown, obstacle_()));
     }
   }
   if (change_ && now >= change_->deadline) {
     end_change(error(Code::unknown, "the change of members had not ended until the timeout"));
   }
-  if (!reads_.empty()) {
-    end_reads(Error{Code::refused, "no leader confirmed the read until the timeout"},
-              [now](const Read& read) { return now >= read.deadline; });
+  if (const auto is_late = [now](const Read& read) { return now >= read.deadline; };
+      std::ranges::any_of(reads_, is_late)) {
+    end_reads(Error{Code::refused, obstacle_()}, is_late);
   }
 }
 

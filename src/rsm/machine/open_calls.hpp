@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -13,12 +14,15 @@
 #include "base/ring.hpp"
 #include "node/node.hpp"
 #include "rsm/machine/call_queue.hpp"
+#include "rsm/machine/write_window.hpp"
 
 namespace quorate::rsm {
 
 class OpenCalls {
  public:
-  explicit OpenCalls(node::Node& node) : node_(node) {}
+  // `obstacle` says why calls do not get on, as the reason for those that time out.
+  OpenCalls(node::Node& node, std::function<std::string()> obstacle)
+      : node_(node), obstacle_(std::move(obstacle)), window_(node.core().config().timing.election_us) {}
 
   // Passes the call to the node, or refuses it. False: it has to wait, and is unchanged.
   bool take(Call& call, MonoTime now);
@@ -37,6 +41,7 @@ class OpenCalls {
   // Ends all calls, because the node stops.
   void abandon(const std::string& reason);
 
+  [[nodiscard]] WriteWindow& window() { return window_; }
   [[nodiscard]] bool has_callbacks() const { return !ended_writes_.empty() || !ended_reads_.empty(); }
   // Runs the callback of one call that has ended. It may make new calls.
   void deliver_one(const StateMachine& machine);
@@ -61,6 +66,8 @@ class OpenCalls {
   void end_reads(const std::optional<Error>& why, Predicate has_ended);
 
   node::Node& node_;
+  std::function<std::string()> obstacle_;
+  WriteWindow window_;
   Ring<Write> writes_;           // By number.
   std::optional<Write> change_;  // The caller of the pending change of members.
   std::vector<Read> reads_;

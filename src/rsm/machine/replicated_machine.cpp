@@ -17,10 +17,11 @@ constexpr std::uint64_t saved_bytes_an_entry = 256;  // Saving so many costs abo
 
 }  // namespace
 
-ReplicatedMachine::ReplicatedMachine(Factory make, LoadedState& loaded, const node::NodeConfig& config,
+ReplicatedMachine::ReplicatedMachine(MachineHost& host, LoadedState& loaded, const node::NodeConfig& config,
                                      node::StoredLog stored, Prng prng, Observer observer)
-    : make_(make),
-      state_(make),
+    : host_(host),
+      is_memory_limited_(config.memory_bytes != 0),
+      state_(host),
       machine_(&loaded.machine()),
       observer_(std::move(observer)),
       node_(*this, content_format, config, std::move(stored), Blob::copy(term_start_payload), prng) {
@@ -32,7 +33,57 @@ bool ReplicatedMachine::is_removed() const {
   const raft::Incarnation incarnation = own.incarnation.value_or(raft::Incarnation{});
   const raft::RemovedMember self{
       .id = own.self, .incarnation_high = incarnation.high, .incarnation_low = incarnation.low};
-  return std::ranges::count(node_.state().configuration().removed, self) > 0;
+  return std::ranges::count(node_.state().configuration().removed, self) > 0 ||
+         (is_removed_by_peer_ && node_.core().leader() == NodeId{});
+}
+
+bool ReplicatedMachine::awaits_feature_level() const {
+  return host_.has_files() && node_.state().feature_level() < formats::attachments_level;
+}
+
+void ReplicatedMachine::on_tick(std::int64_t /*interval_us*/, bool /*is_ready_leader*/) {
+  if (const MonoTime now = node_.clock().now(); awaits_feature_level() && is_serving() && now >= next_raise_) {
+    const raft::Timing& timing = node_.core().config().timing;
+    const bool is_queued =
+        node_.writes().unapplied() < CallQueue::calls_max && node_.levels().require_level(formats::attachments_level);
+    next_raise_ = after_us(now, is_queued ? timing.election_us : timing.heartbeat_us);
+  }
+}
+
+std::string ReplicatedMachine::obstacle() const {
+  const raft::Core& core = node_.core();
+  const std::uint64_t committed = raw(node_.contact().known_commit());
+  const std::uint64_t applied = raw(node_.applied());
+  if (is_removed()) {
+    return "this member has been removed from the group";
+  }
+  if (core.repair().is_active()) {
+    return "this member was repairing its damaged log until the timeout";
+  }
+  if (core.is_receiving_snapshot()) {
+    return "this member was fetching the leader's snapshot until the timeout";
+  }
+  if (node_.disk().disk_space() != node::DiskSpace::enough) {
+    return "this member's disk was full until the timeout";
+  }
+  if (core.leader() == NodeId{}) {
+    return "there was no leader until the timeout; a majority of the members must run and reach each other";
+  }
+  if (committed > applied) {
+    const char* const cause = core.durable_index() > node_.applied()      ? "apply() is slower than the writes"
+                              : core.log().last().index > node_.applied() ? "its disk is slow"
+                                                                          : "it is still fetching them";
+    return fmt::format("at the timeout this member lagged by {} committed entries, because {}", committed - applied,
+                       cause);
+  }
+  if (!node_.is_serving()) {
+    return "this member had not caught up, or its group was not complete, until the timeout";
+  }
+  if (elapsed_us(core.contact(), node_.clock().now()) > 2 * core.config().timing.heartbeat_us) {
+    return "no majority of the members answered until the timeout";
+  }
+  return "the group answers, but had not come to this call at its timeout; a disk or apply() is slow, or the timeout "
+         "is short";
 }
 
 bool ReplicatedMachine::is_serving() const {
@@ -59,26 +110,20 @@ void ReplicatedMachine::notice_failure() {
 }
 
 void ReplicatedMachine::take_calls(CallQueue& waiting, MonoTime now) {
+  const auto take = [this, now](Call& call) { return calls_.take(call, now); };
   if (is_serving()) {
-    waiting.take_while([this, now](Call& call) { return calls_.take(call, now); });
-  } else if (is_removed()) {
-    std::vector<Call> refused;
-    waiting.take_while([&refused](Call& call) {
-      refused.push_back(std::move(call));
-      return true;
-    });
-    for (Call& call : refused) {
-      call.fail({Code::refused, "this member has been removed from the group"});
-    }
+    waiting.take_while(CallQueue::Lane::writes, take);
+    waiting.take_while(CallQueue::Lane::reads, take);
+  }
+  if (is_removed()) {
+    waiting.expire(MonoTime{INT64_MAX}, [this] { return obstacle(); });
+  } else if (!node_.is_halted()) {
+    waiting.take_while(CallQueue::Lane::local_reads, take);
   }
   if (now >= next_expiry_) {
     next_expiry_ = after_ms(now, waiting_expiry_ms);
     notice_failure();
-    waiting.expire(
-        now, node_.core().leader() == NodeId{}
-                 ? "there was no leader until the timeout; a majority of the members must run and reach each other"
-             : !node_.is_serving() ? "this member had not caught up, or its group was not complete, until the timeout"
-                                   : "too many calls were under way until the timeout");
+    waiting.expire(now, [this] { return obstacle(); });
   }
   calls_.tick(now);
 }
@@ -107,9 +152,10 @@ bool ReplicatedMachine::execute(const node::Committed& committed) {
 }
 
 void ReplicatedMachine::apply_command(const node::Committed& committed) {
-  const Command command{.bytes = committed.body,
-                        .index = raw(committed.entry->index),
-                        .time = decltype(Command::time)(std::chrono::milliseconds(raw(committed.entry->time)))};
+  const Command command{
+      .bytes = committed.body,
+      .index = raw(committed.entry->index),
+      .time = decltype(Command::time)(std::chrono::milliseconds(raw(host_.time_of_command(committed.entry->time))))};
   std::string reply;
   try {
     reply = machine_->apply(command);
@@ -181,22 +227,44 @@ void ReplicatedMachine::follow_members() {
 }
 
 node::StateSize ReplicatedMachine::size() const {
-  return {.bytes = state_.bytes, .entries_worth_snapshot = state_.bytes / saved_bytes_an_entry};
+  return {.bytes = is_memory_limited_ ? 0 : state_.bytes,
+          .entries_worth_snapshot = state_.bytes / saved_bytes_an_entry};
 }
 
+void ReplicatedMachine::complete_header(formats::SnapshotHeader& header) const {
+  header.extensions = header_extensions;
+  if (host_.has_files()) {
+    header.version = formats::snapshot_version_with_attachments;
+    header.feature_level =
+        std::max(header.feature_level, formats::attachments_level);  // A rescue does not wait for it.
+  }
+}
+
+// After a failure the snapshot is abandoned, because the state is not intact.
 void ReplicatedMachine::begin_snapshot(formats::ItemWriter write) {
-  if (failure_) {
-    return;  // The snapshot is abandoned, because the state is not intact.
+  if (!failure_) {
+    saver_.begin(state_.instance(), state_.time, std::move(write));
   }
-  if (const quorate::Result<std::uint64_t> saved = save_state(*machine_, state_.time, write)) {
-    state_.bytes = *saved;
-  } else {
-    failure_ = saved.error().message;
+}
+
+bool ReplicatedMachine::step_snapshot(std::size_t /*items*/) {
+  std::optional<quorate::Result<SavedState>> saved = failure_ ? std::nullopt : saver_.step();
+  if (saved && *saved) {
+    state_.bytes = (*saved)->bytes;
+    attached_ = std::move((*saved)->attached);
+  } else if (saved) {
+    failure_ = saved->error().message;
   }
+  return saved || failure_;
+}
+
+formats::AttachedFiles ReplicatedMachine::take_attachments() {
+  host_.move_to_disk(attached_);
+  return std::exchange(attached_, {});
 }
 
 std::unique_ptr<node::DetachedState> ReplicatedMachine::load() const {
-  return std::make_unique<LoadedState>(make_, [this](const std::string& why) {
+  return std::make_unique<LoadedState>(host_, [this](const std::string& why) {
     const std::scoped_lock lock(refusal_mutex_);
     refusal_ = "it cannot use the leader's snapshot, because " + why;
   });

@@ -1,7 +1,7 @@
 #pragma once
 
-// ReplicatedMachine runs a user's StateMachine as an application of the replicated log. It has no clock, thread or I/O,
-// so a member and the simulator run the same code. Only one thread may use it.
+// ReplicatedMachine runs a user's StateMachine as an application of the replicated log. Its clock, threads and files
+// are those of a MachineHost, so a member and the simulator run the same code. Only one thread may use it.
 
 #include <cstdint>
 #include <functional>
@@ -13,6 +13,7 @@
 #include "node/node.hpp"
 #include "rsm/machine/call_queue.hpp"
 #include "rsm/machine/open_calls.hpp"
+#include "rsm/machine/state_saver.hpp"
 #include "rsm/machine/stored_form.hpp"
 
 namespace quorate::rsm {
@@ -22,8 +23,8 @@ class ReplicatedMachine final : private node::Application {
   // For the simulator: called after each entry. `command` and `reply` are null unless the user's machine has run.
   using Observer = std::function<void(Index index, const Command* command, const std::string* reply)>;
 
-  // Takes the state out of `loaded`.
-  ReplicatedMachine(Factory make, LoadedState& loaded, const node::NodeConfig& config, node::StoredLog stored,
+  // Takes the state out of `loaded`. `host` outlives this object.
+  ReplicatedMachine(MachineHost& host, LoadedState& loaded, const node::NodeConfig& config, node::StoredLog stored,
                     Prng prng, Observer observer = nullptr);
 
   // Once a turn, before the node's output is taken: takes the calls that can go on, and expires those that are late.
@@ -40,9 +41,13 @@ class ReplicatedMachine final : private node::Application {
   [[nodiscard]] node::Node& node() { return node_; }
   [[nodiscard]] OpenCalls& calls() { return calls_; }
   [[nodiscard]] const OpenCalls& calls() const { return calls_; }
+  [[nodiscard]] StateSaver& saver() { return saver_; }
   [[nodiscard]] const StateMachine& machine() const { return *machine_; }
-  // This member has caught up, and its log says that it has been removed since.
+  // This member's log says that it has been removed, or it has no leader and a peer has said so.
   [[nodiscard]] bool is_removed() const;
+  void note_removal_by_peer() { is_removed_by_peer_ = true; }
+  // Its snapshots would have attachments, which some member is not known to understand.
+  [[nodiscard]] bool awaits_feature_level() const;
   [[nodiscard]] bool is_serving() const;
   // It has caught up, and its own data directory has a vote.
   [[nodiscard]] bool is_voter() const;
@@ -56,25 +61,37 @@ class ReplicatedMachine final : private node::Application {
   void refuse_members(const node::Committed& committed);
   void follow_members();
   void notice_failure();
+  [[nodiscard]] std::string obstacle() const;
+  void on_tick(std::int64_t interval_us, bool is_ready_leader) override;
   [[nodiscard]] std::uint64_t digest() const override { return machine_->digest(); }
   [[nodiscard]] node::StateSize size() const override;
   [[nodiscard]] Settings settings() const override { return {.last_time = state_.time, .allows_reconfig = true}; }
-  void complete_header(formats::SnapshotHeader& header) const override { header.extensions = header_extensions; }
+  void complete_header(formats::SnapshotHeader& header) const override;
+  [[nodiscard]] bool may_snapshot() const override { return !saver_.is_busy() && !awaits_feature_level(); }
   void begin_snapshot(formats::ItemWriter write) override;
+  bool step_snapshot(std::size_t items) override;
+  [[nodiscard]] bool is_snapshot_waiting() const override { return saver_.is_waiting(); }
+  [[nodiscard]] formats::AttachedFiles take_attachments() override;
+  void abandon_snapshot() override { saver_.abandon(); }
   [[nodiscard]] bool is_intact() const override { return !failure_; }
   [[nodiscard]] std::unique_ptr<node::DetachedState> load() const override;
   void install(const formats::SnapshotHeader& header, node::DetachedState& state) override;
 
-  const Factory make_;
+  MachineHost& host_;
+  const bool is_memory_limited_;  // The log may not grow as large as the state.
   LoadedState state_;
-  StateMachine* machine_;  // That of `state_`.
+  StateSaver saver_{host_};
+  formats::AttachedFiles attached_;  // From the last step of a snapshot until they are taken.
+  StateMachine* machine_;            // That of `state_`.
   Observer observer_;
   std::optional<std::string> failure_;
   mutable std::mutex refusal_mutex_;
   mutable std::optional<std::string> refusal_;  // Of the leader's snapshot, by the user's load() on a disk thread.
   node::Node node_;
-  OpenCalls calls_{node_};
+  OpenCalls calls_{node_, [this] { return obstacle(); }};
   MonoTime next_expiry_{};
+  MonoTime next_raise_{};
+  bool is_removed_by_peer_ = false;
 };
 
 }  // namespace quorate::rsm

@@ -3,9 +3,11 @@
 #include <exception>
 #include <fmt/format.h>
 #include <optional>
+#include <system_error>
 #include <utility>
 
 #include "base/text.hpp"
+#include "formats/disk/attachment_list.hpp"
 #include "formats/disk/snapshot_format.hpp"
 #include "formats/packing.hpp"
 
@@ -70,68 +72,133 @@ quorate::Result<WallTime> read_time(ByteView block) {
   return time ? quorate::Result<WallTime>(WallTime{*time}) : failure(ErrorCode::corrupt, "a snapshot has no time");
 }
 
+// The first way in which the user's code has broken the rules.
+struct Mistake {
+  void note(std::string what) {
+    if (text.empty()) {
+      text = std::move(what);
+    }
+  }
+  std::string text;
+};
+
 class ItemRecordWriter final : public RecordWriter {
  public:
-  explicit ItemRecordWriter(const formats::ItemWriter& write) : write_(write) {}
+  ItemRecordWriter(const MachineHost& host, const formats::ItemWriter& write, const std::atomic<bool>* is_abandoned)
+      : host_(host), write_(write), is_abandoned_(is_abandoned) {}
 
   void write(std::string_view record) override {
     if (record.size() > bytes_max) {
-      is_too_long = true;
-      return;
+      return mistake.note(fmt::format("wrote a record of more than {} bytes", bytes_max));
     }
     item_.clear();
     formats::Packer(item_).write_sized(record);
-    bytes += item_.size();
+    saved.bytes += item_.size();
     write_(item_);
   }
 
-  std::uint64_t bytes = 0;
-  bool is_too_long = false;
+  // The user may remove the file before the snapshot's thread comes to it, so it is linked into a folder at once.
+  void attach(const std::filesystem::path& file) override {
+    if (!host_.has_files()) {
+      return mistake.note("attached a file, which needs a factory that takes a directory");
+    }
+    if (saved.attached.files.size() == formats::attachments_max) {
+      return mistake.note(fmt::format("attached more than {} files", formats::attachments_max));
+    }
+    try {
+      if (!folder_) {
+        saved.attached.owner = folder_ = host_.make_folder();
+      }
+      if (!std::filesystem::is_regular_file(std::filesystem::symlink_status(file))) {
+        return mistake.note(fmt::format("attached {}, which is missing or is not a regular file", file.string()));
+      }
+      const std::filesystem::path link = folder_->path() / file.filename();
+      std::filesystem::create_hard_link(file, link);
+      saved.attached.files.push_back({.name = file.filename(), .path = link});
+    } catch (const std::filesystem::filesystem_error& trouble) {
+      mistake.note(trouble.code() == std::errc::file_exists
+                       ? fmt::format("attached two files with the name {}", file.filename().string())
+                       : fmt::format("attached {}, which cannot be linked into the member's directory: {}",
+                                     file.string(), trouble.code().message()));
+    }
+  }
+
+  [[nodiscard]] bool is_abandoned() const override { return is_abandoned_ != nullptr && *is_abandoned_; }
+
+  SavedState saved;
+  Mistake mistake;
 
  private:
+  const MachineHost& host_;
   const formats::ItemWriter& write_;
+  const std::atomic<bool>* is_abandoned_;
+  std::shared_ptr<Folder> folder_;
   std::string item_;
 };
 
-// Frees each block when it has been read.
+// It holds one block at a time. After an error of the disk it is at its end.
 class BlockRecordReader final : public RecordReader {
  public:
-  explicit BlockRecordReader(std::deque<std::string>& blocks) : blocks_(blocks) {}
+  explicit BlockRecordReader(const formats::SnapshotContents& contents) : contents_(contents) { fetch(); }
 
-  [[nodiscard]] bool at_end() const override { return blocks_.empty(); }
+  [[nodiscard]] bool at_end() const override { return block_.empty(); }
   std::string read() override {
     if (at_end()) {
-      note("it reads more records than save() wrote");
+      mistake.note("it reads more records than save() wrote");
       return {};
     }
-    formats::Unpacker items(ByteView(blocks_.front()).substr(position_));
+    formats::Unpacker items(ByteView(block_).substr(position_));
     std::string record(items.read_sized());
     position_ += items.position();
     if (items.remaining() == 0) {
-      blocks_.pop_front();
-      position_ = 0;
+      fetch();
     }
     return record;
   }
   std::int64_t read_number() override {
     const std::optional<std::int64_t> number = parse_number<std::int64_t>(read());
     if (!number) {
-      note("it reads a number from a record that holds none");
+      mistake.note("it reads a number from a record that holds none");
     }
     return number.value_or(0);
   }
-  void note(std::string what) {
-    if (mistake.empty()) {
-      mistake = std::move(what);
-    }
-  }
+  [[nodiscard]] std::filesystem::path attachments() const override { return folder; }
 
-  std::string mistake;  // The first one.
+  std::filesystem::path folder;
+  std::uint64_t bytes = 0;
+  Mistake mistake;
+  std::optional<quorate::Error> read_error;
 
  private:
-  std::deque<std::string>& blocks_;
+  void fetch() {
+    quorate::Result<std::string> next = contents_.next_block();
+    if (!next) {
+      read_error = next.error();
+    }
+    block_ = std::move(next).value_or(std::string());
+    bytes += block_.size();
+    position_ = 0;
+  }
+
+  const formats::SnapshotContents& contents_;
+  std::string block_;
   std::size_t position_ = 0;
 };
+
+quorate::Result<std::unique_ptr<Folder>> link_attachments(MachineHost& host,
+                                                          const formats::SnapshotContents& contents) {
+  try {
+    std::unique_ptr<Folder> folder = host.make_folder();
+    for (const formats::AttachedFile& file : contents.files) {
+      if (const quorate::Result<void> linked = host.link_from_disk(file, folder->path() / file.name); !linked) {
+        return std::unexpected(linked.error());
+      }
+    }
+    return folder;
+  } catch (const std::filesystem::filesystem_error& trouble) {
+    return failure(ErrorCode::busy, trouble.what());
+  }
+}
 
 }  // namespace
 
@@ -139,7 +206,8 @@ const formats::ContentFormat content_format{.check_term_start = check_term_start
                                             .check_command = check_command,
                                             .check_header = check_header,
                                             .count_items = count_items,
-                                            .read_time = read_time};
+                                            .read_time = read_time,
+                                            .has_attachments = true};
 
 std::string describe_exception() {
   try {
@@ -151,72 +219,77 @@ std::string describe_exception() {
   }
 }
 
-quorate::Result<std::uint64_t> save_state(const StateMachine& machine, WallTime time,
-                                          const formats::ItemWriter& write) {
-  ItemRecordWriter records(write);
+quorate::Result<SavedState> save_state(const MachineHost& host, const std::function<void(RecordWriter&)>& save,
+                                       WallTime time, const formats::ItemWriter& write,
+                                       const std::atomic<bool>* is_abandoned) {
+  ItemRecordWriter records(host, write, is_abandoned);
   records.write_number(raw(time));
   try {
-    machine.save(records);
+    save(records);
   } catch (...) {
-    return failure(ErrorCode::invalid, "save() threw: " + describe_exception());
+    records.mistake.note("threw: " + describe_exception());
   }
-  if (records.is_too_long) {
-    return failure(ErrorCode::invalid, fmt::format("save() wrote a record of more than {} bytes", bytes_max));
+  if (!records.mistake.text.empty()) {
+    return failure(ErrorCode::invalid, "save() " + records.mistake.text);
   }
-  return records.bytes;
+  return std::move(records.saved);
 }
 
 formats::SnapshotSink LoadedState::sink() {
   return {.reset =
               [this] {
-                machine_.reset();
-                blocks_.clear();
+                instance_.reset();
                 time = {};
                 bytes = 0;
               },
-          .block =
-              [this](ByteView block) {
-                bytes += block.size();
-                if (!block.empty()) {
-                  blocks_.emplace_back(block);
-                }
-                return count_items(block);
-              },
-          .finish = [this] { return finish(); }};
+          .block = count_items,
+          .pull = [this](const formats::SnapshotContents& contents) { return load(contents); }};
 }
 
-quorate::Result<void> LoadedState::finish() {
-  BlockRecordReader records(blocks_);
+quorate::Result<void> LoadedState::load(const formats::SnapshotContents& contents) {
+  auto attachments = host_.has_files() ? link_attachments(host_, contents) : quorate::Result<std::unique_ptr<Folder>>();
+  if (!attachments) {
+    return std::unexpected(attachments.error());
+  }
+  BlockRecordReader records(contents);
+  records.folder = *attachments ? (*attachments)->path() : std::filesystem::path();
   time = WallTime{records.read_number()};
   try {
-    if (const Result<void> loaded = machine().load(records); !loaded) {
-      records.mistake = loaded.error().message.empty() ? "it returned an error" : loaded.error().message;
+    instance()->attachments = std::move(*attachments);
+    if (!host_.has_files() && !contents.files.empty()) {
+      records.mistake.note("the snapshot has attached files, which need a factory that takes a directory");
+    } else if (const Result<void> loaded = machine().load(records); !loaded) {
+      records.mistake.text = loaded.error().message.empty() ? "it returned an error" : loaded.error().message;
     }
   } catch (...) {
-    records.note("it threw: " + describe_exception());
+    records.mistake.note("it threw: " + describe_exception());
+  }
+  bytes = records.bytes;
+  if (records.read_error) {
+    return std::unexpected(*records.read_error);
   }
   if (!records.at_end()) {
-    records.note("it leaves records unread that save() wrote");
+    records.mistake.note("it leaves records unread that save() wrote");
   }
-  if (!records.mistake.empty()) {
-    refusal_ = {ErrorCode::unsupported, "the state machine's load() failed: " + records.mistake};
-    if (on_refusal_) {
-      on_refusal_(refusal_->message);
-    }
-    return std::unexpected(*refusal_);
+  if (records.mistake.text.empty()) {
+    return {};
   }
-  return {};
+  const std::string why = "the state machine's load() failed: " + records.mistake.text;
+  if (on_refusal_) {
+    on_refusal_(why);
+  }
+  return failure(ErrorCode::unsupported, why);
 }
 
-StateMachine& LoadedState::machine() {
-  if (!machine_) {
-    machine_ = make_();
+const std::shared_ptr<Instance>& LoadedState::instance() {
+  if (!instance_) {
+    instance_ = host_.make_instance();
   }
-  return *machine_;
+  return instance_;
 }
 
 void LoadedState::swap(LoadedState& other) noexcept {
-  std::swap(machine_, other.machine_);
+  std::swap(instance_, other.instance_);
   std::swap(time, other.time);
   std::swap(bytes, other.bytes);
 }

@@ -3,18 +3,18 @@
 // The bytes that the library adds to a user's commands and records, in the log and in snapshots
 // (docs/internals/formats/library.md), and the conversion of a state to and from records.
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <quorate/rsm/state_machine.hpp>
 #include <string>
 
 #include "base/result.hpp"
 #include "formats/entry/content_format.hpp"
 #include "node/application.hpp"
+#include "rsm/machine/machine_host.hpp"
 
 namespace quorate::rsm {
 
@@ -30,37 +30,42 @@ inline constexpr std::string_view header_extensions = "\x64\x01\x01";
 // What the exception says that is being handled.
 [[nodiscard]] std::string describe_exception();
 
-// Writes the items of a snapshot, and returns their bytes. Fails if save() throws or writes too long a record.
-quorate::Result<std::uint64_t> save_state(const StateMachine& machine, WallTime time, const formats::ItemWriter& write);
+struct SavedState {
+  std::uint64_t bytes = 0;  // Of the items.
+  formats::AttachedFiles attached = {};
+};
+
+// Has `save` write the items of a snapshot. Fails if it throws, or breaks a rule of RecordWriter.
+quorate::Result<SavedState> save_state(const MachineHost& host, const std::function<void(RecordWriter&)>& save,
+                                       WallTime time, const formats::ItemWriter& write,
+                                       const std::atomic<bool>* is_abandoned = nullptr);
 
 // A state that is not in use. It is empty until its sink has taken a whole snapshot.
 class LoadedState final : public node::DetachedState {
  public:
   using OnRefusal = std::function<void(const std::string& why)>;
 
-  // `on_refusal` is called on the loading thread.
-  explicit LoadedState(Factory make, OnRefusal on_refusal = nullptr)
-      : make_(make), on_refusal_(std::move(on_refusal)) {}
+  // If the user's load() fails, the checksums have held, so no repair would help. The sink's error is then
+  // `unsupported`, and `on_refusal` is called on the loading thread.
+  explicit LoadedState(MachineHost& host, OnRefusal on_refusal = nullptr)
+      : host_(host), on_refusal_(std::move(on_refusal)) {}
 
   [[nodiscard]] formats::SnapshotSink sink() override;
 
-  // Why the user's load() has failed, if it ever has. The storage takes that for damage, but the checksums have held,
-  // so no repair would help.
-  [[nodiscard]] const std::optional<quorate::Error>& refusal() const { return refusal_; }
-  [[nodiscard]] StateMachine& machine();
+  // These make the empty state if none was loaded, and pass on the exceptions of that.
+  [[nodiscard]] const std::shared_ptr<Instance>& instance();
+  [[nodiscard]] StateMachine& machine() { return *instance()->machine; }
   void swap(LoadedState& other) noexcept;
 
   WallTime time{};          // Of the last applied entry.
   std::uint64_t bytes = 0;  // Of the latest snapshot.
 
  private:
-  quorate::Result<void> finish();
+  quorate::Result<void> load(const formats::SnapshotContents& contents);
 
-  Factory make_;
+  MachineHost& host_;
   OnRefusal on_refusal_;
-  std::optional<quorate::Error> refusal_;
-  std::unique_ptr<StateMachine> machine_;
-  std::deque<std::string> blocks_;  // load() pulls its records, so they wait here until all have come.
+  std::shared_ptr<Instance> instance_;
 };
 
 }  // namespace quorate::rsm

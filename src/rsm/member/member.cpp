@@ -1,35 +1,69 @@
 #include <fmt/format.h>
-#include <future>
+#include <openssl/crypto.h>
 #include <quorate/rsm/member.hpp>
 #include <utility>
 
 #include "rsm/member/runner.hpp"
+#include "rsm/member/survivor.hpp"
 
 namespace quorate::rsm {
 namespace {
 
-// Calls begin(callback), and waits for that callback.
-template <class T, class Begin>
-Result<T> await_call(const Runner& runner, Begin begin) {
-  if (runner.is_own_thread()) {
-    return error(Code::invalid, "a call that waits would block the member's own thread; use the form with a callback");
-  }
-  std::promise<Result<T>> promise;
-  std::future<Result<T>> future = promise.get_future();
-  const Result<void> begun =
-      begin([promise = std::move(promise)](Result<T> result) mutable { promise.set_value(std::move(result)); });
-  if (!begun) {
-    return std::unexpected(begun.error());
-  }
-  try {
-    return future.get();
-  } catch (const std::future_error&) {
-    return error(Code::unknown, "the member has stopped, because a callback threw");
-  }
+// OpenSSL would free its tables at exit, before the destructor of a global Member, whose threads still use them. Only
+// the first use of OpenSSL in a process can prevent that, so this runs before the program's own constructors.
+[[gnu::constructor(1000)]] void keep_openssl_at_exit() {
+  (void)::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
 }
 
-std::unexpected<Error> no_callback() {
-  return error(Code::invalid, "the callback is empty");
+Result<void> without_value(Result<std::string> reply) {
+  return reply ? Result<void>() : std::unexpected(std::move(reply.error()));
+}
+
+Result<void> submit_with(Runner& runner, Result<Call> call, Callback<std::string> done, Timeout timeout) {
+  if (!call || !done) {
+    return call ? error(Code::invalid, "the callback is empty") : std::unexpected(std::move(call.error()));
+  }
+  call->on_reply = std::move(done);
+  return runner.submit(std::move(*call), timeout);
+}
+
+Callback<std::string> ignoring_value(Callback<void> done) {
+  if (!done) {
+    return nullptr;
+  }
+  return [done = std::move(done)](Result<std::string> reply) mutable { done(without_value(std::move(reply))); };
+}
+
+Result<std::string> wait_for(Runner& runner, Result<Call> call, Timeout timeout) {
+  return call ? runner.await(std::move(*call), timeout) : std::unexpected(std::move(call.error()));
+}
+
+Result<Call> write_call(std::string_view command) {
+  if (command.size() > bytes_max) {
+    return error(Code::invalid, fmt::format("a command has at most {} bytes, not {}", bytes_max, command.size()));
+  }
+  return Call{.bytes = std::string(command)};
+}
+
+Result<Call> members_call(const Runner& runner, const Members& members) {
+  const Result<node::ServerList> lines = lines_of(members);
+  if (!lines) {
+    return std::unexpected(lines.error());
+  }
+  if (runner.may_found_alone() && members.size() > 1) {
+    return error(Code::invalid,
+                 "this member lists only itself, so it would found a second group after losing its disk. Open it again "
+                 "with the new list; it then adds the new members by itself");
+  }
+  return Call{.kind = Call::Kind::set_members, .bytes = node::describe(*lines)};
+}
+
+Call transfer_call(std::uint32_t id) {
+  return {.kind = Call::Kind::transfer, .target = id == 0 ? NodeId{} : node_id(id)};
+}
+
+Call::Kind read_kind(bool is_local) {
+  return is_local ? Call::Kind::local_read : Call::Kind::read;
 }
 
 }  // namespace
@@ -48,74 +82,65 @@ MemberBase::~MemberBase() {
   }
 }
 
-Result<std::shared_ptr<Runner>> MemberBase::start(const Options& options, Factory make) {
+Result<std::shared_ptr<Runner>> MemberBase::start(const Options& options, Maker maker) {
   Result<Settings> settings = settings_of(options);
-  return settings ? Runner::start(std::move(*settings), make) : std::unexpected(std::move(settings.error()));
+  return settings ? Runner::start(std::move(*settings), std::move(maker))
+                  : std::unexpected(std::move(settings.error()));
+}
+
+Result<Rescued> MemberBase::rescue_state(const Options& options, const std::filesystem::path& to, const Maker& maker) {
+  const Result<Settings> settings = settings_of(options);
+  return settings ? rescue_directory(*settings, maker, to) : std::unexpected(settings.error());
 }
 
 Result<std::string> MemberBase::write(std::string_view command, Timeout timeout) {
-  return await_call<std::string>(*runner_, [&](auto done) { return write_async(command, std::move(done), timeout); });
+  return wait_for(*runner_, write_call(command), timeout);
 }
 
 Result<void> MemberBase::write_async(std::string_view command, Callback<std::string> done, Timeout timeout) {
-  if (command.size() > bytes_max) {
-    return error(Code::invalid, fmt::format("a command has at most {} bytes, not {}", bytes_max, command.size()));
-  }
-  return done ? runner_->submit({.bytes = std::string(command), .on_reply = std::move(done)}, timeout) : no_callback();
+  return submit_with(*runner_, write_call(command), std::move(done), timeout);
 }
 
 Result<void> MemberBase::set_members(const Members& members, Timeout timeout) {
-  return await_call<void>(*runner_, [&](auto done) { return set_members_async(members, std::move(done), timeout); });
+  return without_value(wait_for(*runner_, members_call(*runner_, members), timeout));
 }
 
 Result<void> MemberBase::set_members_async(const Members& members, Callback<void> done, Timeout timeout) {
-  const Result<node::ServerList> lines = lines_of(members);
-  if (!lines || !done) {
-    return lines ? no_callback() : std::unexpected(lines.error());
-  }
-  if (runner_->lists_only_itself() && members.size() > 1) {
-    return error(Code::invalid,
-                 "this member lists only itself, so it would found a second group after losing its disk. Open it again "
-                 "with the new list; it then adds the new members by itself");
-  }
-  auto on_reply = [done = std::move(done)](Result<std::string> reply) mutable {
-    done(reply ? Result<void>() : std::unexpected(std::move(reply.error())));
-  };
-  return runner_->submit(
-      {.kind = Call::Kind::set_members, .bytes = node::describe(*lines), .on_reply = std::move(on_reply)}, timeout);
+  return submit_with(*runner_, members_call(*runner_, members), ignoring_value(std::move(done)), timeout);
 }
 
-Result<void> MemberBase::read_state(const std::function<void(const StateMachine&)>& reader, Timeout timeout) {
-  std::exception_ptr thrown;
-  Result<void> outcome = await_call<void>(*runner_, [&](auto done) {
-    auto on_read = [&, done = std::move(done)](Result<const StateMachine*> state) mutable {
-      try {
-        if (state) {
-          reader(**state);
-        }
-      } catch (...) {
-        thrown = std::current_exception();
-      }
-      done(state ? Result<void>() : std::unexpected(std::move(state.error())));
-    };
-    return read_state_async(std::move(on_read), timeout);
-  });
-  if (thrown) {
-    std::rethrow_exception(thrown);
-  }
-  return outcome;
+Result<void> MemberBase::transfer_leadership(std::uint32_t id, Timeout timeout) {
+  return without_value(runner_->await(transfer_call(id), timeout));
 }
 
-Result<void> MemberBase::read_state_async(Callback<const StateMachine*> done, Timeout timeout) {
-  return done ? runner_->submit({.kind = Call::Kind::read, .on_read = std::move(done)}, timeout) : no_callback();
+Result<void> MemberBase::transfer_leadership_async(std::uint32_t id, Callback<void> done, Timeout timeout) {
+  return submit_with(*runner_, transfer_call(id), ignoring_value(std::move(done)), timeout);
+}
+
+Result<void> MemberBase::snapshot(Timeout timeout) {
+  return without_value(runner_->await({.kind = Call::Kind::snapshot}, timeout));
+}
+
+Result<void> MemberBase::snapshot_async(Callback<void> done, Timeout timeout) {
+  return submit_with(*runner_, Call{.kind = Call::Kind::snapshot}, ignoring_value(std::move(done)), timeout);
+}
+
+Result<void> MemberBase::read_state(const std::function<void(const StateMachine&)>& reader, Timeout timeout,
+                                    bool is_local) {
+  return without_value(runner_->await({.kind = read_kind(is_local)}, timeout, &reader));
+}
+
+Result<void> MemberBase::read_state_async(Callback<const StateMachine*> done, Timeout timeout, bool is_local) {
+  return done ? runner_->submit({.kind = read_kind(is_local), .on_read = std::move(done)}, timeout)
+              : error(Code::invalid, "the callback is empty");
 }
 
 Result<void> MemberBase::accept_loss() {
   Shared& shared = runner_->shared();
-  const std::scoped_lock lock(shared.mutex);
-  if (!shared.status.is_repairing) {
+  if (!shared.status.get().is_repairing) {
     return error(Code::refused, "this member is not waiting for lost entries");
   }
+  const std::scoped_lock lock(shared.mutex);
   if (shared.loss_refusal) {
     return error(Code::refused, "going on could leave two groups: " + *shared.loss_refusal +
                                     ". Open the absent members, or list the group's real members in Options::members");
@@ -125,9 +150,7 @@ Result<void> MemberBase::accept_loss() {
 }
 
 Status MemberBase::status() const {
-  const Shared& shared = runner_->shared();
-  const std::scoped_lock lock(shared.mutex);
-  return shared.status;
+  return runner_->shared().status.get();
 }
 
 }  // namespace quorate::rsm

@@ -1,11 +1,13 @@
 #include "rsm/member/member_loop.hpp"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <utility>
 
 #include "host/posix/loop_tags.hpp"
 #include "host/posix/true_random.hpp"
 #include "net/clock.hpp"
+#include "rsm/member/wording.hpp"
 #include "storage/damage/log_cut.hpp"
 
 namespace quorate::rsm {
@@ -24,10 +26,10 @@ node::NodeConfig with_identity(node::NodeConfig config, const storage::Identity&
 
 }  // namespace
 
-MemberLoop::MemberLoop(const Settings& settings, Factory make, OpenedMember opened, Shared& shared)
+MemberLoop::MemberLoop(const Settings& settings, MachineHost& host, OpenedMember opened, Shared& shared)
     : settings_(settings),
       shared_(shared),
-      machine_(make, *opened.state, with_identity(settings.node, opened.data.directory->identity()),
+      machine_(host, *opened.state, with_identity(settings.node, opened.data.directory->identity()),
                std::move(opened.data.stored), Prng(host::true_random())),
       storage_(settings.storage, std::move(opened.data.directory), std::move(opened.data.wal), opened.data.findings,
                node_, inbox_),
@@ -45,16 +47,17 @@ Result<host::Sequel> MemberLoop::run() {
   }
   member_.finish();
   const Result<host::Sequel> end = report_end();
-  {
-    const std::scoped_lock lock(shared_.mutex);
-    shared_.status.is_serving = shared_.status.is_voter = shared_.status.is_repairing = false;
-    shared_.status.failure = end ? std::nullopt : std::optional(end.error());
-  }
-  if (!end) {
-    machine_.calls().abandon("the member has stopped: " + end.error().message);
-  } else {
-    machine_.calls().abandon(*end == host::Sequel::none ? "the member has been closed" : "the member is restarting");
-  }
+  shared_.status.update([&end](Status& status) {
+    status.is_serving = status.is_voter = status.is_repairing = false;
+    status.leader = 0;
+    status.failure = end ? std::nullopt : std::optional(end.error());
+    return false;
+  });
+  const std::string reason = !end                         ? "the member has stopped: " + end.error().message
+                             : *end == host::Sequel::none ? "the member has been closed"
+                                                          : "the member is restarting";
+  machine_.calls().abandon(reason);
+  requests_.abandon(reason);
   machine_.deliver();
   return end;
 }
@@ -93,7 +96,7 @@ Result<host::Sequel> MemberLoop::report_end() const {
     return error(Code::failed, *machine_.failure());
   }
   if (const std::optional<node::Divergence>& divergence = member_.divergence()) {
-    const std::string what = "this member's state differs from the group's: " + divergence->reason;
+    const std::string what = "this member's state differs from the group's: " + in_library_words(divergence->reason);
     if (member_.remedy().value_or(host::Remedy::stop) == host::Remedy::stop) {
       return error(Code::failed, fmt::format("{}. Keep {} for analysis, and open the member with an empty directory",
                                              what, settings_.start.paths.data));
@@ -107,26 +110,31 @@ Result<host::Sequel> MemberLoop::report_end() const {
 }
 
 MonoTime MemberLoop::deadline(MonoTime now) const {
-  const bool has_calls = !machine_.calls().empty() || !shared_.calls.empty();
+  const bool has_calls = !machine_.calls().empty() || !shared_.calls.empty() || !requests_.empty();
   return after_ms(now, has_calls ? busy_wait_ms : idle_wait_ms);
 }
 
 // A lease has to be checked against a time after the reads arrived, so the clock is read again.
 void MemberLoop::take_requests(MonoTime /*now*/) {
+  has_new_room_ = false;
   if (!shared_.must_stop) {
     machine_.take_calls(shared_.calls, net::monotonic_now());
+    shared_.calls.take_while(CallQueue::Lane::requests, [this](Call& call) { return requests_.take(call); });
   }
 }
 
 bool MemberLoop::apply(std::int64_t budget_ms) {
-  const MonoTime end = after_ms(net::monotonic_now(), budget_ms);
+  const MonoTime began = net::monotonic_now();
+  const MonoTime end = after_ms(began, budget_ms);
+  MonoTime now = began;
+  std::uint64_t entries = 0;
   has_entries_left_ = node_.can_apply();
-  while (has_entries_left_ && !machine_.failure()) {
-    has_entries_left_ = node_.apply(1);  // The user's apply() may be slow, so the clock is read after each entry.
-    if (has_entries_left_ && net::monotonic_now() >= end) {
-      break;
-    }
+  for (; has_entries_left_ && !machine_.failure() && now < end; ++entries) {
+    has_entries_left_ = node_.apply(1);
+    now = net::monotonic_now();  // The user's apply() may be slow, so the clock is read after each entry.
   }
+  machine_.calls().window().note_applied(entries, elapsed_us(began, now));
+  has_new_room_ = entries > 0 && !shared_.calls.empty();
   return false;
 }
 
@@ -135,13 +143,17 @@ void MemberLoop::after_snapshot_step(std::int64_t took_us) {
   const std::int64_t took_ms = took_us / 1000;
   if (2 * took_ms > settings_.start.cluster.election_ms) {
     settings_.start.logger.warning(fmt::format(
-        "save() took {} ms, in which this member was silent; raise Options::election_timeout well above that",
+        "save() or freeze() took {} ms, in which this member was silent; raise Options::election_timeout well above "
+        "that, or save a frozen view in the background",
         took_ms));
   }
 }
 
 void MemberLoop::deliver(MonoTime until) {
   publish();
+  for (MonoTime now = net::monotonic_now(); requests_.deliver_one(now) && now < until;) {
+    now = net::monotonic_now();
+  }
   while (machine_.has_callbacks() && net::monotonic_now() < until) {
     machine_.deliver_one();
   }
@@ -149,20 +161,24 @@ void MemberLoop::deliver(MonoTime until) {
 
 // It precedes the callbacks, so that a caller finds its own call's effect in the status.
 void MemberLoop::publish() {
-  const std::scoped_lock lock(shared_.mutex);
-  Status& status = shared_.status;
-  status.is_serving = machine_.is_serving();
-  status.is_voter = machine_.is_voter();
-  status.is_disk_full = node_.disk().disk_space() != node::DiskSpace::enough;
-  status.leader = static_cast<std::uint32_t>(raw(node_.core().leader()));
-  status.term = raw(node_.core().term());
-  status.applied = raw(node_.applied());
-  status.is_repairing = node_.core().repair().is_active();
-  if (const node::AppliedState& applied = node_.state();
-      node_.is_serving() && published_members_ != applied.configuration_entry()) {
-    published_members_ = applied.configuration_entry();
-    status.members = members_of(node::servers_of(applied.configuration()));
-  }
+  shared_.status.update([this](Status& status) {
+    status.is_serving = machine_.is_serving();
+    status.is_voter = machine_.is_voter();
+    status.is_disk_full = node_.disk().disk_space() != node::DiskSpace::enough;
+    status.leader = static_cast<std::uint32_t>(raw(node_.core().leader()));
+    status.term = raw(node_.core().term());
+    status.applied = raw(node_.applied());
+    status.committed = std::max(status.applied, raw(node_.contact().known_commit()));
+    status.lag = status.committed - status.applied;
+    status.is_repairing = node_.core().repair().is_active();
+    const node::AppliedState& applied = node_.state();
+    if (!node_.is_serving() ||
+        std::exchange(published_members_, applied.configuration_entry()) == applied.configuration_entry()) {
+      return false;
+    }
+    const Members former = std::exchange(status.members, members_of(node::servers_of(applied.configuration())));
+    return status.members != former;
+  });
 }
 
 void MemberLoop::publish_refusal() {
@@ -178,6 +194,17 @@ void MemberLoop::tick(MonoTime /*now*/) {
     }
   }
   publish_refusal();
+  if (member_.peers()->port().is_removed()) {
+    machine_.note_removal_by_peer();
+  }
+  if (std::exchange(was_removed_, machine_.is_removed()) != machine_.is_removed() && was_removed_) {
+    settings_.start.logger.warning("this member has been removed from the group, and refuses all calls");
+  }
+  constexpr std::uint64_t ticks_a_warning = 60;
+  if (machine_.awaits_feature_level() && machine_.is_serving() && ++ticks_without_level_ % ticks_a_warning == 0) {
+    settings_.start.logger.warning(
+        "no snapshot is taken, and the log grows, until every member has connected with version 0.4.0 or later");
+  }
 }
 
 }  // namespace quorate::rsm

@@ -16,25 +16,29 @@
 #include "host/posix/threaded_storage.hpp"
 #include "net/poller.hpp"
 #include "rsm/machine/replicated_machine.hpp"
+#include "rsm/member/member_requests.hpp"
 #include "rsm/member/member_start.hpp"
+#include "rsm/member/status_board.hpp"
 
 namespace quorate::rsm {
 
 // What a member's thread shares with its callers, through all its starts.
 struct Shared {
+  explicit Shared(const Settings& settings) : calls(settings.queued_bytes_max), status(settings) {}
+
   CallQueue calls;
-  net::Waker waker;  // For new calls and a stop.
+  net::Waker waker;  // For new calls, saved records and a stop.
   std::atomic<bool> must_stop = false;
   std::atomic<bool> accepts_loss = false;
-  mutable std::mutex mutex;  // Guards the rest.
-  Status status;
+  StatusBoard status;
+  mutable std::mutex mutex;                 // Guards the rest.
   std::optional<std::string> loss_refusal;  // See host::LossWatch.
 };
 
 class MemberLoop final : private host::MemberApplication {
  public:
-  // `settings` and `shared` outlive the loop.
-  MemberLoop(const Settings& settings, Factory make, OpenedMember opened, Shared& shared);
+  // The references outlive the loop.
+  MemberLoop(const Settings& settings, MachineHost& host, OpenedMember opened, Shared& shared);
   MemberLoop(const MemberLoop&) = delete;
   MemberLoop& operator=(const MemberLoop&) = delete;
 
@@ -46,11 +50,14 @@ class MemberLoop final : private host::MemberApplication {
   [[nodiscard]] host::Member::Wakeup wait();
   [[nodiscard]] Result<host::Sequel> report_end() const;
 
-  [[nodiscard]] bool has_work() const override { return has_entries_left_ || machine_.has_callbacks(); }
+  [[nodiscard]] bool has_work() const override {
+    return has_entries_left_ || has_new_room_ || machine_.has_callbacks();
+  }
   [[nodiscard]] MonoTime deadline(MonoTime now) const override;
   void take_requests(MonoTime now) override;
   void on_output(const node::Output& output, MonoTime now) override { machine_.calls().on_output(output, now); }
   bool apply(std::int64_t budget_ms) override;
+  [[nodiscard]] bool wants_snapshot(MonoTime /*now*/) override { return requests_.wants_snapshot(); }
   void after_snapshot_step(std::int64_t took_us) override;
   void deliver(MonoTime until) override;
   void tick(MonoTime now) override;
@@ -68,10 +75,14 @@ class MemberLoop final : private host::MemberApplication {
   host::ThreadedStorage storage_;
   host::SocketTransport transport_;
   host::Member member_;
+  MemberRequests requests_{member_, storage_.snapshotter(), machine_};
   std::optional<raft::LogId> published_members_;
   std::vector<net::Ready> ready_;
   std::vector<host::Task> tasks_;
   bool has_entries_left_ = false;  // The last turn had no time to apply them.
+  bool has_new_room_ = false;      // Applying may have made room for the writes that wait.
+  bool was_removed_ = false;
+  std::uint64_t ticks_without_level_ = 0;
 };
 
 }  // namespace quorate::rsm

@@ -21,7 +21,7 @@ struct OpenedMember {
 // It waits for the other members where the directory belongs to no group yet, or has to be replaced. `hooks` keep the
 // caller informed meanwhile, and may stop it, which is the error `refused`. WaitHooks::on_waiting is not called while
 // a wait may still end with `damaged`.
-[[nodiscard]] Result<OpenedMember> open_member(const Settings& settings, Factory make, storage::Disk& disk,
+[[nodiscard]] Result<OpenedMember> open_member(const Settings& settings, MachineHost& host, storage::Disk& disk,
                                                const host::WaitHooks& hooks);
 
 }  // namespace quorate::rsm

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "net/clock.hpp"
+#include "rsm/member/threaded_host.hpp"
 #include "storage/posix_disk.hpp"
 
 namespace quorate::rsm {
@@ -18,6 +19,13 @@ constexpr std::chrono::hours timeout_max{24 * 365};  // A longer one would overf
 constexpr const char* no_group_yet =
     "this member had not joined its group until the timeout; the others must run, with the same application, secret "
     "and list of members";
+constexpr const char* not_admitted_yet =
+    "no group had admitted this member until the timeout; Options::members must name a present member, and "
+    "set_members() this one";
+
+Timeout bounded(Timeout timeout) {
+  return std::clamp<Timeout>(timeout, Timeout{}, timeout_max);
+}
 
 thread_local const Runner* running_here = nullptr;
 
@@ -33,15 +41,14 @@ void block_signals() {
 
 }  // namespace
 
-Result<std::shared_ptr<Runner>> Runner::start(Settings settings, Factory make) {
-  auto runner = std::make_shared<Runner>(std::move(settings), make);
-  std::future<Result<void>> opening = runner->opening_->get_future();
+Result<std::shared_ptr<Runner>> Runner::start(Settings settings, Maker maker) {
+  auto runner = std::make_shared<Runner>(std::move(settings), std::move(maker));
   try {
     runner->thread_ = std::thread([runner] { runner->run(); });
   } catch (const std::system_error& trouble) {
     return error(Code::unusable, std::string("cannot start the member's thread: ") + trouble.what());
   }
-  if (const Result<void> opened = opening.get(); !opened) {
+  if (const auto opened = runner->opening_.wait(timeout_max).value_or(std::string()); !opened) {
     runner->stop();
     return std::unexpected(opened.error());
   }
@@ -63,7 +70,7 @@ bool Runner::is_own_thread() const {
 }
 
 Result<void> Runner::submit(Call&& call, Timeout timeout) {
-  call.deadline = after_ms(net::monotonic_now(), std::clamp<Timeout>(timeout, Timeout{}, timeout_max).count());
+  call.deadline = after_ms(net::monotonic_now(), bounded(timeout).count());
   const Result<bool> is_first = shared_.calls.push(std::move(call));
   if (!is_first) {
     return std::unexpected(is_first.error());
@@ -74,11 +81,30 @@ Result<void> Runner::submit(Call&& call, Timeout timeout) {
   return {};
 }
 
-void Runner::announce(const Result<void>& opened) {
-  if (opening_) {
-    opening_->set_value(opened);
-    opening_.reset();
+// The member's thread knows best why a call has timed out, so it gets a moment to say that.
+Result<std::string> Runner::await(Call&& call, Timeout timeout, const Waiter::Reader* reader) {
+  constexpr Timeout grace{30};
+  if (is_own_thread()) {
+    return error(Code::invalid, "a call that waits would block the member's own thread; use the form with a callback");
   }
+  const bool has_effect = reader == nullptr && call.kind != Call::Kind::snapshot;
+  const auto waiter = std::make_shared<Waiter>();
+  waiter->attach(call, reader);
+  if (const Result<void> submitted = submit(std::move(call), timeout); !submitted) {
+    return std::unexpected(submitted.error());
+  }
+  if (std::optional<Result<std::string>> result = waiter->wait(bounded(timeout) + grace)) {
+    return std::move(*result);
+  }
+  const bool was_taken = !shared_.calls.withdraw(waiter.get());
+  return error(
+      was_taken && has_effect ? Code::unknown : Code::refused,
+      "at the timeout this member was busy with its start, or with a slow apply(), save(), reader or callback");
+}
+
+void Runner::announce(const Result<void>& opened) {
+  is_open_ = true;
+  opening_.finish(opened ? Result<std::string>() : std::unexpected(opened.error()));
 }
 
 void Runner::run() {
@@ -91,11 +117,17 @@ void Runner::run() {
   } catch (...) {
     outcome = error(Code::failed, describe_exception());  // A constructor of the user's, or no thread is left.
   }
-  if (!outcome && !opening_ && !shared_.must_stop) {
+  if (!outcome && is_open_ && !shared_.must_stop) {
     settings_.start.logger.error("the member has stopped: " + outcome.error().message);
-    const std::scoped_lock lock(shared_.mutex);
-    shared_.status.is_serving = false;
-    shared_.status.failure = outcome.error();
+    try {
+      shared_.status.update([&outcome](Status& status) {
+        status.is_serving = false;
+        status.failure = outcome.error();
+        return false;
+      });
+    } catch (...) {
+      settings_.start.logger.error("Options::on_status threw: " + describe_exception());
+    }
   }
   announce(outcome);
   shared_.calls.close(outcome ? "the member has been closed" : "the member has stopped: " + outcome.error().message);
@@ -105,13 +137,19 @@ Result<void> Runner::serve() {
   storage::PosixDisk disk;
   const host::WaitHooks hooks{.should_stop = [this] { return shared_.must_stop.load(); },
                               .on_waiting = [this] { announce({}); },
-                              .attend = [this](MonoTime now) { shared_.calls.expire(now, no_group_yet); }};
+                              .attend =
+                                  [this](MonoTime now) {
+                                    shared_.calls.expire(now, [this] {
+                                      return settings_.peers.cluster.only_joins ? not_admitted_yet : no_group_yet;
+                                    });
+                                  }};
   for (;;) {
-    Result<OpenedMember> opened = open_member(settings_, make_, disk, hooks);
+    ThreadedHost host(maker_, settings_.start.paths.data, [this] { shared_.waker.wake(); });
+    Result<OpenedMember> opened = open_member(settings_, host, disk, hooks);
     if (!opened) {
       return shared_.must_stop ? Result<void>() : std::unexpected(std::move(opened.error()));
     }
-    MemberLoop loop(settings_, make_, std::move(*opened), shared_);
+    MemberLoop loop(settings_, host, std::move(*opened), shared_);
     announce({});
     const Result<host::Sequel> sequel = loop.run();
     if (!sequel || *sequel == host::Sequel::none) {

@@ -8,14 +8,17 @@
 #include "base/text.hpp"
 #include "host/posix/tls_handshake.hpp"
 #include "host/posix/true_random.hpp"
+#include "node/state/snapshot_policy.hpp"
 #include "rsm/machine/stored_form.hpp"
+#include "rsm/member/wording.hpp"
 
 namespace quorate::rsm {
 
 namespace {
 
 constexpr std::size_t application_bytes_max = 255;
-constexpr std::size_t members_max = 7;
+constexpr std::size_t command_memory_bytes_min = 16U << 20;
+constexpr std::size_t command_memory_bytes_usual = 512U << 20;
 constexpr std::chrono::milliseconds election_timeout_min{50};
 constexpr std::chrono::minutes election_timeout_max{10};
 
@@ -55,14 +58,30 @@ Result<void> check_options(const Options& options) {
   if (options.election_timeout < election_timeout_min || options.election_timeout > election_timeout_max) {
     return error(Code::invalid, "Options::election_timeout must be between 50 ms and 10 minutes");
   }
+  if (options.command_memory_bytes != 0 && options.command_memory_bytes < command_memory_bytes_min) {
+    return error(Code::invalid, "Options::command_memory_bytes must be 0, or at least 16 MiB");
+  }
+  if (!options.listen_address.empty() &&
+      net::parse_host_port(options.listen_address, 0).value_or(net::HostPort{}).port == 0) {
+    return error(
+        Code::invalid,
+        fmt::format("Options::listen_address must be a host:port, such as 0.0.0.0:7001 or [::]:7001, not \"{}\"",
+                    options.listen_address));
+  }
   return {};
+}
+
+std::size_t command_memory_of(const Options& options) {
+  return options.command_memory_bytes != 0 ? options.command_memory_bytes : command_memory_bytes_usual;
 }
 
 host::Logger logger_of(const Options& options) {
   if (!options.log) {
     return {};
   }
-  return {[log = options.log](host::LogLevel level, std::string_view line) { log(static_cast<Level>(level), line); }};
+  return {[log = options.log](host::LogLevel level, std::string_view line) {
+    log(static_cast<Level>(level), in_library_words(line));
+  }};
 }
 
 node::NodeConfig node_config_of(const Options& options, const host::ClusterOptions& cluster) {
@@ -74,13 +93,22 @@ node::NodeConfig node_config_of(const Options& options, const host::ClusterOptio
   timing.catch_up_us = std::max(timing.catch_up_us, 2 * timing.election_us);
   config.snapshot_entries_grow = options.snapshot_commands == 0;
   config.snapshot_entries = config.snapshot_entries_grow ? config.snapshot_entries : options.snapshot_commands;
+  // The queue of waiting calls gets half of the memory. The usual size gives the core's own limits.
+  const std::size_t memory = command_memory_of(options);
+  raft::Limits& limits = config.raft.limits;
+  limits.backlog_bytes_max = memory / 4;
+  limits.uncommitted_bytes_max = memory / 8;
+  limits.tail_bytes_max = limits.inflight_bytes_max = std::min(limits.tail_bytes_max, memory / 32);
+  if (options.command_memory_bytes != 0) {
+    config.memory_bytes = node::SnapshotPolicy::base_process_bytes + (memory / 2);
+  }
   return config;
 }
 
 }  // namespace
 
-Result<node::ServerList> lines_of(const Members& members) {
-  if (members.empty() || members.size() > members_max) {
+Result<node::ServerList> lines_of(const Members& members, std::size_t count_max) {
+  if (members.empty() || members.size() > count_max) {
     return error(Code::invalid, fmt::format("a group has 1 to {} members, not {}", members_max, members.size()));
   }
   node::ServerList lines;
@@ -116,7 +144,8 @@ Members members_of(const node::ServerList& lines) {
 }
 
 Result<Settings> settings_of(const Options& options) {
-  Result<node::ServerList> lines = lines_of(options.members);
+  // One that joins lists the present members and the new ones.
+  Result<node::ServerList> lines = lines_of(options.members, options.joins ? 2 * members_max : members_max);
   if (const Result<void> checked = check_options(options); !lines || !checked) {
     return std::unexpected(lines ? checked.error() : lines.error());
   }
@@ -131,6 +160,8 @@ Result<Settings> settings_of(const Options& options) {
   host::ClusterOptions cluster;
   cluster.servers = std::move(*lines);
   cluster.allows_single_voter = true;
+  cluster.only_joins = options.joins;
+  cluster.listens_everywhere = !options.listen_address.empty();
   cluster.election_ms = options.election_timeout.count();
   cluster.heartbeat_ms = cluster.election_ms / 10;
   const host::Logger logger = logger_of(options);
@@ -152,7 +183,12 @@ Result<Settings> settings_of(const Options& options) {
                             .random = host::true_random,
                             .logger = logger},
                   .storage = {.accept_command = "Member::accept_loss()", .logger = logger},
-                  .node = node_config_of(options, cluster)};
+                  .node = node_config_of(options, cluster),
+                  .listen_address = options.listen_address.empty()
+                                        ? std::nullopt
+                                        : std::optional(*net::parse_host_port(options.listen_address, 0)),
+                  .queued_bytes_max = command_memory_of(options) / 2,
+                  .on_status = options.on_status};
 }
 
 }  // namespace quorate::rsm

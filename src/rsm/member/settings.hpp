@@ -2,16 +2,22 @@
 
 // Turns a user's Options into those of the host and the node, and refuses what makes no sense.
 
+#include <cstddef>
+#include <functional>
+#include <optional>
 #include <quorate/rsm/member.hpp>
 #include <string>
 
 #include "host/common/peer_options.hpp"
 #include "host/disk/storage_options.hpp"
 #include "host/startup/start_options.hpp"
+#include "net/address.hpp"
 #include "node/common/node_types.hpp"
 #include "node/common/server_list.hpp"
 
 namespace quorate::rsm {
+
+inline constexpr std::size_t members_max = 7;
 
 struct Settings {
   std::string application;
@@ -19,11 +25,14 @@ struct Settings {
   host::PeerOptions peers;
   host::StorageOptions storage;
   node::NodeConfig node;  // Without the identity, which the directory holds.
+  std::optional<net::HostPort> listen_address;
+  std::size_t queued_bytes_max = 0;
+  std::function<void(const Status&)> on_status;
 };
 
 // Errors: invalid.
 [[nodiscard]] Result<Settings> settings_of(const Options& options);
-[[nodiscard]] Result<node::ServerList> lines_of(const Members& members);
+[[nodiscard]] Result<node::ServerList> lines_of(const Members& members, std::size_t count_max = members_max);
 [[nodiscard]] Members members_of(const node::ServerList& lines);
 
 }  // namespace quorate::rsm

@@ -1,28 +1,74 @@
 #include "rsm/simulation/machine_server.hpp"
 
+#include <fmt/format.h>
 #include <utility>
+
+#include "sim/cluster/machine_start.hpp"
+#include "storage/install.hpp"
 
 namespace quorate::rsm {
 
 namespace {
 
 constexpr std::int64_t poll_us = 20'000;
+constexpr std::int64_t save_us = 10'000;
 
 }  // namespace
 
-void MachineServer::set_subject(const Subject& subject, LogChecker& checker) {
-  subject_ = &subject;
+void MachineServer::set_subject(const Subject& subject, LogChecker& checker, std::int64_t time_factor) {
   checker_ = &checker;
+  const auto schedule = [this] {
+    // Commands are applied meanwhile, which the view must not see.
+    later(save_us * static_cast<std::int64_t>(1 + raw(node().applied()) % 8), [this] {
+      host_->save();
+      turn();
+    });
+  };
+  host_.emplace(subject.maker, disk(), schedule, time_factor);
+}
+
+void MachineServer::boot(host::StartOptions& options, sim::Counters& /*counters*/) {
+  options.cluster.is_told_to_found = true;  // Nobody would add the listed voters to a sole one, so it does not wait.
+  if (host_->has_files()) {
+    set_version(formats::attachments_level);
+    host_->forget();
+  }
+}
+
+void MachineServer::configure(host::PeerOptions& options) {
+  if (host_->has_files()) {
+    options.supported_level = formats::attachments_level;
+  }
+}
+
+// Both would disturb the quiet at the end of a run.
+std::string MachineServer::unfinished_membership_work() const {
+  if (machine_->awaits_feature_level() && around().knobs.outcasts == 0) {
+    return fmt::format("member {} waits for the feature level of attachments", raw(id()));
+  }
+  const Index newest = storage().newest_snapshot();
+  if (!host_->has_files() || !wear().faults.is_damaged || newest == Index{}) {
+    return {};
+  }
+  sim::Disk copy = disk();
+  auto directory = storage::DataDirectory::peek(format(), copy, sim::machine_paths, NodeId{});
+  if (directory && *directory) {
+    (void)storage::verify_snapshot(**directory, {.path = storage::snapshot_path(**directory, newest), .index = newest});
+    if (!(*directory)->attachments().take_damage().empty()) {
+      return fmt::format("member {} has not noticed that an attachment is damaged", raw(id()));
+    }
+  }
+  return {};
 }
 
 formats::SnapshotSink MachineServer::sink() {
-  loaded_ = std::make_unique<LoadedState>(subject_->make);
+  loaded_ = std::make_unique<LoadedState>(*host_);
   return loaded_->sink();
 }
 
 node::Node& MachineServer::begin(sim::Restart restart, sim::Counters& /*counters*/) {
   waiting_.emplace();
-  machine_.emplace(subject_->make, *loaded_, restart.config, std::move(restart.stored), restart.prng,
+  machine_.emplace(*host_, *loaded_, restart.config, std::move(restart.stored), restart.prng,
                    std::bind_front(&MachineServer::observe, this));
   if (machine_->node().applied() != Index{}) {
     after_installation();
@@ -39,6 +85,8 @@ void MachineServer::ended(bool /*power*/) {
   }
   machine_.reset();
   waiting_.reset();
+  loaded_.reset();
+  host_->forget();
 }
 
 void MachineServer::submit(Call&& call, std::int64_t timeout_us) {

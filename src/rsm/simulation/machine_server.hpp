@@ -7,6 +7,7 @@
 
 #include "rsm/machine/replicated_machine.hpp"
 #include "rsm/simulation/log_checker.hpp"
+#include "rsm/simulation/simulated_host.hpp"
 #include "sim/cluster/server.hpp"
 
 namespace quorate::rsm {
@@ -15,8 +16,8 @@ class MachineServer final : public sim::Server {
  public:
   using sim::Server::Server;
 
-  // Before the first start. Both outlive this object.
-  void set_subject(const Subject& subject, LogChecker& checker);
+  // Before the first start. The checker outlives this object.
+  void set_subject(const Subject& subject, LogChecker& checker, std::int64_t time_factor);
   [[nodiscard]] bool takes_calls() const { return is_serving() && !is_paused(); }
   // The call's callback runs unless the process ends first.
   void submit(Call&& call, std::int64_t timeout_us);
@@ -25,10 +26,9 @@ class MachineServer final : public sim::Server {
 
  private:
   [[nodiscard]] const formats::ContentFormat& format() const override { return content_format; }
-  // Nobody would add the listed voters to a sole one, so it does not wait for them.
-  void boot(host::StartOptions& options, sim::Counters& /*counters*/) override {
-    options.cluster.is_told_to_found = true;
-  }
+  [[nodiscard]] std::string unfinished_membership_work() const override;
+  void boot(host::StartOptions& options, sim::Counters& counters) override;
+  void configure(host::PeerOptions& options) override;
   formats::SnapshotSink sink() override;
   node::Node& begin(sim::Restart restart, sim::Counters& counters) override;
   void apply_all() override;
@@ -41,8 +41,8 @@ class MachineServer final : public sim::Server {
   // After the group has lost entries, the log may fork, and nothing can be compared any more.
   [[nodiscard]] bool is_checked() const { return !around().judges.expects_loss(); }
 
-  const Subject* subject_ = nullptr;
   LogChecker* checker_ = nullptr;
+  std::optional<SimulatedHost> host_;
   std::unique_ptr<LoadedState> loaded_;  // What the start is loading.
   std::optional<CallQueue> waiting_;     // This and the next exist while a process runs.
   std::optional<ReplicatedMachine> machine_;

@@ -1,5 +1,6 @@
 #include "rsm/simulation/machine_workload.hpp"
 
+#include <array>
 #include <fmt/format.h>
 #include <utility>
 
@@ -10,13 +11,15 @@ namespace {
 constexpr int clients = 6;
 constexpr std::int64_t pause_us_max = 120'000;
 constexpr std::int64_t call_timeout_us = 2'000'000;
+// Ten seconds of faults become four months, stay as they are, or become a quarter of an hour or a day.
+constexpr std::array<std::int64_t, 4> time_factors{1'000'000, 1, 100, 10'000};
 
 }  // namespace
 
 std::unique_ptr<sim::Server> MachineWorkload::make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                                           std::uint64_t seed) {
   auto server = std::make_unique<MachineServer>(id, around_, founding, is_founder, seed);
-  server->set_subject(subject_, checker_);
+  server->set_subject(subject_, checker_, time_factors[seed_ % time_factors.size()]);
   servers_.push_back(server.get());
   return server;
 }

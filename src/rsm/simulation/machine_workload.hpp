@@ -16,7 +16,7 @@ namespace quorate::rsm {
 class MachineWorkload final : public sim::Workload {
  public:
   MachineWorkload(const sim::Surroundings& around, std::uint64_t seed, const Subject& subject, LogChecker& checker)
-      : around_(around), subject_(subject), checker_(checker), prng_(sim::fork(seed, 4)), random_(seed) {}
+      : around_(around), subject_(subject), checker_(checker), prng_(sim::fork(seed, 4)), random_(seed), seed_(seed) {}
 
   std::unique_ptr<sim::Server> make_server(NodeId id, raft::Configuration& founding, bool is_founder,
                                            std::uint64_t seed) override;
@@ -43,6 +43,7 @@ class MachineWorkload final : public sim::Workload {
   LogChecker& checker_;
   Prng prng_;
   Random random_;  // The user's.
+  std::uint64_t seed_;
   std::vector<MachineServer*> servers_;
   std::size_t open_calls_ = 0;
   std::set<std::string> last_calls_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/checksum.hpp"
+#include "rsm/simulation/simulated_host.hpp"
 #include "rsm/simulation/skewed_clocks.hpp"
 
 namespace quorate::rsm {
@@ -41,7 +42,9 @@ std::string quote(std::string_view bytes) {
 
 Appearance Appearance::of(const StateMachine& machine, const Subject& subject) {
   RecordCollector collector;
-  machine.save(collector);
+  if (!subject.maker.takes_directory) {
+    machine.save(collector);
+  }
   return {.records = std::move(collector.records),
           .observed = subject.observe ? subject.observe(machine) : std::string(),
           .digest = machine.digest()};
@@ -69,8 +72,8 @@ std::string Appearance::difference_from(const Appearance& expected) const {
 
 std::optional<std::string> Replay::begin() {
   try {
-    reference_ = subject_.make();
-    twin_ = subject_.make();
+    reference_ = host_.make_instance();
+    twin_ = host_.make_instance();
     return check_state();
   } catch (...) {
     return "the empty state machine threw: " + describe_exception();
@@ -88,8 +91,9 @@ std::optional<std::string> Replay::apply(const Command& command) {
 }
 
 std::optional<std::string> Replay::step(const Command& command) {
-  reply_ = reference_->apply(command);
-  if (const std::string other = apply_in_another_year(*twin_, command); other != reply_) {
+  ++commands_;
+  reply_ = reference_->machine->apply(command);
+  if (const std::string other = apply_in_another_year(*twin_->machine, command); other != reply_) {
     return fmt::format("two objects with the same history reply {} and {}. {}", quote(reply_), quote(other),
                        impure_advice);
   }
@@ -102,7 +106,7 @@ std::optional<std::string> Replay::step(const Command& command) {
                                      ? reloaded.difference_from(appearance_)
                                      : fmt::format("replies {} instead of {}", quote(reloaded_reply), quote(reply_));
   if (!difference.empty()) {
-    return fmt::format("an object that was saved and loaded just before {}. A field is missing from save() or load()",
+    return fmt::format("an object that was saved and loaded before {}. A field is missing from save() or load()",
                        difference);
   }
   return std::nullopt;
@@ -110,29 +114,74 @@ std::optional<std::string> Replay::step(const Command& command) {
 
 // It also makes the object that the next command finds reloaded.
 std::optional<std::string> Replay::check_state() {
-  appearance_ = Appearance::of(*reference_, subject_);
-  if (const std::string other = Appearance::of(*twin_, subject_).difference_from(appearance_); !other.empty()) {
+  constexpr std::uint64_t always_reloaded = 32;  // Opening a database takes too long for every command.
+  constexpr std::uint64_t reload_interval = 16;
+  const StateMachine& reference = *reference_->machine;
+  appearance_ = Appearance::of(reference, subject_);
+  if (const std::string other = Appearance::of(*twin_->machine, subject_).difference_from(appearance_);
+      !other.empty()) {
     return fmt::format("one of two objects with the same history {}. {}", other, impure_advice);
   }
-  if (subject_.invariant && !subject_.invariant(*reference_)) {
+  if (subject_.invariant && !subject_.invariant(reference)) {
     return "the invariant does not hold";
   }
-  std::string block;
-  reloaded_ = std::make_unique<LoadedState>(subject_.make);
-  const formats::SnapshotSink sink = reloaded_->sink();
-  const quorate::Result<std::uint64_t> saved = save_state(*reference_, {}, [&block](ByteView item) { block += item; });
-  if (!saved) {
-    return saved.error().message;
+  if (host_.has_files() && commands_ > always_reloaded && commands_ % reload_interval != 0) {
+    return std::nullopt;
   }
-  (void)sink.block(block);
-  if (const quorate::Result<void> loaded = sink.finish(); !loaded) {
-    return loaded.error().message;
+  std::optional<std::string> wrong = check_attachments();
+  wrong = wrong ? wrong : check_view();
+  if (wrong = wrong ? wrong : reload([&reference](RecordWriter& out) { reference.save(out); }); wrong) {
+    return wrong;
   }
   const std::string other = Appearance::of(reloaded_->machine(), subject_).difference_from(appearance_);
   if (!other.empty()) {
     return fmt::format("a saved and loaded copy {}. load() does not restore the state that was saved", other);
   }
+  view_ = reference.freeze();
+  frozen_as_ = view_ ? appearance_ : Appearance();
   return std::nullopt;
+}
+
+std::optional<std::string> Replay::check_attachments() const {
+  for (std::size_t position = 0; position < checksums_.size(); ++position) {
+    const formats::AttachedFile& file = attached_.files[position];
+    if (checksum(contents_of(file.path)) != checksums_[position]) {
+      return fmt::format("the file {} has changed since it was attached, which would damage the snapshot",
+                         quote(file.name));
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> Replay::check_view() {
+  const std::unique_ptr<FrozenState> view = std::move(view_);
+  std::optional<std::string> wrong = view ? reload([&view](RecordWriter& out) { view->save(out); }) : std::nullopt;
+  if (!view || wrong) {
+    return wrong;
+  }
+  const std::string other = Appearance::of(reloaded_->machine(), subject_).difference_from(frozen_as_);
+  if (other.empty()) {
+    return std::nullopt;
+  }
+  return fmt::format("a view that was frozen earlier gives a state that {}. A view must not change with later commands",
+                     other);
+}
+
+std::optional<std::string> Replay::reload(const std::function<void(RecordWriter&)>& save) {
+  std::string block;
+  quorate::Result<SavedState> saved = save_state(host_, save, {}, [&block](ByteView item) { block += item; });
+  if (!saved) {
+    return saved.error().message;
+  }
+  attached_ = std::move(saved->attached);
+  checksums_.clear();
+  for (const formats::AttachedFile& file : attached_.files) {
+    checksums_.push_back(checksum(contents_of(file.path)));
+  }
+  reloaded_ = std::make_unique<LoadedState>(host_);
+  const auto next_block = [&block] { return quorate::Result<std::string>(std::exchange(block, {})); };
+  const quorate::Result<void> loaded = reloaded_->sink().pull({.next_block = next_block, .files = attached_.files});
+  return loaded ? std::nullopt : std::optional(loaded.error().message);
 }
 
 std::optional<std::string> Replay::run(std::span<const LoggedCommand> log) {

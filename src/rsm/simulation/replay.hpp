@@ -1,9 +1,11 @@
 #pragma once
 
 // Replay applies a log to three objects of a user's state machine, and says how they differ. Two differ only in their
-// clocks, which a deterministic apply() does not read. The third is saved and loaded before each command.
+// clocks, which a deterministic apply() does not read. The third is saved and loaded before each command. A frozen view
+// of the first is saved only after that command.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <quorate/rsm/simulate.hpp>
@@ -26,7 +28,7 @@ struct LoggedCommand {
 
 // All that can be seen of a state.
 struct Appearance {
-  std::vector<std::string> records;
+  std::vector<std::string> records;  // None for a state on disk.
   std::string observed;
   std::uint64_t digest = 0;
 
@@ -42,7 +44,8 @@ struct Appearance {
 
 class Replay {
  public:
-  explicit Replay(const Subject& subject) : subject_(subject) {}
+  explicit Replay(const Subject& subject)
+      : subject_(subject), host_(subject.maker, std::filesystem::temp_directory_path()) {}
 
   // Checks the empty state. It and apply() return what is wrong, if anything.
   [[nodiscard]] std::optional<std::string> begin();
@@ -57,13 +60,23 @@ class Replay {
  private:
   [[nodiscard]] std::optional<std::string> step(const Command& command);
   [[nodiscard]] std::optional<std::string> check_state();
+  [[nodiscard]] std::optional<std::string> check_attachments() const;
+  [[nodiscard]] std::optional<std::string> check_view();
+  // Loads `reloaded_` with what `save` writes.
+  [[nodiscard]] std::optional<std::string> reload(const std::function<void(RecordWriter&)>& save);
 
   const Subject& subject_;
-  std::unique_ptr<StateMachine> reference_;
-  std::unique_ptr<StateMachine> twin_;
+  MachineHost host_;
+  std::shared_ptr<Instance> reference_;
+  std::shared_ptr<Instance> twin_;
   std::unique_ptr<LoadedState> reloaded_;
   std::string reply_;
   Appearance appearance_;
+  std::uint64_t commands_ = 0;
+  std::unique_ptr<FrozenState> view_;
+  Appearance frozen_as_;
+  formats::AttachedFiles attached_;  // Of the last save, and the checksums that they had then.
+  std::vector<std::uint64_t> checksums_;
 };
 
 // Leaves out as many commands of a log that fails a Replay as it can, so that the rest still fails.

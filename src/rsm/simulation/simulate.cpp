@@ -15,10 +15,19 @@ constexpr std::int64_t fault_seconds = 10;
 constexpr std::chrono::milliseconds coarsest_clock{1050};  // time() counts seconds.
 
 // The faults are those that the simulator's registers meet, except for one that makes a majority forget its data.
-sim::Plan plan_of(std::uint64_t seed) {
+sim::Plan plan_of(std::uint64_t seed, bool has_files) {
   sim::Plan plan = sim::make_plan(seed, {.profile = "all", .seconds = fault_seconds});
   plan.knobs.has_leases = false;
   plan.knobs.snapshot_entries = std::min<std::uint64_t>(plan.knobs.snapshot_entries, 100);
+  // Members then often need each other's files, and die while they write them.
+  if (has_files && !plan.knobs.is_calm && seed % 3 != 0) {
+    plan.knobs.shorten_logs();
+    plan.knobs.fatal_per_mille =
+        plan.profile == "episodes" ? 0 : std::max<std::uint64_t>(plan.knobs.fatal_per_mille, 10);
+  }
+  if (has_files) {
+    plan.knobs.snapshot_part_bytes = std::max<std::size_t>(plan.knobs.snapshot_part_bytes, seed % 2 == 0 ? 4096 : 300);
+  }
   std::erase_if(plan.faults, [](const sim::Fault& fault) { return fault.kind == sim::Fault::Kind::relapse; });
   return plan;
 }
@@ -28,7 +37,7 @@ std::optional<std::string> run_seed(std::uint64_t seed, const Subject& subject, 
   if (checker.failure()) {
     return checker.failure();
   }
-  const sim::Plan plan = plan_of(seed);
+  const sim::Plan plan = plan_of(seed, subject.maker.takes_directory);
   const auto make_workload = [&](const sim::Surroundings& around) {
     return std::make_unique<MachineWorkload>(around, seed, subject, checker);
   };
@@ -55,11 +64,12 @@ Report failed(Report report, std::uint64_t seed, const std::string& what) {
   return report;
 }
 
-}  // namespace
-
-Report simulate(Seeds seeds, const Subject& subject) {
+Report run_seeds(Seeds seeds, const Subject& subject) {
   Report report;
-  if (subject.make == nullptr || !subject.next_command || seeds.first > seeds.last) {
+  if (subject.maker.takes_directory && !subject.observe) {
+    return failed(report, seeds.first, "simulate() needs `observe` to compare states that are on disk");
+  }
+  if (!subject.maker.make || !subject.next_command || seeds.first > seeds.last) {
     return failed(report, seeds.first, "simulate() needs next_command, and a first seed that is not above the last");
   }
   LogChecker first(subject);
@@ -80,6 +90,16 @@ Report simulate(Seeds seeds, const Subject& subject) {
   }
   report.passed = true;
   return report;
+}
+
+}  // namespace
+
+Report simulate(Seeds seeds, const Subject& subject) {
+  Subject whole = subject;
+  if (subject.make != nullptr) {
+    whole.maker = maker_of<StateMachine>(subject.make);
+  }
+  return run_seeds(seeds, whole);
 }
 
 }  // namespace quorate::rsm

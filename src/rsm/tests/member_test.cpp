@@ -1,142 +1,18 @@
-// Members in one process, on loopback addresses of their own and in real directories.
+// Members in one process, with a state in memory.
 
 #include <atomic>
-#include <chrono>
-#include <filesystem>
-#include <fmt/format.h>
-#include <fstream>
 #include <future>
 #include <gmock/gmock.h>
-#include <gtest/gtest.h>
-#include <mutex>
-#include <poll.h>
-#include <quorate/rsm/member.hpp>
-#include <stdexcept>
-#include <unistd.h>
 
-namespace quorate::rsm {
+#include "rsm/testing/group.hpp"
+
+namespace quorate::rsm::testing {
 namespace {
 
-using namespace std::chrono_literals;
 using ::testing::HasSubstr;
-
-// Each command is a line, and its reply is the line's number.
-struct Lines : StateMachine {
-  std::vector<std::string> lines;
-
-  std::string apply(const Command& command) override {
-    if (command.bytes == "throw") {
-      throw std::runtime_error("as ordered");
-    }
-    if (command.bytes == "slow") {
-      ::poll(nullptr, 0, 50);
-    }
-    lines.emplace_back(command.bytes);
-    return std::to_string(lines.size());
-  }
-  void save(RecordWriter& out) const override {
-    for (const std::string& line : lines) {
-      out.write(line);
-    }
-  }
-  Result<void> load(RecordReader& in) override {
-    while (!in.at_end()) {
-      lines.push_back(in.read());
-    }
-    return {};
-  }
-};
 
 struct Unloadable : Lines {
   Result<void> load(RecordReader& /*in*/) override { return error(Code::invalid, "another format"); }
-};
-
-template <class T>
-std::optional<Code> code_of(const Result<T>& result) {
-  return result ? std::nullopt : std::optional(result.error().code);
-}
-
-template <class T>
-std::string message_of(const Result<T>& result) {
-  return result ? "no error" : result.error().message;
-}
-
-template <class Condition>
-bool becomes_true(Condition condition) {
-  const auto deadline = std::chrono::steady_clock::now() + 60s;
-  while (!condition() && std::chrono::steady_clock::now() < deadline) {
-    ::poll(nullptr, 0, 5);
-  }
-  return condition();
-}
-
-class Group : public ::testing::Test {
- protected:
-  void SetUp() override { ASSERT_NE(::mkdtemp(folder_.data()), nullptr); }
-  void TearDown() override {
-    members_.clear();
-    std::filesystem::remove_all(folder_);
-    if (HasFailure()) {
-      std::puts(log_.c_str());
-    }
-  }
-
-  static Members list(std::initializer_list<std::uint32_t> ids) {
-    Members members;
-    for (const std::uint32_t id : ids) {
-      members[id] = fmt::format("127.{}.{}.{}:17001", 1 + (::getpid() >> 8) % 250, ::getpid() % 256, id);
-    }
-    return members;
-  }
-  Options options(std::uint32_t id, const Members& members) {
-    return {.application = "lines",
-            .id = id,
-            .directory = std::filesystem::path(folder_) / std::to_string(id),
-            .members = members,
-            .election_timeout = 300ms,
-            .snapshot_commands = 50,
-            .log = [this, id](Level /*level*/, std::string_view line) {
-              const std::scoped_lock lock(mutex_);
-              log_ += fmt::format("{}: {}\n", id, line);
-            }};
-  }
-  Member<Lines>& open(const Options& given) {
-    members_.erase(given.id);
-    Result<Member<Lines>> member = Member<Lines>::open(given);
-    if (!member) {
-      throw std::runtime_error(member.error().message);
-    }
-    return members_.emplace(given.id, std::move(*member)).first->second;
-  }
-  void open_all(const Members& members) {
-    for (const auto& [id, address] : members) {
-      open(options(id, members));
-    }
-  }
-  Member<Lines>& at(std::uint32_t id) { return members_.at(id); }
-  std::vector<std::string> lines_at(std::uint32_t id) { return at(id).read(&Lines::lines, 60s).value(); }
-  void write_many(std::uint32_t id, int count) {
-    for (int each = 0; each < count; ++each) {
-      ASSERT_TRUE(at(id).write("line " + std::to_string(each), 60s));
-    }
-  }
-  bool has_logged(std::string_view text) {
-    return becomes_true([&] {
-      const std::scoped_lock lock(mutex_);
-      return log_.contains(text);
-    });
-  }
-  // Overwrites the beginning of each file in this folder of the member.
-  void damage(std::uint32_t id, const char* folder) {
-    for (const auto& file : std::filesystem::directory_iterator(options(id, {}).directory / folder)) {
-      std::fstream(file.path(), std::ios::in | std::ios::out) << std::string(20000, 'x');
-    }
-  }
-
-  std::string folder_ = (std::filesystem::temp_directory_path() / "quorate-rsm-XXXXXX").string();
-  std::mutex mutex_;
-  std::string log_;
-  std::map<std::uint32_t, Member<Lines>> members_;
 };
 
 TEST_F(Group, any_member_takes_writes_in_order_and_every_member_reads_them_at_once) {
@@ -423,5 +299,121 @@ TEST_F(Group, an_exception_from_apply_stops_the_member_and_not_the_process) {
   EXPECT_EQ(code_of(at(1).write("a")), Code::refused);
 }
 
+TEST_F(Group, members_that_join_found_no_group_and_take_over_the_old_one) {
+  open_all(list({1, 2, 3}));
+  write_many(1, 1);
+  for (const Members& listed : {list({4, 5, 6}), list({1, 2, 3, 4, 5, 6})}) {
+    for (const std::uint32_t id : {4U, 5U, 6U}) {
+      Options joining = options(id, listed);
+      joining.joins = true;
+      open(joining);
+    }
+    EXPECT_THAT(message_of(at(4).write("lost", 1s)), HasSubstr("no group had admitted this member"));
+  }
+  ASSERT_EQ(message_of(at(1).set_members(list({4, 5, 6}), 60s)), "no error");
+  EXPECT_EQ(at(4).write("a", 60s).value(), "2");
+  EXPECT_TRUE(becomes_true([this] { return message_of(at(2).write("b", 100ms)).contains("removed"); }));
+  EXPECT_TRUE(has_logged("has been removed from the group"));
+}
+
+TEST_F(Group, a_member_that_was_removed_while_it_was_closed_says_so) {
+  open_all(list({1, 2, 3}));
+  ASSERT_TRUE(becomes_true([this] { return at(3).status().is_voter; }));
+  members_.erase(3);
+  ASSERT_TRUE(at(1).set_members(list({1, 2})));
+  open(options(3, list({1, 2, 3})));
+  EXPECT_TRUE(becomes_true([this] { return message_of(at(3).write("b", 100ms)).contains("removed"); }));
+}
+
+TEST_F(Group, writes_wait_unsent_while_apply_lags) {
+  open_all(list({1}));
+  write_many(1, 1);
+  ASSERT_TRUE(at(1).write("slow"));
+  constexpr int writes = 500;
+  std::atomic<int> ended = 0;
+  std::atomic<int> refused = 0;
+  const auto count = [&](const Result<std::string>& reply) {
+    refused += code_of(reply) == Code::refused ? 1 : 0;
+    ++ended;
+  };
+  for (int each = 0; each < writes; ++each) {
+    ASSERT_TRUE(at(1).write_async("slow", count, 300ms));
+  }
+  ASSERT_TRUE(becomes_true([&] { return ended == writes; }));
+  EXPECT_GT(refused, writes - 100);
+  EXPECT_LE(lines_at(1).size(), 2U + static_cast<unsigned>(writes - refused));
+}
+
+TEST_F(Group, a_call_returns_at_its_timeout_while_the_member_is_busy) {
+  open_all(list({1}));
+  write_many(1, 1);
+  std::promise<void> is_blocked;
+  std::promise<void> may_go_on;
+  ASSERT_TRUE(at(1).read_async([&](const Result<const Lines*>& /*state*/) {
+    is_blocked.set_value();
+    may_go_on.get_future().wait();
+  }));
+  is_blocked.get_future().wait();
+  const Result<std::string> written = at(1).write("never", 10ms);
+  EXPECT_EQ(code_of(written), Code::refused);
+  EXPECT_THAT(message_of(written), HasSubstr("busy"));
+  EXPECT_EQ(code_of(at(1).read_local([](const Lines& /*state*/) { ADD_FAILURE(); }, 10ms)), Code::refused);
+  may_go_on.set_value();
+  EXPECT_EQ(lines_at(1).size(), 1U);
+}
+
+TEST_F(Group, leadership_moves_on_request_and_every_member_is_told) {
+  std::atomic<std::uint32_t> told = 0;
+  open_all(list({1, 2, 3}));
+  Options watched = options(3, list({1, 2, 3}));
+  watched.on_status = [&told](const Status& status) { told = status.leader; };
+  open(watched);
+  for (const std::uint32_t id : {1U, 2U, 3U}) {
+    write_many(id, 1);
+    ASSERT_TRUE(becomes_true([&] {
+      const std::uint32_t leader = at(id).status().leader;
+      return leader != 0 && at(leader).transfer_leadership(id) && told == id;
+    }));
+    EXPECT_TRUE(has_logged(fmt::format("{}: this member is the leader in term", id)));
+  }
+  EXPECT_THAT(message_of(at(1).transfer_leadership(2)), HasSubstr("does not lead"));
+  EXPECT_EQ(code_of(at(3).transfer_leadership(9)), Code::refused);
+  const Status status = at(3).status();
+  EXPECT_GT(status.applied, 3U);
+  EXPECT_EQ(status.committed, status.applied + status.lag);
+  members_.clear();
+}
+
+TEST_F(Group, a_local_read_and_a_snapshot_need_no_leader) {
+  open_all(list({1, 2}));
+  write_many(1, 3);
+  members_.erase(2);
+  EXPECT_EQ(code_of(at(1).read(&Lines::lines, 700ms)), Code::refused);
+  EXPECT_EQ(at(1).read_local(&Lines::lines).value().size(), 3U);
+  ASSERT_TRUE(at(1).snapshot());
+  const std::string name = fmt::format("snapshots/{:020}.snapshot", at(1).status().applied);
+  EXPECT_TRUE(std::filesystem::exists(options(1, {}).directory / name));
+}
+
+TEST_F(Group, a_member_listens_on_another_address_than_it_is_reached_at) {
+  Options behind = options(1, {{1, "192.0.2.1:7001"}});
+  EXPECT_EQ(code_of(Member<Lines>::open(behind)), Code::unusable);
+  behind.listen_address = "7001";
+  EXPECT_EQ(code_of(Member<Lines>::open(behind)), Code::invalid);
+  behind.listen_address = list({1}).at(1);
+  open(behind);
+  write_many(1, 1);
+  EXPECT_THAT(message_of(Member<Lines>::open(options(2, {{2, behind.listen_address}}))), HasSubstr("port"));
+}
+
+TEST_F(Group, advice_names_the_options_and_not_the_files_of_a_server) {
+  open_all(list({1}));
+  write_many(1, 1);
+  members_.clear();
+  Options other = options(2, list({2}));
+  other.directory = options(1, {}).directory;
+  EXPECT_THAT(message_of(Member<Lines>::open(other)), HasSubstr("check Options::directory and Options::id"));
+}
+
 }  // namespace
-}  // namespace quorate::rsm
+}  // namespace quorate::rsm::testing

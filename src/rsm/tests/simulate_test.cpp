@@ -146,6 +146,21 @@ TEST(Simulate, finds_a_broken_invariant_and_an_exception) {
   EXPECT_THAT(failure_of<Throwing>(), ::testing::HasSubstr("threw: no tickets"));
 }
 
+TEST(Simulate, finds_an_unsaved_field_behind_a_long_lease) {
+  struct Job : Tickets {
+    bool is_retry = false;
+    std::string apply(const Command& command) override {
+      const std::int64_t now = command.time.time_since_epoch().count();
+      if (now < total || is_retry) {
+        return now < total ? "taken" : "given up";
+      }
+      is_retry = std::exchange(total, now + 86'400'000) != 0;
+      return "yours";
+    }
+  };
+  EXPECT_THAT(failure_of<Job>(), ::testing::HasSubstr("given up"));
+}
+
 // Only a member that goes on after a load has a stale copy; the check that reloads before each command does not.
 TEST(Simulate, finds_what_goes_wrong_only_long_after_a_load) {
   struct Delayed : Tickets {

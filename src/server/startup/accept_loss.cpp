@@ -10,6 +10,7 @@
 #include "host/common/split_risk.hpp"
 #include "host/disk/loss_files.hpp"
 #include "host/startup/open_data.hpp"
+#include "host/startup/restored_directory.hpp"
 #include "replica/survivor.hpp"
 #include "server/startup/stored_state.hpp"
 #include "storage/damage/log_cut.hpp"
@@ -66,7 +67,7 @@ Result<std::vector<NodeId>> refuse_split(const storage::DataDirectory& directory
   const raft::Recovered& log = recovery.log.recovered;
   const host::MemberEvidence evidence{.kept = kept_configurations(log),
                                       .commit = log.commit_hint,
-                                      .last = last_of(log),
+                                      .last = host::last_of(log),
                                       .marked = loss->configuration,
                                       .salvage = loss->salvage};
   const host::RepairPeers peers =
@@ -85,7 +86,7 @@ Result<std::vector<NodeId>> refuse_split(const storage::DataDirectory& directory
 
 // What was set aside is never used after an acceptance, so the diagnosis is checked once more before it.
 Result<void> refuse_if_readable(const storage::DataDirectory& directory, const storage::Recovery& recovery) {
-  const Result<bool> has_more = storage::would_find_more(directory, recovery, last_of(recovery.log.recovered));
+  const Result<bool> has_more = storage::would_find_more(directory, recovery, host::last_of(recovery.log.recovered));
   if (!has_more) {
     return std::unexpected(has_more.error());
   }

@@ -6,6 +6,7 @@
 
 #include "host/posix/true_random.hpp"
 #include "host/startup/open_data.hpp"
+#include "host/startup/restored_directory.hpp"
 #include "migrate/snapshot_file.hpp"
 #include "replica/survivor.hpp"
 #include "server/startup/stored_state.hpp"
@@ -75,7 +76,7 @@ Result<std::string> export_for_zookeeper(storage::Disk& disk, const storage::Pat
       !usable) {
     return std::unexpected(usable.error());
   }
-  const raft::LogId last = last_of(recovery->log.recovered);
+  const raft::LogId last = host::last_of(recovery->log.recovered);
   replica::Survivor state(with_tree(host::stored_log(*directory, paxos::Cluster{}, *recovery), std::move(tree)),
                           Prng(host::true_random()));
   const std::string name = fmt::format("snapshot.{:x}", raw(state.tree().last_zxid()));

@@ -15,7 +15,6 @@
 #include "replica/survivor.hpp"
 #include "server/process/worker.hpp"
 #include "server/startup/stored_state.hpp"
-#include "storage/backup_file.hpp"
 #include "storage/damage/loss_review.hpp"
 #include "storage/damage/verify.hpp"
 #include "storage/whole_file.hpp"
@@ -45,7 +44,7 @@ struct End {
 End end_of(const storage::Recovery& recovery) {
   const raft::Recovered& log = recovery.log.recovered;
   End end{.zxid_base = recovery.header ? recovery.header->zxid_base : Zxid{},
-          .last = last_of(log),
+          .last = host::last_of(log),
           .acknowledged = std::max(log.commit_hint, log.snapshot.index),
           .damage = {}};
   if (!recovery.may_start() || recovery.is_incomplete) {
@@ -80,16 +79,6 @@ std::string describe_next(const std::string& to, NodeId node) {
       raw(node), to);
 }
 
-// Two states are the same if they end with the same entry of the same cluster. The entry's time tells clones apart.
-paxos::Backup identify_backup(const replica::Restored& restored) {
-  const raft::Recovered& log = restored.log;
-  const raft::LogId last = last_of(log);
-  const WallTime time = log.entries.empty() ? log.time : log.entries.back().time;
-  const std::string entry = fmt::format("{} {} {}", raw(last.term), raw(last.index), raw(time));
-  return {.fingerprint = checksum(entry, restored.header.cluster_high),
-          .source = {.high = restored.header.cluster_high, .low = restored.header.cluster_low}};
-}
-
 // What a new data directory is made from.
 struct Origin {
   replica::Survivor& survivor;
@@ -110,17 +99,8 @@ Result<void> write_state(storage::Disk& disk, const std::string& path, const Ori
   return named ? Result<void>() : std::unexpected(named.error());
 }
 
-// Under another name until it is whole: half of it would look like a server that lost the rest.
 Result<void> write_directory(storage::Disk& disk, const std::string& to, const Origin& origin) {
-  const std::string unfinished = to + ".unfinished";
-  if (Result<void> written = write_state(disk, unfinished, origin); !written) {
-    return written;
-  }
-  if (Result<void> named = disk.rename(unfinished, to); !named) {
-    return named;
-  }
-  const std::size_t slash = to.find_last_of('/');
-  return disk.sync_directory(slash == std::string::npos ? "." : to.substr(0, std::max<std::size_t>(slash, 1)));
+  return host::write_new_directory(disk, to, [&](const std::string& path) { return write_state(disk, path, origin); });
 }
 
 // An existing directory may be a mount point, which a rename cannot replace. The identity is moved into it last,
@@ -159,20 +139,6 @@ Result<void> refuse_unless_empty(storage::Disk& disk, const std::string& to) {
   return {};
 }
 
-Result<void> refuse_to_overwrite(storage::Disk& disk, const std::string& to) {
-  for (const std::string& path : {to, to + ".unfinished"}) {
-    const Result<bool> exists = disk.exists(path);
-    if (!exists) {
-      return std::unexpected(exists.error());
-    }
-    if (*exists) {
-      return failure(ErrorCode::refused,
-                     fmt::format("{} already exists: choose a new directory, or move this one away", path));
-    }
-  }
-  return {};
-}
-
 // Nothing usable, or a log that lies elsewhere and would be given up unawares.
 Result<void> refuse_to_rescue(const storage::DataDirectory& directory, const storage::Recovery& recovery) {
   if (storage::lacks_whole_log(directory, recovery) && directory.paths().log == directory.paths().data) {
@@ -200,7 +166,7 @@ Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std
   while (to.size() > 1 && to.ends_with('/')) {
     to.pop_back();
   }
-  if (Result<void> free = refuse_to_overwrite(disk, to); !free) {
+  if (Result<void> free = host::refuse_to_overwrite(disk, to); !free) {
     return std::unexpected(free.error());
   }
   auto directory = storage::DataDirectory::inspect(wire::content_format, disk, from);
@@ -228,7 +194,7 @@ Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std
   const End end = end_of(*recovery);
   const NodeId node = number_of(directory->identity(), *recovery);
   replica::Restored restored = with_tree(host::stored_log(*directory, paxos::Cluster{}, *recovery), std::move(tree));
-  const paxos::Backup backup = identify_backup(restored);
+  const paxos::Backup backup = host::identify_backup(restored.log, restored.header);
   replica::Survivor survivor(std::move(restored), Prng(host::true_random()));
   const Result<std::size_t> sessions = survivor.end_sessions();
   if (!sessions) {
@@ -292,7 +258,7 @@ Result<std::string> restore(storage::Disk& disk, const std::string& file, std::s
     to.pop_back();
   }
   const bool exists = disk.exists(to).value_or(false);
-  if (Result<void> free = exists ? refuse_unless_empty(disk, to) : refuse_to_overwrite(disk, to); !free) {
+  if (Result<void> free = exists ? refuse_unless_empty(disk, to) : host::refuse_to_overwrite(disk, to); !free) {
     return std::unexpected(free.error());
   }
   Result<replica::Restored> restored = read_backup(file, progress);
@@ -302,7 +268,7 @@ Result<std::string> restore(storage::Disk& disk, const std::string& file, std::s
   const std::int64_t zxid =
       raw(restored->header.zxid_base) + static_cast<std::int64_t>(raw(restored->log.snapshot.index));
   const WallTime time = restored->tree.last_cluster_time();
-  paxos::Backup backup = identify_backup(*restored);
+  paxos::Backup backup = host::identify_backup(restored->log, restored->header);
   std::string state = fmt::format("zxid 0x{:x} of {}", zxid, describe_time(time));
   if (point) {
     begin_step("replaying the journal");

@@ -38,10 +38,6 @@ storage::Paths paths_of(const Config& config) {
   return {.data = config.data_directory, .log = is_one ? config.data_directory : config.log_directory};
 }
 
-raft::LogId last_of(const raft::Recovered& log) {
-  return log.entries.empty() ? log.snapshot : raft::LogId{log.entries.back().term, log.entries.back().index};
-}
-
 Result<storage::Recovery> read_state(storage::DataDirectory& directory, StopWatch& stop, tree::Tree& tree,
                                      MonoTime& snapshot_read) {
   const formats::SnapshotSink sink =

@@ -38,7 +38,6 @@ class StopWatch {
 
 // One directory that the configuration spells in two ways would be locked twice, and the second lock refused.
 [[nodiscard]] storage::Paths paths_of(const Config& config);
-[[nodiscard]] raft::LogId last_of(const raft::Recovered& log);
 
 // The newest usable snapshot into `tree`, and the log behind it. `snapshot_read`: when the snapshot was through, if
 // there is one. An error with `stop` asked for is that stop.

@@ -114,6 +114,8 @@ class FaultyDisk final : public storage::Disk {
   Result<bool> exists(const std::string& path) override { return disk_.exists(path); }
   Result<void> rename(const std::string& from, const std::string& to) override { return disk_.rename(from, to); }
   Result<void> remove(const std::string& path) override { return disk_.remove(path); }
+  Result<void> link(const std::string& from, const std::string& to) override { return disk_.link(from, to); }
+  Result<std::uint64_t> inode_of(const std::string& path) override { return disk_.inode_of(path); }
   Result<void> sync_directory(const std::string& path) override {
     const char* failing = faults_.directory_not_synced;
     return failing != nullptr && path.ends_with(failing) ? failure(ErrorCode::io, "the test's disk fails")

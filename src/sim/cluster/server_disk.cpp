@@ -44,6 +44,10 @@ void run_cut_short(host::Task& task, bool tears, Prng& prng, Disk& disk, Counter
   }
 }
 
+std::size_t count_snapshots(const Disk& disk) {
+  return disk.count("data/snapshots/") - disk.count("data/snapshots/", ".attached");
+}
+
 // What a start has set aside last; empty if nothing.
 std::string set_aside_on(const Disk& disk) {
   const std::string path = storage::set_aside_paths(machine_paths).data + "/identity";
@@ -175,6 +179,9 @@ host::Started<host::OpenedData> Server::open_data(MachineStart& start) {
   host::Started<host::OpenedData> data = host::open_data(options, disk_, start);
   for (const storage::Damage& damage : start.damage) {
     tell("damage", storage::describe(damage));
+    if (damage.explanation.contains(".attached") && !wear_.was_damaged) {
+      around_.judges.violate("R-614", "after a crash alone " + damage.explanation);
+    }
     counters_.torn_tails += damage.kind == storage::Damage::Kind::torn_tail ? 1U : 0U;
   }
   return data;
@@ -334,7 +341,7 @@ void Server::begin_process(host::OpenedData data) {
   }
   process_ = std::make_unique<Process>();
   process_->version = version_;
-  process_->snapshots_at_start = disk_.count("data/snapshots/");
+  process_->snapshots_at_start = count_snapshots(disk_);
   newest_version_ = std::max(newest_version_, version_);
   (void)around_.judges.recovered(id_, log, wear_.faults.is_damaged);
   counters_.cuts += log.loss ? 1U : 0U;
@@ -524,8 +531,11 @@ std::string Server::work() const {
 // did not need.
 void Server::judge_files() const {
   const std::size_t spares = std::max<std::size_t>(around_.knobs.recycled_segments, 1) + 1;
-  around_.judges.judge_limit(id_, "snapshots", disk_.count("data/snapshots/"),
-                             std::max(snapshots_kept + 4, process_->snapshots_at_start + 2));
+  const std::size_t snapshots = std::max(snapshots_kept + 4, process_->snapshots_at_start + 2);
+  around_.judges.judge_limit(id_, "snapshots", count_snapshots(disk_), snapshots);
+  // Two more may be held for peers, and a repair keeps those of the snapshots that it has set aside.
+  around_.judges.judge_limit(id_, "sets of attachments", disk_.count("data/snapshots/", ".0-"),
+                             snapshots + 2 + disk_.count("data/salvage/"));
   around_.judges.judge_limit(id_, "spare segments", disk_.count("datalog/log/spare"), spares);
 }
 

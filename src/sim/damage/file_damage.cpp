@@ -25,8 +25,7 @@ std::vector<std::string> list_written_files(Disk& disk) {
   for (const char* const directory : {"data", "data/snapshots", "data/salvage", "datalog/salvage", "datalog/log"}) {
     for (const std::string& name : disk.list(directory).value_or(std::vector<std::string>{})) {
       const std::string path = fmt::format("{}/{}", directory, name);
-      const bool is_data =
-          name == "identity" || name.starts_with("founding") || name.ends_with(".log") || name.ends_with(".snapshot");
+      const bool is_data = name == "identity" || name.starts_with("founding") || is_log_or_snapshot(name);
       if (is_data && !disk.contents(path).empty()) {
         files.push_back(path);
       }
@@ -81,6 +80,10 @@ std::string misplace_block(Disk& disk, const std::string& path, std::uint64_t of
 }
 
 }  // namespace
+
+bool is_log_or_snapshot(std::string_view path) {
+  return path.ends_with(".log") || path.ends_with(".snapshot") || path.ends_with(".attached");
+}
 
 std::string without_old_sectors(std::string file) {
   const std::size_t bytes = storage::bytes_before_table(file.size());

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "base/prng.hpp"
 #include "sim/kernel/disk.hpp"
@@ -26,6 +27,9 @@ inline constexpr std::uint64_t damage_kinds = 8;
 [[nodiscard]] inline bool may_strike_open_file(Damage how) {
   return how <= Damage::zeros;
 }
+
+// Attachments count as parts of their snapshots.
+[[nodiscard]] bool is_log_or_snapshot(std::string_view path);
 
 // Returns a segment as it would be if it had been filled with zeros when it was recycled.
 [[nodiscard]] std::string without_old_sectors(std::string file);

@@ -437,7 +437,7 @@ Result<std::unique_ptr<storage::File>> Disk::open(const std::string& path, Open 
     }
     return std::make_unique<OpenFile>(*this, found->second, path);
   }
-  if (how == Open::existing) {
+  if (how == Open::existing || how == Open::for_reading) {
     return failure(ErrorCode::not_found, path + " does not exist");
   }
   const std::string parent = parent_of(path);
@@ -524,6 +524,27 @@ Result<void> Disk::remove(const std::string& path) {
   return end_operation();
 }
 
+Result<void> Disk::link(const std::string& from, const std::string& to) {
+  if (!crashed_ && (!names_.contains(from) || !names_.contains(parent_of(to)))) {
+    return failure(ErrorCode::not_found, from + " or the directory of " + to + " does not exist");
+  }
+  if (!crashed_ && names_.contains(to)) {
+    return failure(ErrorCode::invalid, to + " exists");
+  }
+  if (auto begun = begin_operation(Operation::create); !begun) {
+    return begun;
+  }
+  change_names(NameChange{.from = {}, .to = to, .content = names_.at(from)});
+  return end_operation();
+}
+
+Result<std::uint64_t> Disk::inode_of(const std::string& path) {
+  if (const Result<void> called = crashed_ ? void_error() : begin_call(); !called) {
+    return std::unexpected(called.error());
+  }
+  return holds(path) ? Result<std::uint64_t>(birth_of(path)) : failure(ErrorCode::not_found, path + " does not exist");
+}
+
 Result<void> Disk::sync_directory(const std::string& path) {
   ++syncs_;
   if (auto begun = begin_operation(Operation::sync_directory); !begun) {
@@ -571,10 +592,10 @@ std::uint64_t Disk::used_bytes() const {
   return used;
 }
 
-std::size_t Disk::count(std::string_view beginning) const {
+std::size_t Disk::count(std::string_view beginning, std::string_view part) const {
   std::size_t found = 0;
   for (auto name = names_.lower_bound(beginning); name != names_.end() && name->first.starts_with(beginning); ++name) {
-    ++found;
+    found += name->first.contains(part) ? 1U : 0U;
   }
   return found;
 }

@@ -95,12 +95,14 @@ class Disk final : public storage::Disk {
   void overwrite(const std::string& path, std::uint64_t offset, ByteView bytes);
   void cut_off(const std::string& path, std::uint64_t size);
   void erase(const std::string& path);
+  // An application's own file appears, not synced. It is a second name of `same_as`, if that is given.
+  void plant(const std::string& path, ByteView bytes, const std::string& same_as = {});
   // What a reader would see now. The file exists.
   [[nodiscard]] std::string contents(const std::string& path) const;
   [[nodiscard]] std::uint64_t used_bytes() const;
   [[nodiscard]] bool holds(const std::string& path) const { return names_.contains(path); }
-  // How many names begin so.
-  [[nodiscard]] std::size_t count(std::string_view beginning) const;
+  // How many names begin so, and contain `part`.
+  [[nodiscard]] std::size_t count(std::string_view beginning, std::string_view part = {}) const;
 
   Result<std::unique_ptr<storage::File>> open(const std::string& path, Open how) override;
   Result<void> make_directory(const std::string& path) override;
@@ -110,6 +112,8 @@ class Disk final : public storage::Disk {
   std::uint64_t birth_of(const std::string& path) override;
   Result<void> rename(const std::string& from, const std::string& to) override;
   Result<void> remove(const std::string& path) override;
+  Result<void> link(const std::string& from, const std::string& to) override;
+  Result<std::uint64_t> inode_of(const std::string& path) override;
   Result<void> sync_directory(const std::string& path) override;
   Result<std::uint64_t> free_bytes(const std::string& path) override;
   Result<std::unique_ptr<storage::File>> lock(const std::string& path) override;

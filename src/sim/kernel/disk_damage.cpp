@@ -35,9 +35,20 @@ void Disk::cut_off(const std::string& path, std::uint64_t size) {
 void Disk::erase(const std::string& path) {
   const Content content = names_.at(path);
   names_.erase(path);
-  std::erase_if(durable_names_, [content](const auto& name) { return name.second == content; });
+  const auto is_gone = [&](const std::string& name, Content named) {
+    return named == content && (!holds(name) || names_.at(name) != content);  // Its other hard links stay.
+  };
+  std::erase_if(durable_names_, [&](const auto& name) { return is_gone(name.first, name.second); });
   std::erase_if(changes_,
-                [content](const NameChange& change) { return !change.to.empty() && change.content == content; });
+                [&](const NameChange& change) { return !change.to.empty() && is_gone(change.to, change.content); });
+}
+
+void Disk::plant(const std::string& path, ByteView bytes, const std::string& same_as) {
+  Bytes planted;
+  planted.cache.resize(bytes.size());
+  planted.cache.write(0, bytes);
+  planted.soil(0, bytes.size());
+  change_names({.from = {}, .to = path, .content = same_as.empty() ? make(std::move(planted)) : names_.at(same_as)});
 }
 
 Result<void> Disk::begin_call(std::string_view path) {

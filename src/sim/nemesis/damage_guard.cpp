@@ -85,11 +85,14 @@ bool DamageGuard::damage(Server& server, Damage how, bool is_ruthless, Prng& prn
   if (done.words.empty()) {
     return false;
   }
+  // Later snapshots inherit a damaged attachment, so it may cost all that the server has.
+  if (done.path.ends_with(".attached") && !is_ruthless && !may_lose(server)) {
+    return false;
+  }
   const Wear::Faults before = wear.faults;
   wear.faults.is_damaged = wear.faults.has_lost_bytes = true;
   wear.faults.has_blank = before.has_blank || done.leaves_blank;
-  wear.faults.has_damaged_identity =
-      before.has_damaged_identity || !(done.path.ends_with(".log") || done.path.ends_with(".snapshot"));
+  wear.faults.has_damaged_identity = before.has_damaged_identity || !is_log_or_snapshot(done.path);
   std::swap(server.disk(), trial);
   Disk durable = server.disk().durable_copy();
   const Forecast start = forecast(server, durable);

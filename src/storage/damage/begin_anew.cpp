@@ -23,7 +23,7 @@ namespace quorate::storage {
 
 namespace {
 
-const std::string identity_name = "identity";
+constexpr const char* identity_name = "identity";
 
 struct Move {
   std::string from;

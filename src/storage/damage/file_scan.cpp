@@ -21,7 +21,11 @@ std::uint64_t FileScan::step(std::uint64_t bytes_max, std::vector<BadFile>& foun
   }
   std::uint64_t bytes = 0;
   while (bytes < bytes_max && !is_done()) {
-    bytes += snapshots_->empty() ? step_segment(found) : step_snapshot(found);
+    if (!snapshots_->empty()) {
+      bytes += step_snapshot(found);
+    } else {
+      bytes += sequence_ <= log_.last ? step_segment(found) : step_attachment();
+    }
   }
   return bytes;
 }
@@ -59,6 +63,14 @@ std::uint64_t FileScan::step_snapshot(std::vector<BadFile>& found) {
   snapshot_ = nullptr;
   snapshots_->pop_back();
   return formats::log_block_bytes;
+}
+
+std::uint64_t FileScan::step_attachment() {
+  const Result<std::uint64_t> bytes = attachments_.step();
+  if (!bytes) {
+    obstacle_ = bytes.error();
+  }
+  return std::max<std::uint64_t>(bytes.value_or(0), formats::log_block_bytes);
 }
 
 Result<FileScan::OpenSegment> FileScan::open_segment(std::uint64_t sequence, std::size_t chunk_bytes) const {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/damage/attachment_scan.hpp"
 #include "storage/segment_reader.hpp"
 #include "storage/snapshots.hpp"
 #include "storage/wal.hpp"
@@ -26,11 +27,17 @@ class FileScan {
  public:
   // `newest_snapshot` has to be among the files, unless it is 0.
   FileScan(DataDirectory& directory, const Wal::Extent& log, Index newest_snapshot)
-      : directory_(directory), log_(log), newest_snapshot_(newest_snapshot), sequence_(log.first) {}
+      : directory_(directory),
+        log_(log),
+        newest_snapshot_(newest_snapshot),
+        attachments_(directory),
+        sequence_(log.first) {}
 
   // Reads about `bytes_max` more, and returns how many bytes that were.
   std::uint64_t step(std::uint64_t bytes_max, std::vector<BadFile>& found);
-  [[nodiscard]] bool is_done() const { return snapshots_ && snapshots_->empty() && sequence_ > log_.last; }
+  [[nodiscard]] bool is_done() const {
+    return snapshots_ && snapshots_->empty() && sequence_ > log_.last && attachments_.is_done();
+  }
   // The latest error of the environment that made it skip a file.
   [[nodiscard]] const std::optional<Error>& obstacle() const { return obstacle_; }
 
@@ -46,6 +53,7 @@ class FileScan {
   void list(std::vector<BadFile>& found);
   std::uint64_t step_snapshot(std::vector<BadFile>& found);
   [[nodiscard]] Result<OpenSegment> open_segment(std::uint64_t sequence, std::size_t chunk_bytes) const;
+  std::uint64_t step_attachment();
   std::uint64_t step_segment(std::vector<BadFile>& found);
 
   DataDirectory& directory_;
@@ -53,6 +61,7 @@ class FileScan {
   Index newest_snapshot_;
   std::optional<std::vector<SnapshotFile>> snapshots_;  // Those that are left; the last one is being read.
   SnapshotScan snapshot_;
+  AttachmentScan attachments_;
   std::uint64_t sequence_;
   std::optional<OpenSegment> segment_;
   std::optional<Error> obstacle_;

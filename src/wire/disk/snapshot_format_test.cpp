@@ -200,7 +200,7 @@ TEST(snapshot_header, what_a_newer_version_writes_is_unsupported) {  // R-121
     changed[at] = value;
     return with_sum(changed);
   };
-  EXPECT_EQ(error_of(with(8, 3)), ErrorCode::unsupported) << "version";
+  EXPECT_EQ(error_of(with(8, 4)), ErrorCode::unsupported) << "version";
   EXPECT_EQ(error_of(with(44, static_cast<char>(formats::known_feature_level() + 1))), ErrorCode::unsupported)
       << "feature level";
   EXPECT_EQ(error_of(with(49, 2)), ErrorCode::unsupported) << "version of the configuration";

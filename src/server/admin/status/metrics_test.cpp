@@ -59,6 +59,8 @@ class GatedDisk final : public storage::Disk {
   Result<bool> exists(const std::string& path) override { return disk_.exists(path); }
   Result<void> rename(const std::string& from, const std::string& to) override { return disk_.rename(from, to); }
   Result<void> remove(const std::string& path) override { return disk_.remove(path); }
+  Result<void> link(const std::string& from, const std::string& to) override { return disk_.link(from, to); }
+  Result<std::uint64_t> inode_of(const std::string& path) override { return disk_.inode_of(path); }
   Result<void> sync_directory(const std::string& path) override { return disk_.sync_directory(path); }
   Result<std::uint64_t> free_bytes(const std::string& path) override { return disk_.free_bytes(path); }
   Result<std::unique_ptr<storage::File>> lock(const std::string& path) override { return disk_.lock(path); }

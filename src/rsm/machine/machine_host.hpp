@@ -1,0 +1,73 @@
+#pragma once
+
+// MachineHost is what a user's state machine needs besides the log: objects with their directories, a way for files
+// between those directories and the member's disk, and a place to save in the background. The defaults suit a real
+// disk. The simulator overrides them, because the user's files are real and the member's disk is not.
+
+#include <filesystem>
+#include <memory>
+#include <quorate/rsm/state_machine.hpp>
+#include <utility>
+
+#include "base/ids.hpp"
+#include "base/result.hpp"
+#include "formats/entry/content_format.hpp"
+
+namespace quorate::rsm {
+
+// A new directory, which is removed with this object.
+class Folder {
+ public:
+  // Throws std::filesystem::filesystem_error.
+  explicit Folder(const std::filesystem::path& parent);
+  ~Folder();
+  Folder(const Folder&) = delete;
+  Folder& operator=(const Folder&) = delete;
+
+  [[nodiscard]] const std::filesystem::path& path() const { return path_; }
+
+ private:
+  std::filesystem::path path_;
+};
+
+// An object of the user's, and the directories that last as long as it does.
+struct Instance {
+  std::unique_ptr<Folder> directory;
+  std::unique_ptr<Folder> attachments;  // Of the snapshot that it has loaded.
+  std::unique_ptr<StateMachine> machine;
+};
+
+class SaveJob;
+
+// Any thread may call the functions that are not virtual.
+class MachineHost {
+ public:
+  // Folders are made in `scratch`.
+  MachineHost(Maker maker, std::filesystem::path scratch) : maker_(std::move(maker)), scratch_(std::move(scratch)) {}
+  virtual ~MachineHost() = default;
+  MachineHost(const MachineHost&) = delete;
+  MachineHost& operator=(const MachineHost&) = delete;
+
+  // The state is on disk, and its snapshots may have attachments.
+  [[nodiscard]] bool has_files() const { return maker_.takes_directory; }
+  // These pass on the exceptions of the user's code and of the file system.
+  [[nodiscard]] std::shared_ptr<Instance> make_instance() const;
+  [[nodiscard]] std::unique_ptr<Folder> make_folder() const { return std::make_unique<Folder>(scratch_); }
+  // Removes the folders that an earlier process has left. The caller has the lock of the member's directory.
+  void clear_scratch() const;
+
+  // Replaces the paths of the user's files by paths on the member's disk.
+  virtual void move_to_disk(formats::AttachedFiles& /*attached*/) {}
+  // Makes an attachment appear at `to`. It is called on the loading thread.
+  virtual quorate::Result<void> link_from_disk(const formats::AttachedFile& file, const std::filesystem::path& to);
+  // Calls SaveJob::run(), by default at once.
+  virtual void start(const std::shared_ptr<SaveJob>& job);
+  // Command::time for an entry's time.
+  [[nodiscard]] virtual WallTime time_of_command(WallTime time) const { return time; }
+
+ private:
+  const Maker maker_;
+  const std::filesystem::path scratch_;
+};
+
+}  // namespace quorate::rsm

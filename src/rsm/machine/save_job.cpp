@@ -1,0 +1,74 @@
+#include "rsm/machine/save_job.hpp"
+
+#include "formats/disk/snapshot_format.hpp"
+
+namespace quorate::rsm {
+
+void SaveJob::run(std::size_t batches_max, const std::function<void()>& on_news) {
+  Batch batch;
+  std::size_t batch_bytes = 0;
+  const auto hand_over = [&] {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [&] { return batches_.size() < batches_max || is_abandoned_; });
+    if (!is_abandoned_) {
+      batches_.push_back(std::move(batch));
+    }
+    batch.clear();
+    batch_bytes = 0;
+    changed_.notify_all();
+    on_news();
+  };
+  const auto queue = [&](ByteView item) {
+    batch_bytes += batch.emplace_back(item).size() + sizeof(std::string);
+    if (batch_bytes >= formats::snapshot_block_bytes) {
+      hand_over();
+    }
+  };
+  quorate::Result<SavedState> saved =
+      save_state(host_, [this](RecordWriter& out) { view_->save(out); }, time_, queue, &is_abandoned_);
+  hand_over();
+  view_.reset();
+  instance_.reset();
+  const std::scoped_lock lock(mutex_);
+  if (!is_abandoned_) {
+    outcome_ = std::move(saved);
+  }
+  has_ended_ = true;
+  changed_.notify_all();
+  on_news();
+}
+
+std::optional<quorate::Result<SavedState>> SaveJob::drain(const formats::ItemWriter& write) {
+  std::unique_lock lock(mutex_);
+  if (batches_.empty()) {
+    return std::exchange(outcome_, std::nullopt);
+  }
+  const Batch batch = std::move(batches_.front());
+  batches_.pop_front();
+  changed_.notify_all();
+  lock.unlock();
+  for (const std::string& item : batch) {
+    write(item);
+  }
+  return std::nullopt;
+}
+
+bool SaveJob::has_news() const {
+  const std::scoped_lock lock(mutex_);
+  return !batches_.empty() || has_ended_;
+}
+
+void SaveJob::await_news() {
+  std::unique_lock lock(mutex_);
+  changed_.wait(lock, [this] { return !batches_.empty() || has_ended_; });
+}
+
+void SaveJob::abandon() {
+  const std::scoped_lock lock(mutex_);
+  is_abandoned_ = true;
+  batches_.clear();
+  outcome_.reset();
+  changed_.notify_all();
+}
+
+}  // namespace quorate::rsm

@@ -1,0 +1,56 @@
+#pragma once
+
+// SaveJob saves a frozen view on one thread, and hands its records to the member's thread through a bounded queue.
+
+#include <atomic>
+#include <condition_variable>
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "rsm/machine/stored_form.hpp"
+
+namespace quorate::rsm {
+
+class SaveJob {
+ public:
+  // It keeps `instance` until the view is gone, because the view may refer to it.
+  SaveJob(const MachineHost& host, std::shared_ptr<Instance> instance, std::unique_ptr<FrozenState> view, WallTime time)
+      : host_(host), time_(time), instance_(std::move(instance)), view_(std::move(view)) {}
+
+  // On the saving thread. It waits while `batches_max` are queued, and calls `on_news` after each change of the queue.
+  void run(std::size_t batches_max, const std::function<void()>& on_news);
+
+  // ---- On the member's thread.
+  // Writes one batch of items, if there is one. Returns the outcome after the last one.
+  std::optional<quorate::Result<SavedState>> drain(const formats::ItemWriter& write);
+  [[nodiscard]] bool has_news() const;
+  // Blocks until has_news().
+  void await_news();
+  // The rest of the records is thrown away.
+  void abandon();
+  // The view is gone.
+  [[nodiscard]] bool has_ended() const { return has_ended_; }
+
+ private:
+  using Batch = std::vector<std::string>;
+
+  const MachineHost& host_;
+  const WallTime time_;
+  std::shared_ptr<Instance> instance_;
+  std::unique_ptr<FrozenState> view_;
+  std::atomic<bool> is_abandoned_ = false;  // These two change under the mutex.
+  std::atomic<bool> has_ended_ = false;
+  mutable std::mutex mutex_;
+  std::condition_variable changed_;
+  std::deque<Batch> batches_;
+  std::optional<quorate::Result<SavedState>> outcome_;
+};
+
+}  // namespace quorate::rsm

@@ -1,0 +1,20 @@
+#pragma once
+
+// How one member's data becomes the start of a new group, in a rescue and after an accepted loss.
+
+#include <filesystem>
+
+#include "node/rescue.hpp"
+#include "rsm/machine/stored_form.hpp"
+#include "rsm/member/settings.hpp"
+
+namespace quorate::rsm {
+
+// See host::StartEnvironment::rescue(). Takes the state out of `loaded`.
+quorate::Result<void> write_first_state(MachineHost& host, LoadedState& loaded, node::StoredLog stored,
+                                        const node::NewCluster& cluster, const node::WriteFirstSnapshot& write);
+
+// Member::rescue().
+Result<Rescued> rescue_directory(const Settings& settings, const Maker& maker, const std::filesystem::path& to);
+
+}  // namespace quorate::rsm

@@ -1,0 +1,48 @@
+#pragma once
+
+// Waiter lets a thread wait for the callback of its call, and stop waiting at a deadline.
+//
+// All that the two threads share is behind one mutex. A program's ThreadSanitizer sees that even in a library which was
+// built without it, whereas it does not see the atomics of a future or a shared_ptr.
+
+#include <chrono>
+#include <condition_variable>
+#include <exception>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <quorate/rsm/state_machine.hpp>
+#include <string>
+
+#include "rsm/machine/call_queue.hpp"
+
+namespace quorate::rsm {
+
+class Waiter : public std::enable_shared_from_this<Waiter> {
+ public:
+  using Reader = std::function<void(const StateMachine&)>;
+
+  Waiter() = default;
+  ~Waiter();
+  Waiter(const Waiter&) = delete;
+  Waiter& operator=(const Waiter&) = delete;
+
+  // Sets the call's callback. `reader` is that of a read. It is not called after wait() has returned.
+  void attach(Call& call, const Reader* reader);
+  // The first result counts.
+  void finish(Result<std::string> result);
+  // Returns nothing if there is no result in time, and throws what the reader threw.
+  std::optional<Result<std::string>> wait(std::chrono::milliseconds timeout);
+
+ private:
+  void read(Result<const StateMachine*> state, const Reader* reader);
+
+  std::mutex mutex_;
+  std::condition_variable finished_;
+  bool is_over_ = false;  // There is a result, or nobody waits any more.
+  std::optional<Result<std::string>> result_;
+  std::exception_ptr thrown_;
+};
+
+}  // namespace quorate::rsm

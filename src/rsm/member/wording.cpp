@@ -1,0 +1,51 @@
+#include "rsm/member/wording.hpp"
+
+#include <array>
+#include <utility>
+
+namespace quorate::rsm {
+
+namespace {
+
+// They are replaced in this order. test/library.py checks that the shared code still has each of them.
+constexpr auto server_phrases = std::to_array<std::pair<std::string_view, std::string_view>>({
+    {"in zoo.cfg", "in Options::members"},
+    {"the server lines and the myid files", "Options::members and Options::id"},
+    {"the myid files", "Options::id"},
+    {"a unique myid", "a unique Options::id"},
+    {"check dataDir and myid", "check Options::directory and Options::id"},
+    {"Check that dataDir is", "Check that Options::directory is"},
+    {"if dataLogDir was changed, set it back, and if its volume", "if their volume"},
+    {"has different server lines", "has another list of members"},
+    {"the same server lines", "the same list"},
+    {"updating /zookeeper/config to match the changed server lines", "updating the addresses from Options::members"},
+    {"the server lines differ", "Options::members differs"},
+    {"the server lines", "Options::members"},
+    {"start it with a configuration that lists", "open it with Options::joins, and Options::members that names"},
+    {"change it with quorate members", "change it with set_members()"},
+    {"run quorate members add", "call set_members()"},
+    {"run quorate members remove", "call set_members() without member"},
+    {"quorate rescue", "Member::rescue()"},
+    {" For a standalone server, run `quorate verify` for a full report; then restore a backup, or truncate the log "
+     "with `quorate repair`",
+     " A group of one needs a copy of its directory, or Member::rescue()"},
+    {" To serve without them, start it once with --found", " Open them with empty directories"},
+    {", or start exactly one restored server with --found and empty the others", ""},
+    {", more than fsync.warningthresholdms", ""},
+    {"; clients can reconnect", ""},
+});
+
+}  // namespace
+
+std::string in_library_words(std::string_view text) {
+  std::string words(text);
+  for (const auto& [phrase, replacement] : server_phrases) {
+    for (std::size_t at = words.find(phrase); at != std::string::npos;
+         at = words.find(phrase, at + replacement.size())) {
+      words.replace(at, phrase.size(), replacement);
+    }
+  }
+  return words;
+}
+
+}  // namespace quorate::rsm

@@ -1,0 +1,52 @@
+#pragma once
+
+// SimulatedHost is the MachineHost of a simulated member. The user's files are real, so each attached one has a twin on
+// the simulated disk. Snapshots link to the twin, which loses power and suffers damage as the real file would.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "rsm/machine/machine_host.hpp"
+#include "sim/kernel/disk.hpp"
+
+namespace quorate::rsm {
+
+// Throws if the file cannot be read.
+[[nodiscard]] std::string contents_of(const std::filesystem::path& file);
+
+class SimulatedHost final : public MachineHost {
+ public:
+  // `schedule` makes the simulator call save() a little later. Command::time runs `time_factor` times as fast.
+  SimulatedHost(Maker maker, sim::Disk& disk, std::function<void()> schedule, std::int64_t time_factor)
+      : MachineHost(std::move(maker), std::filesystem::temp_directory_path()),
+        disk_(disk),
+        schedule_(std::move(schedule)),
+        time_factor_(time_factor) {}
+
+  void save();
+  // The process has ended, or begins.
+  void forget();
+
+  void move_to_disk(formats::AttachedFiles& attached) override;
+  quorate::Result<void> link_from_disk(const formats::AttachedFile& file, const std::filesystem::path& to) override;
+  void start(const std::shared_ptr<SaveJob>& job) override;
+  [[nodiscard]] WallTime time_of_command(WallTime time) const override;
+
+ private:
+  using Twins = std::map<std::pair<std::string, std::uint64_t>, std::string>;  // By name and checksum of the contents.
+
+  [[nodiscard]] std::string next_path();
+
+  sim::Disk& disk_;
+  std::function<void()> schedule_;
+  std::int64_t time_factor_;
+  std::shared_ptr<SaveJob> job_;
+  Twins twins_;
+  std::uint64_t paths_ = 0;
+};
+
+}  // namespace quorate::rsm

@@ -1,0 +1,66 @@
+#!/usr/bin/python3
+"""A project outside the checkout gets Quorate::rsm with FetchContent, without the server's dependencies."""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+
+from harness import cases, servers
+from harness.cases import check, same
+from library import EXAMPLES, run
+
+SERVER_PACKAGES = ("spdlog", "CLI11", "nlohmann_json", "Snappy", "GTest", "benchmark", "Boost")
+PROJECT = """cmake_minimum_required(VERSION 3.25)
+project(user LANGUAGES CXX)
+{fetch}
+add_library(shared SHARED counter.cpp)
+target_compile_definitions(shared PRIVATE main=run_counter)
+target_link_libraries(shared PRIVATE Quorate::rsm)
+target_link_options(shared PRIVATE -Wl,--no-undefined)
+add_executable(counter main.cpp)
+target_link_libraries(counter PRIVATE shared)
+"""
+MAIN = "int run_counter(int, char**);\nint main(int argc, char** argv) { return run_counter(argc, argv); }\n"
+
+
+def make_repository(folder):
+    """Of the files as they are, because the checkout may have changes that are not committed."""
+    for name in ("cmake", "include", "src"):
+        shutil.copytree(servers.ROOT / name, folder / name)
+    shutil.copy(servers.ROOT / "CMakeLists.txt", folder)
+    git = ("git", "-C", folder, "-c", "user.name=test", "-c", "user.email=test@example.org")
+    for words in (("init",), ("add", "."), ("commit", "-m", "all"), ("tag", "v0.4.0")):
+        run(*git, *words)
+
+
+def builds_and_runs(folder):
+    make_repository(folder / "quorate")
+    fetch = re.search(r"```cmake\n(include\(FetchContent\).*?)```", (servers.ROOT / "docs/library.md").read_text(), re.DOTALL)[1]
+    source, tree = folder / "user", folder / "tree"
+    source.mkdir()
+    (source / "CMakeLists.txt").write_text(PROJECT.format(fetch=fetch))
+    (source / "main.cpp").write_text(MAIN)
+    shutil.copy(EXAMPLES / "counter.cpp", source)
+    run("cmake", "-S", source, "-B", tree, "-GNinja", f"-DQUORATE_URL=file://{folder / 'quorate'}", "--no-warn-unused-cli",
+        *(f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in SERVER_PACKAGES))
+    cache = (tree / "CMakeCache.txt").read_text()
+    check(not re.search(r"(?i)npm|krb5|sasl|libedit|pcre|BUILD_TESTING", cache.replace(str(folder), "")), "the cache names the server's needs")
+    check("\nCMAKE_BUILD_TYPE:STRING=\n" in cache, "the project's build type was changed")
+    run("cmake", "--build", tree, "--parallel", os.cpu_count())
+    check("boost" not in run("ninja", "-C", tree, "-t", "deps"), "a header of Boost was used")
+    counter = [tree / "counter", "1", folder / "data", f"127.0.0.1:{servers.free_port()}"]
+    same(subprocess.run(counter, input=b"add\nadd\nget\n", capture_output=True, timeout=60, check=True).stdout, b"1\n2\n2\n", "replies")
+
+
+def main():
+    report = cases.Report(servers.arguments(__doc__).parse_args().only)
+    with tempfile.TemporaryDirectory(prefix="quorate-test-library-fetch-") as name:
+        report.run("it builds into a shared object, which runs", builds_and_runs, pathlib.Path(name))
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,157 @@
+#!/usr/bin/python3
+"""The RocksDB example of docs/library.md holds more than its memory, through kills and a lost disk."""
+
+import contextlib
+import itertools
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import threading
+import time
+
+import library
+from harness import cases, servers, waiting
+from harness.cases import check, same
+from library import MEMBERS
+
+BATCH_KEYS = 250  # A megabyte.
+MEMORY_BYTES_MAX = 512_000_000
+SECONDS_MAX = 600
+DRIVER = """
+add_executable(store_driver {source})
+target_include_directories(store_driver PRIVATE .)
+target_compile_options(store_driver PRIVATE -O2)
+target_link_libraries(store_driver PRIVATE Quorate::rsm PkgConfig::ROCKSDB)
+"""
+
+
+class Stores(library.Counters):
+    """Three drivers. A batch of keys is written until it is acknowledged, and never again."""
+
+    def __init__(self, folder):
+        super().__init__(folder, "store_driver")
+        self.batches = itertools.count()
+        self.acknowledged = []
+        self.peak_bytes = 0
+
+    def kill(self, number):
+        process = self.processes[number]
+        if process.returncode is None:
+            check(process.poll() is None, f"member {number} has ended by itself")
+            status = pathlib.Path(f"/proc/{process.pid}/status").read_text()
+            self.peak_bytes = max(self.peak_bytes, 1024 * int(re.search(r"VmHWM:\s*(\d+)", status)[1]))
+        super().kill(number)
+
+    def insist(self, members, line):
+        def answer():
+            return next((each for each in (self.ask(member, line) for member in members) if each.startswith(("ok", "lost"))), None)
+
+        same(waiting.until(answer, SECONDS_MAX, f"{line} is answered"), "ok", line)
+
+    @contextlib.contextmanager
+    def growing_to(self, batches):
+        def write(first):
+            while (batch := next(self.batches)) < batches:
+                self.insist(MEMBERS[first:] + MEMBERS[:first], f"put {batch * BATCH_KEYS} {BATCH_KEYS}")
+                self.acknowledged.append(batch)
+
+        writers = [threading.Thread(target=write, args=(first,), daemon=True) for first in range(len(MEMBERS))]
+        for writer in writers:
+            writer.start()
+        yield
+        for writer in writers:
+            writer.join()
+        same(len(self.acknowledged), batches, "acknowledged batches")
+        self.batches = itertools.count(batches)
+
+    def await_vote(self, number):
+        waiting.until(lambda: self.ask(number, "status").endswith(", voting"), SECONDS_MAX, f"member {number} votes")
+
+    def terms(self):
+        return [self.ask(number, "status").split(",")[1] for number in MEMBERS]
+
+    def newest_snapshot(self, number):
+        """Its size, and the sizes of its attachments by their inodes and checksums."""
+        self.insist([number], "snapshot")
+        newest = max((self.folder / str(number) / "snapshots").glob("*.snapshot"))
+        files = newest.parent.glob(f"{newest.stem}.*.attached")
+        return newest.stat().st_size, {(file.stat().st_ino, file.name[-25:]): file.stat().st_size for file in files}
+
+    def snapshots_logged(self):
+        return sum(log.read_text().count("is on disk") for log in self.folder.glob("*.log"))
+
+
+def holds_through_faults(folder, megabytes, kills):
+    with Stores(folder) as stores:
+        for number in MEMBERS:
+            stores.await_vote(number)
+        terms = stores.terms()
+        with stores.growing_to(megabytes // 2):
+            pass
+        for number in MEMBERS:
+            stores.insist([number], "snapshot")
+        same(stores.terms(), terms, "the terms after the first half")
+        calm_snapshots = stores.snapshots_logged()
+        for kill in range(kills):
+            with stores.growing_to(megabytes // 2 + (megabytes - megabytes // 2) * (kill + 1) // kills):
+                victim = stores.leader() if kill % 2 == 0 else MEMBERS[kill % len(MEMBERS)]
+                time.sleep(0.05 * (kill % 7))  # So that the kills meet different steps of a snapshot.
+                stores.kill(victim)
+                if kill == kills - 1:
+                    shutil.rmtree(stores.folder / str(victim))
+                stores.start(victim)
+            stores.await_vote(victim)
+        _, before = stores.newest_snapshot(1)
+        with stores.growing_to(megabytes + max(1, megabytes // 100)):
+            pass
+        size, after = stores.newest_snapshot(1)
+        written, state = size + sum(after[file] for file in after.keys() - before.keys()), sum(after.values())
+        for number, batch in itertools.product(MEMBERS, stores.acknowledged):
+            stores.insist([number], f"check {batch * BATCH_KEYS} {BATCH_KEYS}")
+    check(state > megabytes * 1_000_000, f"the state has only {state} bytes")
+    check(written < state / 10, f"a snapshot wrote {written} of {state} bytes")
+    check(stores.peak_bytes <= MEMORY_BYTES_MAX, f"a process took {stores.peak_bytes} bytes")
+    return (f"{state / 1e6:.0f} MB in at most {stores.peak_bytes / 1e6:.0f} MB; {calm_snapshots} snapshots without an election; "
+            f"the last one wrote {written / 1e6:.1f} MB")
+
+
+def example_keeps_its_keys(folder):
+    command = [folder / "rocks", "1", folder / "lone-rocks", f"127.0.0.1:{servers.free_port()}"]
+    for lines, replies in (("put a 1 2\nput b 3\nsnapshot\ndelete b\n", "ok\n" * 4), ("get a\nget b\n", "1 2\n-\n")):
+        done = subprocess.run(command, input=lines, capture_output=True, text=True, timeout=120, check=True)
+        same(done.stdout, replies, lines)
+
+
+def sample_opens(folder):
+    """A directory of 0.4.0 with attachments."""
+    library.run("tar", "-xf", servers.ROOT / "src/rsm/testdata/rocks-0.4.0.tar.xz", "-C", folder)
+    command = [folder / "rocks", "1", folder / "rocks-0.4.0", f"127.0.0.1:{servers.free_port()}"]
+    done = subprocess.run(command, input="get a\nget b\nget c\n", capture_output=True, text=True, timeout=120, check=True)
+    same(done.stdout, "1\n2\n3\n", "the values")
+
+
+def main():
+    parser = servers.arguments(__doc__)
+    parser.add_argument("--megabytes", type=int, default=100, help="of the state")
+    parser.add_argument("--kills", type=int, default=4, help="of which the last one also loses the disk")
+    parser.add_argument("--seeds", type=int, default=1, help="of the store's simulation")
+    options = parser.parse_args()
+    report = cases.Report(options.only)
+    with tempfile.TemporaryDirectory(prefix="quorate-test-library-store-") as name:
+        folder = pathlib.Path(name)
+        library.build(pathlib.Path(options.quorate).resolve().parent, folder, ["rocks", "rocks_test", "store_driver"],
+                      DRIVER.format(source=servers.ROOT / "test/library/store_driver.cpp"))
+        report.run("the example keeps its keys", example_keeps_its_keys, folder)
+        report.run("a directory of 0.4.0 opens", sample_opens, folder)
+        report.run("the store holds through faults", holds_through_faults, folder, options.megabytes, options.kills)
+        if os.access("/dev/shm", os.W_OK):
+            os.environ["TMPDIR"] = "/dev/shm"  # RocksDB flushes many times when it opens.
+        report.run("the store holds in the simulator", lambda: library.run(folder / "rocks_test", options.seeds).strip())
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()
