@@ -22,8 +22,9 @@ int main(int argc, char** argv) {
   options.log = [](rsm::Level level, std::string_view line) {
     std::cerr << (level == rsm::Level::debug ? "" : std::string(line) + "\n");
   };
-  auto member = rsm::Member<RocksStore>::open(
-      options, [](const std::filesystem::path& directory) { return std::make_unique<RocksStore>(directory, 16 << 20); });
+  auto member = rsm::Member<RocksStore>::open(options, [](const std::filesystem::path& directory) {
+    return std::make_unique<RocksStore>(directory, 16 << 20);
+  });
   if (!member) {
     std::cerr << member.error().message << '\n';
     return 1;
@@ -31,7 +32,11 @@ int main(int argc, char** argv) {
   for (std::string line; std::getline(std::cin, line);) {
     rsm::Result<std::string> reply = "ok";
     if (line.starts_with("get ")) {
-      reply = member->read([&line](const RocksStore& store) { return store.get(line.substr(4)).value_or("-"); });
+      try {
+        reply = member->read([&line](const RocksStore& store) { return store.get(line.substr(4)).value_or("-"); });
+      } catch (const std::exception& trouble) {  // RocksDB has found a damaged file.
+        reply = rsm::error(rsm::Code::damaged, trouble.what());
+      }
     } else if (line != "snapshot") {
       reply = member->write(line);
     } else if (const rsm::Result<void> saved = member->snapshot(); !saved) {

@@ -84,7 +84,11 @@ std::string waiting(const Report& report) {
   return line;
 }
 
-std::string restoring(const Report& report) {
+std::string restoring(Report report) {
+  // A server that only joins leaves itself out of its list, and still votes for a backup.
+  std::erase_if(report.differences, [](const Difference& difference) {
+    return difference.only_there.empty() && difference.only_here == std::vector{difference.server};
+  });
   std::string line = "restore: " + waiting(report);
   for (const auto& [id, cluster] : report.told) {
     line +=

@@ -146,7 +146,8 @@ class MemberBase {
   // has them, because acknowledged writes may be lost. Once a majority of the listed members runs, a new group goes on
   // from this member's state, and Command::index jumps past all lost ones. The others resync, also if they return
   // later. Do not call it if a set_members() may be among the lost entries, because two groups could result. Errors:
-  // `refused` unless Status::is_repairing, and if the remains of the log show such a change.
+  // `refused` unless Status::is_repairing, if the remains of the log show such a change, and if nothing is left of a
+  // state on disk.
   Result<void> accept_loss();
 
   // Does not wait for the member's thread.

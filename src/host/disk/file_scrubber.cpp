@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <map>
+#include <ranges>
 #include <utility>
 
 #include "storage/founding_file.hpp"
@@ -104,7 +106,8 @@ void FileScrubber::take(const Slice& slice) {
 }
 
 void FileScrubber::take_damaged_attachments() {
-  for (const auto& [snapshot, fault] : parts_.directory.attachments().take_damage()) {
+  const std::map<Index, std::string> damage = parts_.directory.attachments().take_damage();
+  for (const auto& [snapshot, fault] : std::views::reverse(damage)) {
     if (snapshot != parts_.snapshotter.newest()) {
       begin_repair({.snapshot = snapshot, .fault = fault});
     } else if (!std::exchange(must_reload_, true)) {

@@ -91,6 +91,11 @@ void CallQueue::close(const std::string& reason) {
   expire(MonoTime{INT64_MAX}, [&reason] { return reason; });
 }
 
+bool CallQueue::has_writes() const {
+  const std::scoped_lock lock(mutex_);
+  return !lanes_[std::to_underlying(Lane::writes)].empty();
+}
+
 bool CallQueue::empty() const {
   const std::scoped_lock lock(mutex_);
   return std::ranges::all_of(lanes_, [](const std::deque<Call>& calls) { return calls.empty(); });

@@ -55,6 +55,7 @@ class CallQueue {
   // Refuses all calls with this reason, now and from now on.
   void close(const std::string& reason);
   [[nodiscard]] bool empty() const;
+  [[nodiscard]] bool has_writes() const;
 
  private:
   std::vector<Call> remove_if(const std::function<bool(const Call&)>& is_removed);

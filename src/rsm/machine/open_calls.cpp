@@ -36,13 +36,14 @@ bool OpenCalls::take(Call& call, MonoTime now) {
     ended_writes_.emplace_back(std::move(call.on_reply), error(Code::refused, "this member's disk is full"));
     return true;
   }
-  if (writes_.size() >= window_.size(now) || !node_.writes().has_room(call.bytes.size())) {
+  if (writes_.size() >= window_.size() || !node_.writes().has_room(call.bytes.size())) {
     return false;
   }
   const std::uint64_t number = node_.writes().first_unapplied() + node_.writes().unapplied();
   const std::uint8_t kind = call.kind == Call::Kind::write ? formats::opaque_kind : set_members_kind;
   ensure(node_.writes().enqueue(caller_of(number), kind, call.bytes) == number, "a stream has no gaps (R-715)");
-  writes_.push_back({.number = number, .deadline = call.deadline, .done = std::move(call.on_reply)});
+  writes_.push_back(
+      {.number = number, .in_flight = writes_.size() + 1, .deadline = call.deadline, .done = std::move(call.on_reply)});
   return true;
 }
 
@@ -115,6 +116,7 @@ void OpenCalls::end(Write& write, Result<std::string> reply) {
 
 void OpenCalls::answer(std::uint64_t number, Result<std::string> reply) {
   if (std::optional<Write> write = take_write(number)) {
+    window_.note_answered(write->in_flight);
     end(*write, std::move(reply));
   }
 }

@@ -42,6 +42,7 @@ class OpenCalls {
   void abandon(const std::string& reason);
 
   [[nodiscard]] WriteWindow& window() { return window_; }
+  [[nodiscard]] bool has_writes() const { return !writes_.empty() || !ended_writes_.empty(); }
   [[nodiscard]] bool has_callbacks() const { return !ended_writes_.empty() || !ended_reads_.empty(); }
   // Runs the callback of one call that has ended. It may make new calls.
   void deliver_one(const StateMachine& machine);
@@ -49,7 +50,8 @@ class OpenCalls {
 
  private:
   struct Write {
-    std::uint64_t number = 0;  // In this member's stream.
+    std::uint64_t number = 0;   // In this member's stream.
+    std::size_t in_flight = 0;  // When it was sent, itself included.
     MonoTime deadline{};
     Callback<std::string> done;  // Empty once the deadline has passed.
   };

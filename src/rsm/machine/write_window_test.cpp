@@ -5,20 +5,22 @@
 namespace quorate::rsm {
 namespace {
 
-TEST(WriteWindow, holds_a_quarter_of_an_election_timeout_of_work_and_forgets_after_a_pause) {
+TEST(WriteWindow, opens_with_what_was_in_flight_and_closes_when_apply_is_slow) {
   WriteWindow window(1'000'000);
-  const auto at = [](std::int64_t ms) { return after_ms(MonoTime{}, 10'000 + ms); };
-  EXPECT_EQ(window.size(at(0)), 32U);
-  window.note_applied(10, 10);
-  EXPECT_EQ(window.size(at(1)), 72U);
-  window.note_applied(9990, 19'990);
-  EXPECT_EQ(window.size(at(1500)), 40'032U);
-  EXPECT_EQ(window.size(at(4000)), 32U);
-  window.note_applied(100, 200'000);
-  EXPECT_EQ(window.size(at(4200)), 125U);
-  EXPECT_EQ(window.size(at(9000)), 32U);
+  EXPECT_EQ(window.size(), 32U);
+  window.note_applied(100'000, 100'000);
+  window.note_answered(1);
+  EXPECT_EQ(window.size(), 36U) << "many cheap writes, one at a time";
+  window.note_answered(1000);
+  EXPECT_EQ(window.size(), 4032U);
+  window.note_applied(5, 10'000);
+  EXPECT_EQ(window.size(), 125U);
+  window.note_applied(5, 0);
+  EXPECT_EQ(window.size(), 250U);
+  window.note_idle();
+  EXPECT_EQ(window.size(), 32U);
   window.note_applied(1, 5'000'000);
-  EXPECT_EQ(window.size(at(14'000)), 1U);
+  EXPECT_EQ(window.size(), 1U);
 }
 
 }  // namespace

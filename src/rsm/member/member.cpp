@@ -142,8 +142,7 @@ Result<void> MemberBase::accept_loss() {
   }
   const std::scoped_lock lock(shared.mutex);
   if (shared.loss_refusal) {
-    return error(Code::refused, "going on could leave two groups: " + *shared.loss_refusal +
-                                    ". Open the absent members, or list the group's real members in Options::members");
+    return error(Code::refused, *shared.loss_refusal);
   }
   shared.accepts_loss = true;
   return {};

@@ -29,6 +29,7 @@ node::NodeConfig with_identity(node::NodeConfig config, const storage::Identity&
 MemberLoop::MemberLoop(const Settings& settings, MachineHost& host, OpenedMember opened, Shared& shared)
     : settings_(settings),
       shared_(shared),
+      has_files_(host.has_files()),
       machine_(host, *opened.state, with_identity(settings.node, opened.data.directory->identity()),
                std::move(opened.data.stored), Prng(host::true_random())),
       storage_(settings.storage, std::move(opened.data.directory), std::move(opened.data.wal), opened.data.findings,
@@ -119,7 +120,8 @@ void MemberLoop::take_requests(MonoTime /*now*/) {
   has_new_room_ = false;
   if (!shared_.must_stop) {
     machine_.take_calls(shared_.calls, net::monotonic_now());
-    shared_.calls.take_while(CallQueue::Lane::requests, [this](Call& call) { return requests_.take(call); });
+    shared_.calls.take_while(CallQueue::Lane::requests,
+                             [this](Call& call) { return !machine_.is_removed() && requests_.take(call); });
   }
 }
 
@@ -134,7 +136,7 @@ bool MemberLoop::apply(std::int64_t budget_ms) {
     now = net::monotonic_now();  // The user's apply() may be slow, so the clock is read after each entry.
   }
   machine_.calls().window().note_applied(entries, elapsed_us(began, now));
-  has_new_room_ = entries > 0 && !shared_.calls.empty();
+  has_new_room_ = entries > 0 && shared_.calls.has_writes();
   return false;
 }
 
@@ -156,6 +158,9 @@ void MemberLoop::deliver(MonoTime until) {
   }
   while (machine_.has_callbacks() && net::monotonic_now() < until) {
     machine_.deliver_one();
+  }
+  if (!machine_.calls().has_writes() && !shared_.calls.has_writes()) {
+    machine_.calls().window().note_idle();
   }
 }
 
@@ -183,6 +188,16 @@ void MemberLoop::publish() {
 
 void MemberLoop::publish_refusal() {
   std::optional<std::string> refusal = storage_.loss().refusal();
+  if (refusal) {
+    refusal = "going on could leave two groups: " + *refusal +
+              ". Open the absent members, or list the group's real members in Options::members";
+  } else if (has_files_ && node_.core().log().last().index == Index{}) {
+    // One bad file is enough for that, and the others are still there.
+    refusal =
+        "this member has no usable snapshot, so the group would go on with the empty state. Put back a copy of the "
+        "file "
+        "that the log names, and open the member again. To start empty, empty the directories of all members";
+  }
   const std::scoped_lock lock(shared_.mutex);
   shared_.loss_refusal = std::move(refusal);
 }

@@ -32,7 +32,7 @@ struct Shared {
   std::atomic<bool> accepts_loss = false;
   StatusBoard status;
   mutable std::mutex mutex;                 // Guards the rest.
-  std::optional<std::string> loss_refusal;  // See host::LossWatch.
+  std::optional<std::string> loss_refusal;  // Why accept_loss() is refused.
 };
 
 class MemberLoop final : private host::MemberApplication {
@@ -67,6 +67,7 @@ class MemberLoop final : private host::MemberApplication {
 
   const Settings& settings_;
   Shared& shared_;
+  const bool has_files_;
   net::Poller poller_;
   host::Inbox inbox_;
   ReplicatedMachine machine_;

@@ -61,12 +61,16 @@ std::optional<host::StartFailure> find_lone_damage(host::StartOptions options, s
   if (!refusal || refusal->kind != host::StartFailure::Kind::damaged) {
     return std::nullopt;
   }
-  return host::StartFailure{
-      .kind = refusal->kind,
-      .message =
-          fmt::format("the data in {} is damaged, and no other member is listed that could repair it; put back a "
-                      "copy of the directory, or see Member::rescue()",
-                      options.paths.data)};
+  std::string message = fmt::format(
+      "the data in {} is damaged, and no other member is listed that could repair it. Put back a copy of the damaged "
+      "file or of the directory, or keep what precedes the damage with Member::rescue().",
+      options.paths.data);
+  if (auto directory = storage::DataDirectory::peek(content_format, disk, options.paths, NodeId{});
+      directory && *directory) {
+    const quorate::Result<storage::Recovery> recovery = storage::recover(**directory, {}, {});
+    message += recovery ? name_damage(*recovery) : std::string();
+  }
+  return host::StartFailure{.kind = refusal->kind, .message = std::move(message)};
 }
 
 class MemberStart final : public host::PeerStart {

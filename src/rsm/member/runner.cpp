@@ -21,7 +21,7 @@ constexpr const char* no_group_yet =
     "and list of members";
 constexpr const char* not_admitted_yet =
     "no group had admitted this member until the timeout; Options::members must name a present member, and "
-    "set_members() this one";
+    "set_members() this one. After a rescue, a majority of the listed members must run";
 
 Timeout bounded(Timeout timeout) {
   return std::clamp<Timeout>(timeout, Timeout{}, timeout_max);
@@ -121,7 +121,8 @@ void Runner::run() {
     settings_.start.logger.error("the member has stopped: " + outcome.error().message);
     try {
       shared_.status.update([&outcome](Status& status) {
-        status.is_serving = false;
+        status.is_serving = status.is_voter = false;
+        status.leader = 0;
         status.failure = outcome.error();
         return false;
       });

@@ -35,8 +35,9 @@ quorate::Result<Rescued> write_rescued(const Settings& settings, const Maker& ma
   const raft::Recovered& log = recovery->log.recovered;
   const raft::LogId last = host::last_of(log);
   if (last.index == Index{}) {
-    return failure(ErrorCode::corrupt,
-                   directory.paths().data + " has no usable snapshot or log, so there is nothing to rescue");
+    return failure(ErrorCode::corrupt, directory.paths().data +
+                                           " has no usable snapshot or log, so there is nothing to rescue." +
+                                           name_damage(*recovery));
   }
   const Rescued rescued{.term = raw(last.term),
                         .index = raw(last.index),
@@ -74,6 +75,12 @@ std::unexpected<Error> rescue_error(const quorate::Error& why) {
 }
 
 }  // namespace
+
+std::string name_damage(const storage::Recovery& recovery) {
+  const auto found = std::ranges::find_if(
+      recovery.damage, [](const storage::Damage& damage) { return damage.kind != storage::Damage::Kind::torn_tail; });
+  return found == recovery.damage.end() ? std::string() : " The first damage is a " + storage::describe(*found);
+}
 
 // Programs fence with Command::index, so the index itself jumps.
 quorate::Result<void> write_first_state(MachineHost& host, LoadedState& loaded, node::StoredLog stored,

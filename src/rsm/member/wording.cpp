@@ -33,6 +33,8 @@ constexpr auto server_phrases = std::to_array<std::pair<std::string_view, std::s
     {", or start exactly one restored server with --found and empty the others", ""},
     {", more than fsync.warningthresholdms", ""},
     {"; clients can reconnect", ""},
+    {"see what going on would lose:", "this call gives up the missing entries at once:"},
+    {"do not edit or delete files.", "change no file, except to put back an intact copy of it."},
 });
 
 }  // namespace

@@ -84,6 +84,7 @@ std::optional<std::string> Replay::apply(const Command& command) {
   std::optional<std::string> wrong;
   try {
     wrong = step(command);
+    wrong = wrong ? check_attachments().value_or(*wrong) : wrong;  // That would explain any difference.
   } catch (...) {
     wrong = "the state machine or a function of the test threw: " + describe_exception();
   }

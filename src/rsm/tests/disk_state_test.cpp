@@ -1,8 +1,10 @@
 // Members in one process, with frozen views and attached files.
 
+#include <array>
 #include <atomic>
 #include <future>
 #include <gmock/gmock.h>
+#include <set>
 
 #include "rsm/testing/group.hpp"
 #include "rsm/testing/run_store.hpp"
@@ -85,6 +87,34 @@ TEST_F(DiskGroup, a_damaged_attachment_is_replaced_by_the_files_of_a_peer) {
   ASSERT_TRUE(has_logged("3: the log is repaired"));
   open_store(options(3, list({1, 2, 3})));
   EXPECT_TRUE(values_at(3) == values);
+}
+
+TEST_F(DiskGroup, damage_that_nobody_can_repair_is_named_and_a_copy_of_the_file_repairs_it) {
+  open_stores();
+  fill(1, 0, 160);
+  const RunStore::Values values = values_at(1);
+  stores_.clear();
+  const auto flip_all = [this](std::uint32_t id) {
+    std::set<std::uintmax_t> sizes;  // They tell the files apart, of which each has several names.
+    for (const std::filesystem::path& path : attachments_of(id)) {
+      if (sizes.insert(std::filesystem::file_size(path)).second) {
+        std::fstream file(path, std::ios::in | std::ios::out);
+        const auto flipped = static_cast<char>(file.get() ^ 1);
+        file.seekp(0).put(flipped);
+      }
+    }
+  };
+  std::ranges::for_each(std::array{1U, 2U, 3U}, flip_all);
+  const std::string named = ".attached, which was attached as run-";
+  EXPECT_THAT(message_of(Member<RunStore>::open(options(1, list({1})), make_store<>)), ::testing::HasSubstr(named));
+  EXPECT_THAT(message_of(Member<RunStore>::rescue(options(1, list({1})), options(9, {}).directory, make_store<>)),
+              ::testing::HasSubstr(named));
+  open_stores();
+  EXPECT_TRUE(becomes_true([this] { return message_of(stores_.at(1).accept_loss()).contains("the empty state"); }));
+  stores_.clear();
+  flip_all(2);
+  open_stores();
+  EXPECT_TRUE(values_at(1) == values);
 }
 
 TEST_F(DiskGroup, a_rescued_member_founds_a_group_with_all_that_it_had) {

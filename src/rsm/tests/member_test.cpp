@@ -328,7 +328,7 @@ TEST_F(Group, a_member_that_was_removed_while_it_was_closed_says_so) {
 TEST_F(Group, writes_wait_unsent_while_apply_lags) {
   open_all(list({1}));
   write_many(1, 1);
-  ASSERT_TRUE(at(1).write("slow"));
+  write_many(1, 200);
   constexpr int writes = 500;
   std::atomic<int> ended = 0;
   std::atomic<int> refused = 0;
@@ -341,7 +341,7 @@ TEST_F(Group, writes_wait_unsent_while_apply_lags) {
   }
   ASSERT_TRUE(becomes_true([&] { return ended == writes; }));
   EXPECT_GT(refused, writes - 100);
-  EXPECT_LE(lines_at(1).size(), 2U + static_cast<unsigned>(writes - refused));
+  EXPECT_LE(lines_at(1).size(), 201U + static_cast<unsigned>(writes - refused));
 }
 
 TEST_F(Group, a_call_returns_at_its_timeout_while_the_member_is_busy) {

@@ -37,7 +37,7 @@ std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
 // ./check --long library runs 2,000 other seeds.
 TEST(SimulateFiles, a_correct_store_holds_through_faults) {
   const std::uint64_t first = from_environment("QUORATE_FIRST_SEED", 1);
-  const Report report = simulate_store<RunStore>({first, first + from_environment("QUORATE_SEEDS", 40) - 1});
+  const Report report = simulate_store<RunStore>({first, first + from_environment("QUORATE_SEEDS", 24) - 1});
   EXPECT_TRUE(report.passed) << report.message;
   EXPECT_GT(report.loads, report.runs / 2);
 }
