@@ -185,16 +185,15 @@ def global_members_end_cleanly(folder):
     run("setarch", "-R", folder / "global_member", folder / "global", *addresses)
 
 
-def replaced_phrases_exist(folder):
+def replaced_phrases_exist():
     """The library rewrites the server's advice by phrases, which an edit of the shared code must not leave behind."""
     table = (servers.ROOT / "src/rsm/member/wording.cpp").read_text()
     phrases = ["".join(re.findall(r'"([^"]*)"', first)) for first in re.findall(r'\{((?:\s*"[^"]*")+),', table)]
     check(len(phrases) > 15, f"only {len(phrases)} phrases")
-    archive = next((folder / "prefix").rglob("libquorate-rsm.a"))
-    (folder / "objects").mkdir()
-    subprocess.run(["ar", "x", archive], cwd=folder / "objects", check=True)
-    shared = b"".join(file.read_bytes() for file in (folder / "objects").iterdir() if not file.name.startswith("rsm_"))
-    same([phrase for phrase in phrases if phrase.encode() not in shared], [], "phrases that nothing says")
+    modules = ("formats", "host", "node", "paxos", "storage")
+    sources = "".join(path.read_text() for module in modules for path in (servers.ROOT / "src" / module).rglob("*.?pp"))
+    shared = re.sub(r'"\s+"', "", sources)
+    same([phrase for phrase in phrases if phrase not in shared], [], "phrases that nothing says")
 
 
 def main():
@@ -203,12 +202,12 @@ def main():
     options = parser.parse_args()
     report = cases.Report(options.only)
     report.run("the page shows the examples", page_shows_the_examples)
+    report.run("the phrases that the library replaces exist", replaced_phrases_exist)
     with tempfile.TemporaryDirectory(prefix="quorate-test-library-") as name:
         folder = pathlib.Path(name)
         targets = ["counter", "store_test", "global_member", "shared_rsm", "shared_client"]
         build(pathlib.Path(options.quorate).resolve().parent, folder, targets, MORE_TARGETS)
         report.run("global members end cleanly, and ThreadSanitizer finds nothing", global_members_end_cleanly, folder)
-        report.run("the phrases that the library replaces exist", replaced_phrases_exist, folder)
         report.run("the counter survives 20 leader kills", survives_leader_kills, folder)
         report.run("a wiped member rejoins and votes", wiped_member_rejoins_and_votes, folder)
         report.run("the server refuses the directory", server_refuses_the_directory, folder, options.quorate)

@@ -137,7 +137,7 @@ def main():
     parser = servers.arguments(__doc__)
     parser.add_argument("--megabytes", type=int, default=100, help="of the state")
     parser.add_argument("--kills", type=int, default=4, help="of which the last one also loses the disk")
-    parser.add_argument("--seeds", type=int, default=1, help="of the store's simulation")
+    parser.add_argument("--seeds", type=int, default=2, help="of the store's simulation")
     options = parser.parse_args()
     report = cases.Report(options.only)
     with tempfile.TemporaryDirectory(prefix="quorate-test-library-store-") as name:

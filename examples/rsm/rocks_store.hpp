@@ -87,7 +87,7 @@ class RocksStore : public rsm::StateMachine {
 
     void save(rsm::RecordWriter& out) const override {
       const std::filesystem::path checkpoint = store_.checkpoint();
-      for (const std::filesystem::path file : std::filesystem::directory_iterator(checkpoint)) {
+      for (const std::filesystem::path& file : std::filesystem::directory_iterator(checkpoint)) {
         if (file.extension() == ".sst") {
           out.attach(file);
         } else {  // RocksDB may write to its other files again, so they are copied.
