@@ -96,8 +96,9 @@ def holds_through_faults(folder, megabytes, kills):
         same(stores.terms(), terms, "the terms after the first half")
         calm_snapshots = stores.snapshots_logged()
         for kill in range(kills):
+            # It is chosen first, because the writers would keep the question waiting until they have finished.
+            victim = stores.leader() if kill % 2 == 0 else MEMBERS[kill % len(MEMBERS)]
             with stores.growing_to(megabytes // 2 + (megabytes - megabytes // 2) * (kill + 1) // kills):
-                victim = stores.leader() if kill % 2 == 0 else MEMBERS[kill % len(MEMBERS)]
                 time.sleep(0.05 * (kill % 7))  # So that the kills meet different steps of a snapshot.
                 stores.kill(victim)
                 if kill == kills - 1:

@@ -301,9 +301,11 @@ bool Replica::is_intact() const {
 }
 
 std::unique_ptr<node::DetachedState> Replica::load() const {
-  // The leader's tree may have grown up to the limit. The default limit leaves room for two.
+  // The leader's tree may have grown up to the limit, or without one to any size. The default limit leaves room for
+  // two.
   const std::uint64_t present = tree().live_bytes() + tree().idle_bytes();
-  const std::uint64_t both = present + std::max<std::uint64_t>(present, config_.tree_bytes_max);
+  const std::uint64_t limit = config_.tree_bytes_max != 0 ? config_.tree_bytes_max : config_.memory_bytes;
+  const std::uint64_t both = present + std::max(present, limit);
   if (config_.memory_bytes != 0 && present > config_.memory_bytes / 32 && both > config_.memory_bytes / 100 * 85) {
     return std::make_unique<CheckedTree>();
   }

@@ -475,6 +475,23 @@ ServerOptions short_of_memory() {
   return options;
 }
 
+TEST(Snapshots, from_the_leader_are_loaded_beside_the_tree_only_if_a_limit_leaves_room_for_both) {
+  for (const std::size_t limit_mib : {0U, 60U, 190U}) {
+    ServerOptions options = short_of_memory();
+    options.tree_bytes_max = limit_mib << 20;
+    Server server(options);
+    Client client = Client::with_session(server, 40000);
+    const node::Application& application = server.replica.node().application();
+    EXPECT_TRUE(application.load()->keeps_state());
+    for (int each = 0; each < 20; ++each) {
+      const std::string path = "/" + std::to_string(each);
+      client.create(path);
+      client.call(wire::Opcode::set_data, set_body(path, std::string(value_bytes, 'x')));
+    }
+    EXPECT_EQ(application.load()->keeps_state(), limit_mib == 60) << limit_mib;
+  }
+}
+
 // A start has to read the log into memory, beside the tree.
 TEST(Snapshots, are_due_and_waited_for_before_the_log_outgrows_the_memory) {
   Server server(short_of_memory());

@@ -114,6 +114,7 @@ replica::FrontConfig front_config(const Config& config, std::size_t fronts) {
   made.local_secret = shared;
   made.password_secret = draw_secret();
   made.frame_bytes_max = config.frame_bytes_max;
+  made.tree_bytes_max = config.tree_bytes_max.value_or(0);
   if (config.memory_bytes > 0) {
     made.queued_bytes_max = std::min<std::size_t>(made.queued_bytes_max, config.memory_bytes / 16);
     made.watches.all_bytes_max = std::min<std::size_t>(made.watches.all_bytes_max, config.memory_bytes / 8);

@@ -77,6 +77,7 @@ struct FrontConfig {
   std::size_t event_sends_a_call = 256;
   // A connection's unsent output and the likely replies to its carried reads have at most so many bytes.
   std::size_t carried_bytes_max = 4U << 20;
+  std::size_t tree_bytes_max = 0;  // ReplicaConfig's. A write that it may refuse carries no reads.
   bool checks_acls_early = false;  // enableEagerACLCheck (protocol 14.9).
   bool stmk_is_allowed = true;     // By the whitelist; if not, it is refused without its mask (operations 2.1).
   // Of sessions that do not choose one themselves, by an auth packet of scheme read_level_scheme.

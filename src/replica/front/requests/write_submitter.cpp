@@ -132,12 +132,16 @@ ByteView WriteSubmitter::with_valid_utf8(ByteView body) {
 }
 
 // An attached read skips the front's checks of each request, so there must be none. A ping that was answered out of
-// turn must not be answered again.
+// turn must not be answered again. The reads of a refused write can fail with it, so no refusal must be in sight.
 bool WriteSubmitter::may_attach_reads(const Connection& connection) const {
   constexpr std::int64_t refusals_last_us = 1'000'000;
   const bool checks_each_request = config_.throttled_op_wait_ms > 0 || config_.drops_late_requests ||
                                    config_.request_throttle_max > 0 || !connection.writes.attaches_reads;
-  return !checks_each_request && connection.receiving.pings_answered <= connection.receiving.consumed &&
+  const std::size_t limit = config_.tree_bytes_max;
+  const tree::Tree& tree = view_.stored();
+  const bool is_nearly_full = limit != 0 && tree.live_bytes() + tree.idle_bytes() > limit / 10 * 9;
+  return !checks_each_request && !is_nearly_full &&
+         connection.receiving.pings_answered <= connection.receiving.consumed &&
          !(last_refusal_ && elapsed_us(*last_refusal_, clock_.now()) < refusals_last_us);
 }
 

@@ -20,6 +20,17 @@ TEST(WriteSubmitterTest, finds_a_carrier_except_for_a_second_after_a_refusal) { 
   EXPECT_TRUE(parts.writes.find_carrier(connection));
 }
 
+TEST(WriteSubmitterTest, finds_no_carrier_in_a_tree_that_is_nearly_full) {
+  FrontParts parts;
+  Connection& connection = parts.client();
+  parts.reader.receive(connection, request_frame(1, wire::Opcode::get_data, watch_body("/a")) +
+                                       request_frame(2, wire::Opcode::set_data, set_body("/a", "x")));
+  parts.config.tree_bytes_max = parts.znodes.live_bytes() * 2;
+  EXPECT_TRUE(parts.writes.find_carrier(connection));
+  parts.config.tree_bytes_max = parts.znodes.live_bytes() + 1;
+  EXPECT_FALSE(parts.writes.find_carrier(connection));
+}
+
 TEST(WriteSubmitterTest, a_malformed_write_is_not_submitted) {
   FrontParts parts;
   const std::string write = request_frame(1, wire::Opcode::set_data, "x");
