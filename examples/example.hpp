@@ -2,10 +2,12 @@
 
 // What the examples share. They take their servers from QUORATE_SERVER, and end at the first error.
 
+#include <charconv>
 #include <cstdlib>
 #include <iostream>
 #include <quorate/client.hpp>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace zk = quorate::zk;
@@ -17,6 +19,16 @@ T must(zk::Result<T> result) {
     std::_Exit(1);
   }
   return std::move(result).value();
+}
+
+inline int number_in(std::string_view argument) {
+  int number = 0;
+  const auto [end, error] = std::from_chars(argument.data(), argument.data() + argument.size(), number);
+  if (error != std::errc() || end != argument.data() + argument.size() || number < 0) {
+    std::cerr << '"' << argument << "\" is not a whole number\n";
+    std::_Exit(2);
+  }
+  return number;
 }
 
 inline zk::Client connect_to(const char* servers = std::getenv("QUORATE_SERVER")) {

@@ -57,5 +57,5 @@ int main(int count, char** arguments) {
   zk::Client client = connect_to();
   zk::Queue outbox(client, "/examples/shop/outbox");
   return role == "order" ? place_order(client, outbox, arguments[2])
-                         : relay(outbox, arguments[2], zk::Duration(std::stoi(arguments[3])));
+                         : relay(outbox, arguments[2], zk::Duration(number_in(arguments[3])));
 }

@@ -7,7 +7,7 @@
 #include "example.hpp"
 
 int main(int count, char** arguments) {
-  const int wanted = count > 1 ? std::stoi(arguments[1]) : 1;
+  const int wanted = count > 1 ? number_in(arguments[1]) : 1;
   const zk::Client client = connect_to();
   const zk::IdGenerator ids(client, "/examples/ids");
   for (int drawn = 0; drawn < wanted; ++drawn) {

@@ -14,7 +14,7 @@ int main(int count, char** arguments) {
     std::cerr << "usage: worker_queue produce COUNT | work MILLISECONDS\n";
     return 2;
   }
-  const int number = std::stoi(arguments[2]);
+  const int number = number_in(arguments[2]);
   zk::Client client = connect_to();
   zk::Queue queue(client, "/examples/queue");
   if (std::string(arguments[1]) == "produce") {

@@ -242,7 +242,8 @@ def dashboard_and_alerts(names):
         checked = run("promtool", "check", "rules", file.name)
         same(checked.returncode, 0, f"the dashboard's queries: {checked.stderr}")
     queries += re.findall(r"expr: (.*)", (MONITORING / "alerts.yml").read_text())
-    used = set(re.findall(r"\b[a-z]+_\w+", " ".join(queries))) - {"histogram_quantile"}
+    used = set(re.findall(r"\b[a-z]+_\w+", " ".join(queries)))
+    used -= {"histogram_quantile", "max_over_time", "predict_linear"}
     # A server without TLS has no certificates to report. live_migration.py checks the metrics of a migration.
     missing = {name for name in used - names if "_tls_" not in name and "_migration_" not in name}
     same(missing, set(), "metrics that are used and not exported")

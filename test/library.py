@@ -80,7 +80,8 @@ class Counters:
     def start(self, number):
         command = [self.program, str(number), self.folder / str(number), *self.addresses]
         with self.locks[number], open(self.folder / f"{number}.log", "ab") as log:
-            self.processes[number] = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, bufsize=0)
+            self.processes[number] = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                                      stderr=log, bufsize=0)
 
     def kill(self, number):
         self.processes[number].kill()

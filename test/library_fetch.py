@@ -38,21 +38,39 @@ def make_repository(folder):
 
 def builds_and_runs(folder):
     make_repository(folder / "quorate")
-    fetch = re.search(r"```cmake\n(include\(FetchContent\).*?)```", (servers.ROOT / "docs/library.md").read_text(), re.DOTALL)[1]
+    fetch = re.search(
+        r"```cmake\n(include\(FetchContent\).*?)```", (servers.ROOT / "docs/library.md").read_text(), re.DOTALL
+    )[1]
     source, tree = folder / "user", folder / "tree"
     source.mkdir()
     (source / "CMakeLists.txt").write_text(PROJECT.format(fetch=fetch))
     (source / "main.cpp").write_text(MAIN)
     shutil.copy(EXAMPLES / "counter.cpp", source)
-    run("cmake", "-S", source, "-B", tree, "-GNinja", f"-DQUORATE_URL=file://{folder / 'quorate'}", "--no-warn-unused-cli",
-        *(f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in SERVER_PACKAGES))
+    run(
+        "cmake",
+        "-S",
+        source,
+        "-B",
+        tree,
+        "-GNinja",
+        f"-DQUORATE_URL=file://{folder / 'quorate'}",
+        "--no-warn-unused-cli",
+        *(f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in SERVER_PACKAGES),
+    )
     cache = (tree / "CMakeCache.txt").read_text()
-    check(not re.search(r"(?i)npm|krb5|sasl|libedit|pcre|BUILD_TESTING", cache.replace(str(folder), "")), "the cache names the server's needs")
+    check(
+        not re.search(r"(?i)npm|krb5|sasl|libedit|pcre|BUILD_TESTING", cache.replace(str(folder), "")),
+        "the cache names the server's needs",
+    )
     check("\nCMAKE_BUILD_TYPE:STRING=\n" in cache, "the project's build type was changed")
     run("cmake", "--build", tree, "--parallel", os.cpu_count())
     check("boost" not in run("ninja", "-C", tree, "-t", "deps"), "a header of Boost was used")
     counter = [tree / "counter", "1", folder / "data", f"127.0.0.1:{servers.free_port()}"]
-    same(subprocess.run(counter, input=b"add\nadd\nget\n", capture_output=True, timeout=60, check=True).stdout, b"1\n2\n2\n", "replies")
+    same(
+        subprocess.run(counter, input=b"add\nadd\nget\n", capture_output=True, timeout=60, check=True).stdout,
+        b"1\n2\n2\n",
+        "replies",
+    )
 
 
 def main():

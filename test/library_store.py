@@ -10,7 +10,6 @@ import shutil
 import subprocess
 import tempfile
 import threading
-import time
 
 import library
 from harness import cases, servers, waiting
@@ -47,7 +46,10 @@ class Stores(library.Counters):
 
     def insist(self, members, line):
         def answer():
-            return next((each for each in (self.ask(member, line) for member in members) if each.startswith(("ok", "lost"))), None)
+            return next(
+                (each for each in (self.ask(member, line) for member in members) if each.startswith(("ok", "lost"))),
+                None,
+            )
 
         same(waiting.until(answer, SECONDS_MAX, f"{line} is answered"), "ok", line)
 
@@ -98,8 +100,10 @@ def holds_through_faults(folder, megabytes, kills):
         for kill in range(kills):
             # It is chosen first, because the writers would keep the question waiting until they have finished.
             victim = stores.leader() if kill % 2 == 0 else MEMBERS[kill % len(MEMBERS)]
-            with stores.growing_to(megabytes // 2 + (megabytes - megabytes // 2) * (kill + 1) // kills):
-                time.sleep(0.05 * (kill % 7))  # So that the kills meet different steps of a snapshot.
+            goal = megabytes // 2 + (megabytes - megabytes // 2) * (kill + 1) // kills
+            moment = min(goal, len(stores.acknowledged) + 1 + kill % 7)  # The kills meet different steps of a snapshot.
+            with stores.growing_to(goal):
+                waiting.until(lambda: len(stores.acknowledged) >= moment, SECONDS_MAX, "writes are under way")
                 stores.kill(victim)
                 if kill == kills - 1:
                     shutil.rmtree(stores.folder / str(victim))
@@ -115,8 +119,10 @@ def holds_through_faults(folder, megabytes, kills):
     check(state > megabytes * 1_000_000, f"the state has only {state} bytes")
     check(written < state / 10, f"a snapshot wrote {written} of {state} bytes")
     check(stores.peak_bytes <= MEMORY_BYTES_MAX, f"a process took {stores.peak_bytes} bytes")
-    return (f"{state / 1e6:.0f} MB in at most {stores.peak_bytes / 1e6:.0f} MB; {calm_snapshots} snapshots without an election; "
-            f"the last one wrote {written / 1e6:.1f} MB")
+    return (
+        f"{state / 1e6:.0f} MB in at most {stores.peak_bytes / 1e6:.0f} MB; {calm_snapshots} snapshots without an election; "
+        f"the last one wrote {written / 1e6:.1f} MB"
+    )
 
 
 def example_keeps_its_keys(folder):
@@ -130,7 +136,9 @@ def sample_opens(folder):
     """A directory of 0.4.0 with attachments."""
     library.run("tar", "-xf", servers.ROOT / "src/rsm/testdata/rocks-0.4.0.tar.xz", "-C", folder)
     command = [folder / "rocks", "1", folder / "rocks-0.4.0", f"127.0.0.1:{servers.free_port()}"]
-    done = subprocess.run(command, input="get a\nget b\nget c\n", capture_output=True, text=True, timeout=120, check=True)
+    done = subprocess.run(
+        command, input="get a\nget b\nget c\n", capture_output=True, text=True, timeout=120, check=True
+    )
     same(done.stdout, "1\n2\n3\n", "the values")
 
 
@@ -143,14 +151,20 @@ def main():
     report = cases.Report(options.only)
     with tempfile.TemporaryDirectory(prefix="quorate-test-library-store-") as name:
         folder = pathlib.Path(name)
-        library.build(pathlib.Path(options.quorate).resolve().parent, folder, ["rocks", "rocks_test", "store_driver"],
-                      DRIVER.format(source=servers.ROOT / "test/library/store_driver.cpp"))
+        library.build(
+            pathlib.Path(options.quorate).resolve().parent,
+            folder,
+            ["rocks", "rocks_test", "store_driver"],
+            DRIVER.format(source=servers.ROOT / "test/library/store_driver.cpp"),
+        )
         report.run("the example keeps its keys", example_keeps_its_keys, folder)
         report.run("a directory of 0.4.0 opens", sample_opens, folder)
         report.run("the store holds through faults", holds_through_faults, folder, options.megabytes, options.kills)
         if os.access("/dev/shm", os.W_OK):
             os.environ["TMPDIR"] = "/dev/shm"  # RocksDB flushes many times when it opens.
-        report.run("the store holds in the simulator", lambda: library.run(folder / "rocks_test", options.seeds).strip())
+        report.run(
+            "the store holds in the simulator", lambda: library.run(folder / "rocks_test", options.seeds).strip()
+        )
     report.finish()
 
 

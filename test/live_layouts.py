@@ -343,6 +343,23 @@ def forwarding(options, can_hide):
             same(secure.recv(4), b"imok", "the answer through the TLS port")
 
 
+def forwarding_beside_a_hung_server(options):  # M-405
+    with Takeover(options, 3, same_ports=False) as move:
+        start_following(move)
+        for number in (1, 2, 3):
+            start_sealer(move, number, "--forward", "--connect-timeout", "300000")
+        move.prepare()
+        says(move.run(*SWITCH), "OK: Quorate has taken over")
+        port, leader = move.zookeeper.members[1].port, move.quorate.leader(60)
+        session_from(CLIENT, port).close()
+        next(member for member in move.quorate if member is not leader).pause()
+        for _ in range(6):
+            word = connect_from(CLIENT, port)
+            word.send_raw(b"ruok")
+            same(word.receive_raw(4), b"imok", "the answer before the sealer's own timeout")
+            word.close()
+
+
 def main():
     logging.disable(logging.CRITICAL)
     options = servers.arguments(__doc__).parse_args()
@@ -352,6 +369,7 @@ def main():
     report.run("refusals and aborts leave ZooKeeper running", refusals, options)
     report.run("a slow link is measured and closed, and stops no server", slow_link, options)
     report.run("a stop command, and forwarded clients", forwarding, options, can_hide)
+    report.run("a hung server holds no forwarded client", forwarding_beside_a_hung_server, options)
     if can_hide:
         report.run("the first process of a container", first_process, options)
         report.run("sealers with copies of the directories", copied_directories, options)

@@ -6,6 +6,7 @@ import json
 import logging.handlers
 import os
 import pathlib
+import signal
 import socket
 import subprocess
 import tempfile
@@ -150,6 +151,23 @@ def super_password_replaces_that_of_the_file(site):
         same([attempt(server, "super", each)[1] for each in ("hunter2-new", PASSWORDS["super"])], [0, AUTH_FAILED],
              "logins with the new and the old password")
         check("hunter2" not in server.log_tail(1000), "the log has a password")
+
+
+def sighup_reloads_the_users(site):
+    def name_users(*users):
+        options = " ".join(f"user_{user}={json.dumps(PASSWORDS[user])}" for user in users)
+        return site.write("reloaded.jaas", f"Server {{ {DIGEST} {options}; }};")
+
+    with running(site.make({JAAS: name_users("ann")})) as server:
+        name_users("bob")
+        same([attempt(server, user)[1] for user in ("ann", "bob")], [0, AUTH_FAILED], "logins before the signal")
+        server.process.send_signal(signal.SIGHUP)
+        waiting.until(lambda: attempt(server, "bob")[1] == 0, 60, "the new user logs in", every=0.2)
+        same(attempt(server, "ann")[1], AUTH_FAILED, "the login of the removed user")
+        site.write("reloaded.jaas", "Server {")
+        server.process.send_signal(signal.SIGHUP)
+        waiting.until(lambda: logged_in(server, "bob") and "users stay as they were" in server.log_tail(), 60,
+                      "the warning", every=0.2)
 
 
 def wrong_logins_are_refused(site):
@@ -429,7 +447,7 @@ CASES = (acls_name_sasl_users, wrong_logins_are_refused, sasl_can_be_required, a
          commands_log_in_with_kerberos, other_commands_log_in, silent_kdc_does_not_hold_the_client,
          rules_use_javas_expressions, unwritable_replay_cache_is_named, commands_against_zookeeper,
          cluster_audits_each_write_once, caps_apply_to_sasl_users, any_sasl_user,
-         super_password_replaces_that_of_the_file)
+         super_password_replaces_that_of_the_file, sighup_reloads_the_users)
 
 
 def main():

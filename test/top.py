@@ -105,6 +105,10 @@ class Top(Commands):
             check(b"\x1b]" not in top.output, top.output)
             top.type("\x03")
             top.finish(-signal.SIGINT)
+        with self.start("top", "--interval", "3600", terminal=True) as top:
+            top.expect("\x1b[?7h")
+            top.type("q")
+            top.finish()
         with self.start("top", "--once", "--by", "session", terminal=True) as top:
             check(b"session" in top.finish() and b"\x1b" not in top.output, top.output)
         hostile.stop()

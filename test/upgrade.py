@@ -114,7 +114,7 @@ class Upgrade:
 def simulated(options):
     """Versions come and go while processes die; the replicas stay equal, and the level rises where all know it."""
     command = [options.next, "sim", "--program", "replica", "--profile", "crashes", "--seeds", "1..100", "--seconds", "20", "--no-shrink", "--verbose"]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=600, check=False)
+    done = subprocess.run(command, capture_output=True, text=True, check=False)  # The simulator limits each run's processor time.
     cases.same(done.returncode, 0, f"exit code:\n{done.stdout[-2000:]}{done.stderr}")
     rises = int(re.search(r"rises of the feature level +(\d+)", done.stdout).group(1))
     check(rises > 0, "the level never rises")

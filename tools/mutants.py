@@ -44,7 +44,7 @@ TESTS = {
     "history": ("history_test", {"tables": "*"}),
     "subtree": ("subtree_test", {"tables": "*"}),
     "migrate": ("migrate_test", {"tables": "*"}),
-    "rsm": ("rsm_test", {"simulate": "SimulateFiles.*", "tables": "Attachments.*"}),
+    "rsm": ("rsm_test", {"simulate": "SimulateFiles.*", "tables": "Attachments.*:DiskGroup.a_damaged_attachment*"}),
     "client": ("client_test", {"tables": "LockTest.*:SemaphoreTest.*:QueueTest.*:FeedTest.*"}),
 }
 # Modules that are judged by the tests of others.

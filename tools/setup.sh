@@ -30,16 +30,30 @@ case "${1:-run}" in
   *) echo "usage: tools/setup.sh run|quick|check|go" >&2; exit 2 ;;
 esac
 
+refuse() {
+  echo "setup: $1" >&2
+  echo "setup: use the container image instead (docs/containers.md): docker compose -f packaging/docker/compose.yaml up --build" >&2
+  exit 1
+}
+[ "$(uname -s)" = Linux ] || refuse "Quorate runs only on Linux."
+
 if ! command -v dpkg-query >/dev/null; then
   echo "setup: this system does not use Debian packages, so nothing is installed; docs/install.md lists the requirements" >&2
   exit 0
 fi
 
-# Any Boost from 1.81 will do. The default one is older than that on Debian 12 and Ubuntu 22.04.
+# These releases have neither the compiler nor the libraries, unless somebody has installed newer ones.
+if grep -qsE '^VERSION_CODENAME=(buster|bullseye|bionic|focal|jammy)$' /etc/os-release; then
+  compiler=$("${CXX:-g++}" -dumpversion 2>/dev/null || echo 0)
+  [ "${compiler%%.*}" -ge 12 ] || refuse "this system's packages are too old; docs/install.md lists the versions that a build needs."
+  exit 0
+fi
+
+# Any Boost from 1.81 will do. The default one is older than that on Debian 12.
 boost=$(sed -n 's/^#define BOOST_VERSION //p' /usr/include/boost/version.hpp 2>/dev/null || true)
 if [ "${boost:-0}" -lt 108100 ]; then
   case "$(. /etc/os-release && echo "${VERSION_CODENAME:-}")" in
-    bookworm | jammy) wanted+=(libboost1.81-dev) ;;
+    bookworm) wanted+=(libboost1.81-dev) ;;
     *) wanted+=(libboost-dev) ;;
   esac
 fi

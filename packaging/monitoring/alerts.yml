@@ -10,6 +10,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer scrapes."
 
+      # Servers that are down export nothing, so the other rules cannot see this.
+      - alert: QuorateClusterDown
+        expr: max by (job) (up{job=~"quorate.*"}) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No server of {{ $labels.job }} answers scrapes."
+
       - alert: QuorateNoLeader
         expr: max by (job) (quorate_has_leader) == 0
         for: 30s
@@ -50,6 +58,20 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} refuses writes because its disk is full."
+
+      - alert: QuorateDiskFilling
+        expr: quorate_disk_free_bytes / quorate_disk_size_bytes < 0.1 or (quorate_disk_free_bytes / quorate_disk_size_bytes < 0.4 and predict_linear(quorate_disk_free_bytes[6h], 86400) < 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.setting }} on {{ $labels.instance }} is 90 % full, or will be full within a day."
+
+      # A restart sets the metric to 0, so the rule looks back. It spares a cluster that is younger than two days.
+      - alert: QuorateBackupOld
+        expr: time() - max by (job) (max_over_time(quorate_backup_time_seconds[2d])) > 2 * 86400 and count by (job) (max_over_time(quorate_backup_time_seconds[1d] offset 2d))
+        labels: {severity: warning}
+        annotations:
+          summary: "No backup of {{ $labels.job }} has been taken for two days."
 
       - alert: QuorateSlowDisk
         expr: histogram_quantile(0.99, rate(quorate_fsync_duration_seconds_bucket[5m])) > 0.25
@@ -103,6 +125,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires within two weeks."
+
+      - alert: QuorateAuthorityExpiring
+        expr: quorate_tls_client_trust_store_expiry_seconds - time() < 30 * 86400 or quorate_tls_quorum_trust_store_expiry_seconds - time() < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "An authority that {{ $labels.instance }} trusts expires within 30 days."
 
       - alert: QuorateStateMismatch
         expr: digest_mismatches_count > 0

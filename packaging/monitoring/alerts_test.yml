@@ -214,3 +214,53 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: quorate, instance: a}
             exp_annotations: {summary: "A sequence counter on a is going to wrap. Run quorate doctor for the znode and the remedy."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="quorate", instance="a"}', values: 0x20}
+      - {series: 'up{job="quorate", instance="b"}', values: 0x20}
+      - {series: 'up{job="quorate-2", instance="c"}', values: 0x20}
+      - {series: 'up{job="quorate-2", instance="d"}', values: 1x20}
+      - {series: 'quorate_tls_client_trust_store_expiry_seconds{job="quorate", instance="a"}', values: 2000000x20}
+      - {series: 'quorate_tls_quorum_trust_store_expiry_seconds{job="quorate", instance="b"}', values: 3000000x20}
+    alert_rule_test:
+      - alertname: QuorateClusterDown
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: quorate}
+            exp_annotations: {summary: "No server of quorate answers scrapes."}
+      - alertname: QuorateAuthorityExpiring
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a}
+            exp_annotations: {summary: "An authority that a trusts expires within 30 days."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_disk_free_bytes{job="quorate", instance="a", setting="dataDir"}', values: 900x30}
+      - {series: 'quorate_disk_free_bytes{job="quorate", instance="b", setting="dataDir"}', values: 3000-10x30}
+      - {series: 'quorate_disk_free_bytes{job="quorate", instance="c", setting="dataDir"}', values: 3000x30}
+      - {series: 'quorate_disk_size_bytes{job="quorate", instance="a", setting="dataDir"}', values: 10000x30}
+      - {series: 'quorate_disk_size_bytes{job="quorate", instance="b", setting="dataDir"}', values: 10000x30}
+      - {series: 'quorate_disk_size_bytes{job="quorate", instance="c", setting="dataDir"}', values: 10000x30}
+    alert_rule_test:
+      - alertname: QuorateDiskFilling
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate, instance: a, setting: dataDir}
+            exp_annotations: {summary: "The disk of dataDir on a is 90 % full, or will be full within a day."}
+          - exp_labels: {severity: warning, job: quorate, instance: b, setting: dataDir}
+            exp_annotations: {summary: "The disk of dataDir on b is 90 % full, or will be full within a day."}
+
+  # The second cluster has restarted since its backup, and the third is new.
+  - interval: 1h
+    input_series:
+      - {series: 'quorate_backup_time_seconds{job="quorate", instance="a"}', values: 3600x60}
+      - {series: 'quorate_backup_time_seconds{job="quorate-2", instance="b"}', values: 0x30 108000x10 0x20}
+      - {series: 'quorate_backup_time_seconds{job="quorate-3", instance="c"}', values: _x40 0x20}
+    alert_rule_test:
+      - alertname: QuorateBackupOld
+        eval_time: 60h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorate}
+            exp_annotations: {summary: "No backup of quorate has been taken for two days."}

@@ -216,19 +216,24 @@ std::string format_cons(const Snapshot& snapshot, std::size_t bytes_max) {
   return text.take() + "\n";
 }
 
-std::string format_conf(const ConfigurationStatus& configuration, const DirectoryStatus& directories,
-                        bool read_only_mode) {
-  std::string text = fmt::format(
-      "clientPort={}\nsecureClientPort={}\ndataDir={}\ndataDirSize={}\ndataLogDir={}\ndataLogSize={}\ntickTime={}\n"
-      "maxClientCnxns={}\nminSessionTimeout={}\nmaxSessionTimeout={}\nclientPortListenBacklog={}\nserverId={}\n",
-      configuration.client_port, configuration.secure_client_port, one_line(configuration.data_directory),
-      directories.data_bytes, one_line(configuration.log_directory), directories.log_bytes, configuration.tick_ms,
-      configuration.connections_per_address_max, configuration.min_session_timeout_ms,
-      configuration.max_session_timeout_ms, configuration.listen_backlog, raw(configuration.server));
+std::string format_identity(const ConfigurationStatus& configuration) {
+  std::string text = fmt::format("serverId={}\n", raw(configuration.server));
   if (configuration.admin_port != 0) {
     text += fmt::format("admin.serverPort={}\nadmin.forceHttps={}\n", configuration.admin_port,
                         configuration.is_admin_https);
   }
+  return text;
+}
+
+std::string format_conf(const ConfigurationStatus& configuration, const DirectoryStatus& directories,
+                        bool read_only_mode) {
+  std::string text = fmt::format(
+      "clientPort={}\nsecureClientPort={}\ndataDir={}\ndataDirSize={}\ndataLogDir={}\ndataLogSize={}\ntickTime={}\n"
+      "maxClientCnxns={}\nminSessionTimeout={}\nmaxSessionTimeout={}\nclientPortListenBacklog={}\n{}",
+      configuration.client_port, configuration.secure_client_port, one_line(configuration.data_directory),
+      directories.data_bytes, one_line(configuration.log_directory), directories.log_bytes, configuration.tick_ms,
+      configuration.connections_per_address_max, configuration.min_session_timeout_ms,
+      configuration.max_session_timeout_ms, configuration.listen_backlog, format_identity(configuration));
   if (configuration.ensemble) {
     const ConfigurationStatus::Ensemble& ensemble = *configuration.ensemble;
     text += fmt::format("initLimit={}\nsyncLimit={}\nelectionAlg=3\nelectionPort={}\nquorumPort={}\npeerType={}\n",

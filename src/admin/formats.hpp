@@ -24,6 +24,8 @@ struct Figure {
 [[nodiscard]] std::string format_srvr(const ServerStatus& server);
 [[nodiscard]] std::string format_stat(const Snapshot& snapshot, std::size_t bytes_max);
 [[nodiscard]] std::string format_cons(const Snapshot& snapshot, std::size_t bytes_max);
+// The lines of `conf` with the server's id and its admin port.
+[[nodiscard]] std::string format_identity(const ConfigurationStatus& configuration);
 [[nodiscard]] std::string format_conf(const ConfigurationStatus& configuration, const DirectoryStatus& directories,
                                       bool read_only_mode);
 [[nodiscard]] std::string format_dirs(const DirectoryStatus& directories);

@@ -42,7 +42,8 @@ std::string_view read_only_text(const ServerStatus& server) {
 std::string show(Word word, const Snapshot& snapshot) {
   switch (word) {
     case Word::clid:
-      return "Cluster id: " + snapshot.server.cluster_id + "\n";
+      // The id comes last, where the scripts of earlier releases look for it.
+      return format_identity(snapshot.configuration) + "Cluster id: " + snapshot.server.cluster_id + "\n";
     case Word::conf:
       return format_conf(snapshot.configuration, snapshot.directories, snapshot.server.read_only_mode);
     case Word::cons:
@@ -127,7 +128,7 @@ Parts parts_of(Word word) {
   parts.watch_summary = word == Word::wchs;
   parts.watches = word == Word::wchc || word == Word::wchp;
   parts.digests = word == Word::hash;
-  parts.configuration = word == Word::conf;
+  parts.configuration = word == Word::conf || word == Word::clid;
   parts.directories = word == Word::conf || word == Word::dirs;
   parts.environment = word == Word::envi;
   return parts;

@@ -19,7 +19,7 @@
 namespace quorate::admin {
 
 enum class Word : std::uint8_t {
-  clid,  // Quorate only: the cluster id.
+  clid,  // Quorate only: the cluster id, the server's id and its admin port.
   conf,
   cons,
   crst,

@@ -107,6 +107,14 @@ void export_process(const ProcessStatus& process, Exposition& out) {
   out.gauge("process_open_fds", "Open file descriptors.", process.open_files);
   out.gauge("process_max_fds", "The limit of open file descriptors.", process.files_max);
   out.gauge("quorate_memory_limit_bytes", "Memory of the machine or the control group.", process.memory_limit_bytes);
+  for (const ProcessStatus::Disk& disk : process.disks) {
+    const std::string labels = fmt::format("{{setting=\"{}\"}}", disk.setting);
+    out.gauge("quorate_disk_free_bytes", "Free space on the disk of a directory.", disk.free_bytes, labels);
+    out.gauge("quorate_disk_size_bytes", "Size of the disk of a directory.", disk.size_bytes, labels);
+  }
+  out.gauge("quorate_backup_time_seconds",
+            "When this server last sent a whole backup, in Unix time; 0: not since its start.",
+            static_cast<std::uint64_t>(process.backup_seconds));
   // So that the memory panels and alerts made for ZooKeeper keep working.
   out.gauge("jvm_memory_bytes_used", "Resident memory.", process.resident_bytes, "{area=\"heap\"}");
   out.gauge("jvm_memory_bytes_max", "Memory of the machine or the control group.", process.memory_limit_bytes,

@@ -4,6 +4,8 @@
 #include <map>
 #include <span>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "admin/status.hpp"
 #include "base/histogram.hpp"
@@ -18,6 +20,13 @@ struct ProcessStatus {
   std::uint64_t memory_limit_bytes = 0;  // Of the machine or the control group.
   std::uint64_t open_files = 0;
   std::uint64_t files_max = 0;
+  struct Disk {
+    std::string_view setting;  // A literal: dataDir or dataLogDir.
+    std::uint64_t free_bytes = 0;
+    std::uint64_t size_bytes = 0;
+  };
+  std::vector<Disk> disks = {};
+  std::int64_t backup_seconds = 0;  // When the last backup was sent, since 1970; 0: none since the start.
 };
 
 // Writes the metrics in Prometheus's text format 0.0.4 (operations 4). ZooKeeper's metrics keep their names and units;

@@ -70,13 +70,13 @@ int look_up_password(void* /*context*/, sasl_server_params_t* server, unsigned f
     return SASL_OK;
   }
   server->utils->prop_erase(server->propctx, SASL_AUX_PASSWORD);
-  const auto found = state->server->passwords.find(std::string_view(user, length));
-  if (found == state->server->passwords.end()) {
+  const std::optional<std::string> password = state->server->password_of({user, length});
+  if (!password) {
     return SASL_NOUSER;
   }
-  state->user = found->first;
-  return server->utils->prop_set(server->propctx, SASL_AUX_PASSWORD, found->second.c_str(),
-                                 static_cast<int>(found->second.size()));
+  state->user.assign(user, length);
+  return server->utils->prop_set(server->propctx, SASL_AUX_PASSWORD, password->c_str(),
+                                 static_cast<int>(password->size()));
 }
 
 int describe_password_plugin(const sasl_utils_t* /*utilities*/, int /*newest*/, int* version,
@@ -184,6 +184,14 @@ SaslExchange::SaslExchange(std::unique_ptr<State> state) : state_(std::move(stat
 SaslExchange::~SaslExchange() = default;
 SaslExchange::SaslExchange(SaslExchange&&) noexcept = default;
 SaslExchange& SaslExchange::operator=(SaslExchange&&) noexcept = default;
+
+std::optional<std::string> SaslServerOptions::password_of(std::string_view user) const {
+  if (current_password) {
+    return current_password(user);
+  }
+  const auto found = passwords.find(user);
+  return found == passwords.end() ? std::nullopt : std::optional(found->second);
+}
 
 Result<SaslExchange> SaslExchange::accept(const SaslServerOptions& options) {
   auto state = std::make_unique<State>();

@@ -17,6 +17,11 @@ namespace quorate::auth {
 struct SaslServerOptions {
   std::map<std::string, std::string, std::less<>> passwords = {};  // By user, for DIGEST-MD5.
   std::optional<KerberosLogin> kerberos = {};                      // If set, the mechanism is GSSAPI.
+  // If set, it is asked in place of `passwords`, so that the users can change. Any thread may call it.
+  std::function<std::optional<std::string>(std::string_view user)> current_password = {};
+
+  // nullopt: there is no such user.
+  [[nodiscard]] std::optional<std::string> password_of(std::string_view user) const;
 };
 
 struct SaslClientOptions {

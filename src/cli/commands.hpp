@@ -13,6 +13,7 @@ class App;
 namespace quorate::cli {
 
 void add_serve(CLI::App& app, int& exit_code);
+void add_init(CLI::App& app, int& exit_code);
 void add_check_config(CLI::App& app, int& exit_code);
 void add_bench(CLI::App& app, int& exit_code);
 void add_data_commands(CLI::App& app, int& exit_code);  // backup, verify, import and the like.

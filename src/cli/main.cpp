@@ -88,6 +88,7 @@ int run(int count, char** arguments) {
   int exit_code = 0;
   quorate::cli::add_serve(app, exit_code);
   quorate::cli::add_up(app, exit_code);
+  quorate::cli::add_init(app, exit_code);
   quorate::cli::add_client_commands(app, exit_code);
   const auto wrapped = quorate::cli::guard::cut_wrapped_command(count, arguments);
   quorate::cli::guard::add_wrappers(app, wrapped.value_or(std::vector<std::string>{}), exit_code);

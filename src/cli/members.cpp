@@ -164,8 +164,8 @@ zk::Result<zk::Client> connect(zk::Options options) {
     }
     const bool is_late = net::monotonic_now() >= end;
     if (const zk::Statistics tried = session->statistics(); is_late || tried.connect_attempts > tried.hosts.size()) {
-      const std::string outage = describe_lost_quorum(options);
       const std::string& last = is_late ? connected.error().message : tried.last_failure;
+      const std::string outage = describe_outage(options, last);
       return zk::error(zk::Code::connection_loss, outage.empty() ? last : outage);
     }
   }
@@ -384,7 +384,7 @@ void add_members(CLI::App& app, int& exit_code) {
   listing->add_flag("--json", arguments->json, "Print JSON");
   listing->callback(run([arguments](const Target& target) {
     return read_members(target, [&](const std::string& members) {
-      status::list_members(target.cluster.hosts(), target.tls, members, arguments->json);
+      status::list_members(target.cluster, target.tls, members, arguments->json);
       return 0;
     });
   }));

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <map>
 #include <quorate/rsm/member.hpp>
-#include <thread>
 
 #include "store.hpp"
 
@@ -12,7 +11,7 @@ namespace {
 std::map<std::uint32_t, rsm::Member<Store>> members;
 
 struct SlowGlobal {
-  ~SlowGlobal() { std::this_thread::sleep_for(std::chrono::milliseconds(500)); }
+  ~SlowGlobal() { (void)members.at(2).write("set key last", std::chrono::minutes(1)); }
 } slow_global;
 
 }  // namespace
@@ -32,7 +31,8 @@ int main(int /*argc*/, char** argv) {
   for (int count = 0; count < 30; ++count) {
     const std::string value = std::to_string(count) + " is long enough for the heap";
     if (members.at(1).write("set key " + value, std::chrono::minutes(1)) != "ok" ||
-        members.at(2).read([](const Store& store) { return store.get("key"); }, std::chrono::minutes(1)) != std::to_string(count)) {
+        members.at(2).read([](const Store& store) { return store.get("key"); }, std::chrono::minutes(1)) !=
+            std::to_string(count)) {
       return 1;
     }
   }

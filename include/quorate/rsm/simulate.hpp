@@ -8,6 +8,7 @@
 #include <concepts>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <quorate/rsm/state_machine.hpp>
 #include <random>
 #include <string>

@@ -33,16 +33,20 @@ Result<std::string> ask_for_admin_port(const zk::TlsOptions& options, std::strin
   }
   std::string why;
   for (const client::Destination& destination : *destinations) {
-    const std::string conf = ask_word(destination, "conf", &why);
+    const std::string conf = ask_identity(destination, &why);
     if (conf.contains("not currently serving")) {
       return failure(ErrorCode::not_found, "it is not serving, and so does not name its admin port; use --admin");
     }
-    why = conf.empty() ? why : "its admin port is not open, or conf is not enabled; use --admin";
+    why = conf.empty()                 ? why
+          : conf.contains("serverId=") ? "its admin port is not open"
+                                       : "it does not name its admin port, because conf is not enabled; use --admin";
     if (const auto port = parse_number<std::uint16_t>(value_after(conf, "admin.serverPort="))) {
       return (conf.contains("\nadmin.forceHttps=true") ? "https://" : "") + host_and_port(destination.host, *port);
     }
   }
-  return failure(ErrorCode::refused, why.empty() ? "no answer on this client port" : why);
+  return failure(ErrorCode::refused, !why.empty() ? why
+                                     : *tls       ? "no answer on this client port"
+                                                  : "no answer on this client port; if it accepts only TLS, add --tls");
 }
 
 bool is_on_loopback(const net::HostPort& server) {
@@ -146,8 +150,10 @@ Result<void> AdminPort::run_command(std::string_view command, const BodyReceiver
 Result<std::string> AdminPort::post_command(std::string_view command, const std::string& body, std::int64_t wait_ms) {
   constexpr std::size_t answer_bytes_max = 4U << 20;
   port_.silence_ms = wait_ms;
+  const std::int64_t connect_ms = std::exchange(port_.connect_ms, std::min(port_.connect_ms, wait_ms));
   std::string answer;
   const Result<void> done = run_command(command, collect_answer(answer, answer_bytes_max), body);
+  port_.connect_ms = connect_ms;
   return done ? Result<std::string>(std::move(answer)) : std::unexpected(done.error());
 }
 

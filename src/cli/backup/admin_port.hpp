@@ -38,7 +38,7 @@ class AdminPort {
   // Runs an admin command that needs a login. Errors: those of download(), with the refusal of each login.
   Result<void> run_command(std::string_view command, const BodyReceiver& take,
                            const std::optional<std::string>& post = std::nullopt);
-  // Posts to such a command and returns its whole answer, which must begin within `wait_ms`.
+  // Posts to such a command and returns its whole answer. No step may take longer than `wait_ms`.
   Result<std::string> post_command(std::string_view command, const std::string& body, std::int64_t wait_ms);
   // The answer of a route under /api/v1/, whatever its status; with a `body`, of a POST. If no SASL login or
   // certificate is accepted, it asks without one, because most servers need none. Errors: those of download().

@@ -34,10 +34,19 @@ ServerState state_of_server(std::string_view name, const std::shared_ptr<const c
   return best;
 }
 
+// A certificate proves it, whether or not this machine trusts it.
+bool accepts_only_tls(const client::Destination& server) {
+  std::string tls_failure;
+  client::Destination plain = server;
+  plain.tls = nullptr;
+  return ask_word(plain, "srvr").empty() &&
+         (!ask_word(server, "srvr", &tls_failure).empty() || tls_failure.contains("certificate"));
+}
+
 std::string outage_behind(const zk::Error& error, const zk::Options& options) {
   const bool is_unanswered = error.code == zk::Code::deadline_exceeded || error.code == zk::Code::connection_loss ||
                              error.code == zk::Code::circuit_open;
-  return is_unanswered ? describe_lost_quorum(options) : "";
+  return is_unanswered ? describe_outage(options, error.message) : "";
 }
 
 }  // namespace
@@ -72,6 +81,26 @@ std::string describe_lost_quorum(const zk::Options& options) {
   return fmt::format(
       "no quorum: {} {} running without a leader{}; a majority of the voters must run and reach each other",
       fmt::join(leaderless, ", "), leaderless.size() == 1 ? "is" : "are", others);
+}
+
+std::string describe_outage(const zk::Options& options, const std::string& failure) {
+  if (std::string outage = describe_lost_quorum(options);
+      !outage.empty() || options.tls.enabled || !failure.contains("during the handshake")) {
+    return outage;
+  }
+  const auto tls = client::TlsConnector::open({.enabled = true});
+  if (!tls) {
+    return "";
+  }
+  const std::string hosts = options.servers.substr(0, options.servers.find('/'));
+  for (const client::Destination& server :
+       client::resolve_servers(hosts, *tls).value_or(std::vector<client::Destination>())) {
+    if (accepts_only_tls(server)) {
+      return fmt::format("{} accepts only TLS; add --tls, or --tls-ca and --tls-key",
+                         host_and_port(server.host, server.address.port()));
+    }
+  }
+  return "";
 }
 
 zk::Error with_outage(zk::Error error, const zk::Options& options) {

@@ -1,6 +1,7 @@
 #include "cli/lab/catalog.hpp"
 
 #include <algorithm>
+#include <fmt/ranges.h>
 #include <vector>
 
 #include "lab/built_in.hpp"

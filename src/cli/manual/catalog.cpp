@@ -27,6 +27,8 @@ constexpr auto further_examples = std::to_array<std::string_view>({
     "up unpause 2",
     "up restart 2",
     "up status",
+    "init --client billing",
+    "init --renew zk1",
     "members check",
     "members add 'server.4=zk4:2888:3888;2181'",
     "members promote 4",
@@ -68,6 +70,7 @@ constexpr auto exit_codes = std::to_array<ExitCodes>({
     {"up",
      "0 success; 1 failure; 2 invalid arguments; 3 the directory is in use; 20 a port is in use. If all servers fail, "
      "that of the first"},
+    {"init", "0 success; 1 a file exists, or cannot be written; 2 invalid arguments, or an unusable authority"},
     {"members check", "0 the states match; 1 nothing could be compared; 2 invalid arguments; 25 the states differ"},
     {"members", "0 success; 1 no server answered, or the request was refused; 2 invalid arguments"},
     {"limit", "0 success; 1 no server answered, the request was refused, or there is no such cap; 2 invalid arguments"},
@@ -141,6 +144,7 @@ std::vector<CatalogGroup> operating_groups() {
   return {
       {"Run servers", {
           {"up --servers 3", "Run a cluster on this machine"},
+          {"init zk1 zk2 zk3", "Write the files of a secured cluster"},
           {"serve --config zoo.cfg", "Run one server"},
           {"check-config --config zoo.cfg", "Check a configuration"},
       }},

@@ -94,7 +94,8 @@ Result<ClusterAdmin> ClusterAdmin::open(const ConnectionOptions& connection) {
   return ClusterAdmin(std::move(*target));
 }
 
-Result<std::string> ClusterAdmin::post(std::size_t position, const std::string& command, const std::string& body) {
+Result<std::string> ClusterAdmin::post(std::size_t position, const std::string& command, const std::string& body,
+                                       std::optional<std::int64_t> wait_ms) {
   constexpr std::int64_t hold_ms = 1500;  // For which the leader may keep a sealer's request.
   if (!ports_[position]) {
     Result<backup::AdminPort> port = backup::AdminPort::find(target_, names_[position]);
@@ -103,7 +104,8 @@ Result<std::string> ClusterAdmin::post(std::size_t position, const std::string& 
     }
     ports_[position] = std::move(*port);
   }
-  return ports_[position]->post_command(command, body, target_.client_options().connect_timeout.count() + hold_ms);
+  return ports_[position]->post_command(command, body,
+                                        wait_ms.value_or(target_.client_options().connect_timeout.count() + hold_ms));
 }
 
 Result<Status> ClusterAdmin::status(const std::string& query) {
@@ -150,8 +152,9 @@ Result<migrate::SealerOrder> ClusterAdmin::report(const migrate::SealerReport& r
   return failure(ErrorCode::refused, "cannot reach Quorate's leader" + reasons);
 }
 
-Result<ForwardTarget> ClusterAdmin::forward_target(std::size_t position, const std::string& client) {
-  const Result<std::string> text = post(position, "migration_forward", client);
+Result<ForwardTarget> ClusterAdmin::forward_target(std::size_t position, const std::string& client,
+                                                   std::optional<std::int64_t> wait_ms) {
+  const Result<std::string> text = post(position, "migration_forward", client, wait_ms);
   if (!text) {
     return failure(text.error().code, fmt::format("{}: {}", names_[position], text.error().message));
   }

@@ -74,12 +74,15 @@ class ClusterAdmin {
   // Errors: no named server leads.
   Result<migrate::SealerOrder> report(const migrate::SealerReport& report);
   // Asks the server at `position`, which is below size(). With a `client`, the result has a ticket for that address.
-  Result<ForwardTarget> forward_target(std::size_t position, const std::string& client);
+  // `wait_ms` takes the place of --connect-timeout.
+  Result<ForwardTarget> forward_target(std::size_t position, const std::string& client,
+                                       std::optional<std::int64_t> wait_ms = std::nullopt);
   [[nodiscard]] std::size_t size() const { return names_.size(); }
 
  private:
   explicit ClusterAdmin(ClusterTarget target);
-  Result<std::string> post(std::size_t position, const std::string& command, const std::string& body);
+  Result<std::string> post(std::size_t position, const std::string& command, const std::string& body,
+                           std::optional<std::int64_t> wait_ms = std::nullopt);
 
   ClusterTarget target_;
   std::vector<std::string> names_;

@@ -236,20 +236,25 @@ std::vector<std::size_t> Forwarder::server_order(std::size_t serial) {
   return order;
 }
 
+// A client has only a third of its session timeout to reconnect, and others wait behind it. So each server first gets a
+// short time to answer, and the full time only if none has.
 Result<net::Stream> Forwarder::connect_for(const net::Address& client, bool is_secure, std::size_t serial) {
   constexpr std::int64_t avoid_ms = 10'000;
+  constexpr std::int64_t short_wait_ms = 500;
   TicketDesk& desk = desks_.at(serial % desks_.size());
   Result<net::Stream> stream = failure(ErrorCode::refused, "--admin names no server");
   const std::lock_guard turn(desk.mutex);
-  for (const std::size_t position : server_order(serial)) {
-    const Result<ForwardTarget> target = desk.admin->forward_target(position, net::describe(client));
-    stream = target ? connect_with_ticket(is_secure ? target->secure : target->plain, target->ticket)
-                    : std::unexpected(target.error());
-    const std::lock_guard lock(mutex_);
-    client_trouble_ = stream ? "" : "the last client could not be forwarded: " + stream.error().message;
-    avoided_until_[position] = stream ? MonoTime{} : after_ms(net::monotonic_now(), avoid_ms);
-    if (stream) {
-      break;
+  for (const std::optional<std::int64_t> wait_ms : {std::optional(short_wait_ms), std::optional<std::int64_t>()}) {
+    for (const std::size_t position : server_order(serial)) {
+      const Result<ForwardTarget> target = desk.admin->forward_target(position, net::describe(client), wait_ms);
+      stream = target ? connect_with_ticket(is_secure ? target->secure : target->plain, target->ticket)
+                      : std::unexpected(target.error());
+      const std::lock_guard lock(mutex_);
+      client_trouble_ = stream ? "" : "the last client could not be forwarded: " + stream.error().message;
+      avoided_until_[position] = stream ? MonoTime{} : after_ms(net::monotonic_now(), avoid_ms);
+      if (stream) {
+        return stream;
+      }
     }
   }
   return stream;

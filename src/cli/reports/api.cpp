@@ -30,8 +30,8 @@ std::string text_of(const Json& value) {
   return value.is_string() ? value.get<std::string>() : (value.is_number() ? value.dump() : "");
 }
 
-// Without a quorum no server names its admin port, so those of `quorate up` are taken from its file. They get no
-// password, because nothing confirms who listens there.
+// Without a quorum a server of 0.3.0 does not name its admin port, so those of `quorate up` are taken from its file.
+// They get no password, because nothing confirms who listens there.
 Result<backup::AdminPort> port_to_ask(const ClusterTarget& target, std::size_t position, std::string_view server) {
   Result<backup::AdminPort> port = backup::AdminPort::find(target, server);
   const std::vector<std::string_view> configured = split_nonempty(target.up_admin_ports(), ',');

@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <csignal>
 #include <fmt/format.h>
 #include <string>
 #include <string_view>
+#include <termios.h>
 #include <thread>
+#include <unistd.h>
 #include <utility>
 #include <vector>
 
@@ -157,6 +160,39 @@ void print_top(const ReportOptions& options, const Json& answer, bool is_frame) 
   }
 }
 
+// Waits for that time, and returns true at once if q is typed. Only a job in the foreground may read the terminal.
+bool awaits_quit(std::chrono::seconds interval) {
+  using Clock = std::chrono::steady_clock;
+  const Clock::time_point end = Clock::now() + interval;
+  bool is_quit = false;
+  if (termios usual{}; ::tcgetpgrp(STDIN_FILENO) == ::getpgrp() && ::tcgetattr(STDIN_FILENO, &usual) == 0) {
+    termios keys = usual;
+    keys.c_lflag &= ~static_cast<tcflag_t>(ICANON | ISIG);  // Ctrl-C is raised below, once the terminal is restored.
+    keys.c_cc[VMIN] = 0;
+    keys.c_cc[VTIME] = 1;
+    int signal = 0;
+    bool is_readable = ::tcsetattr(STDIN_FILENO, TCSANOW, &keys) == 0;
+    while (is_readable && !is_quit && signal == 0 && Clock::now() < end) {
+      cc_t key = 0;
+      const ssize_t got = ::read(STDIN_FILENO, &key, 1);
+      is_readable = got >= 0 && ::tcgetpgrp(STDIN_FILENO) == ::getpgrp();
+      is_quit = key == 'q';
+      for (const auto& [slot, meant] :
+           {std::pair(VINTR, SIGINT), std::pair(VQUIT, SIGQUIT), std::pair(VSUSP, SIGTSTP)}) {
+        signal = got == 1 && key == usual.c_cc[slot] ? meant : signal;
+      }
+    }
+    (void)::tcsetattr(STDIN_FILENO, TCSANOW, &usual);
+    if (signal != 0) {
+      (void)::kill(0, signal);
+    }
+  }
+  if (!is_quit) {
+    std::this_thread::sleep_until(end);
+  }
+  return is_quit;
+}
+
 }  // namespace
 
 int run_top(const ReportOptions& options) {
@@ -169,7 +205,7 @@ int run_top(const ReportOptions& options) {
     return print_answer("top", options, answer,
                         [&options](const Json& json) { print_top(options, json, /*is_frame=*/false); });
   }
-  // Between two frames the terminal is in its usual state, so any signal may end the command.
+  // Between two frames the terminal echoes and wraps as usual, so any signal may end the command.
   while (true) {
     (void)write_stdout("\x1b[H\x1b[J\x1b[?7l");  // Home, erase, and do not wrap lines.
     if (answer) {
@@ -182,7 +218,9 @@ int run_top(const ReportOptions& options) {
     if (const zk::Result<void> flushed = flush_stdout(); !flushed) {
       return report_failure("top", flushed.error());
     }
-    std::this_thread::sleep_for(std::chrono::seconds(options.interval_seconds));
+    if (awaits_quit(std::chrono::seconds(options.interval_seconds))) {
+      return 0;
+    }
     answer = ask_any_admin("top", options.connection, request);
   }
 }

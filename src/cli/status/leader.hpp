@@ -14,10 +14,14 @@ namespace quorate::cli {
 
 struct Leader {
   client::Destination server;
-  std::optional<std::uint64_t> number;  // None: its whitelist does not let `conf` tell.
+  std::optional<std::uint64_t> number;  // None: it does not tell.
 };
 
-// None: it does not answer, or its whitelist does not let `conf` tell.
+// The answer to `conf`. If that is refused, that to `clid`, which every whitelist allows, and which since 0.4.0 has the
+// same lines for the server's id and its admin port.
+[[nodiscard]] std::string ask_identity(const client::Destination& server, std::string* tls_failure = nullptr);
+
+// None: it does not answer, or does not tell.
 [[nodiscard]] std::optional<std::uint64_t> ask_number(const client::Destination& server);
 
 // Each is given a second to answer. nullopt: none says so.

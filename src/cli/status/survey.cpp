@@ -92,8 +92,10 @@ std::vector<MemberStatus> ask_named_servers(std::string_view servers, const Tls&
   return named;
 }
 
-// The id of the server at `address`: from conf if that is allowed, or else from the high byte of a new session's id.
-std::optional<std::uint64_t> identify(const std::string& address, const ClusterStatus& cluster, const Tls& tls) {
+// The id of the server at `address`: as it tells it, or else from the high byte of a new session's id. That session has
+// the command's login, because a server that requires one refuses to close a session without it.
+std::optional<std::uint64_t> identify(const std::string& address, const ClusterStatus& cluster, const Tls& tls,
+                                      zk::Options login) {
   for (const client::Destination& candidate : destinations_of(address, tls)) {
     if (const auto id = ask_number(candidate)) {
       return id;
@@ -102,22 +104,43 @@ std::optional<std::uint64_t> identify(const std::string& address, const ClusterS
   if (std::ranges::any_of(cluster.members, [](const MemberStatus& member) { return member.line->id > 254; })) {
     return std::nullopt;
   }
-  const auto client = zk::Client::connect({.servers = address,
-                                           .connect_timeout = zk::Duration(2000),
-                                           .follow_config = false,
-                                           .tls = tls ? tls->options() : zk::TlsOptions()});
+  login.servers = address;
+  login.connect_timeout = zk::Duration(2000);
+  const auto client = zk::Client::connect(login);
   return client ? std::optional(static_cast<std::uint64_t>(client->session_id()) >> 56U) : std::nullopt;
 }
 
-MemberStatus* find_member_at(ClusterStatus& cluster, const MemberStatus& server, const Tls& tls) {
+// The only member on the host of `address`, if its line does not say where that kind of client finds it.
+MemberStatus* find_member_on_host(ClusterStatus& cluster, const std::string& address, const Tls& tls) {
+  const auto parsed = net::parse_host_port(address, default_client_port);
+  if (!parsed) {
+    return nullptr;
+  }
+  const std::vector<net::Address> wanted = resolved(address);
+  const auto is_there = [&](const MemberStatus& member) {
+    const std::string& host = formats::host_for_clients(*member.line);
+    return host == parsed->host ||
+           (!wanted.empty() && std::ranges::count(resolved(host_and_port(host, parsed->port)), wanted.front()) > 0);
+  };
+  if (std::ranges::count_if(cluster.members, is_there) != 1) {
+    return nullptr;
+  }
+  MemberStatus& member = *std::ranges::find_if(cluster.members, is_there);
+  return member.address.empty() || (tls && member.line->has_client) ? &member : nullptr;
+}
+
+MemberStatus* find_member_at(ClusterStatus& cluster, const MemberStatus& server, const Tls& tls,
+                             const zk::Options& login) {
   const std::vector<net::Address> wanted = resolved(server.address);
   for (MemberStatus& member : cluster.members) {
     if (!wanted.empty() && std::ranges::count(resolved(member.address), wanted.front()) > 0) {
       return &member;
     }
   }
-  const bool can_be_asked = server.report.health == Health::healthy && !cluster.members.empty();
-  const std::optional<std::uint64_t> id = can_be_asked ? identify(server.address, cluster, tls) : std::nullopt;
+  if (server.report.health != Health::healthy || cluster.members.empty()) {
+    return find_member_on_host(cluster, server.address, tls);
+  }
+  const std::optional<std::uint64_t> id = identify(server.address, cluster, tls, login);
   const auto member =
       std::ranges::find_if(cluster.members, [&](const MemberStatus& each) { return each.line->id == id; });
   return member == cluster.members.end() ? nullptr : &*member;
@@ -162,14 +185,19 @@ void ask_directly(ClusterStatus& cluster, const MemberStatus& named, const Tls& 
 }
 
 // The members of `config`, reached at the addresses that were named where possible, and then the other named servers.
-ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberStatus>& named, const Tls& tls) {
+ClusterStatus survey_cluster(std::string_view config, const std::vector<MemberStatus>& named, const Tls& tls,
+                             const zk::Options& login) {
   ClusterStatus cluster = parse_membership(config);
   const bool is_split = !describe_split(named).empty();
   std::vector<MemberStatus> unmatched;
   for (const MemberStatus& server : named) {
     // Servers of different clusters may have one id, and each of them has to be seen.
-    MemberStatus* const member = find_member_at(cluster, server, tls);
-    if (member != nullptr && (!is_split || resolved(member->address) == resolved(server.address))) {
+    MemberStatus* const member = find_member_at(cluster, server, tls, login);
+    // A member that answers at one named address is not shown as down because of another.
+    const bool is_taken = member != nullptr && server.report.health != Health::healthy &&
+                          std::ranges::count(named, member->address, &MemberStatus::address) > 0 &&
+                          resolved(member->address) != resolved(server.address);
+    if (member != nullptr && !is_taken && (!is_split || resolved(member->address) == resolved(server.address))) {
       member->address = server.address;
     } else if (std::ranges::count(unmatched, server.address, &MemberStatus::address) == 0) {
       unmatched.push_back(server);
@@ -243,7 +271,7 @@ ClusterStatus cluster_status(zk::Options options, const Tls& tls) {
             .is_quorum_unknown =
                 code == zk::Code::auth_required || code == zk::Code::auth_failed || code == zk::Code::no_auth};
   }
-  ClusterStatus cluster = survey_cluster(*config, named, tls);
+  ClusterStatus cluster = survey_cluster(*config, named, tls, options);
   const std::string ours = client->statistics().server;
   for (MemberStatus& member : cluster.members) {
     const auto is_ours = [&ours](const net::Address& address) { return net::describe(address) == ours; };
@@ -295,8 +323,12 @@ int run_status(const ConnectionOptions& connection, bool json) {
   return cluster.trouble.empty() && split.empty() ? 0 : 1;
 }
 
-void list_members(const std::string& servers, const Tls& tls, const std::string& config, bool json) {
-  const ClusterStatus cluster = survey_cluster(config, ask_named_servers(servers, tls), tls);
+void list_members(const ClusterTarget& target, const Tls& tls, const std::string& config, bool json) {
+  zk::Options login = target.client_options();
+  if (target.has_up_login()) {
+    login.credentials.clear();  // The password that quorate up keeps is sent only where it is needed.
+  }
+  const ClusterStatus cluster = survey_cluster(config, ask_named_servers(target.hosts(), tls), tls, login);
   (void)write_stdout(json ? members_json(cluster) : for_stdout(members_table(cluster, true), Lines::keep));
 }
 

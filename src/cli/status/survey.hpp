@@ -14,9 +14,9 @@ namespace quorate::cli::status {
 // Returns the exit code: 1 if the cluster has no quorum, or the servers belong to different clusters.
 [[nodiscard]] int run_status(const ConnectionOptions& connection, bool json);
 
-// Prints the members in `config`, the text of /zookeeper/config. `servers` may name those that have no client port
+// Prints the members in `config`, the text of /zookeeper/config. `target` may name those that have no client port
 // there. `tls` is null for plaintext.
-void list_members(const std::string& servers, const std::shared_ptr<const client::TlsConnector>& tls,
+void list_members(const ClusterTarget& target, const std::shared_ptr<const client::TlsConnector>& tls,
                   const std::string& config, bool json);
 
 }  // namespace quorate::cli::status

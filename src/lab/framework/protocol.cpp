@@ -1,6 +1,7 @@
 #include "lab/framework/protocol.hpp"
 
 #include <algorithm>
+#include <fmt/ranges.h>
 
 #include "base/ensure.hpp"
 #include "base/text.hpp"

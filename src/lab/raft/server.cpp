@@ -1,5 +1,6 @@
 #include "lab/raft/server.hpp"
 
+#include <fmt/ranges.h>
 #include <memory>
 #include <variant>
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/status.hpp>
+#include <boost/version.hpp>
 #include <utility>
 
 namespace quorate::net::http {
@@ -42,6 +43,9 @@ class RequestParser::Beast final : public boost::beast::http::basic_parser<true>
     }
     expects_continue = expects_continue || (known == Name::expect && boost::beast::iequals(value, "100-continue"));
   }
+#if BOOST_VERSION >= 109000
+  void on_trailer_field_impl(Name /*known*/, Text /*name*/, Text /*value*/, Code& /*code*/) override {}
+#endif
   void on_header_impl(Code& /*code*/) override { has_head_ = true; }
   std::size_t on_body_impl(Text body, Code& /*code*/) override {
     request.body.append(body.data(), body.size());

@@ -3,15 +3,23 @@
 // The fixture for members in one process, on loopback addresses of their own and in real directories.
 
 #include <chrono>
+#include <cstdint>
+#include <cstdio>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
 #include <gtest/gtest.h>
+#include <initializer_list>
+#include <map>
 #include <mutex>
+#include <optional>
 #include <poll.h>
 #include <quorate/rsm/member.hpp>
 #include <stdexcept>
+#include <string>
+#include <string_view>
 #include <unistd.h>
+#include <vector>
 
 namespace quorate::rsm::testing {
 

@@ -3,12 +3,14 @@
 // RunStore is a small log-structured store for the tests of states on disk. A command "KEY VALUE" sets a key, and its
 // reply is the former value. Every fifth one writes an immutable file, and four files are merged into one.
 
+#include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <map>
 #include <memory>
 #include <quorate/rsm/state_machine.hpp>
 #include <string>
+#include <system_error>
 #include <utility>
 #include <vector>
 

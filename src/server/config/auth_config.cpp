@@ -4,11 +4,14 @@
 #include <cctype>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <mutex>
 #include <utility>
 
 #include "auth/jaas.hpp"
 #include "server/config/client_tls_config.hpp"
 #include "server/process/audit_log.hpp"
+#include "server/process/logging.hpp"
+#include "server/process/signals.hpp"
 #include "tree/acl/scheme_ids.hpp"
 
 namespace quorate::server {
@@ -18,6 +21,52 @@ constexpr const char* jaas_key = "java.security.auth.login.config";
 constexpr const char* any_user_key = "letAnySaslUserDoX";
 constexpr const char* super_password_key = "SASLAuthenticationProvider.superPassword";
 constexpr std::size_t any_user_bytes_max = 256;  // Every write of a SASL user carries it.
+
+// The users of a JAAS section. The first login after a SIGHUP reads the file again.
+class ReloadedUsers {
+ public:
+  using Passwords = decltype(auth::SaslServerOptions::passwords);
+
+  ReloadedUsers(std::string path, std::string section, std::string super_password, Passwords passwords)
+      : path_(std::move(path)),
+        section_(std::move(section)),
+        super_password_(std::move(super_password)),
+        passwords_(std::move(passwords)) {}
+
+  std::optional<std::string> password_of(std::string_view user) {
+    const std::scoped_lock lock(mutex_);
+    if (const std::uint64_t hangups = hangup_count(); std::exchange(hangups_, hangups) != hangups) {
+      reload();
+    }
+    const auto found = passwords_.find(user);
+    if (found == passwords_.end()) {
+      return std::nullopt;
+    }
+    return user == "super" && !super_password_.empty() ? super_password_ : found->second;
+  }
+
+ private:
+  void reload() {
+    const Result<std::string> text = read_config_file(path_);
+    const Result<auth::JaasFile> file = text ? auth::parse_jaas(*text, auth::environment_properties())
+                                             : Result<auth::JaasFile>(std::unexpected(text.error()));
+    const auth::JaasSection* section = file ? file->find(section_) : nullptr;
+    if (section == nullptr) {
+      log_warning(fmt::format("the SASL users stay as they were, because the JAAS file {} cannot be used: {}", path_,
+                              file ? "it has no section " + section_ : file.error().message));
+      return;
+    }
+    passwords_ = section->users();
+    log_info(fmt::format("reloaded the JAAS file {}; the number of SASL users is {}", path_, passwords_.size()));
+  }
+
+  std::string path_;
+  std::string section_;
+  std::string super_password_;
+  std::mutex mutex_;  // For the rest.
+  Passwords passwords_;
+  std::uint64_t hangups_ = hangup_count();
+};
 
 class AuthReader {
  public:
@@ -77,9 +126,12 @@ class AuthReader {
     } else {
       sasl->server.passwords = section->users();
       judge_users(*sasl, name);
+      const auto users = std::make_shared<ReloadedUsers>(auth::path_of_url(values_.text(jaas_key)), name,
+                                                         values_.text(super_password_key), sasl->server.passwords);
+      sasl->server.current_password = [users](std::string_view user) { return users->password_of(user); };
     }
     read_any_user(*sasl);
-    read_super_password(*sasl);
+    judge_super_password(*sasl);
     config_.sasl = std::move(sasl);
     config_.sasl_scheme = true;
   }
@@ -96,14 +148,8 @@ class AuthReader {
   }
 
   // As in ZooKeeper, it replaces the password of a user that the JAAS file has, and does not add one.
-  void read_super_password(SaslConfig& sasl) {
-    const std::string password = values_.text(super_password_key);
-    if (password.empty()) {
-      return;
-    }
-    if (const auto user = sasl.server.passwords.find("super"); user != sasl.server.passwords.end()) {
-      user->second = password;
-    } else {
+  void judge_super_password(const SaslConfig& sasl) {
+    if (!values_.text(super_password_key).empty() && !sasl.server.passwords.contains("super")) {
       reading_.warn(values_.origin_of(super_password_key),
                     std::string(super_password_key) + " has no effect without the option user_super in the JAAS file");
     }

@@ -83,7 +83,7 @@ constexpr std::array storage_rows = std::to_array<Setting>({
     {"autopurge.snapRetainCount", "", Kind::integer, "3", 3, int_max, "snapshots", Effect::active,
      "Number of snapshots to keep. The log is kept from the second newest. If there is no space for another snapshot, two are kept until the next restart; on a full disk, only the newest.",
      true},
-    {"autopurge.purgeInterval", "", Kind::integer, "0", -int_max, int_max, "hours", Effect::implied,
+    {"autopurge.purgeInterval", "", Kind::text, "0", 0, 0, "hours", Effect::implied,
      "Old files are always deleted as soon as newer snapshots are durable."},
     {"commitLogCount", "", Kind::integer, "500", 1, 10'000'000, "entries", Effect::active,
      "Number of applied log entries kept in memory for lagging followers."},

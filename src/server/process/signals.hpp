@@ -8,7 +8,8 @@
 
 namespace quorate::server {
 
-// How often Signals::take_stop() has met SIGHUP, which asks for a reload of certificates. Any thread may call it.
+// How often Signals::take_stop() has met SIGHUP, which asks for a reload of certificates and SASL users. Any thread may
+// call it.
 std::uint64_t hangup_count();
 
 class Signals {

@@ -282,12 +282,6 @@ void Disk::copy_files() {
   restart();
 }
 
-void Disk::replace() {
-  const StrikesByOperation strikes = strikes_;
-  *this = Disk();
-  strikes_ = strikes;
-}
-
 std::string_view name_of(Disk::Operation operation) {
   constexpr std::array<std::string_view, 8> names{"creation",    "new directory",    "write",  "truncation",
                                                   "file's sync", "directory's sync", "rename", "removal"};

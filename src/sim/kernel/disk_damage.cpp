@@ -124,4 +124,10 @@ std::string Disk::contents(const std::string& path) const {
   return at(names_.at(path)).cache.bytes();
 }
 
+void Disk::replace() {
+  const StrikesByOperation strikes = strikes_;
+  *this = Disk();
+  strikes_ = strikes;
+}
+
 }  // namespace quorate::sim

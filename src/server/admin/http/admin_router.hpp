@@ -1,7 +1,10 @@
 #pragma once
 
+#include <atomic>
+#include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -73,6 +76,8 @@ class AdminRouter {
   [[nodiscard]] LoopScans& scans() { return scans_; }
   [[nodiscard]] const LoginRules& login_rules() const { return login_rules_; }
   [[nodiscard]] Authenticator& authenticator() { return authenticator_; }
+  // When the last backup was sent, in seconds since 1970; 0: none yet. Any thread may use it.
+  [[nodiscard]] const std::shared_ptr<std::atomic<std::int64_t>>& backup_seconds() const { return backup_seconds_; }
   // Whether the Host header names this server, which it does not after DNS rebinding.
   [[nodiscard]] bool has_known_host(const net::http::Request& request) const;
 
@@ -102,6 +107,7 @@ class AdminRouter {
   std::map<std::string_view, AdminCommand> commands_;  // Under each of their names.
   std::map<std::string, Access> routes_;
   RequestTest is_long_poll_;
+  std::shared_ptr<std::atomic<std::int64_t>> backup_seconds_ = std::make_shared<std::atomic<std::int64_t>>(0);
 };
 
 // ---- The groups of routes, each in a file of its own.

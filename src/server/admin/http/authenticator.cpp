@@ -63,7 +63,7 @@ void Authenticator::verify_basic(const net::http::Request& request, const std::s
   const Caller anonymous{.ip = request.peer_host};
   const std::string user = secret.substr(0, secret.find(':'));
   const bool is_ours = config_.super_digest.starts_with(user + ":") ||
-                       (config_.sasl && config_.sasl->server.passwords.contains(user)) ||
+                       (config_.sasl && config_.sasl->server.password_of(user)) ||
                        rules_.refusal(Access::znodes, anonymous);
   const auto sasl = claimed_identity(config_, "sasl", secret, "");
   const auto digest = claimed_identity(config_, "digest", secret, "");

@@ -20,8 +20,8 @@ bool equals_in_constant_time(std::string_view left, std::string_view right) {
 
 std::optional<replica::VerifiedIdentity> sasl_identity(const SaslConfig& sasl, std::string_view secret) {
   const std::string user(secret.substr(0, secret.find(':')));
-  const auto known = sasl.server.passwords.find(user);
-  if (known == sasl.server.passwords.end() || !equals_in_constant_time(secret, user + ":" + known->second)) {
+  const std::optional<std::string> password = sasl.server.password_of(user);
+  if (!password || !equals_in_constant_time(secret, user + ":" + *password)) {
     return std::nullopt;
   }
   return sasl.identity_of(user);

@@ -1,4 +1,7 @@
+#include <filesystem>
 #include <memory>
+#include <mutex>
+#include <optional>
 #include <string>
 #include <sys/resource.h>
 #include <utility>
@@ -9,6 +12,7 @@
 #include "net/clock.hpp"
 #include "server/admin/http/admin_router.hpp"
 #include "server/process/process_facts.hpp"
+#include "server/process/worker.hpp"
 
 namespace quorate::server {
 
@@ -41,18 +45,73 @@ admin::ProcessStatus measure_process(admin::ProcessStatus constant) {
   return constant;
 }
 
-void add_metrics_route(AdminRouter& router) {
-  const auto exporter = std::make_shared<admin::PrometheusExporter>();
-  const admin::ProcessStatus process{.start_seconds = raw(net::wall_now()) / 1000,
-                                     .memory_limit_bytes = usable_memory()};
-  router.add_to_all_ports("/metrics", [&router, exporter, process](const Request& request, const Responder& responder) {
-    const auto answer = [exporter, process, responder,
-                         wanted = all_parameters(request, "name[]")](const admin::Snapshot& snapshot) {
-      responder.send({.content_type = "text/plain; version=0.0.4; charset=utf-8",
-                      .body = exporter->scrape(snapshot, measure_process(process), wanted, net::monotonic_now())});
+// The space on the disks of the data. A failing disk can block the question, so a thread of its own asks it, and a
+// scrape shows the answer to the one before.
+class DiskGauge {
+ public:
+  using Disks = std::vector<admin::ProcessStatus::Disk>;
+
+  explicit DiskGauge(const Config& config)
+      : data_(config.data_directory), log_(config.log_directory), disks_(measure()) {}
+
+  // On the HTTP thread.
+  Disks read() {
+    if (!worker_) {
+      worker_.emplace("disk-space", Worker::Priority::background);
+    }
+    const std::scoped_lock lock(mutex_);
+    if (!std::exchange(is_asking_, true)) {
+      worker_->post([this] {
+        Disks disks = measure();
+        const std::scoped_lock answered(mutex_);
+        disks_ = std::move(disks);
+        is_asking_ = false;
+      });
+    }
+    return disks_;
+  }
+
+ private:
+  [[nodiscard]] Disks measure() const {
+    Disks disks;
+    const auto add = [&disks](std::string_view setting, const std::string& directory) {
+      std::error_code error;
+      if (const std::filesystem::space_info space = std::filesystem::space(directory, error); !error) {
+        disks.push_back({.setting = setting, .free_bytes = space.available, .size_bytes = space.capacity});
+      }
     };
-    router.with_status({.metrics = true, .directories = true}, answer);
-  });
+    add("dataDir", data_);
+    if (log_ != data_) {
+      add("dataLogDir", log_);
+    }
+    return disks;
+  }
+
+  std::string data_;
+  std::string log_;
+  std::mutex mutex_;  // For the next two.
+  Disks disks_;
+  bool is_asking_ = false;
+  std::optional<Worker> worker_;  // From the first scrape on.
+};
+
+void add_metrics_route(AdminRouter& router) {
+  const auto gauge = std::make_shared<DiskGauge>(router.config());
+  const auto exporter = std::make_shared<admin::PrometheusExporter>();
+  const admin::ProcessStatus constant{.start_seconds = raw(net::wall_now()) / 1000,
+                                      .memory_limit_bytes = usable_memory()};
+  router.add_to_all_ports(
+      "/metrics", [&router, exporter, gauge, constant](const Request& request, const Responder& responder) {
+        admin::ProcessStatus process = constant;
+        process.disks = gauge->read();
+        process.backup_seconds = *router.backup_seconds();
+        const auto answer = [exporter, process, responder,
+                             wanted = all_parameters(request, "name[]")](const admin::Snapshot& snapshot) {
+          responder.send({.content_type = "text/plain; version=0.0.4; charset=utf-8",
+                          .body = exporter->scrape(snapshot, measure_process(process), wanted, net::monotonic_now())});
+        };
+        router.with_status({.metrics = true, .directories = true}, answer);
+      });
 }
 
 void add_probe_route(AdminRouter& router, const std::string& path, admin::Probe probe) {

@@ -27,6 +27,7 @@ struct SnapshotDownload {
   std::unique_ptr<storage::File> file;
   std::uint64_t bytes = 0;
   std::uint64_t sent = 0;
+  std::shared_ptr<std::atomic<std::int64_t>> end_seconds;
 
   void send_piece(const BodySink& sink) {
     std::string piece(std::min(snapshot_piece_bytes, bytes - sent), '\0');
@@ -36,6 +37,9 @@ struct SnapshotDownload {
       return;  // The unused sink resets the connection.
     }
     sent += piece.size();
+    if (sent == bytes) {
+      *end_seconds = raw(net::wall_now()) / 1000;
+    }
     sink.send(std::move(piece));
   }
 };
@@ -98,8 +102,8 @@ class SnapshotCommand {
     response.headers.push_back({.name = "last_zxid", .value = fmt::format("0x{:x}", raw(snapshot.zxid))});
     response.headers.push_back({.name = "snapshot_size", .value = std::to_string(*bytes)});
     if (streams) {
-      const auto download =
-          std::make_shared<SnapshotDownload>(SnapshotDownload{.file = std::move(*file), .bytes = *bytes});
+      const auto download = std::make_shared<SnapshotDownload>(
+          SnapshotDownload{.file = std::move(*file), .bytes = *bytes, .end_seconds = router_.backup_seconds()});
       response.headers.push_back({.name = "Content-Disposition", .value = "attachment; filename=quorate.snapshot"});
       response.stream_bytes = *bytes;
       response.stream = [this, download](BodySink sink) {
