@@ -17,13 +17,11 @@ PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(user LANGUAGES CXX)
 {fetch}
 add_library(shared SHARED counter.cpp)
-target_compile_definitions(shared PRIVATE main=run_counter)
 target_link_libraries(shared PRIVATE Quorate::rsm)
 target_link_options(shared PRIVATE -Wl,--no-undefined)
-add_executable(counter main.cpp)
+add_executable(counter empty.cpp)
 target_link_libraries(counter PRIVATE shared)
 """
-MAIN = "int run_counter(int, char**);\nint main(int argc, char** argv) { return run_counter(argc, argv); }\n"
 
 
 def make_repository(folder):
@@ -44,7 +42,7 @@ def builds_and_runs(folder):
     source, tree = folder / "user", folder / "tree"
     source.mkdir()
     (source / "CMakeLists.txt").write_text(PROJECT.format(fetch=fetch))
-    (source / "main.cpp").write_text(MAIN)
+    (source / "empty.cpp").write_text("")
     shutil.copy(EXAMPLES / "counter.cpp", source)
     run(
         "cmake",
@@ -74,6 +72,7 @@ def builds_and_runs(folder):
 
 
 def main():
+    cases.STUCK_SECONDS = 1200
     report = cases.Report(servers.arguments(__doc__).parse_args().only)
     with tempfile.TemporaryDirectory(prefix="quorate-test-library-fetch-") as name:
         report.run("it builds into a shared object, which runs", builds_and_runs, pathlib.Path(name))

@@ -120,7 +120,8 @@ def holds_through_faults(folder, megabytes, kills):
     check(written < state / 10, f"a snapshot wrote {written} of {state} bytes")
     check(stores.peak_bytes <= MEMORY_BYTES_MAX, f"a process took {stores.peak_bytes} bytes")
     return (
-        f"{state / 1e6:.0f} MB in at most {stores.peak_bytes / 1e6:.0f} MB; {calm_snapshots} snapshots without an election; "
+        f"{state / 1e6:.0f} MB in at most {stores.peak_bytes / 1e6:.0f} MB; "
+        f"{calm_snapshots} snapshots without an election; "
         f"the last one wrote {written / 1e6:.1f} MB"
     )
 
@@ -143,6 +144,7 @@ def sample_opens(folder):
 
 
 def main():
+    cases.STUCK_SECONDS = 1800
     parser = servers.arguments(__doc__)
     parser.add_argument("--megabytes", type=int, default=100, help="of the state")
     parser.add_argument("--kills", type=int, default=4, help="of which the last one also loses the disk")

@@ -131,14 +131,16 @@ void crash_at_every_step(const std::function<std::uint64_t(Machine&)>& act) {
   Machine whole(before.disk);
   const std::uint64_t first = whole.disk.operations();
   ASSERT_GT(act(whole), 10U);
-  for (std::uint64_t step = 1; step <= whole.disk.operations() - first && !::testing::Test::HasFailure(); ++step) {
+  const std::uint64_t steps = whole.disk.operations() - first;
+  for (std::uint64_t trial = 0; trial < 2 * steps && !::testing::Test::HasFailure(); ++trial) {
+    const std::uint64_t step = 1 + (trial / 2);
     Machine machine(before.disk);
-    machine.disk.crash_at(step, step % 2 == 0);
+    machine.disk.crash_at(step, /*takes_effect=*/trial % 2 == 0);
     const std::uint64_t promised = act(machine);
     for (std::uint64_t seed = 0; seed < 12; ++seed) {
       SCOPED_TRACE("step " + std::to_string(step) + ", seed " + std::to_string(seed));
       sim::Disk image = machine.disk;
-      image.lose_power((100 * step) + seed);
+      image.lose_power((100 * trial) + seed);
       const std::set<std::uint64_t> found = Machine(image).whole_snapshots();
       EXPECT_TRUE(!found.empty() && *found.rbegin() >= promised);
     }
