@@ -142,7 +142,7 @@ Result<std::string> issue_from(const fs::path& directory, Authority::Holder hold
 
 Result<std::string> add_client(const fs::path& directory, const std::string& name) {
   const Result<void> usable = check_client_name(name);
-  const Result<std::string> store =
+  Result<std::string> store =
       usable ? issue_from(directory, Authority::Holder::client, name) : std::unexpected(usable.error());
   if (!store) {
     return store;
@@ -159,7 +159,7 @@ Result<std::string> add_client(const fs::path& directory, const std::string& nam
 
 Result<std::string> renew_host(const fs::path& directory, const std::string& name) {
   const Result<void> usable = check_hosts({name});
-  const Result<std::string> store =
+  Result<std::string> store =
       usable ? issue_from(directory, Authority::Holder::host, name) : std::unexpected(usable.error());
   if (!store) {
     return store;

@@ -79,16 +79,18 @@ std::string answer(Store& store, const std::string& line) {
 
 int main(int argc, char** argv) {
   const std::vector<std::string> words(argv, argv + argc);
-  rsm::Options options{.application = "rocks",
-                       .id = static_cast<std::uint32_t>(std::stoul(words.at(1))),
-                       .directory = words.at(2),
-                       .log = [](rsm::Level /*level*/, std::string_view line) { std::cerr << std::string(line) + "\n"; },
-                       .command_memory_bytes = 192U << 20};
+  rsm::Options options{
+      .application = "rocks",
+      .id = static_cast<std::uint32_t>(std::stoul(words.at(1))),
+      .directory = words.at(2),
+      .log = [](rsm::Level /*level*/, std::string_view line) { std::cerr << std::string(line) + "\n"; },
+      .command_memory_bytes = 192U << 20};
   for (std::uint32_t id = 1; id + 2 < words.size(); ++id) {
     options.members[id] = words[id + 2];
   }
-  auto store = Store::open(
-      options, [](const std::filesystem::path& directory) { return std::make_unique<RocksStore>(directory, 16U << 20); });
+  auto store = Store::open(options, [](const std::filesystem::path& directory) {
+    return std::make_unique<RocksStore>(directory, 16U << 20);
+  });
   if (!store) {
     std::cerr << store.error().message << '\n';
     return 1;

@@ -9,7 +9,7 @@
 namespace quorate::cli {
 
 std::string ask_identity(const client::Destination& server, std::string* tls_failure) {
-  const std::string conf = ask_word(server, "conf", tls_failure);
+  std::string conf = ask_word(server, "conf", tls_failure);
   if (conf.empty() || conf.contains("serverId=")) {
     return conf;
   }

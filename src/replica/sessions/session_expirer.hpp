@@ -79,13 +79,13 @@ class SessionExpirer {
   std::vector<SessionId> touched_;  // Not reported yet.
   MonoTime reported_at_{};
   bool must_restart_ = false;
-  bool is_held_ = false;         // The previous tick as leader could expire nothing.
-  bool is_deferred_ = false;     // No session expires on this tick.
-  bool has_discounted_ = false;  // The previous tick discounted a pause.
-  MonoTime responsive_at_{};     // The last tick at which clients could be heard and answered.
-  Index previous_commit_{};      // As of the previous tick.
+  bool is_held_ = false;                 // The previous tick as leader could expire nothing.
+  bool is_deferred_ = false;             // No session expires on this tick.
+  bool has_discounted_ = false;          // The previous tick discounted a pause.
+  MonoTime responsive_at_{};             // The last tick at which clients could be heard and answered.
+  Index previous_commit_{};              // As of the previous tick.
   std::uint64_t after_last_expiry_ = 0;  // The number that follows it in this server's stream.
-  std::vector<SessionId> due_;   // Kept to reuse its memory.
+  std::vector<SessionId> due_;           // Kept to reuse its memory.
 };
 
 }  // namespace quorate::replica
