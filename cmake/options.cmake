@@ -15,7 +15,11 @@ set(QUORATE_SANITIZE "" CACHE STRING "Sanitizers, as for -fsanitize (address,und
 # Off for users: a newer compiler's new warning must not stop their build.
 option(QUORATE_WERROR "Treat warnings as errors" OFF)
 option(BUILD_TESTING "Build the tests and benchmarks, which need GoogleTest and Google Benchmark" ON)
+option(QUORATE_PORTABLE "Link the binary of the release tarball; see packaging/build-tarball" OFF)
 option(QUORATE_FUZZ "Instrument for libFuzzer and build the fuzz targets (clang only)" OFF)
+
+# CTest's limit only ends a test that hangs. It is far beyond what a test needs on an overloaded machine.
+set(QUORATE_TEST_SECONDS 3600)
 
 find_program(CCACHE ccache)
 if(CCACHE)
@@ -36,6 +40,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(quorate_flags INTERFACE -Wno-null-dereference -Wno-restrict -Wno-array-bounds -Wno-stringop-overflow)
   # GCC 12 and 14 report this for std::optional and std::variant, depending on which files share a unity batch.
   target_compile_options(quorate_flags INTERFACE -Wno-maybe-uninitialized)
+endif()
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  # Servers on different processors must compute the same state, and a seed must give the same run.
+  target_compile_options(quorate_flags INTERFACE -fsigned-char -ffp-contract=off)
 endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   target_compile_options(quorate_flags INTERFACE -O2 -g1 -D_FORTIFY_SOURCE=2 -fstack-protector-strong)

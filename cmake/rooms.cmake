@@ -99,12 +99,12 @@ function(quorate_room name)
       math(EXPR last "${ROOM_TEST_PARTS} - 1")
       foreach(part RANGE ${last})
         add_test(NAME ${name}_test_${part} COMMAND ${name}_test)
-        set_tests_properties(${name}_test_${part} PROPERTIES LABELS unit TIMEOUT 600 COST 1000  # Waiting begins first.
+        set_tests_properties(${name}_test_${part} PROPERTIES LABELS unit TIMEOUT ${QUORATE_TEST_SECONDS} COST 1000  # Waiting begins first.
           ENVIRONMENT "GTEST_TOTAL_SHARDS=${ROOM_TEST_PARTS};GTEST_SHARD_INDEX=${part}")
       endforeach()
     else()
       add_test(NAME ${name}_test COMMAND ${name}_test ${QUORATE_TEST_FILTER})
-      set_tests_properties(${name}_test PROPERTIES LABELS unit TIMEOUT 600)
+      set_tests_properties(${name}_test PROPERTIES LABELS unit TIMEOUT ${QUORATE_TEST_SECONDS})
     endif()
   endif()
   if(benches AND NOT QUORATE_SANITIZE)
@@ -123,7 +123,7 @@ function(quorate_room name)
       add_test(NAME ${name}_${stem}
         COMMAND ${name}_${stem} ${corpus} ${CMAKE_BINARY_DIR}/seeds/${name}_${stem}
                 -max_total_time=5 -rss_limit_mb=2048 -timeout=10)
-      set_tests_properties(${name}_${stem} PROPERTIES LABELS fuzz TIMEOUT 120 FIXTURES_REQUIRED fuzz_seeds)
+      set_tests_properties(${name}_${stem} PROPERTIES LABELS fuzz TIMEOUT ${QUORATE_TEST_SECONDS} FIXTURES_REQUIRED fuzz_seeds)
       if(NOT name MATCHES "^(server|sim)$")
         add_dependencies(decoder_fuzzers ${name}_${stem})
         set_property(TEST ${name}_${stem} APPEND PROPERTY LABELS decoder)

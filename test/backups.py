@@ -42,7 +42,7 @@ def named(name, count):
 
 
 def run(options, *arguments, code=0):
-    done = subprocess.run([options.quorate, *map(str, arguments)], capture_output=True, text=True, timeout=120)
+    done = subprocess.run([options.quorate, *map(str, arguments)], capture_output=True, text=True, timeout=waiting.HANG_SECONDS)
     cases.same(done.returncode, code, f"exit code of {' '.join(map(str, arguments))}: {done.stdout}{done.stderr}")
     return done.stdout + done.stderr
 
@@ -90,7 +90,7 @@ def running_copy(options):
                        check=False, stderr=subprocess.DEVNULL)  # Files come and go; whether it matters is for verify to say.
         for number in range(3000):
             cases.same(client.receive_reply(1).error, 0, f"create /r{round_}x{number}")
-        done = subprocess.run([options.quorate, "verify", copy], capture_output=True, text=True, timeout=60)
+        done = subprocess.run([options.quorate, "verify", copy], capture_output=True, text=True, timeout=waiting.HANG_SECONDS)
         if done.returncode == 0:  # Else it was too slow, and says so.
             restored = servers.tested(options, SETTINGS, directory=copy).start()
             check(before <= names(restored), f"the copy lacks {sorted(before - names(restored))[:5]}")

@@ -152,6 +152,11 @@ def following_pods_are_ready(helm):
     same((files["source.cfg"], "migration.source=/chart/source.cfg" in files["zoo.cfg"]), (source, True), "the files")
     check("the sealers can log in" in run_helm(helm, "template", {"migration": {"source": source}}).stderr,
           "a migration without a super user is not refused")
+    objects = objects_of(run_helm(helm, "template", {**values, "migration": {"existingSecret": "old"}}))
+    files, pod = objects["ConfigMap", NAME]["data"], objects["StatefulSet", NAME]["spec"]["template"]["spec"]
+    check("source.cfg" not in files and "migration.source=/secrets/migration/source.cfg" in files["zoo.cfg"], files)
+    check(any(each.get("secret", {}).get("secretName") == "old" for each in pod["volumes"]), "the Secret is unused")
+    same(pod["containers"][0]["readinessProbe"]["httpGet"]["path"], "/readyz?exclude=migration", "the probe")
 
 
 def scaling_keeps_the_template(helm):

@@ -93,7 +93,7 @@ class Commands:
     def call(self, *words, stdin=b"", environment=None):
         return subprocess.run(
             [self.binary, *words], input=stdin, capture_output=True, env=environment or self.environment, cwd=self.home,
-            timeout=100,
+            timeout=waiting.HANG_SECONDS,
         )
 
     def run(self, *words, **how):

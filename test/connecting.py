@@ -31,8 +31,8 @@ CONNECTING = {
     "limit set": "@ --subtree /capped --requests 1000", "limit list": "@", "limit remove": "@ --subtree /capped",
     "top": "@", "doctor": "@", "correct-time": "@", **{f"migrate {name}": "@" for name in MIGRATING},
 }
-OFFLINE = {"serve", "up", "check-config", "restore", "verify", "repair", "rescue", "import", "export", "sim", "lab",
-           "play", "generate", "help"}
+OFFLINE = {"serve", "up", "init", "check-config", "restore", "verify", "repair", "rescue", "import", "export", "sim",
+           "lab", "play", "generate", "help"}
 ASK_THE_ADMIN_PORT = {"why", "backup", "sessions", "locks", "top", "doctor", "correct-time", "migrate"}
 # What a single server answers, after a login, to the commands that cannot succeed on it.
 ANSWERS = {

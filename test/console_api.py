@@ -13,7 +13,7 @@ import urllib.parse
 
 from harness import cases, certificates, protocol, servers, waiting, web
 from harness.cases import check, same
-from harness.cluster import Cluster
+from harness.cluster import Cluster, running
 from kazoo.client import KazooClient
 
 EPHEMERAL_SEQUENTIAL = 3
@@ -380,8 +380,27 @@ def members(options):
         waiting.until(lambda: Api(survivor).get("znode", path="/1")["stale"], 60, "reads are marked stale", every=0.1)
         same(Api(survivor).get("changes", path="/", wait_ms=100)["stale"], True, "the feed is marked stale")
         refused(root(survivor).post("znode/set", path="/1", data="y", version=0), 503, "Unavailable")
+        for route in ("znode", "children", "locks"):
+            refused(Api(survivor).get(route, path="/1", read_level="linearizable"), 503, "Unavailable")
     finally:
         cluster.destroy()
+
+
+def read_levels(options):
+    cluster = Cluster(options, 3, {"forceSync": "no", "electionTimeout": "5000"})
+    for member in cluster:
+        web.with_admin(member)
+    with running(cluster):
+        leader = cluster.leader(60)
+        follower, client = cluster.followers(leader)[0], protocol.opened(leader.port, 40000)
+        api = Api(follower)
+        for level in ("linearizable", "lease"):
+            follower.pause()
+            for number in range(20):
+                create(client, f"/{level}{number}", b"x" * 500_000)
+            follower.resume()
+            same(api.get("znode", path=f"/{level}19", read_level=level)["status"], 200, f"a read at level {level}")
+        refused(api.get("znode", path="/", read_level="fresh"), 400, "BadArguments")
 
 
 def main():
@@ -396,6 +415,7 @@ def main():
                      pages_and_deletes, real_locks, lock_layouts):
             with contextlib.closing(protocol.opened(server.port, 40000)) as client:
                 report.run(case.__name__.replace("_", " "), case, server, client, before_failure=server.log_tail)
+    report.run("read levels", read_levels, options)
     with tempfile.TemporaryDirectory(prefix="quorate-test-") as home:
         report.run("enforced SASL", enforced_sasl, options, pathlib.Path(home))
         report.run("a client port that needs certificates", certificates_only, options, pathlib.Path(home))

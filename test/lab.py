@@ -12,7 +12,7 @@ import shlex
 import subprocess
 import tempfile
 
-from harness import cases, traces
+from harness import cases, traces, waiting
 from harness.cases import check, same
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
@@ -61,7 +61,7 @@ class Lab:
 
     def run(self, *arguments, codes=(0,)):
         done = subprocess.run([self.binary, "lab", *arguments], cwd=self.folder, capture_output=True, text=True,
-                              errors="replace", timeout=240, check=False)
+                              errors="replace", timeout=waiting.HANG_SECONDS, check=False)
         return self.checked(done, codes)
 
     @functools.cache

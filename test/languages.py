@@ -1,9 +1,12 @@
 #!/usr/bin/python3
 """Runs the programs of docs/languages.md against three servers, with the commands that the page gives."""
 
+import base64
+import hashlib
 import re
+import shutil
 
-from harness import cases, cluster, manual, protocol, servers, waiting, web
+from harness import cases, certificates, cluster, manual, protocol, servers, waiting, web
 from harness.cases import check, same
 from harness.opcode_proxy import OpcodeProxy
 from harness.programs import Programs
@@ -15,7 +18,7 @@ EPHEMERAL_SEQUENTIAL = 3
 CONTENDERS = {"python": "0123456789abcdef__lock__", "java": "_c_0-lock-", "go": "_c_0-lock-"}
 
 
-def start_program(programs, text, language):
+def start_program(programs, text, language, secure=None):
     section = manual.section(text, language.capitalize())
     (source,), (commands,) = manual.blocks(section, language), manual.blocks(section, "sh")
     check('"quorate.read", ' in source and '"linearizable"' in source, "the program chooses no read level")
@@ -24,6 +27,8 @@ def start_program(programs, text, language):
     for package in install.removeprefix("sudo apt-get install ").split():
         check(re.search(rf"[ (]{re.escape(package)}[\s)]", known), f"tools/setup.sh does not install {package}")
     folder = programs.folder()
+    if secure:
+        source, run = secure(folder, source, run)
     (folder / run.split()[-1]).write_text(source)
     program = programs.start("env", "-C", folder, f"GOCACHE={folder}/cache", f"GOTMPDIR={folder}", "no_proxy=127.0.0.1",
                              "bash", "-ec", run)
@@ -101,13 +106,48 @@ def stops_at_another_cluster(options, language):
         check("belongs to another cluster" in program.ends_with(1, SECONDS).errors.read_text(), program.said())
 
 
+def with_tls_and_a_login(options, language):
+    """Only the login may read the value, and only a certificate opens the port."""
+    port, text = servers.free_port(), (servers.ROOT / "docs/languages.md").read_text()
+    changes = re.sub(r"zk\d\.example\.org:2281", f"localhost:{port}", manual.section(text, "TLS and a login"))
+
+    def secure(folder, source, run):
+        shutil.copy(authority.pem, folder / "ca.pem")
+        shutil.copy(authority.issue("billing").pem, folder / "billing.pem")
+        (change,) = manual.blocks(changes, "sh" if language == "java" else language)
+        if language == "java":
+            return re.sub(r"127\.0\.0\.1:218\d", f"localhost:{port}", source), run.splitlines()[0] + "\n" + change
+        source = source.replace('\t"fmt"\n', '\t"crypto/tls"\n\t"crypto/x509"\n\t"fmt"\n\t"net"\n\t"os"\n')
+        return re.sub(r"(?m)^.*(= KazooClient|zk\.Connect)\(.*\n", lambda _: change, source), run
+
+    with Programs(hosts="") as programs:
+        files = programs.folder()
+        authority = certificates.Authority(files)
+        module = "org.apache.zookeeper.server.auth.DigestLoginModule"
+        (files / "jaas").write_text(f'Server {{ {module} required user_billing="secret"; }};')
+        server = web.with_admin(servers.tested(options, {
+            "secureClientPort": port, "java.security.auth.login.config": files / "jaas",
+            **certificates.settings("ssl.", authority.issue("server"), authority)}))
+        programs.callback(server.destroy)
+        client = protocol.opened(server.start().port, timeout=40000)
+        digest = base64.b64encode(hashlib.sha1(b"billing:secret").digest()).decode()
+        login = ("digest", f"billing:{digest}") if language == "go" else ("sasl", "billing")
+        for path, acl in (("/app", protocol.OPEN_ACL), ("/app/config", protocol.OPEN_ACL),
+                          ("/app/config/db", [(protocol.ALL, *login)])):
+            waiting.until(lambda: client.create(path, b"db1", acl=acl).error == 0, SECONDS, f"{path} is created")
+        text = re.sub(r"127\.0\.0\.1:808\d", f"127.0.0.1:{server.admin_port}", text)
+        check("db db1" in start_program(programs, text, language, secure).line("fence", SECONDS), "the value")
+
+
 def main():
     parser = servers.arguments(__doc__)
     parser.add_argument("languages", nargs="+", choices=list(CONTENDERS))
+    parser.add_argument("--secured", action="store_true", help="test the section on TLS and a login instead")
     options = parser.parse_args()
     report = cases.Report(options.only)
+    chosen = [with_tls_and_a_login] if options.secured else [follows_through_a_failover, stops_at_another_cluster]
     for language in options.languages:
-        for case in (follows_through_a_failover, stops_at_another_cluster):
+        for case in chosen:
             report.run(f"{language} {case.__name__.replace('_', ' ')}", case, options, language)
     report.finish()
 

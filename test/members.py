@@ -24,7 +24,7 @@ class Members:
     def run(self, *arguments, auth=True, code=0, cluster=None, hosts=None):
         hosts = hosts or (cluster or self.cluster).hosts()
         command = [self.options.quorate, "members", "--servers", hosts, *(["--auth", "super:secret"] if auth else [])]
-        done = subprocess.run([*command, *arguments], capture_output=True, text=True, timeout=180)
+        done = subprocess.run([*command, *arguments], capture_output=True, text=True, timeout=waiting.HANG_SECONDS)
         cases.same(done.returncode, code, f"exit code of members {' '.join(arguments)}: {done.stdout}{done.stderr}")
         return done.stdout + done.stderr
 

@@ -49,7 +49,7 @@ REFUSED = [
 
 def run(binary, *arguments, expected_code):
     command = [binary, "sim", *arguments]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=waiting.HANG_SECONDS, check=False)
     same(done.returncode, expected_code, f"the exit code of {shlex.join(command)}:\n{done.stdout[-2000:]}{done.stderr}")
     return done
 
@@ -181,7 +181,7 @@ def a_death(binary):
                     waiting.until(lambda: os.path.exists(file) and os.path.getsize(file) > 100_000, 30, "the run is traced")
                     for child in children_of(process.pid):
                         os.kill(child, number)
-                    output, _ = process.communicate(timeout=60)
+                    output, _ = process.communicate(timeout=waiting.HANG_SECONDS)
                 finally:
                     process.kill()
             same(process.returncode, 1, f"the exit code: {output}")

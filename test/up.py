@@ -76,7 +76,7 @@ class Up:
             raise cases.Failure(f"{error}; it printed:\n{self.output.decode()}") from None
 
     def order(self, *words, code=0):
-        done = subprocess.run([self.binary, "up", *words], cwd=self.home, capture_output=True, text=True, timeout=60, check=False)
+        done = subprocess.run([self.binary, "up", *words], cwd=self.home, capture_output=True, text=True, timeout=waiting.HANG_SECONDS, check=False)
         same(done.returncode, code, f"exit code of quorate up {' '.join(words)}: {done.stdout}{done.stderr}")
         return done.stdout + done.stderr
 
@@ -197,7 +197,7 @@ def data_of_one_server(options, home):
 def stays_unasked(up):
     """Whoever listens where servers were that run no more is shown no password, and no other cluster is taken for theirs."""
     with socket.create_server(("127.0.0.1", up.port)) as stranger:
-        done = subprocess.run([up.binary, "members", "list"], cwd=up.home, capture_output=True, text=True, timeout=60, check=False)
+        done = subprocess.run([up.binary, "members", "list"], cwd=up.home, capture_output=True, text=True, timeout=waiting.HANG_SECONDS, check=False)
         check("quorate up is not running" in done.stderr, f"it asks elsewhere: {done.stdout}{done.stderr}")
         check(not select.select([stranger], [], [], 0)[0], "a stranger is asked for the members")
 
@@ -209,7 +209,7 @@ def members(options, home):
 
     def run(*words, code=0, auth=""):
         command, environment = [up.binary, "members", *words], {**os.environ, "QUORATE_AUTH": auth}
-        done = subprocess.run(command, cwd=home, env=environment, capture_output=True, text=True, timeout=180, check=False)
+        done = subprocess.run(command, cwd=home, env=environment, capture_output=True, text=True, timeout=waiting.HANG_SECONDS, check=False)
         same(done.returncode, code, f"exit code of quorate members {' '.join(words)}: {done.stdout}{done.stderr}")
         return done.stdout + done.stderr
 
@@ -224,7 +224,7 @@ def members(options, home):
         password = secret.read_text().splitlines()[1].removeprefix("auth=")
         same((up.data / "cluster-secret").stat().st_mode & 0o777, 0o600, "who may read the cluster secret")
         check("TLS with the cluster secret" in (up.data / "server2/server.log").read_text(), "the peer port is open")
-        saved = subprocess.run([up.binary, "backup", "saved", "--data-dir", up.data], cwd=home, capture_output=True, text=True, timeout=180)
+        saved = subprocess.run([up.binary, "backup", "saved", "--data-dir", up.data], cwd=home, capture_output=True, text=True, timeout=waiting.HANG_SECONDS)
         same(saved.returncode, 0, f"exit code of a backup without credentials: {saved.stderr}")
         line = f"server.3=127.0.0.1:{up.port + 709}:{up.port + 1709}:%s;127.0.0.1:{up.port + 2}"
         same(shown(), ["1", "2", "3"], "members")
@@ -289,7 +289,7 @@ def refusals(options, home):
             same(second.process.wait(20), DATA_DIRECTORY, "exit code of a second one in the same directory")
             second.expect("another quorate up is running")
         command = [up.binary, "up", "--servers", "1", "--client-port", str(up.port), "--data-dir", "other"]
-        done = subprocess.run(command, cwd=home, capture_output=True, text=True, timeout=20, check=False)
+        done = subprocess.run(command, cwd=home, capture_output=True, text=True, timeout=waiting.HANG_SECONDS, check=False)
         same(done.returncode, BUSY_PORT, "exit code when the port is taken")
         check(f"port {up.port} is in use" in done.stderr, done.stderr)
         up.end()

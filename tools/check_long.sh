@@ -13,9 +13,10 @@
 #   ./check --long kubernetes      the built image on Podman, and the Helm chart on a real Kubernetes; it needs root
 #   ./check --long library         the library's RocksDB store with 2 GB through 20 kills, and 2,000 simulated runs with attached files
 #   ./check --long package         the Debian packages, with lintian, and `cmake --install` from a clone
+#   ./check --long portable        the tarballs and packages on other systems and under qemu, and a build with the newest libraries; it needs root
 #   ./check --long playground      the static playground, built with Emscripten: its size, its traces and the browser tests
 #   ./check --long hostile         clients that break the rules, ten times as many
-#   ./check --long fuzz            20 minutes for each fuzz target
+#   ./check --long fuzz            20 minutes for each fuzz target (QUORATE_FUZZ_SECONDS: another time)
 #   ./check --long sanitize        all unit tests, and the process tests of commands, admin port, TLS, history and migration, with ASan and UBSan
 #   ./check --long threads         every module with threads, and the process tests that use them, with ThreadSanitizer
 #   ./check --long crash           the storage's crash tests over many seeds
@@ -28,8 +29,8 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-all_parts=(sim explore kill cluster soak differential systems migration containers kubernetes library package playground hostile fuzz sanitize threads crash undo mutants headers analyze upgrade bench)
-usage() { sed -n '2,27p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
+all_parts=(sim explore kill cluster soak differential systems migration containers kubernetes library package portable playground hostile fuzz sanitize threads crash undo mutants headers analyze upgrade bench)
+usage() { sed -n '2,28p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; }
 
 # Names are judged before anything is installed or built.
 parts=("$@")
@@ -48,7 +49,7 @@ quorate=build/release/quorate
 # Each part builds only what it needs.
 prepare() {  # part
   case $1 in
-    kubernetes | package | threads | analyze) ;;
+    kubernetes | package | portable | threads | analyze) ;;
     explore) tools/build.sh release explore ;;
     undo) tools/build.sh release history_test ;;
     crash) tools/build.sh release sim_test ;;
@@ -110,6 +111,7 @@ long_differential() { /usr/bin/python3 test/differential.py --quorate "$quorate"
   ctest --test-dir build/release --output-on-failure --no-tests=error -L '^long$' -j2; }
 long_systems() {
   tools/setup.sh go && /usr/bin/python3 test/languages.py go --quorate "$quorate" &&
+    /usr/bin/python3 test/languages.py go --secured --quorate "$quorate" &&
     /usr/bin/python3 test/systems.py --quorate "$quorate"
 }
 long_migration() { /usr/bin/python3 test/live_migration.py --quorate "$quorate" --long; }
@@ -120,6 +122,7 @@ long_library() {
     QUORATE_FIRST_SEED=$((RANDOM * 10000)) QUORATE_SEEDS=2000 build/release/rsm_test --gtest_filter='SimulateFiles.*'
 }
 long_package() { ./check package; }
+long_portable() { tools/setup.sh package && /usr/bin/python3 test/portable.py; }
 long_playground() {
   local folder
   folder=$(packaging/build-playground) &&
@@ -131,7 +134,7 @@ long_fuzz() {
   for target in build/asan-ubsan/*_fuzz; do
     mkdir -p "build/corpus/$(basename "$target")"
     echo "== $target"
-    "$target" "build/corpus/$(basename "$target")" "build/seeds/$(basename "$target")" -max_total_time=1200 -rss_limit_mb=4096 -timeout=10 -print_final_stats=1 ||
+    "$target" "build/corpus/$(basename "$target")" "build/seeds/$(basename "$target")" -max_total_time="${QUORATE_FUZZ_SECONDS:-1200}" -rss_limit_mb=4096 -timeout=10 -print_final_stats=1 ||
       status=1
   done
   return $status

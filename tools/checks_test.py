@@ -13,8 +13,11 @@ PROGRAMS = [
     ("address", "int main() { int* p = new int(0); int v = *p; delete p; return v; }", ""),
     ("address", "int main() { int* p = new int(0); delete p; return *p; }", "heap-use-after-free"),
     ("address,undefined", "int main(int n, char**) { return 2147483647 + n; }", "signed integer overflow"),
-    ("thread", "#include <pthread.h>\nint n; void* f(void*) { ++n; return 0; }\n"
-     "int main() { pthread_t t; pthread_create(&t, 0, f, 0); f(0); pthread_join(t, 0); }", "data race"),
+    # ThreadSanitizer can miss two accesses at the same instant. A relaxed flag puts them in order, and leaves the race.
+    ("thread", "#include <pthread.h>\nint n, done;\n"
+     "void* f(void*) { ++n; __atomic_store_n(&done, 1, __ATOMIC_RELAXED); return 0; }\n"
+     "int main() { pthread_t t; pthread_create(&t, 0, f, 0); while (!__atomic_load_n(&done, __ATOMIC_RELAXED)) {}\n"
+     "f(0); pthread_join(t, 0); }", "data race"),
     ("", "int main() {}", "was built without a sanitizer"),
 ]
 

@@ -3,6 +3,7 @@
 #   tools/setup.sh run       to build and run
 #   tools/setup.sh quick     also for ./check
 #   tools/setup.sh check     also for ./check --strict, ./check --long and bench/compare
+#   tools/setup.sh package   to build and run, and also for the tarballs and the packages of both processors
 #   tools/setup.sh go        only Go and its ZooKeeper client, for ./check --long systems
 set -euo pipefail
 
@@ -26,13 +27,16 @@ case "${1:-run}" in
   run) wanted=("${run_packages[@]}") ;;
   quick) wanted=("${run_packages[@]}" "${quick_packages[@]}") ;;
   check) wanted=("${run_packages[@]}" "${quick_packages[@]}" "${strict_packages[@]}") ;;
+  package) wanted=("${run_packages[@]}" dpkg-dev rpm mmdebstrap qemu-user)
+    [ "$(uname -m)" = aarch64 ] || wanted+=(g++-aarch64-linux-gnu) ;;
   go) wanted=(golang-go golang-github-samuel-go-zookeeper-dev) ;;
-  *) echo "usage: tools/setup.sh run|quick|check|go" >&2; exit 2 ;;
+  *) echo "usage: tools/setup.sh run|quick|check|package|go" >&2; exit 2 ;;
 esac
 
 refuse() {
   echo "setup: $1" >&2
-  echo "setup: use the container image instead (docs/containers.md): docker compose -f packaging/docker/compose.yaml up --build" >&2
+  echo "setup: on Linux with glibc 2.34, use the tarball of a release instead (docs/install.md)" >&2
+  echo "setup: anywhere else, use the container image (docs/containers.md): docker compose -f packaging/docker/compose.yaml up --build" >&2
   exit 1
 }
 [ "$(uname -s)" = Linux ] || refuse "Quorate runs only on Linux."

@@ -13,16 +13,21 @@ env:
   TAG: ${{ github.event_name == 'push' && github.ref_name || '' }}
 
 jobs:
-  # The package depends on the libraries of the system that builds it.
+  tests:
+    uses: ./.github/workflows/long.yml
+    with:
+      parts: '["upgrade", "package", "portable"]'
+
+  # The tarballs are made of Debian 12's libraries.
   on-debian:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container: debian:12
     strategy:
       matrix:
-        part: [package, playground]
+        part: [package, arm64, playground]
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates dpkg-dev git
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
@@ -31,7 +36,7 @@ jobs:
         if: matrix.part == 'playground'
         with:
           init-shell: none
-      - run: tools/setup.sh run
+      - run: tools/setup.sh package
       - run: packaging/build-release --tag "$TAG" ${{ matrix.part }}
       - uses: actions/upload-artifact@v4
         with:
@@ -39,24 +44,29 @@ jobs:
           path: build/dist/
           if-no-files-found: error
 
-  # The runner has Docker and Helm.
+  # The runners have Docker, and that for x86-64 has Helm.
   on-runner:
-    runs-on: ubuntu-24.04
+    strategy:
+      matrix:
+        include:
+          - {runner: ubuntu-24.04, parts: chart image}
+          - {runner: ubuntu-24.04-arm, parts: image}
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - run: packaging/build-release --tag "$TAG" chart image
+      - run: packaging/build-release --tag "$TAG" ${{ matrix.parts }}
       - uses: actions/upload-artifact@v4
         with:
-          name: chart-and-image
+          name: on-${{ matrix.runner }}
           path: build/dist/
           if-no-files-found: error
 
   draft:
     if: github.event_name == 'push'
-    needs: [on-debian, on-runner]
+    needs: [tests, on-debian, on-runner]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

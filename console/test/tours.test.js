@@ -216,4 +216,21 @@ describe("the tours", () => {
     assert.deepEqual(moving.problems, []);
     await moving.close();
   });
+
+  test("on a phone the caption and Next stay in view, and a translated caption does not freeze", async () => {
+    const phone = await open(browser, `${server.url}#tour=paxos`, { viewport: { width: 390, height: 660 } });
+    await phone.locator(".tour").waitFor();
+    await idle(phone);
+    await phone.locator(".details").scrollIntoViewIfNeeded();
+    const box = await phone.locator(".tour").boundingBox();
+    assert.ok(await phone.evaluate(() => scrollY > 100));
+    assert.ok(box.y >= 0 && box.y + box.height < 330, JSON.stringify(box));
+    await phone.locator(".tour p").first().evaluate((paragraph) => {
+      const text = document.createTreeWalker(paragraph, NodeFilter.SHOW_TEXT).nextNode();
+      text.replaceWith(Object.assign(document.createElement("font"), { textContent: "translated" }));
+    });
+    await click("Next", phone);
+    assert.equal(await caption(phone), chapters.get("paxos tour-one-value")[1].caption);
+    await phone.close();
+  });
 });

@@ -115,10 +115,19 @@ void export_process(const ProcessStatus& process, Exposition& out) {
   out.gauge("quorate_backup_time_seconds",
             "When this server last sent a whole backup, in Unix time; 0: not since its start.",
             static_cast<std::uint64_t>(process.backup_seconds));
-  // So that the memory panels and alerts made for ZooKeeper keep working.
+}
+
+// Alerts made for ZooKeeper divide these two. They must fire before either the memory or the tree's limit is used up.
+void export_heap(const ProcessStatus& process, const ServerStatus& server, Exposition& out) {
+  auto bytes_max = static_cast<double>(process.memory_limit_bytes);
+  if (server.memory.tree_limit_bytes > 0 && server.memory.tree_live_bytes > 0) {
+    bytes_max = std::min(bytes_max, static_cast<double>(process.resident_bytes) *
+                                        static_cast<double>(server.memory.tree_limit_bytes) /
+                                        static_cast<double>(server.memory.tree_live_bytes));
+  }
   out.gauge("jvm_memory_bytes_used", "Resident memory.", process.resident_bytes, "{area=\"heap\"}");
-  out.gauge("jvm_memory_bytes_max", "Memory of the machine or the control group.", process.memory_limit_bytes,
-            "{area=\"heap\"}");
+  out.gauge("jvm_memory_bytes_max", "The memory limit, or the resident memory at which the tree would be full.",
+            static_cast<std::uint64_t>(bytes_max), "{area=\"heap\"}");
 }
 
 void export_role(const ServerStatus& server, Exposition& out) {
@@ -187,6 +196,7 @@ std::string PrometheusExporter::scrape(const Snapshot& snapshot, const ProcessSt
                                        std::span<const std::string> wanted, MonoTime now) {
   Exposition out(wanted);
   export_process(process, out);
+  export_heap(process, snapshot.server, out);
   export_role(snapshot.server, out);
   for (const Metric& metric : list_metrics(snapshot.server, snapshot.metrics.get())) {
     // Zeros from a server that is still loading would look like an empty tree.

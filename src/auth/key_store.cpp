@@ -217,6 +217,9 @@ StoreItems trusted_of_pkcs12(const Pkcs12Entries& entries) {
 
 Result<StoreItems> items_of_pkcs12(std::string_view bytes, const std::string& password, StoreUse use) {
   const Result<Pkcs12Entries> entries = parse_pkcs12(bytes, password, use == StoreUse::key ? store_keys_max : 0);
+  if (!entries && entries.error().code == ErrorCode::unsupported) {
+    return unusable_store(entries.error().message);
+  }
   if (!entries) {
     return entries.error().code == ErrorCode::refused ? wrong_store_password(password)
                                                       : unusable_store("is not a PEM, PKCS12 or JKS file");

@@ -5,6 +5,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <openssl/evp.h>
 #include <string>
 
 #include "base/text_encoding.hpp"
@@ -95,6 +96,13 @@ TEST(key_store, a_store_that_is_cut_short_or_changed_is_refused) {
   }
   const std::string pem = load_trust_store(sample_store("trust.jks")).value();
   EXPECT_THAT(store_error(decode_trust_store(pem + pem.substr(0, 200), "")), HasSubstr("damaged certificate"));
+}
+
+TEST(key_store, fips_mode_is_not_taken_for_a_wrong_password) {
+  ASSERT_EQ(::EVP_default_properties_enable_fips(nullptr, 1), 1);
+  const Result<std::string> loaded = load_key_store(sample_store("key.p12"));
+  ASSERT_EQ(::EVP_default_properties_enable_fips(nullptr, 0), 1);
+  EXPECT_THAT(store_error(loaded), HasSubstr("FIPS mode: convert it to PEM"));
 }
 
 }  // namespace

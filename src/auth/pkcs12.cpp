@@ -1,6 +1,7 @@
 #include "auth/pkcs12.hpp"
 
 #include <openssl/err.h>
+#include <openssl/kdf.h>
 #include <openssl/provider.h>
 #include <utility>
 
@@ -28,6 +29,13 @@ bool is_marked_as_trusted(const PKCS12_SAFEBAG* bag) {
   const bool is_marked = ::X509at_get_attr_by_OBJ(::PKCS12_SAFEBAG_get0_attrs(bag), mark, -1) >= 0;
   ::ASN1_OBJECT_free(mark);
   return is_marked;
+}
+
+bool has_pkcs12_key_derivation() {
+  EVP_KDF* const derivation = ::EVP_KDF_fetch(nullptr, "PKCS12KDF", nullptr);
+  const bool is_there = derivation != nullptr;
+  ::EVP_KDF_free(derivation);
+  return is_there;
 }
 
 // Collects the entries of one file.
@@ -139,7 +147,13 @@ Result<Pkcs12Entries> parse_pkcs12(std::string_view bytes, const std::string& pa
   const OpenSslPtr<PKCS12> store(::d2i_PKCS12(nullptr, &next, static_cast<long>(bytes.size())));
   Pkcs12Reader reader(password, keys_max);
   const bool is_read = store && reader.read(store.get());
+  const bool is_checkable = is_read || has_pkcs12_key_derivation();
   ::ERR_clear_error();
+  if (store && !is_checkable) {
+    return failure(ErrorCode::unsupported,
+                   "is protected by PKCS12's key derivation, which OpenSSL lacks in FIPS mode: convert it to PEM on "
+                   "another machine, with openssl pkcs12 -in FILE -noenc");
+  }
   if (!is_read) {
     return store ? failure(ErrorCode::refused, "cannot be opened")
                  : failure(ErrorCode::invalid, "is not a PKCS12 file");

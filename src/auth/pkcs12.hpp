@@ -50,7 +50,7 @@ struct Pkcs12Entries {
 };
 
 // Decrypts at most `keys_max` keys. Errors: invalid if it is no PKCS12 file, and refused if the password does not open
-// it or it is damaged.
+// it or it is damaged; unsupported if OpenSSL, in FIPS mode, cannot check the password.
 Result<Pkcs12Entries> parse_pkcs12(std::string_view bytes, const std::string& password, std::size_t keys_max);
 
 }  // namespace quorate::auth

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "base/result.hpp"
+#include "base/text.hpp"
 #include "cli/backup/backup.hpp"
 #include "cli/commands.hpp"
 #include "cli/config_flags.hpp"
@@ -149,9 +150,19 @@ struct RescueOptions {
   bool act = false;
 };
 
+constexpr std::size_t myid_bytes_max = 4096;
+
+// A file that is missing or damaged must not stop a rescue. The data then tells the id.
+std::optional<NodeId> id_in_myid(const std::string& directory) {
+  const Result<std::string> text = read_text_file(directory + "/myid", myid_bytes_max);
+  const auto id = text ? parse_number<std::int64_t>(trimmed(text->substr(0, text->find('\n')), " \t\r")) : std::nullopt;
+  return id && *id >= 0 ? std::optional(node_id(static_cast<std::uint64_t>(*id))) : std::nullopt;
+}
+
 int run_rescue(const RescueOptions& options) {
   storage::PosixDisk disk;
-  const auto report = server::rescue(disk, locked_once(options.from), options.to, options.act);
+  const auto report =
+      server::rescue(disk, locked_once(options.from), options.to, options.act, id_in_myid(options.from.data));
   if (!report) {
     return fail_command("rescue", report.error());
   }
@@ -186,7 +197,6 @@ int run_backup(const backup::BackupOptions& options) {
 
 // --myid and a file `myid` in the directory must agree.
 Result<NodeId> restored_server(const RestoreOptions& options) {
-  constexpr std::size_t myid_bytes_max = 4096;
   std::int64_t id = options.id.value_or(1);
   const Result<std::string> text = read_text_file(options.directory + "/myid", myid_bytes_max);
   if (!text && text.error().code == ErrorCode::invalid) {

@@ -82,6 +82,8 @@ std::string explain(std::int32_t error) {
     text +=
         ": changing members needs write access to /zookeeper/config; log in as the super user, with --auth, "
         "SASL or a certificate";
+  } else if (error == std::to_underlying(zk::Code::auth_required)) {
+    text += ": log in by a scheme that the server enforces, such as SASL with --sasl-user, --jaas or --kerberos";
   } else if (error == reconfig_disabled) {
     text += ": set reconfigEnabled=true on every server and restart them";
   } else if (error == bad_arguments) {

@@ -408,7 +408,7 @@ void SessionCore::on_reply(Request& request, const wire::ServerMessage& reply, s
   if (answer.code == zk::Code::auth_required || (answer.code == zk::Code::auth_failed && reply.xid < 0)) {
     end(zk::State::auth_failed, answer.code,
         describe(link_.hosts().current()) + (answer.code == zk::Code::auth_required
-                                                 ? " requires authentication"
+                                                 ? " requires authentication by a scheme that it enforces, usually SASL"
                                                  : " refused a credential or the read level"));
   } else if (answer.code == zk::Code::session_moved) {
     lose_connection("the session has moved to another connection");

@@ -221,7 +221,7 @@ MembershipManager::Round MembershipManager::manage(MonoTime now) {
   if (node_.is_forming() && core.takes_changes()) {
     add_listed_voters(round);
   }
-  if (is_leading() && (settings_.reconfig_enabled || !retire_unlisted(round, now))) {
+  if (is_leading() && (settings_.reconfig_enabled || !follow_listings(round, now))) {
     admit(round, now);
   }
   return round;
@@ -283,26 +283,58 @@ void MembershipManager::add_listed_voters(Round& round) {
            false);
 }
 
-// Returns whether a retirement has begun.
-bool MembershipManager::retire_unlisted(Round& round, MonoTime now) {
+// Returns whether a change has begun.
+bool MembershipManager::follow_listings(Round& round, MonoTime now) {
   const auto report_of = [this](NodeId id) {
     const std::span<const raft::Progress> peers = node_.core().peers();
     const auto peer = std::ranges::find(peers, id, &raft::Progress::id);
     const PeerLinks::State link = links_.state_of(id);
+    const Index match = peer == peers.end() ? Index{} : peer->match();
     return MemberReport{.is_linked = link.is_connected,
-                        .has_acknowledged = peer != peers.end() && peer->match() > Index{},
+                        .has_acknowledged = match > Index{},
+                        .has_caught_up = match > Index{} && match >= node_.core().log().start().index,
                         .listed = link.listed};
   };
   listings_.observe(current(), report_of, now);
   std::optional<Joiners::Step> step = listings_.retire(current());
-  if (!step || !propose(round, Change::Kind::retirement, std::move(step->target))) {
+  const Change::Kind kind = step ? Change::Kind::retirement : Change::Kind::role;
+  if (!step && now >= next_role_change_) {
+    step = listings_.change_role(current());
+  }
+  if (!step || !propose(round, kind, std::move(step->target))) {
     return false;
   }
-  log_lines_.push_back({.text = std::move(step->words), .is_warning = step->is_warning});
+  if (kind == Change::Kind::role) {
+    next_role_change_ = after_ms(now, 2 * settings_.election_ms);
+    log_once(std::move(step->words), false);
+  } else {
+    log_lines_.push_back({.text = std::move(step->words), .is_warning = step->is_warning});
+  }
   return true;
 }
 
-// With nobody to admit, the logged addresses are updated from the file, unless reconfig is in charge of them.
+// An address that the log names without a member could lead a copy to its original, so none may be left.
+std::optional<Joiners::Step> MembershipManager::follow_move() const {
+  const auto announced_by = [this](NodeId id) {
+    const PeerLinks::State link = links_.state_of(id);
+    return id == settings_.self.id ? listed_address(settings_.listed, id)
+           : link.is_connected     ? link.announced_address
+                                   : 0;
+  };
+  if (!first_served_ || !node_.changes().departed().empty() || !node_.changes().wanted_members().empty()) {
+    return std::nullopt;
+  }
+  AddressMatcher matcher(settings_.lookup);
+  auto target = members_after_move(settings_.listed, current(), *first_served_, announced_by, matcher);
+  if (!target) {
+    return std::nullopt;
+  }
+  return Joiners::Step{.target = *std::move(target),
+                       .words = "updating /zookeeper/config to match the changed server lines"};
+}
+
+// With nobody to admit, the logged addresses are updated from the file. Where reconfig is in charge of them,
+// that happens only when the whole cluster has moved.
 void MembershipManager::admit(Round& round, MonoTime now) {
   for (const paxos::Seat& seat : links_.strangers()) {
     joiners_.found_at_home(seat);
@@ -311,8 +343,8 @@ void MembershipManager::admit(Round& round, MonoTime now) {
   joiners_.set_refused(node_.changes().refused_joiners());
   std::optional<Joiners::Step> step = joiners_.next(current(), [this](NodeId id) { return is_connected(id); }, now);
   const Change::Kind kind = step ? Change::Kind::admission : Change::Kind::address_update;
-  if (!step && !may_reconfig_move()) {
-    step = joiners_.follow_files(current());
+  if (!step) {
+    step = may_reconfig_move() ? follow_move() : joiners_.follow_files(current());
   }
   if (!step) {
     return;
@@ -352,8 +384,10 @@ bool MembershipManager::on_join_request(const paxos::Seat& joiner, MonoTime now)
     log_once("two servers use the id " + id + ": the member " +
                  (is_duplicate ? "is connected" : "is disconnected but may return") +
                  ", and a server with an empty data directory asks to join. Give the new server a unique myid or, to "
-                 "replace the member, run quorate members remove " +
-                 id,
+                 "replace the member, " +
+                 (settings_.reconfig_enabled ? "run quorate members remove " + id
+                                             : "stop it, put the new server's address into its line in every file, "
+                                               "and restart the other members one at a time"),
              true);
   }
   node_.changes().set_candidate(joiner.id, {.high = joiner.incarnation.high, .low = joiner.incarnation.low});

@@ -7,7 +7,7 @@
 //
 // These always hold:
 //  - A member that is connected is never replaced (F-702). One that a reachable member's configuration file lists,
-//    its own included, is never retired.
+//    its own included, is never retired. Its role changes only if all those files agree.
 //  - A sole voter whose file lists more voters adds them all in one change, once a majority of them has its data
 //
 //  - A server whose listed address differs from its logged one dials only listed addresses. It may belong to a
@@ -46,7 +46,7 @@ class PeerLinks {
     std::uint32_t feature_level = 0;      // The highest that it supports; 0 without a link.
     std::uint16_t protocol_version = 0;   // Of the latest link; 0 if there was none.
     std::uint64_t announced_address = 0;  // The formats::address_digest() in its latest greeting; 0 if unknown.
-    const std::vector<NodeId>* listed = nullptr;  // See MemberReport.
+    const formats::ListedServers* listed = nullptr;  // See MemberReport.
   };
 
   virtual ~PeerLinks() = default;
@@ -76,7 +76,7 @@ class MembershipManager {
 
   // A membership change that was proposed to the node. An admission is any step that Joiners chooses.
   struct Change {
-    enum class Kind : std::uint8_t { admission, retirement, address_update, first_voters };
+    enum class Kind : std::uint8_t { admission, retirement, address_update, first_voters, role };
     Kind kind{};
     std::vector<raft::Member> target;
     bool is_accepted = false;
@@ -153,7 +153,8 @@ class MembershipManager {
   [[nodiscard]] paxos::Seats recalled() const;
   [[nodiscard]] std::map<NodeId, std::string> may_return() const;
   void add_listed_voters(Round& round);
-  [[nodiscard]] bool retire_unlisted(Round& round, MonoTime now);
+  [[nodiscard]] bool follow_listings(Round& round, MonoTime now);
+  [[nodiscard]] std::optional<Joiners::Step> follow_move() const;
   void admit(Round& round, MonoTime now);
   Result<void> propose(Round& round, Change::Kind kind, std::vector<raft::Member> target);
   void log_once(std::string text, bool is_warning);
@@ -170,6 +171,7 @@ class MembershipManager {
   HeldEntries held_;
   std::optional<Term> led_term_;
   MonoTime led_since_{};
+  MonoTime next_role_change_{};  // A promotion that fails again and again must leave time for other changes.
   bool has_had_leader_ = false;
   bool is_unconfirmed_copy_;  // The data directory is a copy, and no tick has seen a leader since.
 

@@ -213,10 +213,12 @@ std::string describe(const Report& report) {
     case Standing::joining:
       return "server " + text(report.told.front().first) + " belongs to cluster " + cluster +
              ": this server skips bootstrap and asks to join" +
-             (report.is_led ? "; if the members do not list it, run quorate members add; if its id is in use, give it "
-                              "a unique myid. The members' logs show any other cause"
-                            : ". That cluster has no leader: start more of its members, or see quorate rescue if a "
-                              "majority has permanently lost its data");
+             (report.is_led
+                  ? "; if the members do not list it, add its line to their files and restart them one at a "
+                    "time or, with reconfigEnabled=true, run quorate members add; if its id is in use, give it "
+                    "a unique myid. The members' logs show any other cause"
+                  : ". That cluster has no leader: start more of its members, or see quorate rescue if a "
+                    "majority has permanently lost its data");
     case Standing::refused:
       return "bootstrap refused: " + reason(report);
   }

@@ -33,7 +33,8 @@ constexpr std::int64_t busy_wait_ms = replica::Front::touch_report_ms;
 constexpr std::int64_t idle_wait_ms = 500;
 constexpr std::int64_t vitals_interval_ms = 50;
 constexpr std::uint64_t fronts_max = 256;  // The replica knows a read barrier as id * fronts_max + front.
-constexpr std::uint32_t snapshot_order_front = fronts_max - 1;  // No client loop has this number.
+constexpr std::uint32_t snapshot_order_front = fronts_max - 1;  // No client loop has these two numbers.
+constexpr std::uint32_t http_front = fronts_max - 2;
 
 ClientLimitsConfig client_limits(const Config& config, std::size_t descriptors_max) {
   constexpr std::size_t descriptors_a_loop = 2;
@@ -80,8 +81,16 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
               [this] { return migration_ ? std::optional(migration_->metrics()) : std::nullopt; }}),
       cluster_(config_,
                {replica_, storage_.log(), storage_.repairs(), storage_.history(), degradation_, admin_, inbox_,
-                [this] { return migration_ ? migration_->old_leader() : ""; }},
-               member_) {
+                [this] { return migration_ ? migration_->old_leader() : ""; },
+                [this] {
+                  return peers_ ? admin::FileDifference{peers_->difference(), peers_->difference_remedy()}
+                                : admin::FileDifference{};
+                }},
+               member_),
+      fresh_reads_([this](std::uint64_t id, bool by_lease) {
+        ask_barrier(http_front, {.id = id, .by_lease = by_lease});
+        work_left_ = true;
+      }) {
   ensure(poller_.add(inbox_.waker().number(), net::Interest::input_level, make_tag(TagKind::inbox)).has_value(),
          "the inbox is watched before anything else");
   if (signals_ != nullptr) {
@@ -191,6 +200,7 @@ LoopView Loop::view() {
           .migration = migration_.get(),
           .inbox = inbox_,
           .now = now_,
+          .fresh_reads = fresh_reads_,
           .admit_client = [this](NewClient&& client) { return clients_.admit(std::move(client)); }};
 }
 
@@ -320,6 +330,8 @@ void Loop::end_barrier(std::uint64_t id, bool has_passed) {
   const auto front = static_cast<std::uint32_t>(id % fronts_max);
   if (front == snapshot_order_front) {
     storage_.snapshot_order().end_barrier(id / fronts_max, has_passed);
+  } else if (front == http_front) {
+    fresh_reads_.end_barrier(id / fronts_max, has_passed);
   } else {
     clients_.loops().at(front).pending().barriers.push_back({.id = id / fronts_max, .has_passed = has_passed});
   }
@@ -414,6 +426,7 @@ void Loop::tick(MonoTime /*now*/) {
     tree_bytes_peak_ = tree_bytes;
     (void)::malloc_trim(0);
   }
+  fresh_reads_.tick(now_);
   degradation_.tick(now_);
   service_log_.tick();
 }

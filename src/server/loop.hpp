@@ -20,6 +20,7 @@
 #include "replica/members/full_disk_eviction.hpp"
 #include "replica/replica.hpp"
 #include "server/admin/cluster/cluster_desk.hpp"
+#include "server/admin/http/fresh_reads.hpp"
 #include "server/admin/http/loop_link.hpp"
 #include "server/admin/status/admin_desk.hpp"
 #include "server/clients/client_service.hpp"
@@ -107,6 +108,7 @@ class Loop final : private host::MemberApplication {
   std::unique_ptr<MigrationService> migration_;  // Null without migration.source.
   AdminDesk admin_;
   ClusterDesk cluster_;
+  FreshReads fresh_reads_;
 
   const bool was_forming_ = replica_.node().is_forming();
   std::size_t tree_bytes_peak_ = SIZE_MAX;  // Since free memory was last returned to the system.

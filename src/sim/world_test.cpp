@@ -106,6 +106,7 @@ TEST(World, membership_scenarios_reach_their_goals) {  // R-121, R-420, R-422, R
               "logged addresses updated from the files");
   expect_goal([](const Plan& plan) { return plan.knobs.scenario == Scenario::files; },
               "members that left while they ran");
+  expect_goal([](const Plan& plan) { return plan.knobs.scenario == Scenario::files; }, "roles changed by the files");
   expect_goal([](const Plan& plan) { return plan.knobs.scenario == Scenario::imported; },
               "first voters added in one change");
   expect_goal([](const Plan& plan) { return plan.knobs.scenario == Scenario::upgrade; }, "rises of the feature level");

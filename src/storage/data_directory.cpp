@@ -93,7 +93,9 @@ Result<DataDirectory> DataDirectory::open(const formats::ContentFormat& format, 
 std::unexpected<Error> DataDirectory::belongs_to_other(NodeId configured) const {
   return failure(ErrorCode::refused,
                  fmt::format("{} belongs to server {}, but this server is configured as server {}: check dataDir and "
-                             "myid; servers cannot share a directory",
+                             "myid; servers cannot share a directory. If the servers were renumbered, give them their "
+                             "old ids again. To keep the new ids, stop all servers and run quorate rescue, which takes "
+                             "the id from the file myid",
                              paths_.data, raw(identity().node), raw(configured)));
 }
 

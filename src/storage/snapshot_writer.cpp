@@ -96,7 +96,7 @@ class AttachmentLinker {
       return done || !was_removed(done.error()) ? done : removed(file.path);
     }
     const Result<std::uint64_t> present = disk.inode_of(path);
-    if (!present || disk.inode_of(file.path) == *present) {
+    if (const Result<std::uint64_t> own = disk.inode_of(file.path); !present || (own && *own == *present)) {
       return present ? Result<void>() : failure(ErrorCode::refused, done.error().message);
     }
     const std::string temporary = path + ".tmp";

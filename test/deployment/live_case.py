@@ -132,11 +132,12 @@ class Live:
         self.curator = Curator(self.programs, CURATOR_JARS, f"{self.service}:2181", self.connect)
 
     def install(self):
+        (self.home / "policy.yaml").write_text(manual_blocks("yaml")[0])
         self.shell(self.follow)
         check("They follow ZooKeeper" in self.release.helm("test", "--logs"), "helm test does not say that they follow")
 
     def start_sealers(self):
-        (patch,) = manual_blocks("yaml")
+        _, patch = manual_blocks("yaml")
         (self.home / "sealer.yaml").write_text(re.sub(r"image: \S+", f"image: {image.IMAGE}", patch))
         self.shell(self.add_sealers)
         self.curator.await_write()

@@ -39,7 +39,7 @@ class History:
         """Fails with the checker's own words if no order explains what was seen."""
         file.write_text("\n".join(self.lines) + "\n")
         command = [str(binary), "sim", "--check-history", str(file)]
-        result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=120)
+        result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=waiting.HANG_SECONDS)
         cases.check(result.returncode == 0, f"{' '.join(command)}: exit code {result.returncode}\n{result.stdout}{result.stderr}")
         return f"{len(self.lines)} operations are linearizable"
 

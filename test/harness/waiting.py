@@ -5,6 +5,9 @@ import time
 
 _never = threading.Event()
 
+# For a command that must end by itself. Only a hang reaches this, however busy the machine is.
+HANG_SECONDS = 1800
+
 
 class Deadline(Exception):
     """A condition did not become true in time."""

@@ -32,13 +32,15 @@ export function Caption({ player }: { player: Player }): JSX.Element {
   const isScripted = !!(run?.scenario || run?.text);
   const title = summary?.title || (run?.scenario === "random" ? "A workload under random faults" : run?.text ? "A scenario from a file" : "Free play");
   const otherwise = isChanged && isScripted ? "You have changed this run. The scenario's remaining commands still run where they apply." : player.protocol && `${player.protocol.summary}.`;
+  const idle = otherwise ?? `A run of the simulator, with seed ${trace.seed}.`;
+  // A browser's translation replaces the text nodes, which then get no updates. A key makes a new element for each text.
   return (
     <div class="caption">
-      <h1>{title}</h1>
+      <h1 key={title}>{title}</h1>
       <div role="status">
-        {comment && (isPresent || !outcome) && <p class={isPresent ? "comment present" : "comment"}><time>At {formatSeconds(said ?? 0)} s</time>{comment.words}</p>}
-        {outcome && <p class={`outcome ${outcome.tone}`}>{outcome.words}</p>}
-        {!comment && !outcome && <p>{otherwise ?? `A run of the simulator, with seed ${trace.seed}.`}</p>}
+        {comment && (isPresent || !outcome) && <p key={`${said} ${comment.words}`} class={isPresent ? "comment present" : "comment"}><time>At {formatSeconds(said ?? 0)} s</time>{comment.words}</p>}
+        {outcome && <p key={outcome.words} class={`outcome ${outcome.tone}`}>{outcome.words}</p>}
+        {!comment && !outcome && <p key={idle}>{idle}</p>}
       </div>
     </div>
   );

@@ -79,11 +79,12 @@ export function TourCaption({ player, stop, go }: Props): JSX.Element {
         <button class="quiet" onClick={() => go()}>Leave</button>
         <button disabled={chapter + step === 0} onClick={() => go(previous)}>Back</button>
         <button onClick={() => go({ tour, chapter, step })}>Replay</button>
-        <button class="primary" onClick={() => go(isLast ? undefined : next)}>{isLast ? "Finish" : "Next"}</button>
+        <button class="primary" onClick={() => go(isLast ? undefined : next)}><span key={isLast}>{isLast ? "Finish" : "Next"}</span></button>
       </div>
-      <p aria-live="polite">{stop.words}</p>
+      {/* A browser's translation replaces the text node, so each step needs an element of its own. */}
+      <p aria-live="polite"><span key={stop.words}>{stop.words}</span></p>
       {isElsewhere && <p role="status" class="outcome warn">The picture has left this step. Replay returns to it.</p>}
-      {outcome?.tone === "bad" && isChanged && <p role="status" class="outcome bad">{outcome.words}</p>}
+      {outcome?.tone === "bad" && isChanged && <p key={outcome.words} role="status" class="outcome bad">{outcome.words}</p>}
     </div>
   );
 }

@@ -107,7 +107,9 @@ backup:
 
 # Follows a running ZooKeeper until quorate migrate switch. It needs superUser.existingSecret and admin.expose.
 migration:
-  # The text of ZooKeeper's zoo.cfg, which goes into a ConfigMap: --set-file migration.source=zoo.cfg
+  # A Secret whose key zoo.cfg holds ZooKeeper's zoo.cfg.
+  existingSecret: ""
+  # Or the text of that file, if it has no passwords, because it goes into a ConfigMap: --set-file migration.source=zoo.cfg
   source: ""
 
 # The service for clients.

@@ -334,6 +334,14 @@ struct DamageReport {
 };
 
 // What `quorate doctor` examines beyond the MemberReport.
+// How a member's server lines differ from the membership, and how that ends.
+struct FileDifference {
+  std::string text = {};  // Empty: they do not differ.
+  std::string remedy = {};
+
+  static void fields(auto& it, auto& pass) { pass(it.text, it.remedy); }
+};
+
 struct Checkup {
   std::optional<MachineReport> machine = {};  // Missing if the operating system did not answer in time.
   std::uint64_t tree_bytes = 0;
@@ -345,10 +353,11 @@ struct Checkup {
   std::optional<TimeError> time_error = {};  // Missing unless a majority of the clocks agrees.
   std::string zookeeper_leader = {};         // Its address, if ZooKeeper has come back after a live migration.
   DamageReport damage = {};
+  FileDifference file_difference = {};
 
   static void fields(auto& it, auto& pass) {
     pass(it.machine, it.tree_bytes, it.tree_bytes_max, it.flush_wait_ms, it.certificates, it.open_ports, it.settings,
-         it.time_error, it.zookeeper_leader, it.damage);
+         it.time_error, it.zookeeper_leader, it.damage, it.file_difference);
   }
 };
 

@@ -12,7 +12,7 @@ namespace quorate::admin {
 
 // Shared hosts and disks, flushes, clocks, disk space, memory and damage.
 void check_machines(const Survey& survey, Diagnoses& findings);
-// Certificates, ports, versions and settings.
+// Certificates, ports, versions, settings and server lines.
 void check_configuration(const Survey& survey, Diagnoses& findings);
 // Gaps in the members' journals.
 void check_history(const Survey& survey, Diagnoses& findings);

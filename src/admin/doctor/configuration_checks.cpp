@@ -1,4 +1,4 @@
-// What the doctor finds in the members' certificates, ports, versions and settings.
+// What the doctor finds in the members' certificates, ports, versions, settings and server lines.
 
 #include <algorithm>
 #include <array>
@@ -163,6 +163,22 @@ void check_settings(const Survey& survey, Diagnoses& findings) {
   }
 }
 
+void check_server_lines(const Survey& survey, Diagnoses& findings) {
+  std::map<std::pair<std::string, std::string>, std::vector<NodeId>> groups;
+  for (const MemberAnswer& answer : survey.members) {
+    if (answer.report.checkup && !answer.report.checkup->file_difference.text.empty()) {
+      const FileDifference& difference = answer.report.checkup->file_difference;
+      groups[{difference.text, difference.remedy}].push_back(answer.server);
+    }
+  }
+  for (const auto& [difference, servers] : groups) {
+    findings.push_back({warning, "membership_difference", servers,
+                        fmt::format("The server lines of {} differ from the cluster's membership: {}.",
+                                    servers_text(servers), difference.first),
+                        difference.second});
+  }
+}
+
 }  // namespace
 
 void check_configuration(const Survey& survey, Diagnoses& findings) {
@@ -175,6 +191,7 @@ void check_configuration(const Survey& survey, Diagnoses& findings) {
   check_versions(survey, findings);
   check_old_zookeeper(survey, findings);
   check_settings(survey, findings);
+  check_server_lines(survey, findings);
 }
 
 }  // namespace quorate::admin

@@ -19,6 +19,13 @@
 namespace quorate::admin {
 namespace {
 
+bool has_reconfig(const Survey& survey) {
+  const auto enables = [](const SettingReport& each) { return each.name == "reconfigEnabled" && each.value == "true"; };
+  return std::ranges::any_of(survey.members, [&](const MemberAnswer& answer) {
+    return answer.report.checkup && std::ranges::any_of(answer.report.checkup->settings, enables);
+  });
+}
+
 using enum Diagnosis::Severity;
 
 void check_members(const Survey& survey, Diagnoses& findings) {
@@ -44,11 +51,13 @@ void check_members(const Survey& survey, Diagnoses& findings) {
                         "Start the servers that are down, and check the network between them. If a majority of the "
                         "disks is lost for good, use quorate rescue."});
   } else if (!ailing.empty()) {
-    findings.push_back({sound_voters <= (voters / 2) + 1 && sound_voters < voters ? critical : warning,
-                        "member_unhealthy", ailing, health.summary,
-                        fmt::format("Read the log of {}, and fix the cause. Remove a server that is gone for good with "
-                                    "quorate members remove.",
-                                    servers_text(ailing))});
+    findings.push_back(
+        {sound_voters <= (voters / 2) + 1 && sound_voters < voters ? critical : warning, "member_unhealthy", ailing,
+         health.summary,
+         fmt::format("Read the log of {}, and fix the cause. If a server is gone for good, {}.", servers_text(ailing),
+                     has_reconfig(survey) ? "remove it with quorate members remove"
+                                          : "delete its line in every file, and restart the others one "
+                                            "at a time")});
   }
   if (!unexamined.empty()) {
     findings.push_back(

@@ -86,7 +86,7 @@ Result<ApiAnswer> ask_any_admin(std::string_view command, const ConnectionOption
     }
     const std::string why = answer ? text_at(answer->json, "message") : answer.error().message;
     const std::string code = answer ? text_at(answer->json, "error") : "";
-    if (request.body && code == "LoginRequired" && !why.contains("certificate")) {
+    if (request.body && code == "LoginRequired" && !why.contains("certificate") && !why.contains("SASL")) {
       return failure(ErrorCode::refused, why + " Use --auth USER:PASSWORD.");
     }
     if (request.body && (code == "Timeout" || code == "NoAuth")) {  // Another server would not do better.

@@ -7,23 +7,35 @@
 
 namespace quorate::formats {
 
-void encode_listed_servers(std::string& out, const std::vector<NodeId>& ids, FrameCounter& counter) {
+void encode_listed_servers(std::string& out, const ListedServers& listed, std::uint16_t version,
+                           FrameCounter& counter) {
   const std::size_t begun = begin_frame(out);
   FieldWriter writer(out);
-  writer.list(ids, 1, [](FieldWriter& to, NodeId id) { to.server(id); });
+  const auto write_id = [](FieldWriter& to, NodeId id) { to.server(id); };
+  writer.list(listed.ids, 1, write_id);
+  if (listed.observers && version >= listed_observers_version) {
+    writer.list(*listed.observers, 1, write_id);
+  }
   finish_frame(out, begun, FrameType::listed_servers, counter);
 }
 
-Result<std::vector<NodeId>> decode_listed_servers(const Frame& frame) {
+Result<ListedServers> decode_listed_servers(const Frame& frame) {
   FieldReader reader(frame.payload);
-  std::vector<NodeId> ids;
-  reader.list(ids, 1, [](FieldReader& from, NodeId& id) { from.server(id); });
+  const auto read_ids = [&reader](std::vector<NodeId>& ids) {
+    reader.list(ids, 1, [](FieldReader& from, NodeId& id) { from.server(id); });
+    return std::ranges::adjacent_find(ids, std::greater_equal<>()) == ids.end();
+  };
+  ListedServers listed;
   // A file always lists a voter. An empty list would count as a report that nobody is wanted.
-  reader.require(!ids.empty() && std::ranges::adjacent_find(ids, std::greater_equal<>()) == ids.end());
-  if (!reader.finished()) {
+  bool is_valid = read_ids(listed.ids) && !listed.ids.empty();
+  if (is_valid && !reader.finished()) {
+    std::vector<NodeId>& observers = listed.observers.emplace();
+    is_valid = read_ids(observers) && std::ranges::includes(listed.ids, observers);
+  }
+  if (!is_valid || !reader.finished()) {
     return failure(ErrorCode::corrupt, "peer message: the list of configured servers is malformed");
   }
-  return ids;
+  return listed;
 }
 
 }  // namespace quorate::formats

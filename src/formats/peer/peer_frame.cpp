@@ -20,7 +20,7 @@ constexpr std::size_t sequence_at = 16;
 
 constexpr std::size_t small = 256;  // A dozen numbers.
 constexpr std::size_t founding_bytes_max = 512U << 10;
-constexpr std::size_t listed_bytes_max = 4U << 10;
+constexpr std::size_t listed_bytes_max = 8U << 10;
 constexpr std::size_t application_bytes_max = 64U << 10;
 
 constexpr std::size_t idle_bytes_max = 1U << 20;  // Of a reader's buffer.

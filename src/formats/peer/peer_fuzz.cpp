@@ -55,11 +55,11 @@ void read_payload(const formats::Frame& frame) {
     }
     formats::encode_founding_message(again, *message, counter);
   } else if (frame.type == formats::FrameType::listed_servers) {
-    const auto ids = formats::decode_listed_servers(frame);
-    if (!ids) {
+    const auto listed = formats::decode_listed_servers(frame);
+    if (!listed) {
       return;
     }
-    formats::encode_listed_servers(again, *ids, counter);
+    formats::encode_listed_servers(again, *listed, formats::listed_observers_version, counter);
   } else {
     const auto message = formats::decode_peer_message(frame);
     if (!message) {

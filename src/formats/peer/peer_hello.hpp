@@ -33,7 +33,7 @@ struct VersionRange {
 
   friend bool operator==(const VersionRange&, const VersionRange&) = default;
 };
-inline constexpr VersionRange known_versions{.lowest = 1, .highest = 6};
+inline constexpr VersionRange known_versions{.lowest = 1, .highest = 7};
 // nullopt: they have none in common.
 [[nodiscard]] std::optional<std::uint16_t> common_version(VersionRange a, VersionRange b);
 

@@ -48,8 +48,8 @@ void PeerPort::set_peers(std::vector<Peer> peers, paxos::Seats removed, MonoTime
   table_.set_peers(std::move(peers), std::move(removed));
 }
 
-void PeerPort::set_listed(std::vector<NodeId> ids) {
-  config_.listed = std::move(ids);
+void PeerPort::set_listed(formats::ListedServers listed) {
+  config_.listed = std::move(listed);
   for (auto& [number, link] : table_.links()) {
     if (link.stage == Stage::open && link.lane == formats::Lane::control) {
       table_.report_listed(link);
@@ -212,7 +212,7 @@ Result<void> PeerPort::read_frame(Link& link, const formats::Frame& frame) {
     return {};
   }
   if (frame.type == formats::FrameType::listed_servers) {
-    Result<std::vector<NodeId>> listed = formats::decode_listed_servers(frame);
+    Result<formats::ListedServers> listed = formats::decode_listed_servers(frame);
     if (!listed) {
       return std::unexpected(std::move(listed.error()));
     }
@@ -458,9 +458,9 @@ std::uint32_t PeerPort::feature_level_of(NodeId peer) const {
   return link != nullptr ? link->feature_level : 0;
 }
 
-const std::vector<NodeId>* PeerPort::listed_by(NodeId peer) const {
+const formats::ListedServers* PeerPort::listed_by(NodeId peer) const {
   const Link* const link = table_.member_control_link(peer);
-  return link != nullptr && !link->listed.empty() ? &link->listed : nullptr;
+  return link != nullptr && !link->listed.ids.empty() ? &link->listed : nullptr;
 }
 
 std::uint16_t PeerPort::version_of(NodeId peer) const {

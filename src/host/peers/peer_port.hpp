@@ -31,7 +31,7 @@ class PeerPort {
   void set_peers(std::vector<Peer> peers, paxos::Seats removed, MonoTime now);
   void set_feature_level(std::uint32_t level) { config_.feature_level = level; }
   // Replaces PeerPortConfig::listed, and reports it on the links that are open.
-  void set_listed(std::vector<NodeId> ids);
+  void set_listed(formats::ListedServers listed);
   // Sets the removed incarnations whose ids a membership change asks for. Their refusal says so.
   void set_wanted(paxos::Seats seats) { acceptor_.set_wanted(std::move(seats)); }
   // While set, control lanes are also opened to peers that are not members here. A server that was removed while it was
@@ -99,7 +99,7 @@ class PeerPort {
   // The highest feature level that the member says it can read; 0: it is not connected.
   [[nodiscard]] std::uint32_t feature_level_of(NodeId peer) const;
   // The ids in the member's configuration file; null if it is not connected or has reported none.
-  [[nodiscard]] const std::vector<NodeId>* listed_by(NodeId peer) const;
+  [[nodiscard]] const formats::ListedServers* listed_by(NodeId peer) const;
   // The protocol version of the latest control lane with this peer, even if that has ended; 0: there was none.
   [[nodiscard]] std::uint16_t version_of(NodeId peer) const;
   // The logged reason why there is no link; empty if none is known.

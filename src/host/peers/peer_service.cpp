@@ -72,8 +72,8 @@ PeerService::PeerService(PeerOptions options, StorageService& storage, const pax
                                       .is_bound = !options_.cluster.listens_everywhere,
                                       .is_copy = storage.directory().is_copy()},
                            .incumbent_of = [this](NodeId id) { return membership_.incumbent_of(id); },
-                           .listed = options_.reconfig_enabled ? std::vector<NodeId>()
-                                                               : node::listed_ids(options_.cluster.servers),
+                           .listed = options_.reconfig_enabled ? formats::ListedServers()
+                                                               : node::report_of_lines(options_.cluster.servers),
                            .logger = options_.logger},
             transport),
       founding_(options_, storage.directory(), member_of(cluster)),
@@ -241,7 +241,7 @@ void PeerService::follow_server_lines(MonoTime now) {
   listed_ = std::move(lines);
   membership_.set_listed(listed_);
   loss_.set_listed(listed_);
-  port_.set_listed(node::listed_ids(listed_));
+  port_.set_listed(node::report_of_lines(listed_));
   port_.flush();
 }
 
@@ -290,17 +290,21 @@ void PeerService::ask_absent() {
 // Servers that are listed join within seconds, if they run.
 void PeerService::tell_difference(MonoTime now) {
   std::string difference = node::difference_between(listed_, node_.core().configuration(), membership_.host_lookup());
-  if (difference != difference_) {
+  // The remedy is another one without a leader.
+  if (const bool has_leader = is_led(now); difference != difference_ || has_leader != differs_with_leader_) {
     difference_ = std::move(difference);
+    differs_with_leader_ = has_leader;
     differs_since_ = now;
     is_difference_told_ = difference_.empty();
   } else if (!is_difference_told_ && now >= after_ms(differs_since_, difference_patience_ms)) {
-    options_.logger.warning(
-        "the server lines differ from the cluster's membership, which takes precedence (change it with quorate "
-        "members): " +
-        difference_);
+    options_.logger.warning("the server lines differ from the cluster's membership, which takes precedence: " +
+                            difference_ + ". " + difference_remedy());
     is_difference_told_ = true;
   }
+}
+
+std::string PeerService::difference_remedy() const {
+  return node::remedy_for_difference(node_.core().configuration(), options_.reconfig_enabled, differs_with_leader_);
 }
 
 // A server that finds a second cluster while it serves goes on serving, but the operator has to know (F-704).

@@ -210,8 +210,8 @@ void PeerTable::open(Link& link, std::size_t greeting_bytes, const formats::Peer
 
 // The list is sent on each link, so it always describes the file of the process at this end.
 void PeerTable::report_listed(Link& link) {
-  if (link.version >= formats::listed_servers_version && !config_.listed.empty()) {
-    formats::encode_listed_servers(link.pipe.outgoing(), config_.listed, link.pipe.counter());
+  if (link.version >= formats::listed_servers_version && !config_.listed.ids.empty()) {
+    formats::encode_listed_servers(link.pipe.outgoing(), config_.listed, link.version, link.pipe.counter());
     want_flush(link);
   }
 }

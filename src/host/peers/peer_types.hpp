@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "formats/peer/listed_servers.hpp"
 #include "formats/peer/peer_hello.hpp"
 #include "formats/peer/peer_message.hpp"
 #include "host/common/host_stats.hpp"
@@ -36,7 +37,7 @@ struct PeerPortConfig {
   formats::Origin origin = {};
   // Supplies `held` and `is_dispensable` from the consensus state when a member's later start connects. May be empty.
   std::function<node::RestartCheck::Incumbent(NodeId)> incumbent_of = {};
-  std::vector<NodeId> listed = {};  // The ids that this server reports on each control lane; empty: it reports none.
+  formats::ListedServers listed = {};  // What this server reports on each control lane.
   Logger logger = {};
 
   // How long a link may be silent (F-110). Outside the control lane, a ping may wait behind megabytes.

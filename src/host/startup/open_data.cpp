@@ -94,10 +94,12 @@ std::optional<Error> refuse_role(const StartOptions& options, const storage::Dat
                                  const Voters& voters) {
   const NodeId self = directory.identity().node;
   if (options.cluster.is_alone() && !voters.others.empty()) {
-    return Error{ErrorCode::refused,
-                 fmt::format("the data in {} belongs to a cluster in which server {} is also a voter, but the "
-                             "configuration is standalone: add the server lines of all members",
-                             directory.paths().data, voters.others)};
+    return Error{
+        ErrorCode::refused,
+        fmt::format("the data in {} belongs to a cluster in which server {} is also a voter, but the "
+                    "configuration is standalone: add the server lines of all members, or use quorate rescue if the "
+                    "others are gone for good",
+                    directory.paths().data, voters.others)};
   }
   const formats::ServerLine* own = options.cluster.find(self);
   if (voters.is_self_alone() && own != nullptr && own->observer) {

@@ -250,7 +250,8 @@ Result<void> Commands::request(const Words& words) {
     return invalid(fmt::format("a value has at most {} bytes", value_bytes_max));
   }
   if (!is_in_workload_) {
-    tell(*id, fmt::format("A client asks {} to {}.", simulation_.name(*id), is_read ? "read" : "write " + value));
+    tell(*id, fmt::format("A client asks {} to {}.", simulation_.name(*id),
+                          is_read ? "read" : "write " + simulation_.cluster().value_in_story(value)));
   }
   simulation_.request(*id, is_read, value, !is_in_workload_);
   return {};

@@ -82,6 +82,8 @@ class Cluster {
   // The scenario command for the workload's operation with this number, counted from 1. If it is empty, the workload
   // writes "v<number>" to the leader, or now and then to a random node.
   [[nodiscard]] virtual std::string workload(std::uint64_t /*number*/) { return {}; }
+  // How the story names the value of a write.
+  [[nodiscard]] virtual std::string value_in_story(std::string_view value) const { return std::string(value); }
   // Runs one of Protocol::commands. words[0] is its name, and the number of words is within its limits.
   virtual Result<void> command(const Words& /*words*/) { return {}; }
   // A command that random faults should run now, in addition to their own; empty for none.

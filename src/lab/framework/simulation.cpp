@@ -346,7 +346,7 @@ void Simulation::request(Id id, bool is_read, const std::string& value, bool is_
   }
   cluster_->requested(id, asked);
   if (is_told && is_narrating()) {
-    told_requests_[asked.id] = is_read ? "the read" : "the write of " + value;
+    told_requests_[asked.id] = is_read ? "the read" : "the write of " + cluster_->value_in_story(value);
   }
   dispatch(id, [this, id, asked] {
     if (is_up(id)) {

@@ -34,6 +34,8 @@ class Deployment final : public Cluster {
   }
   void start() override { has_started_ = true; }
   std::string workload(std::uint64_t number) override { return number % 2 == 1 ? "write A next" : "write B next"; }
+  // Every write increments the counter, whatever its value is.
+  std::string value_in_story(std::string_view /*value*/) const override { return "the counter's next number"; }
 
   // The fenced lock also claims to survive pauses and clock jumps. RedLock's stores may lose power together.
   std::string random_fault(Prng& random) override {

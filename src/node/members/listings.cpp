@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/common/server_list.hpp"
+#include "raft/common/quorum.hpp"
 
 namespace quorate::node {
 
@@ -15,6 +16,16 @@ std::vector<NodeId> listed_ids(std::span<const formats::ServerLine> lines) {
     ids.push_back(node_id(line.id));
   }
   return ids;
+}
+
+formats::ListedServers report_of_lines(std::span<const formats::ServerLine> lines) {
+  std::vector<NodeId> observers;
+  for (const formats::ServerLine& line : lines) {
+    if (line.observer) {
+      observers.push_back(node_id(line.id));
+    }
+  }
+  return {.ids = listed_ids(lines), .observers = std::move(observers)};
 }
 
 std::vector<formats::ServerLine> reloaded_lines(std::span<const formats::ServerLine> before,
@@ -30,15 +41,17 @@ std::vector<formats::ServerLine> reloaded_lines(std::span<const formats::ServerL
 
 void Listings::observe(const raft::Configuration& current, const std::function<MemberReport(NodeId)>& report_of,
                        MonoTime now) {
-  const std::vector<NodeId> own_ids = listed_ids(own_);
+  const formats::ListedServers own = report_of_lines(own_);
   const std::map<NodeId, MonoTime> before = std::exchange(unlinked_since_, {});
   listed_.clear();
+  disputed_.clear();
+  caught_up_.clear();
   bool is_anyone_unknown = false;
   std::size_t voters = 0;
   std::size_t reporting_voters = 0;
   for (const raft::Member& member : current.members) {
     const MemberReport report = member.id == self_
-                                    ? MemberReport{.is_linked = true, .has_acknowledged = true, .listed = &own_ids}
+                                    ? MemberReport{.is_linked = true, .has_acknowledged = true, .listed = &own}
                                     : report_of(member.id);
     const bool is_voter = member.role == raft::MemberRole::voter;
     voters += is_voter ? 1U : 0U;
@@ -51,11 +64,25 @@ void Listings::observe(const raft::Configuration& current, const std::function<M
     } else if (report.listed == nullptr) {
       is_anyone_unknown = true;
     } else {
-      listed_.insert(report.listed->begin(), report.listed->end());
+      listed_.insert(report.listed->ids.begin(), report.listed->ids.end());
+      note_roles(*report.listed);
+      if (report.has_caught_up) {
+        caught_up_.insert(member.id);
+      }
       reporting_voters += is_voter && report.has_acknowledged ? 1U : 0U;
     }
   }
   is_complete_ = !is_anyone_unknown && reporting_voters > voters / 2;
+}
+
+void Listings::note_roles(const formats::ListedServers& listed) {
+  for (const formats::ServerLine& line : own_) {
+    const NodeId id = node_id(line.id);
+    if (!listed.observers || !std::ranges::binary_search(listed.ids, id) ||
+        std::ranges::binary_search(*listed.observers, id) != line.observer) {
+      disputed_.insert(id);
+    }
+  }
 }
 
 void Listings::reset() {
@@ -88,6 +115,45 @@ std::optional<Joiners::Step> Listings::retire(const raft::Configuration& current
                               " in its configuration file",
                      .is_warning = is_unreachable};
   std::erase(step.target, *chosen);
+  return step;
+}
+
+std::optional<Joiners::Step> Listings::change_role(const raft::Configuration& current) const {
+  if (!is_complete_ || raft::is_joint(current)) {
+    return std::nullopt;
+  }
+  const auto count = [](auto number) { return static_cast<std::size_t>(number); };
+  const std::size_t voters = count(std::ranges::count(current.members, raft::MemberRole::voter, &raft::Member::role));
+  const std::size_t wanted = count(std::ranges::count(own_, false, &formats::ServerLine::observer));
+  const bool may_demote = voters > std::clamp<std::size_t>(wanted, 1, raft::voters_max - 1);
+  const auto urgency = [this](const raft::Member& member) {
+    return std::tuple(member.role != raft::MemberRole::voter, unlinked_since_.contains(member.id), member.id != self_);
+  };
+  std::optional<raft::Member> chosen;
+  for (const raft::Member& member : current.members) {
+    const formats::ServerLine* const line = find_line(own_, member.id);
+    const auto logged = parse_line(member.id, member.address);
+    if (line == nullptr || !logged || logged->observer == line->observer || disputed_.contains(member.id)) {
+      continue;
+    }
+    const bool is_possible = line->observer ? may_demote || member.role != raft::MemberRole::voter
+                                            : caught_up_.contains(member.id) && voters < raft::voters_max;
+    if (is_possible && (!chosen || urgency(member) > urgency(*chosen))) {
+      chosen = member;
+    }
+  }
+  if (!chosen) {
+    return std::nullopt;
+  }
+  formats::ServerLine line = parse_line(chosen->id, chosen->address).value();
+  line.observer = !line.observer;
+  Joiners::Step step{.target = current.members,
+                     .words = "making server " + std::to_string(line.id) +
+                              (line.observer ? " an observer" : " a voter") +
+                              ", as the configuration files of all reachable members say"};
+  raft::Member& member = *std::ranges::find(step.target, chosen->id, &raft::Member::id);
+  member.role = line.observer ? raft::MemberRole::learner : raft::MemberRole::voter;
+  member.address = formats::canonical_value(line);
   return step;
 }
 

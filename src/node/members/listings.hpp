@@ -3,10 +3,10 @@
 // Membership managed by configuration files, for clusters that run without reconfig. Operators and supervisors
 // remove a server by deleting its server line and stopping it. The leader collects what each reachable member's file
 // lists, and retires the members that none of them lists, so that dead voters do not pile up. A running member lists
-// itself, unless it has reloaded a file without its line.
+// itself, unless it has reloaded a file without its line. Roles follow the files in the same way.
 //
-// Invariant: a member is retired only if every reachable member, and a majority of the voters, is known not to list it.
-// A missing report therefore delays a retirement and never causes one. Pure.
+// Invariant: a member is retired, or gets another role, only if the files of every reachable member, and of a majority
+// of the voters, are known to say so. A missing report therefore delays a change and never causes one. Pure.
 
 #include <cstdint>
 #include <functional>
@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "formats/peer/listed_servers.hpp"
 #include "formats/server_line.hpp"
 #include "node/members/joiners.hpp"
 #include "paxos/cluster.hpp"
@@ -33,9 +34,10 @@ inline constexpr std::int64_t unreachable_after_ms = 1000;
 struct MemberReport {
   bool is_linked = false;
   bool has_acknowledged = false;  // An entry from this leader, in the current term.
-  // The ids in the file of the linked process. Null: it has not reported them, because it is an older release, has
-  // reconfig enabled, or has only just connected.
-  const std::vector<NodeId>* listed = nullptr;
+  bool has_caught_up = false;     // It answers, and lacks at most entries that are in the leader's memory.
+  // The file of the linked process. Null: it has not reported it, because it is an older release, has reconfig enabled,
+  // or has only just connected.
+  const formats::ListedServers* listed = nullptr;
 };
 
 class Listings {
@@ -55,6 +57,11 @@ class Listings {
   // the quorum, then voters before observers, and the leader last.
   [[nodiscard]] std::optional<Joiners::Step> retire(const raft::Configuration& current) const;
 
+  // The change that gives one member the role that all files name; nullopt if none is due. Members that have caught up
+  // are promoted first. A voter is demoted only while more members vote than the files ask for, or to make space among
+  // seven voters. Unreachable voters go first, and the leader last.
+  [[nodiscard]] std::optional<Joiners::Step> change_role(const raft::Configuration& current) const;
+
   // Of `departed` (ChangeDriver::departed), the servers that a reachable member still lists, and that may therefore
   // return. Where this server's file has their line, it replaces the former address and role.
   [[nodiscard]] std::map<NodeId, std::string> still_listed(const std::map<NodeId, std::string>& departed) const;
@@ -65,10 +72,14 @@ class Listings {
   [[nodiscard]] paxos::Seats recalled(const raft::Configuration& committed, const paxos::Seats& at_address) const;
 
  private:
+  void note_roles(const formats::ListedServers& listed);
+
   NodeId self_;
   std::span<const formats::ServerLine> own_;
   std::map<NodeId, MonoTime> unlinked_since_;
-  std::set<NodeId> listed_;   // By this server or by a linked member.
+  std::set<NodeId> listed_;    // By this server or by a linked member.
+  std::set<NodeId> disputed_;  // A linked member does not list them in the role that this server does.
+  std::set<NodeId> caught_up_;
   bool is_complete_ = false;  // Every member has reported or is unreachable, and the reports include a majority.
 };
 
@@ -77,7 +88,7 @@ class Listings {
 [[nodiscard]] std::vector<formats::ServerLine> reloaded_lines(std::span<const formats::ServerLine> before,
                                                               std::span<const formats::ServerLine> file);
 
-// The ids of these server lines, as a server reports them.
 [[nodiscard]] std::vector<NodeId> listed_ids(std::span<const formats::ServerLine> lines);
+[[nodiscard]] formats::ListedServers report_of_lines(std::span<const formats::ServerLine> lines);
 
 }  // namespace quorate::node

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <gtest/gtest.h>
 
+#include "node/common/server_list.hpp"
 #include "raft/common/membership.hpp"
 
 namespace quorate::node {
@@ -44,8 +45,8 @@ class ListingsOfFive : public ::testing::Test {
   }
 
   const std::vector<formats::ServerLine> lines = three_lines();
-  const std::vector<NodeId> three{NodeId{1}, NodeId{2}, NodeId{3}};
-  const std::vector<NodeId> four{NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}};
+  const formats::ListedServers three{.ids = {NodeId{1}, NodeId{2}, NodeId{3}}};
+  const formats::ListedServers four{.ids = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}}};
   raft::Configuration current;
   std::map<std::uint32_t, MemberReport> reports;
   Listings listings{NodeId{1}, lines};
@@ -66,7 +67,7 @@ TEST_F(ListingsOfFive, a_member_that_is_down_and_listed_by_one_reachable_member_
 }
 
 TEST_F(ListingsOfFive, a_member_that_only_the_leader_lists_stays) {
-  const std::vector<NodeId> without_three{NodeId{1}, NodeId{2}, NodeId{4}, NodeId{5}};
+  const formats::ListedServers without_three{.ids = {NodeId{1}, NodeId{2}, NodeId{4}, NodeId{5}}};
   reports[2].listed = &without_three;
   reports[4] = reports[5] = reports[2];
   reports[3] = {};
@@ -75,7 +76,7 @@ TEST_F(ListingsOfFive, a_member_that_only_the_leader_lists_stays) {
 
 TEST_F(ListingsOfFive, an_observer_keeps_a_member_listed_but_is_no_part_of_the_majority) {
   current.members.push_back({.id = NodeId{6}, .incarnation_high = 6, .role = raft::MemberRole::learner});
-  const std::vector<NodeId> four_and_itself{NodeId{4}, NodeId{6}};
+  const formats::ListedServers four_and_itself{.ids = {NodeId{4}, NodeId{6}}};
   reports[6] = {.is_linked = true, .has_acknowledged = true, .listed = &four_and_itself};
   reports[3].has_acknowledged = false;
   EXPECT_EQ(retired_within(60'000), 0U);
@@ -92,7 +93,7 @@ TEST_F(ListingsOfFive, voters_are_retired_before_observers) {
 }
 
 TEST_F(ListingsOfFive, a_running_member_stays_even_if_only_its_own_file_lists_it) {
-  const std::vector<NodeId> only_five{NodeId{5}};
+  const formats::ListedServers only_five{.ids = {NodeId{5}}};
   reports[4] = {.is_linked = true, .has_acknowledged = true, .listed = &four};
   reports[5] = {.is_linked = true, .has_acknowledged = true, .listed = &only_five};
   EXPECT_EQ(retired_within(60'000), 0U);
@@ -107,7 +108,7 @@ TEST_F(ListingsOfFive, a_running_member_that_no_file_lists_leaves_after_the_unre
 }
 
 TEST_F(ListingsOfFive, a_leader_that_no_file_lists_leaves_last) {
-  const std::vector<NodeId> two_and_three{NodeId{2}, NodeId{3}};
+  const formats::ListedServers two_and_three{.ids = {NodeId{2}, NodeId{3}}};
   listings.set_own(std::span(lines).subspan(1));
   reports[2].listed = &two_and_three;
   reports[3] = reports[4] = reports[5] = reports[2];
@@ -127,7 +128,7 @@ TEST_F(ListingsOfFive, a_minority_of_reports_retires_nobody) {
 }
 
 TEST_F(ListingsOfFive, a_short_restart_of_the_only_member_that_lists_a_server_retires_nobody) {
-  const std::vector<NodeId> five{NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}, NodeId{5}};
+  const formats::ListedServers five{.ids = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}, NodeId{5}}};
   const MemberReport running{.is_linked = true, .has_acknowledged = true, .listed = &five};
   for (int restart = 0; restart < 3; ++restart) {
     reports[4] = running;
@@ -170,6 +171,96 @@ TEST_F(ListingsOfFive, a_removed_directory_is_recalled_when_its_server_is_listed
   EXPECT_EQ(listings.recalled(current, {}), paxos::Seats{seat_of(3, 30)});
   EXPECT_EQ(listings.recalled(current, {seat_of(2, 20), seat_of(4, 40)}),
             (paxos::Seats{seat_of(2, 20), seat_of(3, 30)}));
+}
+
+// Server 1 leads, and every member is linked, has caught up, and has the same file.
+class RolesInFiles : public ::testing::Test {
+ protected:
+  // One letter for each server: v votes, and o observes.
+  void start(std::string_view logged, std::string_view listed) {
+    lines = lines_of(listed);
+    file = report_of_lines(lines);
+    listings.set_own(lines);
+    for (const formats::ServerLine& line : lines_of(logged)) {
+      current.members.push_back({.id = node_id(line.id),
+                                 .incarnation_high = line.id,
+                                 .role = line.observer ? raft::MemberRole::learner : raft::MemberRole::voter,
+                                 .address = formats::canonical_value(line)});
+      reports[line.id] = {.is_linked = true, .has_acknowledged = true, .has_caught_up = true, .listed = &file};
+    }
+  }
+  static std::vector<formats::ServerLine> lines_of(std::string_view roles) {
+    std::vector<formats::ServerLine> made;
+    for (std::uint16_t id = 1; id <= roles.size(); ++id) {
+      made.push_back({.id = id, .observer = roles[id - 1U] == 'o', .addresses = {{"host", id, 9}}});
+    }
+    return made;
+  }
+  // The roles after each change of the next three seconds, as /zookeeper/config shows them.
+  std::vector<std::string> changes() {
+    std::vector<std::string> seen;
+    for (int round = 0; round < 30; ++round, now = after_ms(now, 100)) {
+      listings.observe(current, [this](NodeId id) { return reports[raw(id)]; }, now);
+      if (const auto step = listings.change_role(current)) {
+        EXPECT_TRUE(raft::check_target(current, step->target));
+        current.members = step->target;
+        seen.emplace_back();
+        for (const formats::ServerLine& line : servers_of(current)) {
+          seen.back() += line.observer ? 'o' : 'v';
+        }
+      }
+    }
+    return seen;
+  }
+  using Steps = std::vector<std::string>;
+
+  std::vector<formats::ServerLine> lines;
+  formats::ListedServers file;
+  raft::Configuration current;
+  std::map<std::uint64_t, MemberReport> reports;
+  Listings listings{NodeId{1}, lines};
+  MonoTime now{1'000'000};
+};
+
+TEST_F(RolesInFiles, promotions_come_first_and_the_leader_is_demoted_last) {
+  start("vvvoo", "oovvv");
+  EXPECT_EQ(changes(), (Steps{"vvvvo", "vvvvv", "vovvv", "oovvv"}));
+}
+
+TEST_F(RolesInFiles, a_voter_stays_until_its_successor_has_caught_up) {
+  start("vvvo", "vvov");
+  reports[4].has_caught_up = false;
+  EXPECT_EQ(changes(), Steps{});
+  reports[4] = {};
+  EXPECT_EQ(changes(), Steps{});
+  reports[4] = reports[2];
+  EXPECT_EQ(changes(), (Steps{"vvvv", "vvov"}));
+}
+
+TEST_F(RolesInFiles, one_of_seven_voters_makes_way_first) {
+  start("vvvvvvvoo", "vvvvvoovv");
+  EXPECT_EQ(changes(), (Steps{"vvvvvovoo", "vvvvvovvo", "vvvvvoovo", "vvvvvoovv"}));
+}
+
+TEST_F(RolesInFiles, an_unreachable_voter_is_demoted_first) {
+  start("vvvvv", "vvvoo");
+  reports[5] = {};
+  EXPECT_EQ(changes(), (Steps{"vvvvo", "vvvoo"}));
+}
+
+TEST_F(RolesInFiles, one_reachable_file_that_differs_or_is_unknown_prevents_a_change) {
+  start("vvvo", "vvvv");
+  const formats::ListedServers old_file = report_of_lines(lines_of("vvvo"));
+  const formats::ListedServers shorter = report_of_lines(lines_of("vvv"));
+  const formats::ListedServers older_release{.ids = file.ids};
+  for (const formats::ListedServers* other : {&old_file, &shorter, &older_release, decltype(&shorter){}}) {
+    reports[3].listed = other;
+    EXPECT_EQ(changes(), Steps{});
+  }
+  reports[2] = reports[3] = {};
+  EXPECT_EQ(changes(), Steps{}) << "no majority has reported";
+  reports[2] = reports[4];
+  EXPECT_EQ(changes(), Steps{"vvvv"});
 }
 
 }  // namespace

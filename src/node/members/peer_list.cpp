@@ -1,6 +1,7 @@
 #include "node/members/peer_list.hpp"
 
 #include <algorithm>
+#include <string>
 
 namespace quorate::node {
 
@@ -91,6 +92,26 @@ void add_wanted(std::vector<Peer>& peers, const std::vector<formats::ServerLine>
   std::ranges::sort(peers, {}, &Peer::id);
 }
 
+namespace {
+
+// A wildcard says nothing about the host, but its ports count.
+bool is_same_place(const formats::ServerLine& logged, const formats::ServerLine& listed, AddressMatcher& matcher) {
+  const formats::ServerAddress& one = logged.addresses.front();
+  const formats::ServerAddress& other = listed.addresses.front();
+  return one.quorum_port == other.quorum_port && one.election_port == other.election_port &&
+         (formats::is_wildcard(one.host) || formats::is_wildcard(other.host) || matcher.overlaps(logged, listed));
+}
+
+bool has_same_client_address(const formats::ServerLine& logged, const formats::ServerLine& listed,
+                             AddressMatcher& matcher) {
+  const auto client_side = [](const formats::ServerLine& line) {
+    return formats::ServerLine{.addresses = {{.host = line.client_host, .quorum_port = line.client_port}}};
+  };
+  return is_same_place(client_side(logged), client_side(listed), matcher);
+}
+
+}  // namespace
+
 std::string difference_between(ServerLines listed, const raft::Configuration& configuration, const HostLookup& lookup) {
   AddressMatcher matcher(lookup);
   std::string text;
@@ -102,11 +123,20 @@ std::string difference_between(ServerLines listed, const raft::Configuration& co
     const raft::Member* const member = raft::find_member(configuration, id);
     if (member == nullptr) {
       note(id, "is listed but is not a member");
-    } else if (const auto logged = parse_line(id, member->address); logged && logged->observer != line.observer) {
+      continue;
+    }
+    const auto logged = parse_line(id, member->address);
+    if (!logged) {
+      continue;
+    }
+    if (logged->observer != line.observer) {
       note(id, line.observer ? "is listed as an observer but is a voter" : "is listed as a voter but is an observer");
-    } else if (logged && !formats::is_wildcard(line.addresses.front().host) &&
-               !formats::is_wildcard(logged->addresses.front().host) && !matcher.overlaps(*logged, line)) {
+    }
+    if (!is_same_place(*logged, line, matcher)) {
       note(id, "is listed at another address");
+    }
+    if (!has_same_client_address(*logged, line, matcher)) {
+      note(id, "is listed with another client address");
     }
   }
   for (const raft::Member& member : configuration.members) {
@@ -115,6 +145,22 @@ std::string difference_between(ServerLines listed, const raft::Configuration& co
     }
   }
   return text;
+}
+
+std::string remedy_for_difference(const raft::Configuration& configuration, bool reconfig_enabled, bool has_leader) {
+  if (has_leader) {
+    return reconfig_enabled ? "Correct the server lines, or change the membership with quorate members."
+                            : "Give all running members the same server lines, restart them one at a time, and start "
+                              "the servers that are listed; the membership then follows.";
+  }
+  std::string voters;
+  for (const raft::Member& member : configuration.members) {
+    if (member.role == raft::MemberRole::voter) {
+      append_item(voters, std::to_string(raw(member.id)));
+    }
+  }
+  return "A leader needs a majority of the present voters, which are " + voters +
+         ": list and start them, or use quorate rescue if they are gone for good.";
 }
 
 }  // namespace quorate::node

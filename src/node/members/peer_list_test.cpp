@@ -92,6 +92,9 @@ TEST(PeerList, votes_and_addresses_that_differ_are_named_too) {
   const HostLookup one_machine = [](const std::string& /*host*/) { return std::vector<std::string>{"10.0.0.1"}; };
   EXPECT_EQ(difference_between(listed({1, 2}), {.members = {same, member(2, "alias:102:1:participant")}}, one_machine),
             "");
+  EXPECT_EQ(difference_between(listed({1, 2}), {.members = {same, member(2, "listed:102:7:observer;2181")}}),
+            "server 2 is listed as a voter but is an observer, server 2 is listed at another address, server 2 is "
+            "listed with another client address");
 }
 
 }  // namespace

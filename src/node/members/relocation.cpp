@@ -84,6 +84,45 @@ void keep_former_address(raft::Member& joiner, const std::string& former, std::u
   }
 }
 
+std::optional<std::vector<raft::Member>> members_after_move(ServerLines listed, const raft::Configuration& current,
+                                                            const raft::Configuration& first_served,
+                                                            const std::function<std::uint64_t(NodeId)>& announced_by,
+                                                            AddressMatcher& matcher) {
+  const auto is_where_listed = [&](NodeId id) {
+    const std::uint64_t address = listed_address(listed, id);
+    return address != 0 && address == announced_by(id) &&
+           logged_address(current, id) == logged_address(first_served, id);
+  };
+  if (raft::is_joint(current) || !std::ranges::all_of(current.members, is_where_listed, &raft::Member::id)) {
+    return std::nullopt;
+  }
+  std::vector<raft::Member> members = current.members;
+  std::size_t moved = 0;
+  bool is_taken_over = false;
+  for (raft::Member& member : members) {
+    const auto logged = parse_line(member.id, member.address);
+    if (!logged || logged_address(current, member.id) == 0 ||
+        is_listed_as_logged(listed, current, member.id, matcher)) {
+      continue;
+    }
+    ++moved;
+    formats::ServerLine line = *find_line(listed, member.id);
+    is_taken_over = is_taken_over || std::ranges::any_of(current.members, [&](const raft::Member& other) {
+                      return logged_address(current, other.id) == peer_address_digest(line);
+                    });
+    line.observer = logged->observer;
+    if (!line.has_client) {  // A reconfig has added it, and clients that follow /zookeeper/config need it.
+      line.has_client = logged->has_client;
+      line.client_port = logged->client_port;
+    }
+    member.address = formats::canonical_value(line);
+  }
+  if (matcher.is_waiting() || (moved < members.size() && !is_taken_over)) {
+    return std::nullopt;
+  }
+  return members;
+}
+
 void forget_unlisted_addresses(std::vector<Peer>& peers, ServerLines listed) {
   for (Peer& peer : peers) {
     if (find_line(listed, peer.id) == nullptr) {

@@ -4,6 +4,8 @@
 // lead to the original, which has the same cluster id and the same incarnations (F-706). Pure.
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -35,6 +37,13 @@ namespace quorate::node {
 // address of its host.
 void keep_former_address(raft::Member& joiner, const std::string& former, std::uint64_t announced,
                          AddressMatcher& matcher);
+
+// The members at their listed addresses, if the cluster has moved without a reconfig. Every member must have
+// announced its listed address, and either all have left their logged ones, or one has taken over another's. There is
+// no answer if a reconfig has moved a member since `first_served`, because that member may only wait for its restart.
+[[nodiscard]] std::optional<std::vector<raft::Member>> members_after_move(
+    ServerLines listed, const raft::Configuration& current, const raft::Configuration& first_served,
+    const std::function<std::uint64_t(NodeId)>& announced_by, AddressMatcher& matcher);
 
 // Clears the addresses of peers that zoo.cfg does not list. They may still connect to this server.
 void forget_unlisted_addresses(std::vector<Peer>& peers, ServerLines listed);

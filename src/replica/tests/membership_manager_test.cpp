@@ -126,7 +126,7 @@ class LeadersManager : public ::testing::Test {
   unsigned leader_;
   unsigned other_;
   std::vector<formats::ServerLine> listed_;
-  std::vector<NodeId> reported_{NodeId{1}, NodeId{2}, NodeId{3}};
+  formats::ListedServers reported_{.ids = {NodeId{1}, NodeId{2}, NodeId{3}}};
   StatedLinks links_;
   node::MembershipSettings settings_;
   std::optional<node::MembershipManager> manager_;
@@ -155,7 +155,7 @@ TEST_F(LeadersManager, retires_an_unreachable_member_once_no_file_lists_it) {  /
   links_.up.erase(NodeId{other_});
   start();
   EXPECT_EQ(next_change(), std::nullopt);
-  std::erase(reported_, NodeId{other_});
+  std::erase(reported_.ids, NodeId{other_});
   EXPECT_EQ(next_change(), Kind::retirement);
   EXPECT_EQ(member(other_), nullptr);
 }
@@ -179,7 +179,44 @@ TEST_F(LeadersManager, refuses_a_removed_member_only_once_the_removal_is_committ
 class ManagerWithReconfig : public LeadersManager {
  protected:
   ManagerWithReconfig() : LeadersManager(true) {}
+
+  // The file lists the members at these hosts, and they announce them.
+  void run_at(const std::vector<std::string>& hosts) {
+    for (unsigned id = 1; id <= 3; ++id) {
+      listed_[id - 1].addresses[0].host = hosts[id - 1];
+      links_.up[NodeId{id}].announced_address = formats::address_digest(hosts[id - 1], 2888);
+    }
+    settings_.reconfig_enabled = true;
+    (void)start().follow_log();
+  }
 };
+
+TEST_F(ManagerWithReconfig, follows_the_file_once_every_member_has_moved) {
+  run_at({"t1", "t2", "s3"});
+  EXPECT_EQ(next_change(), std::nullopt) << "one has stayed";
+  run_at({"t1", "t2", "t3"});
+  links_.up[NodeId{other_}].is_connected = false;
+  EXPECT_EQ(next_change(), std::nullopt) << "one may still be the original's";
+  links_.up[NodeId{other_}] = {.is_connected = true, .announced_address = formats::address_digest("elsewhere", 2888)};
+  EXPECT_EQ(next_change(), std::nullopt) << "one is not where it is listed";
+  run_at({"t1", "t2", "t3"});
+  EXPECT_EQ(next_change(), Kind::address_update);
+  EXPECT_EQ(member(3)->address, "t3:2888:3888:participant");
+  run_at({"t2", "t1", "t3"});
+  EXPECT_EQ(next_change(), Kind::address_update) << "two have swapped";
+  EXPECT_EQ(member(1)->address, "t2:2888:3888:participant");
+}
+
+TEST_F(ManagerWithReconfig, keeps_the_addresses_of_a_reconfig_whose_members_have_not_restarted) {
+  run_at({"s1", "s2", "s3"});
+  std::vector<raft::Member> members = leader().core().configuration().members;
+  for (raft::Member& each : members) {
+    each.address = "new-" + each.address;
+  }
+  ASSERT_TRUE(leader().node().mutable_core().change_members(members));
+  cluster_.run_ms(200);
+  EXPECT_EQ(next_change(), std::nullopt);
+}
 
 TEST_F(ManagerWithReconfig, returns_to_a_logged_address_after_its_own_move_was_taken_back) {  // F-706
   settings_.reconfig_enabled = true;

@@ -22,7 +22,11 @@ constexpr auto server_phrases = std::to_array<std::pair<std::string_view, std::s
     {"the server lines differ", "Options::members differs"},
     {"the server lines", "Options::members"},
     {"start it with a configuration that lists", "open it with Options::joins, and Options::members that names"},
-    {"change it with quorate members", "change it with set_members()"},
+    {"change the membership with quorate members", "change the membership with set_members()"},
+    {"add its line to their files and restart them one at a time or, with reconfigEnabled=true, ", ""},
+    {". If the servers were renumbered, give them their old ids again. To keep the new ids, stop all servers and run "
+     "quorate rescue, which takes the id from the file myid",
+     ""},
     {"run quorate members add", "call set_members()"},
     {"run quorate members remove", "call set_members() without member"},
     {"quorate rescue", "Member::rescue()"},

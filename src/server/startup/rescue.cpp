@@ -162,7 +162,8 @@ NodeId number_of(const storage::Identity& identity, const storage::Recovery& rec
 
 }  // namespace
 
-Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std::string to, bool act) {
+Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std::string to, bool act,
+                            std::optional<NodeId> id) {
   while (to.size() > 1 && to.ends_with('/')) {
     to.pop_back();
   }
@@ -192,7 +193,8 @@ Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std
   }
   RescueReport report{.done = act, .text = storage::describe(*directory, *recovery)};
   const End end = end_of(*recovery);
-  const NodeId node = number_of(directory->identity(), *recovery);
+  const NodeId former = number_of(directory->identity(), *recovery);
+  const NodeId node = id.value_or(former);
   replica::Restored restored = with_tree(host::stored_log(*directory, paxos::Cluster{}, *recovery), std::move(tree));
   const paxos::Backup backup = host::identify_backup(restored.log, restored.header);
   replica::Survivor survivor(std::move(restored), Prng(host::true_random()));
@@ -201,6 +203,10 @@ Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std
     return std::unexpected(sessions.error());
   }
   report.text += describe(end, survivor.tree(), *sessions);
+  if (node != former) {
+    report.text += fmt::format("renumbered: this was server {}, and becomes server {}, as its file myid says\n",
+                               raw(former), raw(node));
+  }
   if (act) {
     if (Result<void> written = write_directory(disk, to, {.survivor = survivor, .backup = backup, .node = node});
         !written) {

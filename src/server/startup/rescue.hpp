@@ -22,16 +22,17 @@ struct RescueReport {
   std::string text;   // For a person: what was found, what may be lost, how to go on.
 };
 
-// Reads the stopped server's directory `from` and writes its state into the new directory `to`, for the server of the
-// same id. It has another cluster id, so that no old member can speak to it. That cluster exists once the listed
-// voters have agreed on this directory (host/startup/restored_directory.hpp).
+// Reads the stopped server's directory `from` and writes its state into the new directory `to`, for the server `id`,
+// by default the same one. It has another cluster id, so that no old member can speak to it. That cluster exists once
+// the listed voters have agreed on this directory (host/startup/restored_directory.hpp).
 //
 // All sessions are ended: who held a lock that was granted in an entry that is lost must not go on believing in it. Its
 // zxids begin far beyond those that were lost, so that clients who saw them can come back and learn that.
 //
 // With `act` false it only says what it would do. Errors: those of reading (storage::recover()); refused: there is
 // nothing to rescue, or `to` exists. A crash leaves nothing under the name `to`.
-Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std::string to, bool act);
+Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std::string to, bool act,
+                            std::optional<NodeId> id = {});
 
 // Tells a person how far a restore has come. Either may be empty.
 struct RestoreProgress {

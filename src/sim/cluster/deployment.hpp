@@ -35,6 +35,7 @@ class MachineSet {
 struct Deployment {
   MachineSet listed;  // The server lines of its file.
   MachineSet moved;   // The machines that its file lists at their second host. Its own line says where it listens.
+  MachineSet observers = {};    // The machines that its file lists as observers.
   bool is_old_release = false;  // The binary cannot report its file to the leader.
   bool is_reloaded = false;     // A running process takes up `listed` too, which may lack its own machine.
 

@@ -83,7 +83,8 @@ std::vector<formats::ServerLine> Server::server_lines(const std::optional<Deploy
     if (deployment ? !deployment->listed.contains(NodeId{id}) : knobs.spares > 0 && id > knobs.servers) {
       continue;
     }
-    const auto role = deployment || id <= knobs.servers ? raft::MemberRole::voter : raft::MemberRole::learner;
+    const bool votes = deployment ? !deployment->observers.contains(NodeId{id}) : id <= knobs.servers;
+    const auto role = votes ? raft::MemberRole::voter : raft::MemberRole::learner;
     const auto line =
         node::parse_line(NodeId{id}, place_of(NodeId{id}, role, deployment && deployment->moved.contains(NodeId{id})));
     ensure(line.has_value(), "a machine's place is a server line");

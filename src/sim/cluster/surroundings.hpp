@@ -67,7 +67,7 @@ struct Counters {
   std::uint64_t refused_strangers = 0;  // Messages of another cluster.
   std::uint64_t deep_truncations = 0;   // Of entries in an earlier segment of the log than the newest one.
   // Of the membership policy. A round is one call of node::MembershipManager::manage().
-  std::array<std::uint64_t, 4> membership_changes{};  // Accepted ones, by MembershipManager::Change::Kind.
+  std::array<std::uint64_t, 5> membership_changes{};  // Accepted ones, by MembershipManager::Change::Kind.
   std::uint64_t running_members_retired = 0;
   std::uint64_t resets = 0;
   std::uint64_t reloads = 0;

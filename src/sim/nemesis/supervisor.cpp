@@ -11,18 +11,19 @@ Supervisor::Supervisor(const Surroundings& around, Servers& servers, std::functi
 bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, std::int64_t pace_us) {
   const auto is_as_listed = [this](const raft::Member& member) {
     const Server& server = *servers_[raw(member.id) - 1];
-    return listed_.contains(member.id) && member.role == raft::MemberRole::voter &&
+    return listed_.contains(member.id) && (member.role != raft::MemberRole::voter) == observers_.contains(member.id) &&
            member.incarnation_high == server.incarnation() && !server.is_out() && !server.is_in_doubt();
   };
   if (is_rolling() || current.members.size() != listed_.size() || !std::ranges::all_of(current.members, is_as_listed)) {
     return false;
   }
   Prng prng(seed);
-  is_reloading_ = seed % 3 == 0;
+  const bool edits_roles = observers_.size() > 0 || (seed % 4 == 1 && listed_.size() > 2);
+  is_reloading_ = seed % 3 == 0 && !edits_roles;
   // Servers that leave while they run keep voting until they are out, so that no majority has to stay.
   const unsigned removals_max = is_reloading_ ? listed_.size() - 1 : (listed_.size() - 1) / 2;
   const std::optional<MachineSet> next =
-      draw_listing(listed_, static_cast<unsigned>(servers_.size()), removals_max, prng);
+      edits_roles ? listed_ : draw_listing(listed_, static_cast<unsigned>(servers_.size()), removals_max, prng);
   if (!next) {
     return false;
   }
@@ -45,8 +46,23 @@ bool Supervisor::edit(const raft::Configuration& current, std::uint64_t seed, st
     moved_.contains(mover) ? moved_.erase(mover) : moved_.insert(mover);
   }
   listed_ = *next;
+  observers_ = edits_roles ? draw_observers(prng) : observers_;
   roll(pace_us);
   return true;
+}
+
+// At least two servers keep voting. Other edits wait until there is no observer, so half of these make none.
+MachineSet Supervisor::draw_observers(Prng& prng) const {
+  MachineSet observers;
+  if (observers_.size() > 0 && prng.chance(1, 2)) {
+    return observers;
+  }
+  for (const auto& server : servers_) {
+    if (listed_.contains(server->id()) && observers.size() + 2 < listed_.size() && prng.chance(1, 2)) {
+      observers.insert(server->id());
+    }
+  }
+  return observers;
 }
 
 void Supervisor::roll(std::int64_t pace_us) {
@@ -76,7 +92,7 @@ void Supervisor::take_step() {
   if (listed_.contains(step.server)) {
     around_.trace.event(step.server, "files", step.is_old_release ? "edited, old release" : "edited");
     off_.erase(step.server);
-    server.deploy({.listed = listed_, .moved = moved_, .is_old_release = step.is_old_release});
+    server.deploy({.listed = listed_, .moved = moved_, .observers = observers_, .is_old_release = step.is_old_release});
   } else {
     around_.trace.event(step.server, "files", "switched off");
     off_.insert(step.server);
@@ -87,7 +103,7 @@ void Supervisor::take_step() {
 void Supervisor::move(Server& server) {
   around_.trace.event(server.id(), "files", "moved");
   moved_.insert(server.id());
-  server.deploy({.listed = listed_, .moved = moved_});
+  server.deploy({.listed = listed_, .moved = moved_, .observers = observers_});
   stop_(server);
 }
 

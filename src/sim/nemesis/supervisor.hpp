@@ -3,7 +3,8 @@
 // A chart or supervisor that manages a simulated cluster by its configuration files (F-507). It edits the server lines,
 // restarts the servers one at a time, moves some to another host, and switches off the machines that are no longer
 // listed. It never talks to the cluster, so the run converges only if the leader retires those machines by itself.
-// Some edits restart no member and switch nothing off, because the servers reload their lines.
+// Some edits restart no member and switch nothing off, because the servers reload their lines. Others
+// change only which servers are observers.
 
 #include <cstdint>
 #include <functional>
@@ -41,6 +42,7 @@ class Supervisor {
     NodeId server{};
     bool is_old_release = false;
   };
+  [[nodiscard]] MachineSet draw_observers(Prng& prng) const;
   void roll(std::int64_t pace_us);
   void take_step();
 
@@ -49,6 +51,7 @@ class Supervisor {
   std::function<void(Server&)> stop_;
   MachineSet listed_;
   MachineSet moved_;
+  MachineSet observers_;
   MachineSet off_;
   bool is_reloading_ = false;  // The edit under way restarts no member.
   std::vector<Step> steps_;    // The last one is next.

@@ -7,6 +7,7 @@
 
 #include "node/common/server_list.hpp"
 #include "node/members/listings.hpp"
+#include "raft/common/quorum.hpp"
 #include "raft/describe.hpp"
 #include "sim/zookeeper/replica_server.hpp"
 
@@ -60,8 +61,9 @@ void MembershipChecker::before_round() {
 void MembershipChecker::after_round(const node::MembershipManager::Round& round) {
   for (const MembershipChange& change : round.changes) {
     check_change(change);
+    check_role_change(change);
     if (change.is_accepted) {
-      constexpr std::array events{"admits", "retires", "members", "members"};
+      constexpr std::array events{"admits", "retires", "members", "members", "members"};
       ++counters_.membership_changes[std::to_underlying(change.kind)];
       around_.trace.event(self_.id(), events[std::to_underlying(change.kind)],
                           raft::describe(raft::Configuration{.members = change.target, .outgoing = {}, .removed = {}}));
@@ -91,6 +93,33 @@ void MembershipChecker::check_change(const MembershipChange& change) const {
     if (change.is_accepted && is_linked(member.id)) {
       ++counters_.running_members_retired;
     }
+  }
+}
+
+// The files are those of check_change().
+void MembershipChecker::check_role_change(const MembershipChange& change) const {
+  if (change.kind != MembershipChange::Kind::role) {
+    return;
+  }
+  const auto changed = std::ranges::mismatch(change.target, members_before_round_).in1;
+  const bool observes = changed->role != raft::MemberRole::voter;
+  const auto disputes = [&](const raft::Member& other) {
+    if (!is_linked(other.id)) {
+      return false;
+    }
+    const formats::ServerLine* const line = node::find_line(server(other.id).peers().listed(), changed->id);
+    return line == nullptr || line->observer != observes;
+  };
+  if (std::ranges::any_of(members_before_round_, disputes)) {
+    around_.judges.violate(
+        "R-425",
+        fmt::format("server {} gets a role that the file of a reachable member does not name", raw(changed->id)));
+  }
+  const auto voters = std::ranges::count(change.target, raft::MemberRole::voter, &raft::Member::role);
+  const auto voters_before = std::ranges::count(members_before_round_, raft::MemberRole::voter, &raft::Member::role);
+  const auto wanted = std::ranges::count(listed(), false, &formats::ServerLine::observer);
+  if (voters < voters_before && voters < wanted && std::cmp_less(voters_before, raft::voters_max)) {
+    around_.judges.violate("R-425", fmt::format("server {} is demoted before its successor votes", raw(changed->id)));
   }
 }
 
@@ -161,9 +190,11 @@ std::string MembershipChecker::unfinished_work() const {
     }
     supported = std::min(supported, server(member.id).is_serving() ? server(member.id).version() : 0);
   }
-  for (const NodeId id : node::listed_ids(listed())) {
-    if (around_.knobs.scenario == Scenario::files && !raft::is_voter(current(), id)) {
-      return fmt::format("server {} lists server {}, which is not a voter", self, raw(id));
+  for (const formats::ServerLine& line : listed()) {
+    const raft::Member* const member = raft::find_member(current(), node_id(line.id));
+    if (around_.knobs.scenario == Scenario::files &&
+        (member == nullptr || (member->role == raft::MemberRole::voter) == line.observer)) {
+      return fmt::format("server {} lists server {}, which is no member in that role", self, line.id);
     }
   }
   return self_.node().state().feature_level() < level_due(supported) ? "the feature level is not raised" : "";

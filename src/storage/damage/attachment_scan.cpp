@@ -68,8 +68,11 @@ Result<void> AttachmentScan::report(const std::string& fault) {
   }
   Disk& disk = directory_.disk();
   for (const formats::AttachmentId& id : *ids) {
-    if (id.checksum == std::get<0>(*key_) && disk.inode_of(attachment_path(directory_, id)) == std::get<1>(*key_) &&
-        disk.exists(snapshot_path(directory_, id.snapshot)).value_or(false)) {
+    if (id.checksum != std::get<0>(*key_)) {
+      continue;
+    }
+    const Result<std::uint64_t> inode = disk.inode_of(attachment_path(directory_, id));
+    if (inode && *inode == std::get<1>(*key_) && disk.exists(snapshot_path(directory_, id.snapshot)).value_or(false)) {
       directory_.attachments().note_damage(id.snapshot, fault);
     }
   }

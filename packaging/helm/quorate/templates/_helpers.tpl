@@ -91,7 +91,9 @@ ssl.clientAuth={{ .Values.tls.clientAuth }}
 ssl.trustStore.location=/secrets/tls/ca.crt
 {{- end }}
 {{- end }}
-{{- if (.Values.migration).source }}
+{{- if (.Values.migration).existingSecret }}
+migration.source=/secrets/migration/source.cfg
+{{- else if (.Values.migration).source }}
 migration.source=/chart/source.cfg
 {{- end }}
 {{- if and (.Values.sasl).enabled (not (dig "required" true .Values.sasl)) }}

@@ -60,6 +60,9 @@ annotations:
 {{- with (.Values.superUser).existingSecret -}}
 {{- $all = append $all (dict "volume" "super-user" "directory" "super" "name" . "files" (dict ($.Values.superUser.key | default "password") "password")) -}}
 {{- end -}}
+{{- with (.Values.migration).existingSecret -}}
+{{- $all = append $all (dict "volume" "migration" "directory" "migration" "name" . "files" (dict "zoo.cfg" "source.cfg")) -}}
+{{- end -}}
 {{- if (.Values.sasl).enabled -}}
 {{- $name := required "sasl.enabled needs sasl.existingSecret, a Secret with the users' passwords" .Values.sasl.existingSecret -}}
 {{- $all = append $all (dict "volume" "sasl" "directory" "sasl" "name" $name "files" (dict (.Values.sasl.key | default "server-password") "passwords")) -}}

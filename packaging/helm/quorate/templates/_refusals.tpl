@@ -31,8 +31,8 @@ The changes that the chart refuses before Helm applies anything. Those that use 
 {{- end -}}
 {{- end -}}
 
-{{- if and (.Values.migration).source (not (and (or (.Values.superUser).existingSecret .Values.secretConfig.existingSecret) .Values.admin.expose)) -}}
-{{- fail "migration.source needs superUser.existingSecret and admin.expose=true, so that the sealers can log in" -}}
+{{- if and (or (.Values.migration).source (.Values.migration).existingSecret) (not (and (or (.Values.superUser).existingSecret .Values.secretConfig.existingSecret) .Values.admin.expose)) -}}
+{{- fail "a migration needs superUser.existingSecret and admin.expose=true, so that the sealers can log in" -}}
 {{- end -}}
 
 {{- if (.Values.backup).enabled -}}

@@ -84,7 +84,7 @@ spec:
             {{- toYaml .Values.livenessProbe | nindent 12 }}
           readinessProbe:
             {{- /* A server that follows ZooKeeper is ready, so that rollouts and node drains go on. Its client port is still closed. */}}
-            {{- $isFollowing := or (.Values.migration).source (get (.Values.config | default dict) "migration.source") }}
+            {{- $isFollowing := or (.Values.migration).source (.Values.migration).existingSecret (get (.Values.config | default dict) "migration.source") }}
             httpGet: {path: {{ ternary "/readyz" "/readyz?exclude=migration" (not $isFollowing) | quote }}, port: metrics}
             {{- toYaml .Values.readinessProbe | nindent 12 }}
           {{- /* Half of the grace period is left for the server to hand over and stop. */}}

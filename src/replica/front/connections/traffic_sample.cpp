@@ -14,7 +14,8 @@ constexpr std::int32_t watch_event_xid = -1;
 
 std::string_view sampled_path(wire::Reader& reader) {
   const std::string_view path = reader.read_string();
-  return path.starts_with('/') ? path.substr(0, TrafficSample::path_bytes_max) : "";
+  // The path with which a client asks for Quorate's extensions names no znode.
+  return path.starts_with('/') && path != wire::extensions_path ? path.substr(0, TrafficSample::path_bytes_max) : "";
 }
 
 // Fills in the kind, operation and path. False unless it is a read or write of znodes. `reader` stands behind the xid.

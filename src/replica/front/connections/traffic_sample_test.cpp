@@ -101,6 +101,13 @@ TEST(traffic_sample, takes_keepers_requests) {
   EXPECT_EQ(sample.samples()[0].path, "/a");
 }
 
+TEST(traffic_sample, shows_no_path_for_the_question_about_extensions) {
+  TrafficSample sample;
+  offer(sample, frame_with_text(wire::Opcode::get_data, wire::extensions_path), 0);
+  ASSERT_EQ(sample.samples().size(), 1U);
+  EXPECT_EQ(sample.samples()[0].path, "");
+}
+
 TEST(traffic_sample, estimates_a_repeating_sequence_from_few_samples) {
   const std::array frames{frame_with_text(wire::Opcode::get_data, "/hot"),
                           frame_with_text(wire::Opcode::exists, "/cold")};

@@ -65,7 +65,7 @@ Znode +Value +Acl
   descendants         integer?       The number of znodes below it. Null without the read permission.
   granted             read|write|create|delete|admin[] The caller's permissions.
   protected           boolean        It cannot be deleted.
-  stale               boolean        The server has no leader or is catching up.
+  stale               boolean        The server has no leader or is catching up. False does not mean current; see read_level.
   now_ms              integer        The cluster's time, for comparison with the stat.
 Child
   name                string
@@ -425,7 +425,7 @@ Locks
   locks               Lock[]
   examined            integer        The number of sessions and znodes.
   complete            boolean        False if a limit has cut the answer short.
-  stale               boolean        The server has no leader or is catching up.
+  stale               boolean        The server has no leader or is catching up. False does not mean current; see read_level.
 )";
 
 std::string_view take_table_word(std::string_view& line) {

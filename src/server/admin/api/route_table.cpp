@@ -43,6 +43,11 @@ Param czxid_parameter() {
       "created again. The comparison is atomic only for a move, and for a delete from feature level 4 on.");
 }
 
+Param read_level_parameter() {
+  return Param::choice("read_level", "session linearizable lease",
+                       "How recent the answer must be. At level session it is whatever this server has applied.");
+}
+
 Param dry_run_parameter() {
   return Param::flag("dry_run", "Make the same checks without changing a znode. It needs a quorum too.");
 }
@@ -69,16 +74,18 @@ ApiRoutes znode_table() {
   const Param data_hex = Param::text("data_hex", "The value in hexadecimal, in place of data.");
   const Param version = version_parameter("The version that the znode must have; -1 matches any.");
   return {
-      get_route("znode", "Read a znode", "Znode", {path_parameter()}, "It needs the read or the admin permission."),
+      get_route("znode", "Read a znode", "Znode", {path_parameter(), read_level_parameter()},
+                "It needs the read or the admin permission."),
       get_route("children", "List a page of children", "Children",
                 {path_parameter(),
                  Param::text("after", "List the names that follow this one in byte order. Pass next of the last page."),
-                 limit_parameter(1000, "100", "The number of children.")},
+                 limit_parameter(1000, "100", "The number of children."), read_level_parameter()},
                 "Each page reads all names, so use quorate ls to export a very long list."),
       get_route("search", "Search a subtree", "Matches",
                 {path_parameter("The root of the subtree."),
                  Param::text("text", "1 to 256 bytes. Names match in either ASCII case.").required(),
-                 Param::flag("data", "Search the values too."), limit_parameter(1000, "100", "The number of matches.")},
+                 Param::flag("data", "Search the values too."), limit_parameter(1000, "100", "The number of matches."),
+                 read_level_parameter()},
                 "A search stops after 2,000,000 znodes or 256 MiB of values."),
       post_route(
           "znode/create", "Create a znode", "Created",
@@ -100,7 +107,7 @@ ApiRoutes znode_table() {
 ApiRoutes acl_table() {
   const Param acl = Param::text("acl", "One scheme:id:permissions on each line, and at most 1,000 lines.").required();
   return {
-      get_route("acl", "Read an ACL with its password hashes", "WholeAcl", {path_parameter()},
+      get_route("acl", "Read an ACL with its password hashes", "WholeAcl", {path_parameter(), read_level_parameter()},
                 "It needs the admin permission."),
       post_route("acl/digest", "Make the id of a digest entry", "DigestId",
                  {Param::text("user", "A name without a colon.").required(),
@@ -231,7 +238,7 @@ ApiRoutes client_table() {
                 {Param::text("path", "List those at or below this path that the caller could find by listing znodes.")
                      .by_default("/"),
                  Param::flag("exact", "Read the path as one lock, whatever its children are called."),
-                 limit_parameter(1000, "10", "The number of contenders of each lock.")}),
+                 limit_parameter(1000, "10", "The number of contenders of each lock."), read_level_parameter()}),
   };
 }
 

@@ -256,6 +256,7 @@ void MemberReporter::report(const admin::Inquiry& inquiry, Receiver receiver) {
                           .wait = repairs.wait,
                           .accepted_loss = repairs.accepted_loss};
         checkup.zookeeper_leader = sources_.zookeeper_leader();
+        checkup.file_difference = sources_.file_difference();
         visit_fronts(inquiry, [found = std::move(checkup), last = std::move(then)](admin::Report report) mutable {
           report.checkup = std::move(found);
           last(std::move(report));

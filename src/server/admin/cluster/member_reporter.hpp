@@ -33,6 +33,7 @@ class MemberReporter {
     AdminDesk& admin;
     Inbox& inbox;
     std::function<std::string()> zookeeper_leader;  // See admin::Checkup.
+    std::function<admin::FileDifference()> file_difference;
   };
   using Receiver = std::move_only_function<void(admin::Report)>;
 

@@ -10,6 +10,7 @@
 #include "net/clock.hpp"
 #include "server/admin/api/openapi.hpp"
 #include "server/admin/console/capped_read.hpp"
+#include "server/admin/http/fresh_reads.hpp"
 #include "server/admin/http/identities.hpp"
 #include "server/process/audit_log.hpp"
 #include "server/process/logging.hpp"
@@ -136,7 +137,7 @@ void ConsoleApi::run(const ApiRoute& route, const Handler& handler, const ApiCal
   const Caller& caller = call.caller();
   const std::optional<HttpRefusal> refusal = router_.login_rules().refusal(route.access, caller);
   if (!refusal && (caller.identity || !route.is_post)) {
-    fault.empty() ? run_within_caps(route, handler, call) : call.fail(400, "BadArguments", fault);
+    fault.empty() ? run_within_caps(route, at_read_level(handler, call), call) : call.fail(400, "BadArguments", fault);
     return;
   }
   if (route.is_post) {
@@ -162,6 +163,23 @@ void ConsoleApi::run_within_caps(const ApiRoute& route, const Handler& handler, 
                         .is_recursive = takes("recursive") ? call.parameter("recursive") == "true" : !reads_one_znode,
                         .request_bytes = name.size() + path.size()};
   std::make_shared<CappedRead>(router_, call, std::move(read), handler, capped_calls_)->start();
+}
+
+ConsoleApi::Handler ConsoleApi::at_read_level(const Handler& handler, const ApiCall& call) {
+  const std::string_view level = call.parameter("read_level").value_or("session");
+  if (level == "session") {
+    return handler;
+  }
+  return [this, handler, by_lease = level == "lease"](const ApiCall& paid) {
+    const auto go_on = [this, handler, paid](bool is_fresh) {
+      if (is_fresh) {
+        router_.service().post([handler, paid] { handler(paid); });
+      } else {
+        paid.fail(503, "Unavailable", "No leader has confirmed that this server is up to date. Ask another server.");
+      }
+    };
+    on_loop(paid, [by_lease, go_on](LoopView& loop) { loop.fresh_reads.await(by_lease, go_on, loop.now); });
+  };
 }
 
 void ConsoleApi::log_in(const Request& request, const ApiCall& call) {

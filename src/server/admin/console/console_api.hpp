@@ -50,6 +50,8 @@ class ConsoleApi {
   // `fault` says what is wrong with the parameters. A caller who may not use the route is told that first.
   void run(const ApiRoute& route, const Handler& handler, const ApiCall& call, const std::string& fault);
   void run_within_caps(const ApiRoute& route, const Handler& handler, const ApiCall& call);
+  // `handler`, behind the read barrier that the parameter read_level asks for.
+  [[nodiscard]] Handler at_read_level(const Handler& handler, const ApiCall& call);
   void log_in(const net::http::Request& request, const ApiCall& call);
   void describe_login(const ApiCall& call, std::string_view token = {}) const;
 

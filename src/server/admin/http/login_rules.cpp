@@ -67,6 +67,11 @@ std::optional<HttpRefusal> LoginRules::refusal(Access access, const Caller& call
     return HttpRefusal{401, "LoginRequired",
                        "This server requires a login. Send the header Authorization with a scheme that clients need."};
   }
+  if (!lacks_certificate && std::ranges::count(config_.enforced_schemes, "sasl") > 0) {
+    return HttpRefusal{403, "LoginRequired",
+                       "This server enforces authentication with another scheme than that of this login. Log in with "
+                       "SASL; even the super user's digest password is not enough."};
+  }
   return HttpRefusal{403, "LoginRequired",
                      lacks_certificate
                          ? "This server requires a certificate that ssl.trustStore.location trusts."

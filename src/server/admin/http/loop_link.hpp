@@ -22,6 +22,7 @@
 namespace quorate::server {
 
 class ClusterDesk;
+class FreshReads;
 class HistoryService;
 class MigrationService;
 
@@ -48,6 +49,7 @@ struct LoopView {
   MigrationService* migration;  // Null without migration.source.
   Inbox& inbox;
   const MonoTime& now;
+  FreshReads& fresh_reads;
   // Serves a connection as if the client port had accepted it. False: a limit on connections refuses it.
   std::function<bool(NewClient&&)> admit_client = {};
 };

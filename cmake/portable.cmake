@@ -1,0 +1,46 @@
+# The binary of the release tarball (docs/install.md), built with Debian 12's packages. It takes only glibc 2.34, OpenSSL 3 and
+# Kerberos from the host, which keeps their security updates and FIPS mode. The objects are those of an ordinary build.
+
+# quorate_link_statically(TARGET NAME...): whatever uses the imported TARGET gets these archives.
+function(quorate_link_statically target)
+  set(archives "")
+  foreach(name IN LISTS ARGN)
+    find_library(QUORATE_ARCHIVE_${name} lib${name}.a REQUIRED)
+    list(APPEND archives ${QUORATE_ARCHIVE_${name}})
+  endforeach()
+  set_target_properties(${target} PROPERTIES INTERFACE_LINK_LIBRARIES "${archives}")
+endfunction()
+
+add_library(Snappy::snappy INTERFACE IMPORTED)
+quorate_link_statically(Snappy::snappy snappy)
+quorate_link_statically(PkgConfig::ZSTD zstd)
+quorate_link_statically(PkgConfig::ZLIB z)
+quorate_link_statically(PkgConfig::XXHASH xxhash)
+quorate_link_statically(PkgConfig::PCRE2 pcre2-8)
+quorate_link_statically(PkgConfig::LIBEDIT edit tinfo bsd md)
+
+function(quorate_make_portable binary)
+  target_sources(${binary} PRIVATE packaging/portable/formatting.cpp packaging/portable/sasl_plugins.cpp)
+  target_link_libraries(${binary} PRIVATE spdlog::spdlog PkgConfig::QUORATE_SASL)
+  # The shared fmt and spdlog define nothing that is still needed. The C++ library would take arc4random from glibc 2.36, and
+  # this makes it take libbsd's.
+  target_link_options(${binary} PRIVATE -static-libstdc++ -static-libgcc -Wl,--as-needed -Wl,-u,arc4random)
+  set_target_properties(${binary} PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/quorate" BUILD_WITH_INSTALL_RPATH ON)
+
+  # Distributions disagree on the name of this library, so it is bundled.
+  find_file(QUORATE_SASL_LIBRARY libsasl2.so.2 PATHS /usr/lib/${CMAKE_LIBRARY_ARCHITECTURE} REQUIRED)
+  cmake_path(GET QUORATE_SASL_LIBRARY PARENT_PATH folder)
+  foreach(name libsasl2.so.2 sasl2/libdigestmd5.so sasl2/libgssapiv2.so)
+    file(REAL_PATH ${folder}/${name} file)
+    cmake_path(GET name PARENT_PATH subfolder)
+    cmake_path(GET name FILENAME name)
+    install(FILES ${file} DESTINATION lib/quorate/${subfolder} RENAME ${name})
+  endforeach()
+
+  foreach(package libfmt-dev libspdlog-dev libsnappy-dev libzstd-dev zlib1g-dev libxxhash-dev libpcre2-dev libedit-dev libtinfo6
+      libbsd-dev libmd-dev libsasl2-2 libcli11-dev nlohmann-json3-dev libboost1.81-dev)
+    file(REAL_PATH ${CMAKE_SYSROOT}/usr/share/doc/${package}/copyright file)
+    install(FILES ${file} DESTINATION share/doc/quorate/licenses RENAME ${package})
+  endforeach()
+  install(FILES LICENSE DESTINATION share/doc/quorate)
+endfunction()
