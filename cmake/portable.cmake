@@ -23,8 +23,8 @@ function(quorate_make_portable binary)
   target_sources(${binary} PRIVATE packaging/portable/formatting.cpp packaging/portable/sasl_plugins.cpp)
   target_link_libraries(${binary} PRIVATE spdlog::spdlog PkgConfig::QUORATE_SASL)
   # The shared fmt and spdlog define nothing that is still needed. The C++ library would take arc4random from glibc 2.36, and
-  # this makes it take libbsd's.
-  target_link_options(${binary} PRIVATE -static-libstdc++ -static-libgcc -Wl,--as-needed -Wl,-u,arc4random)
+  # this makes it take libbsd's. A static libgcc would need glibc 2.35, and every system with glibc has the shared one.
+  target_link_options(${binary} PRIVATE -static-libstdc++ -Wl,--as-needed -Wl,-u,arc4random)
   set_target_properties(${binary} PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/quorate" BUILD_WITH_INSTALL_RPATH ON)
 
   # Distributions disagree on the name of this library, so it is bundled.

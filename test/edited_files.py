@@ -106,8 +106,14 @@ def roles_follow_the_files(options):
         for member in (four, three, two):
             write_lines(cluster, [member], (1, 2, 3, 4), observers=(1,))
             restart(member)
-        await_finding(two, "membership_difference", "servers 2, 3 and 4", "server 1 is listed as an observer",
-                      "server 4 is listed as a voter", "restart them one at a time")
+        await_finding(
+            two,
+            "membership_difference",
+            "servers 2, 3 and 4",
+            "server 1 is listed as an observer",
+            "server 4 is listed as a voter",
+            "restart them one at a time",
+        )
         same(role(four), "observer", "the role of server 4 while one file disagrees")
         write_lines(cluster, [one], (1, 2, 3, 4), observers=(1,))
         restart(one)
@@ -118,6 +124,29 @@ def roles_follow_the_files(options):
         two.stop()
         cluster.leader(besides=[one, two])
         await_lines(four)
+
+
+def new_servers_become_the_voters(options):
+    """R-119: one edit adds three empty voters, which start first, and makes the old servers observers."""
+    cluster = Cluster(options, 6, {"forceSync": "no"})
+    old, new = list(cluster)[:3], list(cluster)[3:]
+    write_lines(cluster, old, (1, 2, 3))
+    with contextlib.ExitStack() as stack:
+        stack.callback(cluster.destroy)
+        for member in old:
+            member.launch()
+        same(synced(cluster.leader()).create("/kept", b"x").error, 0, "a create")
+        write_lines(cluster, cluster, cluster.members, observers=(1, 2, 3))
+        for member in new:
+            member.launch()
+        for member in new:
+            await_log(member, "skips bootstrap and asks to join")
+        for member in old:
+            restart(member)
+        for member in new:
+            member.wait_until_serving()
+            same(read(member, "/kept"), b"x", f"the data at server {member.number}")
+        await_lines(new[0])
 
 
 def reconfig_keeps_its_roles(options):
@@ -144,6 +173,33 @@ def all_addresses_change(options, settings):
             await_lines(cluster.members[1])
 
 
+def the_lost_site_returns(cluster):
+    one, two, three, four = cluster
+    write_lines(cluster, (three, four), (1, 2, 3, 4), observers=(1, 2))
+    for member in (three, four):
+        restart(member)
+    start_together([one, two])
+    await_finding(three, "two_clusters", "critical", "servers 1 and 2", "start them empty")
+    await_finding(one, "two_clusters", "critical", "servers 3 and 4")
+    for member in (one, two):
+        member.stop()
+        cluster.wipe(member)
+    write_lines(cluster, (one, two), (1, 2, 3, 4), observers=(1, 2))
+    start_together([one, two])
+    same(findings(three, "two_clusters"), [], "the finding afterwards")
+
+
+def the_only_voter_changes(options):
+    with cluster_with_data(options, 3, {"standaloneEnabled": "false"}, observers=(2, 3)) as cluster:
+        write_lines(cluster, cluster, (1, 2, 3), observers=(1, 3))
+        for number in (2, 3, 1):
+            restart(cluster.members[number])
+        await_lines(cluster.members[2])
+        cluster.members[1].stop()
+        restart(cluster.members[2])
+        same(read(cluster.members[2], "/kept"), b"x", "the data")
+
+
 def a_site_is_lost(options, is_gone_for_good):
     """ZooKeeper's operators then list only the survivors, all as voters."""
     with cluster_with_data(options, 4, observers=(4,)) as cluster:
@@ -153,13 +209,14 @@ def a_site_is_lost(options, is_gone_for_good):
         write_lines(cluster, (three, four), (3, 4))
         three.launch()
         four.launch()
-        await_log(three, "which are 1, 2, 3: list and start them, or use quorate rescue")
+        await_log(three, "start a majority of the present voters, which are 1, 2, 3, or use quorate rescue")
         three.stop()
         four.stop()
         if is_gone_for_good:
             rescue(options, cluster, three)
             cluster.wipe(four)
             start_together([three, four])
+            the_lost_site_returns(cluster)
         else:
             write_lines(cluster, (three, four), (1, 2, 3, 4), observers=(4,))
             start_together([one, three, four])
@@ -245,6 +302,8 @@ def main():
     options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
     report.run("roles follow the files", roles_follow_the_files, options)
+    report.run("new servers become the voters", new_servers_become_the_voters, options)
+    report.run("the only voter changes", the_only_voter_changes, options)
     report.run("with reconfig, the doctor reports an edited role", reconfig_keeps_its_roles, options)
     report.run("all addresses change", all_addresses_change, options, {})
     report.run("all addresses change, with reconfig", all_addresses_change, options, RECONFIG)

@@ -21,7 +21,8 @@ SET_ACL, CREATE_CONTAINER = 7, 19
 
 def quorate(options, *arguments, fails=False, text=None):
     environment = {name: value for name, value in os.environ.items() if not name.startswith("QUORATE_")}
-    done = subprocess.run([options.quorate, *map(str, arguments)], capture_output=True, text=True, timeout=waiting.HANG_SECONDS,
+    done = subprocess.run([options.quorate, *map(str, arguments)], capture_output=True, text=True,
+                          timeout=waiting.HANG_SECONDS,
                           env=environment, input=text)
     same(done.returncode != 0, fails,
          f"whether {' '.join(map(str, arguments))} fails: {done.stdout[-999:]}{done.stderr}")

@@ -15,13 +15,13 @@ import subprocess
 import sys
 import tempfile
 
-from harness import cases, certificates, conda, kdc, protocol, servers, waiting, web
+from harness import cases, certificates, conda, kdc, protocol, servers, web
 from harness.cases import check, same
 from harness.cluster import Cluster, figures, have_the_same_digests, running, synced
 
 BUILD = servers.ROOT / "build"
 NOBODY = 65534
-HOST_LIBRARIES = r"lib(c|m|ssl|crypto|krb5|gssapi_krb5|k5crypto|com_err|resolv|sasl2)\.so\.\d+|ld-linux-.*"
+HOST_LIBRARIES = r"lib(c|m|gcc_s|ssl|crypto|krb5|gssapi_krb5|k5crypto|com_err|resolv|sasl2)\.so\.\d+|ld-linux-.*"
 NEWEST = """gxx_linux-64 cmake ninja pkg-config fmt spdlog libboost-headers cli11 nlohmann_json openssl zstd zlib snappy
     xxhash pcre2 libedit cyrus-sasl krb5""".split()
 
@@ -55,6 +55,7 @@ class Release:
         same([name for name in needed if not re.fullmatch(HOST_LIBRARIES, name)], [], "further libraries that it needs")
         versions = re.findall(r"GLIBC_2\.(\d+)", run("readelf", "--version-info", *files))
         check(max(map(int, versions)) <= 34, "it needs a glibc after 2.34")
+        check(not re.search(r"GCC_1[2-9]", run("readelf", "--version-info", *files)), "it needs a libgcc after 11")
         check((self.unpacked / "share/doc/quorate/licenses/libsasl2-2").stat().st_size > 0, "a license is missing")
         run("lintian", "--fail-on", "error", self.deb)
         same(run("rpm", "-qp", "--qf", "%{ARCH}", self.rpm), self.processor, "the processor of the .rpm")
@@ -78,12 +79,18 @@ def debian_root(suite, home):
 
 def old_glibc_root(home):
     """The glibc of RHEL 9 and Amazon Linux 2023 from conda-forge, with Debian's OpenSSL and Kerberos."""
-    sysroot = conda.conda_environment("glibc-2.34", ["sysroot_linux-64=2.34"]) / "x86_64-conda-linux-gnu/sysroot"
+    prefix = conda.conda_environment("glibc-2.34", ["sysroot_linux-64=2.34", "libgcc"])
+    sysroot = prefix / "x86_64-conda-linux-gnu/sysroot"
     root = home / "old-glibc"
     (root / "etc").mkdir(parents=True)
     (root / "etc/hosts").write_text("127.0.0.1 localhost\n")
-    shutil.copytree(sysroot / "lib64", root / "lib64", ignore=shutil.ignore_patterns("*.a", "gconv", "locale"),
-                    ignore_dangling_symlinks=True)
+    shutil.copytree(
+        sysroot / "lib64",
+        root / "lib64",
+        ignore=shutil.ignore_patterns("*.a", "gconv", "locale"),
+        ignore_dangling_symlinks=True,
+    )
+    shutil.copy(prefix / "lib/libgcc_s.so.1", root / "lib64")
     for name in "ssl crypto gssapi_krb5 krb5 k5crypto krb5support com_err keyutils".split():
         library = min(pathlib.Path("/usr/lib/x86_64-linux-gnu").glob(f"lib{name}.so.*"))
         shutil.copy(library, root / "lib64")
@@ -117,9 +124,14 @@ def secured_cluster_serves(root, binary, home):
         authority = certificates.Authority(files)
         module = "org.apache.zookeeper.server.auth.DigestLoginModule"
         (files / "jaas").write_text(f'Server {{ {module} required user_a="b"; }};')
-        settings = {"sslQuorum": "true", "ssl.quorum.hostnameVerification": "false", "forceSync": "no",
-                    **certificates.settings("ssl.quorum.", authority.issue("peer"), authority),
-                    "java.security.auth.login.config": files / "jaas", "sessionRequireClientSASLAuth": "true"}
+        settings = {
+            "sslQuorum": "true",
+            "ssl.quorum.hostnameVerification": "false",
+            "forceSync": "no",
+            **certificates.settings("ssl.quorum.", authority.issue("peer"), authority),
+            "java.security.auth.login.config": files / "jaas",
+            "sessionRequireClientSASLAuth": "true",
+        }
         cluster = Cluster(argparse.Namespace(quorate=quorate, set=[], zookeeper=False, keep=False), 3, settings)
         for member in cluster:
             web.with_admin(member)
@@ -139,9 +151,16 @@ def kerberos_login(quorate, files):
     with kdc.running(files, {"server.keytab": "zookeeper/localhost", "client.keytab": "client"}):
         (files / "jaas").write_text(
             "Server { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true "
-            f'keyTab="{files}/server.keytab" principal="zookeeper/localhost@{kdc.REALM}"; }};')
-        server = servers.Quorate(quorate, {"java.security.auth.login.config": files / "jaas", "forceSync": "no",
-                                           "sessionRequireClientSASLAuth": "true"})
+            f'keyTab="{files}/server.keytab" principal="zookeeper/localhost@{kdc.REALM}"; }};'
+        )
+        server = servers.Quorate(
+            quorate,
+            {
+                "java.security.auth.login.config": files / "jaas",
+                "forceSync": "no",
+                "sessionRequireClientSASLAuth": "true",
+            },
+        )
         run("chown", "-R", NOBODY, server.home, files)
         try:
             server.start()
@@ -164,8 +183,11 @@ def package_is_installed(root, install, remove, home):
             run("chroot", root, "sh", "-ec", script, env={**os.environ, "DEBIAN_FRONTEND": "noninteractive"})
 
     inside(f"{install}; test $(stat -c %U /var/lib/quorate) = quorate; quorate check-config /etc/quorate/zoo.cfg")
-    check("ExecStart=/usr/bin/quorate serve --config /etc/quorate/zoo.cfg\n"
-          in (root / "usr/lib/systemd/system/quorate.service").read_text(), "the unit starts something else")
+    check(
+        "ExecStart=/usr/bin/quorate serve --config /etc/quorate/zoo.cfg\n"
+        in (root / "usr/lib/systemd/system/quorate.service").read_text(),
+        "the unit starts something else",
+    )
     secured_cluster_serves(root, "/usr/bin/quorate", home)
     inside(f"""echo '# edited' >>/etc/quorate/zoo.cfg; touch /var/lib/quorate/data; {install}
                grep -q edited /etc/quorate/zoo.cfg; {remove}
@@ -225,9 +247,22 @@ def newest_libraries_build():
     variables = {**os.environ, "PATH": f"{prefix}/bin:{os.environ['PATH']}"}
     compiler = prefix / "bin/x86_64-conda-linux-gnu-g++"
     # Without optimization, it takes a third of the time.
-    run("cmake", "-S", servers.ROOT, "-B", tree, "-G", "Ninja", "-DBUILD_TESTING=OFF", "-DQUORATE_CONSOLE=OFF",
-        "-DCMAKE_BUILD_TYPE=None", f"-DCMAKE_CXX_COMPILER={compiler}", f"-DCMAKE_PREFIX_PATH={prefix}",
-        f"-DCMAKE_BUILD_RPATH={prefix}/lib", env=variables)
+    run(
+        "cmake",
+        "-S",
+        servers.ROOT,
+        "-B",
+        tree,
+        "-G",
+        "Ninja",
+        "-DBUILD_TESTING=OFF",
+        "-DQUORATE_CONSOLE=OFF",
+        "-DCMAKE_BUILD_TYPE=None",
+        f"-DCMAKE_CXX_COMPILER={compiler}",
+        f"-DCMAKE_PREFIX_PATH={prefix}",
+        f"-DCMAKE_BUILD_RPATH={prefix}/lib",
+        env=variables,
+    )
     run("cmake", "--build", tree, "--target", "quorate", "rsm", "--parallel", os.cpu_count(), env=variables)
     run(tree / "quorate", "sim", "--program", "replica", "--seeds", "1..2", "--seconds", 5)
     server = web.with_admin(servers.Quorate(str(tree / "quorate"), {"forceSync": "no"})).start()

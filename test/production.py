@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Follows docs/production.md as it is printed, on three hosts that are made of namespaces."""
+"""Follows docs/production.md as it is printed, on hosts that are made of namespaces."""
 
 import json
 import os
@@ -15,7 +15,7 @@ import tempfile
 from harness import cases, manual, servers, waiting
 from harness.cases import check, same
 
-HOSTS = {f"zk{number}.example.org": f"127.0.0.1{number}" for number in (1, 2, 3)}
+HOSTS = {f"zk{number}.example.org": f"127.0.0.1{number}" for number in (1, 2, 3, 4)}
 PAGE = (servers.ROOT / "docs/production.md").read_text()
 END_JOBS = "trap 'jobs -p | xargs -r kill' EXIT\n"
 STAND_INS = {
@@ -30,6 +30,7 @@ STAND_INS = {
         "enable --now quorate quorate-backup.timer" | "start quorate")
           quorate serve --config /etc/quorate/zoo.cfg >>$HOST/log 2>&1 </dev/null &
           echo $! >$HOST/pid ;;
+        "restart quorate") systemctl stop quorate && systemctl start quorate ;;
         "stop quorate") pid=$(cat $HOST/pid); rm $HOST/pid; kill $pid
           while [ -e /proc/$pid/fd/0 ]; do sleep 0.1; done ;;
         "start quorate-backup")
@@ -193,7 +194,7 @@ def certificates_are_renewed(world):
 
 
 def commands_need_no_word_conf(world):
-    for host in HOSTS:
+    for host in list(HOSTS)[:3]:
         world.shell(
             f"ssh {host} 'sed -i s/,conf,/,/ /etc/quorate/zoo.cfg; systemctl stop quorate; systemctl start quorate'"
         )
@@ -203,6 +204,33 @@ def commands_need_no_word_conf(world):
     world.shell("ssh zk3.example.org systemctl stop quorate")
     world.await_health(2)
     same(len(json.loads(world.operator("quorate status --json"))["members"]), 3, "rows while a member is down")
+
+
+def a_host_is_added(world):
+    world.shell("ssh zk3.example.org systemctl start quorate")
+    world.await_health(3)
+    world.follow("Add a host")
+    start = "".join(manual.blocks(manual.section(PAGE, "Start the servers"), "sh"))
+    start = re.sub(r"for host in .*;", "for host in zk4.example.org;", start)
+    hosts = world.folder / "zk4.example.org/etc/hosts"
+    right = hosts.read_text()
+    hosts.write_text(right.replace(HOSTS["zk4.example.org"], "127.0.1.1"))
+    check("resolves to 127.0.1.1" in world.shell(start, 1), "a name that only its own host can reach")
+    hosts.write_text(right)
+    world.shell(start)
+    waiting.until(lambda: "billing" in world.operator("quorate ls / --server zk4.example.org:2281", None), 60, "zk4")
+    world.shell("ssh zk4.example.org systemctl start quorate-backup")
+
+
+def a_required_sasl_login_is_named(world):
+    module = "org.apache.zookeeper.server.auth.DigestLoginModule"
+    etc = world.folder / "zk4.example.org/etc/quorate"
+    (etc / "jaas").write_text(f'Server {{ {module} required user_a="b"; }};')
+    with open(etc / "zoo.cfg", "a") as config:
+        config.write("java.security.auth.login.config=/etc/quorate/jaas\nsessionRequireClientSASLAuth=true\n")
+    world.shell("ssh zk4.example.org systemctl restart quorate")
+    doctor = "quorate doctor --admin https://zk4.example.org:8080"
+    waiting.until(lambda: "Log in with SASL" in world.operator(doctor, None), 60, "the doctor names SASL", every=0.5)
 
 
 def main():
@@ -223,6 +251,8 @@ def main():
                 backups_are_kept_and_restored,
                 certificates_are_renewed,
                 commands_need_no_word_conf,
+                a_host_is_added,
+                a_required_sasl_login_is_named,
             ):
                 report.run(case.__name__.replace("_", " "), case, world, before_failure=world.logs)
         finally:

@@ -22,7 +22,8 @@ SAMPLE = pathlib.Path(__file__).parent / "testdata" / "server-0.tar.gz"
 
 
 def run(options, *arguments, code=0):
-    done = subprocess.run([options.quorate, *map(str, arguments)], capture_output=True, timeout=waiting.HANG_SECONDS, check=False)
+    done = subprocess.run([options.quorate, *map(str, arguments)], capture_output=True,
+                          timeout=waiting.HANG_SECONDS, check=False)
     said = (done.stdout + done.stderr).decode()
     same(done.returncode, code, f"exit code of {arguments}:\n{said[-3000:]}")
     return said

@@ -13,7 +13,7 @@ Summary: Coordination service compatible with ZooKeeper clients
 License: Apache-2.0
 # The libraries are named by their files, because the packages that hold them have other names on each distribution.
 AutoReqProv: no
-Requires: libc.so.6(GLIBC_2.34)(64bit), libssl.so.3()(64bit), libcrypto.so.3()(64bit)
+Requires: libc.so.6(GLIBC_2.34)(64bit), libgcc_s.so.1()(64bit), libssl.so.3()(64bit), libcrypto.so.3()(64bit)
 Requires: libgssapi_krb5.so.2()(64bit), libkrb5.so.3()(64bit)
 Requires(post): /usr/sbin/useradd, /usr/bin/install
 

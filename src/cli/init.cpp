@@ -98,7 +98,9 @@ Result<std::string> create_cluster(const InitArguments& arguments) {
   std::error_code error;
   const fs::path directory = (fs::absolute(arguments.directory, error) / "").lexically_normal().parent_path();
   if (fs::exists(fs::symlink_status(directory, error))) {
-    return failure(ErrorCode::refused, arguments.directory + " exists; name a new directory with --dir");
+    return failure(ErrorCode::refused, arguments.directory +
+                                           " exists. For another cluster, name a new directory with --dir; to add a "
+                                           "host to this one, see docs/production.md");
   }
   const Result<std::vector<PlannedFile>> files = plan_cluster(arguments.hosts, directory);
   if (!files) {

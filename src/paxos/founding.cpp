@@ -177,6 +177,9 @@ void Founding::ask() {
            Ask{.nonce = nonce_, .cluster = cluster() != nullptr ? std::optional(state_.cluster->id) : std::nullopt});
     }
   }
+  for (const NodeId id : asks_observers() ? config_.observers : std::vector<NodeId>()) {
+    send(id, Ask{.nonce = nonce_});
+  }
 }
 
 // Only what is durable is stated.
@@ -221,6 +224,11 @@ void Founding::on(NodeId from, Incarnation sender, const Ask& ask) {
 }
 
 void Founding::on(NodeId from, Incarnation sender, const Answer& answer) {
+  const std::optional<ClusterId> named = answer.cluster ? std::optional(answer.cluster->id) : std::nullopt;
+  if (asks_observers() && observers_.note(from, {.at = now_, .cluster = named, .is_led = answer.is_led}) &&
+      answer.cluster && answer.is_admitted) {
+    return form(*answer.cluster);
+  }
   note_enrolment(from, sender, answer.enrolled);
   const auto peer = std::ranges::find(peers_, from, &Peer::id);
   if (peer == peers_.end() || answer.nonce == 0 || answer.nonce != nonce_) {
@@ -287,26 +295,14 @@ void Founding::close_round() {
     state_.restore.vote.reset();
     is_changed_ = true;
   }
-  if (is_restoring() || seats == state_.enrolled || config_.has_had_cluster) {
+  if (is_restoring() || seats == state_.enrolled || config_.has_had_cluster ||
+      observers_.is_waiting(started_.value_or(now_), now_)) {
     return;
   }
   objection_ = objection_to(seats);
   if (objection_ == Objection::none) {
     enrol(std::move(seats));
   }
-}
-
-std::vector<std::pair<NodeId, ClusterId>> Founding::told() const {
-  std::map<NodeId, ClusterId> told;
-  for (const auto& [id, foreign] : foreign_) {
-    told[id] = foreign.cluster;
-  }
-  for (const Peer& peer : peers_) {
-    if (peer.heard && peer.heard->answer.cluster) {
-      told[peer.id] = peer.heard->answer.cluster->id;
-    }
-  }
-  return {told.begin(), told.end()};
 }
 
 // A founder that missed the decree's end, and who was admitted, learn of it here. Only fresh answers lead here: see

@@ -20,6 +20,7 @@
 #include "base/prng.hpp"
 #include "paxos/cluster.hpp"
 #include "paxos/decree.hpp"
+#include "paxos/observer_survey.hpp"
 #include "paxos/restore.hpp"
 
 namespace quorate::paxos {
@@ -118,6 +119,7 @@ struct FoundingConfig {
       1'000'000;                     // How long a restored server waits for all voters before a majority will do.
   std::int64_t stagger_us = 50'000;  // The founders propose in the order of their ids, to stay out of each other's way.
   bool has_had_cluster = false;  // It votes for a restored server, but never helps to found an empty cluster.
+  std::vector<NodeId> observers = {};  // The other listed servers, which are asked whether a cluster exists.
 };
 
 enum class Standing : std::uint8_t {
@@ -215,6 +217,7 @@ class Founding {
   void close_round();
   [[nodiscard]] bool is_answered(const Peer& peer) const;
   [[nodiscard]] bool needs_answers() const;
+  [[nodiscard]] bool asks_observers() const { return !state_.cluster && state_.enrolled.empty() && !is_restoring(); }
   [[nodiscard]] bool knows_other_cluster() const;
   [[nodiscard]] Answer answer(std::uint64_t nonce) const;
   void on(NodeId from, Incarnation sender, const Ask& ask);
@@ -256,6 +259,7 @@ class Founding {
   Prng prng_;
   std::optional<MonoTime> started_;
   MonoTime now_{};
+  ObserverSurvey observers_{config_.observers, config_.round_us};
   std::vector<Peer> peers_;
 
   std::uint64_t nonce_ = 0;

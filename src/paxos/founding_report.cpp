@@ -1,6 +1,7 @@
 // What a founding has to say to the operator.
 
 #include <algorithm>
+#include <map>
 
 #include "base/text.hpp"
 #include "paxos/founding.hpp"
@@ -113,6 +114,22 @@ std::vector<NodeId> without(const std::vector<NodeId>& from, const std::vector<N
 
 }  // namespace
 
+std::vector<std::pair<NodeId, ClusterId>> Founding::told() const {
+  std::map<NodeId, ClusterId> told;
+  for (const auto& [id, foreign] : foreign_) {
+    told[id] = foreign.cluster;
+  }
+  for (const Peer& peer : peers_) {
+    if (peer.heard && peer.heard->answer.cluster) {
+      told[peer.id] = peer.heard->answer.cluster->id;
+    }
+  }
+  if (told.empty() && asks_observers()) {
+    return observers_.told(now_);
+  }
+  return {told.begin(), told.end()};
+}
+
 Report Founding::report() const {
   Report report{.standing = Standing::asking,
                 .objection = is_doubled_ ? Objection::doubled_id : objection_,
@@ -140,6 +157,7 @@ Report Founding::report() const {
                                               .only_there = without(peer.heard->answer.listed, listed)});
     }
   }
+  report.is_led = report.is_led || (asks_observers() && observers_.knows_leader(now_));
   const std::optional<ClusterId> own = cluster() != nullptr ? std::optional(cluster()->id) : std::nullopt;
   const std::optional<ClusterId> known = own || report.told.empty() ? own : std::optional(report.told.front().second);
   if (std::ranges::any_of(report.told, [&](const auto& each) { return each.second != known; })) {

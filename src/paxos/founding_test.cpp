@@ -46,6 +46,38 @@ TEST(Founding, empty_servers_that_list_the_same_found_one_cluster) {  // R-119, 
   }
 }
 
+// Server 1 is the only listed voter, and server 2 is listed as an observer.
+TEST(Founding, an_observer_that_belongs_to_a_cluster_prevents_another_one) {
+  const Cluster old{.id = {.high = 8, .low = 9}, .founders = {{.seat = {two, {.high = 2, .low = 2}}, .address = ""}}};
+  // The cluster of server 1 after `seconds`, if each of its questions gets `answer`.
+  const auto cluster_after = [](std::int64_t seconds, const std::optional<Answer>& answer) {
+    Founding founding({.self = one,
+                       .incarnation = {.high = 1, .low = 1},
+                       .fresh_cluster_id = {.high = 5, .low = 6},
+                       .listed = {{.id = one, .address = ""}},
+                       .observers = {two}},
+                      {}, Prng(1));
+    FoundingOutput output;
+    for (std::int64_t now = 1; now < seconds * second_us; now += 50'000) {
+      for (founding.tick(MonoTime{now}); founding.has_output();) {
+        founding.take_output(output);
+        if (output.token) {
+          founding.persisted(*output.token);
+        }
+        if (answer && !output.send.empty() && std::holds_alternative<Ask>(output.send.back().message.content)) {
+          founding.step(two, {.sender = {.high = 2, .low = 2}, .content = *answer});
+        }
+      }
+    }
+    return founding.cluster() != nullptr ? founding.cluster()->id.high : 0;
+  };
+  EXPECT_EQ(cluster_after(60, Answer{.nonce = 1, .cluster = old}), 0U);
+  EXPECT_EQ(cluster_after(1, Answer{.nonce = 1, .cluster = old, .is_admitted = true}), 8U);
+  EXPECT_EQ(cluster_after(1, Answer{.nonce = 1}), 5U);
+  EXPECT_EQ(cluster_after(2, std::nullopt), 0U) << "a silent observer is awaited";
+  EXPECT_EQ(cluster_after(5, std::nullopt), 5U) << "but not for long";
+}
+
 TEST(Founding, fewer_than_all_found_nothing) {  // a majority of empty servers is not enough
   for (unsigned servers = 2; servers <= 5; ++servers) {
     FoundingWorld world(servers);

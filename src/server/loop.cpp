@@ -83,7 +83,8 @@ Loop::Loop(const Config& config, OpenedData data, std::vector<net::Listener> cli
                {replica_, storage_.log(), storage_.repairs(), storage_.history(), degradation_, admin_, inbox_,
                 [this] { return migration_ ? migration_->old_leader() : ""; },
                 [this] {
-                  return peers_ ? admin::FileDifference{peers_->difference(), peers_->difference_remedy()}
+                  return peers_ ? admin::FileDifference{peers_->difference(), peers_->difference_remedy(),
+                                                        peers_->foreign_servers()}
                                 : admin::FileDifference{};
                 }},
                member_),

@@ -338,8 +338,9 @@ struct DamageReport {
 struct FileDifference {
   std::string text = {};  // Empty: they do not differ.
   std::string remedy = {};
+  std::vector<NodeId> foreign = {};  // The listed servers that belong to another cluster.
 
-  static void fields(auto& it, auto& pass) { pass(it.text, it.remedy); }
+  static void fields(auto& it, auto& pass) { pass(it.text, it.remedy, it.foreign); }
 };
 
 struct Checkup {

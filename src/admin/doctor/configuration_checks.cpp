@@ -4,6 +4,7 @@
 #include <array>
 #include <fmt/format.h>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "admin/doctor/checks.hpp"
@@ -163,7 +164,30 @@ void check_settings(const Survey& survey, Diagnoses& findings) {
   }
 }
 
+// Returns whether there is another cluster. No edit of the server lines would merge the two.
+bool check_other_cluster(const Survey& survey, Diagnoses& findings) {
+  std::set<NodeId> foreign;
+  for (const MemberAnswer& answer : survey.members) {
+    if (answer.report.checkup) {
+      const std::vector<NodeId>& known = answer.report.checkup->file_difference.foreign;
+      foreign.insert(known.begin(), known.end());
+    }
+  }
+  if (const std::vector<NodeId> servers(foreign.begin(), foreign.end()); !servers.empty()) {
+    findings.push_back({critical, "two_clusters", servers,
+                        fmt::format("Another cluster runs on {}, which this one lists. If both have a leader, clients "
+                                    "see different data.",
+                                    servers_text(servers)),
+                        "If the server lines are wrong, correct them. Otherwise choose the cluster whose data stays. "
+                        "Stop all servers of the other one, move their data away, and start them empty."});
+  }
+  return !foreign.empty();
+}
+
 void check_server_lines(const Survey& survey, Diagnoses& findings) {
+  if (check_other_cluster(survey, findings)) {
+    return;
+  }
   std::map<std::pair<std::string, std::string>, std::vector<NodeId>> groups;
   for (const MemberAnswer& answer : survey.members) {
     if (answer.report.checkup && !answer.report.checkup->file_difference.text.empty()) {

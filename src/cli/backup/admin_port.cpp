@@ -179,8 +179,10 @@ Result<void> AdminPort::with_each_login(const Attempt& attempt, bool may_be_anon
   refusals_.clear();
   Result<void> outcome = failure(ErrorCode::refused, "no login was accepted");
   unsigned status = 0;
+  std::optional<std::string> accepted;  // A login that is right but not enough explains more than one that is wrong.
   const auto is_settled_by = [&](const std::string& authorization) {
     outcome = attempt(authorization, status);
+    accepted = status == 403 && authorization.starts_with("digest ") ? authorization : accepted;
     return status != 401 && status != 403;
   };
   for (const zk::Credential& digest : digests_) {
@@ -202,6 +204,10 @@ Result<void> AdminPort::with_each_login(const Attempt& attempt, bool may_be_anon
       return outcome;
     }
     note_refusal("the certificate", status == 403 ? "it does not have the right to do this" : certificate_advice);
+  }
+  if (accepted && status == 401) {
+    refusals_.clear();
+    return attempt(*accepted, status);
   }
   return may_be_anonymous ? attempt("", status) : outcome;
 }

@@ -50,9 +50,16 @@ cd "$(dirname "$0")"
 for file in /var/lib/quorate/identity /var/lib/quorate/version-2 /etc/quorate/cluster-secret; do
   if [ -e "$file" ]; then
     echo "Nothing was changed, because $file shows that this host already has a server." >&2
+    echo "To replace that server, stop it, and move /var/lib/quorate and /etc/quorate away." >&2
     exit 1
   fi
 done
+# Debian and Ubuntu often give a host's own name this address, which no other host can reach.
+host=$(sed -n 's/^secureClientPortAddress=//p' zoo.cfg)
+if getent hosts "$host" | grep -q '^127\.0\.1\.1 '; then
+  echo "Nothing was changed, because $host resolves to 127.0.1.1 here. Give it its real address in /etc/hosts." >&2
+  exit 1
+fi
 install -d -m 0755 /etc/quorate
 install -d -o quorate -g quorate -m 0750 /var/lib/quorate
 install --backup=numbered -m 0644 myid /var/lib/quorate

@@ -21,13 +21,17 @@ constexpr int exit_warning = 26;
 constexpr int exit_critical = 27;
 
 // docs/doctor.md
-constexpr auto finding_ids = std::to_array<std::string_view>(
-    {"no_quorum",         "member_unhealthy",     "shared_host",        "shared_disk",    "slow_flush",
-     "clock_difference",  "time_shift",           "low_disk",           "low_memory",     "certificate_expiry",
-     "unprotected_port",  "version_difference",   "setting_difference", "unsafe_setting", "large_znode",
-     "large_directory",   "expiring_sessions",    "history_gap",        "cap_reached",    "not_examined",
-     "zookeeper_revived", "sequence_counter",     "incomplete_log",     "damaged_data",   "accepted_loss",
-     "short_history",     "membership_difference"});
+constexpr auto finding_ids =
+    std::to_array<std::string_view>({"no_quorum",          "member_unhealthy",  "shared_host",
+                                     "shared_disk",        "slow_flush",        "clock_difference",
+                                     "time_shift",         "low_disk",          "low_memory",
+                                     "certificate_expiry", "unprotected_port",  "version_difference",
+                                     "setting_difference", "unsafe_setting",    "large_znode",
+                                     "large_directory",    "expiring_sessions", "history_gap",
+                                     "cap_reached",        "not_examined",      "zookeeper_revived",
+                                     "sequence_counter",   "incomplete_log",    "damaged_data",
+                                     "accepted_loss",      "short_history",     "membership_difference",
+                                     "two_clusters"});
 
 // A newer server may report an id that is not in the list.
 Result<ApiAnswer> with_known_ids(Result<ApiAnswer> answer, const ReportOptions& options) {

@@ -112,6 +112,9 @@ formats::Verdict PeerAcceptor::admit(const formats::Hello& hello) {
   if (verdict == formats::Verdict::welcome) {
     verdict = table_.check_restart(hello.sender, hello.lane, hello.origin);
   }
+  if (auto* const sender = table_.find(hello.sender.server); sender && verdict == formats::Verdict::foreign_cluster) {
+    sender->foreign_at = clock_.now;
+  }
   if (verdict != formats::Verdict::welcome) {
     return verdict;
   }

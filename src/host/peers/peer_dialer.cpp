@@ -257,6 +257,9 @@ bool PeerDialer::read_answer(Link& link) {
     redial.back_off(clock_, contested_backoff_ms);
     return false;
   }
+  if (verdict == formats::Verdict::foreign_cluster) {
+    neighbour.foreign_at = clock_.now;
+  }
   refusals_.is_wanted_anew |= verdict == formats::Verdict::wanted_anew;
   refusals_.is_removed |= answer.verdict == formats::Verdict::removed;  // `verdict` may mean that the peer was removed.
   if (answer.verdict == formats::Verdict::copy && !std::exchange(refusals_.is_copy, true)) {

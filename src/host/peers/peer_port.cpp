@@ -490,6 +490,13 @@ void PeerPort::reset_traffic() {
   }
 }
 
+bool PeerPort::is_foreign(NodeId peer) const {
+  constexpr std::int64_t remembered_ms = 5 * PeerTable::Redial::backoff_ms_max;
+  const Neighbour* const neighbour = table_.find(peer);
+  return neighbour != nullptr && neighbour->foreign_at &&
+         clock_.now < after_ms(*neighbour->foreign_at, remembered_ms) && !is_connected(peer);
+}
+
 std::string PeerPort::trouble_with(NodeId peer) const {
   const Neighbour* const neighbour = table_.find(peer);
   if (neighbour == nullptr) {

@@ -104,6 +104,8 @@ class PeerPort {
   [[nodiscard]] std::uint16_t version_of(NodeId peer) const;
   // The logged reason why there is no link; empty if none is known.
   [[nodiscard]] std::string trouble_with(NodeId peer) const;
+  // Whether a server with this id has spoken for another cluster in the last seconds, and the member is not connected.
+  [[nodiscard]] bool is_foreign(NodeId peer) const;
   [[nodiscard]] PeerTraffic traffic_with(NodeId peer) const;
   // The bytes that were queued for the peer and that its system has not acknowledged.
   [[nodiscard]] std::uint64_t bytes_queued_for(NodeId peer) const;

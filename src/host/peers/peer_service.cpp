@@ -289,14 +289,14 @@ void PeerService::ask_absent() {
 
 // Servers that are listed join within seconds, if they run.
 void PeerService::tell_difference(MonoTime now) {
+  const std::int64_t leaderless_ms = 5 * options_.cluster.election_ms;
   std::string difference = node::difference_between(listed_, node_.core().configuration(), membership_.host_lookup());
-  // The remedy is another one without a leader.
-  if (const bool has_leader = is_led(now); difference != difference_ || has_leader != differs_with_leader_) {
+  if (difference != difference_) {
     difference_ = std::move(difference);
-    differs_with_leader_ = has_leader;
     differs_since_ = now;
     is_difference_told_ = difference_.empty();
-  } else if (!is_difference_told_ && now >= after_ms(differs_since_, difference_patience_ms)) {
+  } else if (!is_difference_told_ &&
+             now >= after_ms(differs_since_, is_led(now) ? difference_patience_ms : leaderless_ms)) {
     options_.logger.warning("the server lines differ from the cluster's membership, which takes precedence: " +
                             difference_ + ". " + difference_remedy());
     is_difference_told_ = true;
@@ -304,7 +304,13 @@ void PeerService::tell_difference(MonoTime now) {
 }
 
 std::string PeerService::difference_remedy() const {
-  return node::remedy_for_difference(node_.core().configuration(), options_.reconfig_enabled, differs_with_leader_);
+  return node::remedy_for_difference(node_.core().configuration(), options_.reconfig_enabled);
+}
+
+std::vector<NodeId> PeerService::foreign_servers() const {
+  std::vector<NodeId> ids = node::listed_ids(listed_);
+  std::erase_if(ids, [this](NodeId id) { return !port_.is_foreign(id); });
+  return ids;
 }
 
 // A server that finds a second cluster while it serves goes on serving, but the operator has to know (F-704).

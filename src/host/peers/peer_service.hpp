@@ -73,10 +73,12 @@ class PeerService {
   [[nodiscard]] bool must_restart_with_new_lines() const { return must_restart_; }
   // Returns the server lines that are in force.
   [[nodiscard]] const std::vector<formats::ServerLine>& listed() const { return listed_; }
-  // How those lines differ from the membership, as of the latest tick, and a sentence on how to end that. The
+  // How those lines differ from the membership, as of the latest tick, and advice on how to end that. The
   // difference is empty if there is none.
   [[nodiscard]] const std::string& difference() const { return difference_; }
   [[nodiscard]] std::string difference_remedy() const;
+  // The listed servers that belong to another cluster.
+  [[nodiscard]] std::vector<NodeId> foreign_servers() const;
   // Whether the file no longer lists this server.
   [[nodiscard]] bool is_leaving() const { return unlisted_since_.has_value(); }
 
@@ -119,7 +121,6 @@ class PeerService {
   MonoTime hurries_until_{};  // A peer is known to be dead, so an election is due.
   std::optional<Error> failed_;
   std::string difference_;  // Between the server lines and the members.
-  bool differs_with_leader_ = false;
   MonoTime differs_since_{};
   bool is_difference_told_ = true;
   MonoTime look_for_others_{};

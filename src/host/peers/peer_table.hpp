@@ -93,7 +93,8 @@ class PeerTable {
     PerLane<Link*> outbound{};  // In any stage.
     PerLane<Link*> inbound{};   // Open links only.
     PerLane<Redial> redial{};
-    std::unique_ptr<Lookup> lookup;  // The DNS lookup in progress.
+    std::unique_ptr<Lookup> lookup;      // The DNS lookup in progress.
+    std::optional<MonoTime> foreign_at;  // When a greeting last showed that it belongs to another cluster.
     std::string lookup_host;
     MonoTime lookup_started{};
     std::vector<net::Address> addresses;  // From the last successful lookup.

@@ -34,6 +34,8 @@ paxos::FoundingConfig founding_config(const PeerOptions& options, const storage:
     const NodeId id = node_id(line.id);
     if (!line.observer && (may_found || made.has_had_cluster || id != options.node)) {
       made.listed.push_back(paxos::Listed{.id = id, .address = formats::canonical_value(line)});
+    } else if (may_found && id != options.node) {
+      made.observers.push_back(id);
     }
   }
   return made;

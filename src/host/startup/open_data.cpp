@@ -69,6 +69,7 @@ raft::Configuration newest_configuration(const paxos::Cluster& cluster, const st
 struct Voters {
   bool has_self = false;
   std::string others;
+  std::vector<NodeId> learners;
 
   [[nodiscard]] bool is_self_alone() const { return has_self && others.empty(); }
 };
@@ -83,13 +84,15 @@ Voters find_voters(const storage::DataDirectory& directory, const paxos::Cluster
       voters.has_self = member.role != raft::MemberRole::learner && member.incarnation_high == own_incarnation;
     } else if (member.role != raft::MemberRole::learner) {
       append_item(voters.others, std::to_string(raw(member.id)));
+    } else if (!raft::is_awaited(member)) {
+      voters.learners.push_back(member.id);
     }
   }
   return voters;
 }
 
-// A server that runs alone decides alone, so nobody else may have a vote. And who alone has a vote must be listed as
-// one who votes: empty servers ask only those whether there is a cluster, and would found another one.
+// A server that runs alone decides alone, so nobody else may have a vote. And some member must be listed as a voter,
+// because empty servers wait only for those, and could bootstrap another cluster.
 std::optional<Error> refuse_role(const StartOptions& options, const storage::DataDirectory& directory,
                                  const Voters& voters) {
   const NodeId self = directory.identity().node;
@@ -102,10 +105,18 @@ std::optional<Error> refuse_role(const StartOptions& options, const storage::Dat
                     directory.paths().data, voters.others)};
   }
   const formats::ServerLine* own = options.cluster.find(self);
-  if (voters.is_self_alone() && own != nullptr && own->observer) {
-    return Error{ErrorCode::refused, fmt::format("server {} is the only voter of its cluster, but its line says "
-                                                 "observer: change it to participant in every server's configuration",
-                                                 raw(self))};
+  const auto is_listed_as_voter = [&options](NodeId id) {
+    const formats::ServerLine* const line = options.cluster.find(id);
+    return line != nullptr && !line->observer;
+  };
+  if (voters.is_self_alone() && own != nullptr && own->observer &&
+      std::ranges::none_of(voters.learners, is_listed_as_voter)) {
+    return Error{
+        ErrorCode::refused,
+        fmt::format(
+            "server {} is the only voter of its cluster, but its line says "
+            "observer: change it to participant in every server's configuration until the new voters have joined",
+            raw(self))};
   }
   return std::nullopt;
 }

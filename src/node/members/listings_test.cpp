@@ -147,7 +147,7 @@ TEST_F(ListingsOfFive, a_new_term_starts_the_wait_again) {
 }
 
 TEST_F(ListingsOfFive, nobody_is_retired_during_joint_consensus) {
-  current.outgoing = three;
+  current.outgoing = three.ids;
   EXPECT_EQ(retired_within(5000), 0U);
 }
 
@@ -192,7 +192,7 @@ class RolesInFiles : public ::testing::Test {
   static std::vector<formats::ServerLine> lines_of(std::string_view roles) {
     std::vector<formats::ServerLine> made;
     for (std::uint16_t id = 1; id <= roles.size(); ++id) {
-      made.push_back({.id = id, .observer = roles[id - 1U] == 'o', .addresses = {{"host", id, 9}}});
+      made.push_back({.id = id, .observer = roles[id - 1U] == 'o', .addresses = {{"host", id, 99}}});
     }
     return made;
   }

@@ -147,20 +147,19 @@ std::string difference_between(ServerLines listed, const raft::Configuration& co
   return text;
 }
 
-std::string remedy_for_difference(const raft::Configuration& configuration, bool reconfig_enabled, bool has_leader) {
-  if (has_leader) {
-    return reconfig_enabled ? "Correct the server lines, or change the membership with quorate members."
-                            : "Give all running members the same server lines, restart them one at a time, and start "
-                              "the servers that are listed; the membership then follows.";
-  }
+std::string remedy_for_difference(const raft::Configuration& configuration, bool reconfig_enabled) {
   std::string voters;
   for (const raft::Member& member : configuration.members) {
     if (member.role == raft::MemberRole::voter) {
       append_item(voters, std::to_string(raw(member.id)));
     }
   }
-  return "A leader needs a majority of the present voters, which are " + voters +
-         ": list and start them, or use quorate rescue if they are gone for good.";
+  const std::string remedy = reconfig_enabled
+                                 ? "Correct the server lines, or change the membership with quorate members."
+                                 : "Give all running members the same server lines, restart them one at a time, and "
+                                   "start the servers that are listed; the membership then follows.";
+  return remedy + " If there is no leader, list and start a majority of the present voters, which are " + voters +
+         ", or use quorate rescue if they are gone for good.";
 }
 
 }  // namespace quorate::node

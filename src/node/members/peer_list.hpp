@@ -55,8 +55,7 @@ void add_wanted(std::vector<Peer>& peers, const std::vector<formats::ServerLine>
 // How the server lines differ from the members that the log names; empty: they do not (design chapter 5).
 [[nodiscard]] std::string difference_between(ServerLines listed, const raft::Configuration& configuration,
                                              const HostLookup& lookup = {});
-// What ends such a difference in a cluster with this setting, in a whole sentence.
-[[nodiscard]] std::string remedy_for_difference(const raft::Configuration& configuration, bool reconfig_enabled,
-                                                bool has_leader);
+// What ends such a difference in a cluster with this setting, in whole sentences.
+[[nodiscard]] std::string remedy_for_difference(const raft::Configuration& configuration, bool reconfig_enabled);
 
 }  // namespace quorate::node

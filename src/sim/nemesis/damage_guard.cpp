@@ -124,7 +124,9 @@ std::vector<const raft::Configuration*> DamageGuard::configurations() const {
 bool DamageGuard::is_lost(const raft::Member& member) const {
   const Server& server = *servers_[raw(member.id) - 1];
   return server.incarnation() != member.incarnation_high || server.wear().is_lost || server.wear().is_copy ||
-         server.is_out() || (around_.knobs.scenario == Scenario::files && !supervisor_.is_listed(member.id));
+         server.is_out() ||
+         (around_.knobs.scenario == Scenario::files &&
+          (!supervisor_.is_listed(member.id) || supervisor_.is_observer(member.id)));
 }
 
 // What a start makes of a disk cannot be foreseen then.

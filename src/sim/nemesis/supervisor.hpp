@@ -35,6 +35,7 @@ class Supervisor {
 
   [[nodiscard]] bool is_rolling() const { return !steps_.empty(); }
   [[nodiscard]] bool is_listed(NodeId id) const { return listed_.contains(id); }
+  [[nodiscard]] bool is_observer(NodeId id) const { return observers_.contains(id); }
   [[nodiscard]] bool is_switched_off(NodeId id) const { return off_.contains(id); }
 
  private:
