@@ -24,7 +24,8 @@ from harness.segments import flip_a_bit, newest_segment
 
 WARNING, CRITICAL = 26, 27  # docs/exit-codes.md
 RAISE_COUNTER = 7002
-PROVOKED = {"zookeeper_revived"}  # That one needs ZooKeeper, and live_migration.py provokes it.
+# live_migration.py provokes the first, and edited_files.py the others.
+PROVOKED = {"zookeeper_revived", "membership_difference", "two_clusters"}
 
 
 def doctor(options, server, *words):
