@@ -22,7 +22,7 @@ from harness.cluster import Cluster, figures, have_the_same_digests, running, sy
 BUILD = servers.ROOT / "build"
 NOBODY = 65534
 HOST_LIBRARIES = r"lib(c|m|gcc_s|ssl|crypto|krb5|gssapi_krb5|k5crypto|com_err|resolv|sasl2)\.so\.\d+|ld-linux-.*"
-NEWEST = """gxx_linux-64 cmake ninja pkg-config fmt spdlog libboost-headers cli11 nlohmann_json openssl zstd zlib snappy
+NEWEST = """gxx_linux-64 cmake ninja pkg-config fmt spdlog libboost-devel cli11 nlohmann_json openssl zstd zlib snappy
     xxhash pcre2 libedit cyrus-sasl krb5""".split()
 
 

@@ -7,7 +7,7 @@ namespace quorate::paxos {
 bool ObserverSurvey::note(NodeId from, Reply reply) {
   const auto known = replies_.find(from);
   if (known != replies_.end()) {
-    known->second = std::move(reply);
+    known->second = reply;
   }
   return known != replies_.end();
 }

@@ -191,8 +191,9 @@ class RolesInFiles : public ::testing::Test {
   }
   static std::vector<formats::ServerLine> lines_of(std::string_view roles) {
     std::vector<formats::ServerLine> made;
-    for (std::uint16_t id = 1; id <= roles.size(); ++id) {
-      made.push_back({.id = id, .observer = roles[id - 1U] == 'o', .addresses = {{"host", id, 99}}});
+    for (const char role : roles) {
+      const auto id = static_cast<std::uint16_t>(made.size() + 1);
+      made.push_back({.id = id, .observer = role == 'o', .addresses = {{"host", id, 99}}});
     }
     return made;
   }
