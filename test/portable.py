@@ -22,8 +22,9 @@ from harness.cluster import Cluster, figures, have_the_same_digests, running, sy
 BUILD = servers.ROOT / "build"
 NOBODY = 65534
 HOST_LIBRARIES = r"lib(c|m|gcc_s|ssl|crypto|krb5|gssapi_krb5|k5crypto|com_err|resolv|sasl2)\.so\.\d+|ld-linux-.*"
-NEWEST = """gxx_linux-64 cmake ninja pkg-config fmt spdlog libboost-devel cli11 nlohmann_json openssl zstd zlib snappy
-    xxhash pcre2 libedit cyrus-sasl krb5""".split()
+# Without a bound, the solver pairs the newest fmt with an old spdlog that does not compile with it.
+NEWEST = """gxx_linux-64 cmake ninja pkg-config fmt spdlog>=1.15 libboost-devel cli11 nlohmann_json openssl zstd zlib
+    snappy xxhash pcre2 libedit cyrus-sasl krb5""".split()
 
 
 def run(*command, **options):
