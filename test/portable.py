@@ -277,7 +277,30 @@ def newest_libraries_build():
     return ", ".join(f"{each[1]} {each[2]}" for each in found if each)
 
 
+def run_names_another_way(home):
+    """./run stops before it installs or builds anything. This process has mounts of its own."""
+
+    def refusal(name, output):
+        folder = pathlib.Path(tempfile.mkdtemp(dir=home))
+        (folder / name).write_text(f"#!/bin/sh\necho {output}\n")
+        (folder / name).chmod(0o755)
+        variables = {"PATH": f"{folder}:{os.environ['PATH']}"}
+        done = subprocess.run([servers.ROOT / "run", "--build"], env=variables, capture_output=True, text=True)
+        same((done.returncode, done.stdout), (1, ""), "the exit code and the output")
+        check("the tarball" in done.stderr and "the container image" in done.stderr, done.stderr)
+        return done.stderr
+
+    check("only on Linux" in refusal("uname", "Darwin"), "macOS is refused for another reason")
+    (home / "os-release").write_text("VERSION_CODENAME=jammy\n")
+    run("mount", "--bind", home / "os-release", "/etc/os-release")
+    try:
+        check("too old" in refusal("g++", "11"), "Ubuntu 22.04 is refused for another reason")
+    finally:
+        run("umount", "/etc/os-release")
+
+
 def run_cases(report, home):
+    report.run("old systems: ./run names another way", run_names_another_way, home)
     intel, arm = Release("x86_64", home), Release("aarch64", home)
     if report.run("x86-64: the tarball and its packages are built", intel.build):
         for suite in ("bookworm", "trixie"):
@@ -294,7 +317,7 @@ def run_cases(report, home):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--only", help="run the cases whose names contain this: x86-64, arm64 or newest")
+    parser.add_argument("--only", help="run the cases whose names contain this: old, x86-64, arm64 or newest")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     options = parser.parse_args()
     if not options.inside:

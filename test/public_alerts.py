@@ -6,8 +6,9 @@ Prometheus provider, so --zookeeper reads the same metrics from mntr.
 """
 
 import re
+import time
 
-from harness import cases, protocol, servers, waiting, web
+from harness import cases, machine, protocol, servers, waiting, web
 from harness.cases import check, same
 from harness.cluster import Cluster, figures, role, running, synced
 
@@ -41,6 +42,10 @@ def elections(members):
     return {member.number: scrape(member)["election_time_count"] for member in members}
 
 
+def takeovers(member):
+    return scrape(member)["leader_unavailable_time_count"]
+
+
 def await_service(members):
     waiting.until(lambda: all(role(member) for member in members), 120, "all serve")
 
@@ -50,6 +55,7 @@ def healthy(cluster):
         synced(member).close_session()
         same(exceeded(member), [], f"thresholds that server {member.number} exceeds")
         same(scrape(member)["quorum_size"], 3, f"quorum_size of server {member.number}")
+    check(takeovers(cluster.leader()) > 0, "the first leader has not counted the time before it")
 
 
 def many_connections_and_watches(cluster):
@@ -80,12 +86,37 @@ def a_follower_restarts(cluster):
 def the_leader_dies(cluster):
     leader = cluster.leader()
     voters = [member for member in cluster.followers(leader) if member.number != OBSERVER]
-    before = elections(voters)
+    before, taken = elections(voters), {member: takeovers(member) for member in cluster}
     leader.kill()
-    cluster.leader(besides=[leader])
+    successor = cluster.leader(besides=[leader])
+    waiting.until(lambda: takeovers(successor) > taken[successor], 60, "the new leader counts the time without one")
+    if successor.kind == "quorate":  # The rule looks for changes of this sample, which mntr lacks.
+        check(scrape(successor)['leader_unavailable_time{quantile="0.5"}'] >= 0, "its median is not a number")
+    same(takeovers(cluster.members[OBSERVER]), 0, "the count at a server that never led")
     waiting.until(lambda: all(now > before[n] for n, now in elections(voters).items()), 60, "all count an election")
     leader.start()
     await_service(cluster)
+
+
+def the_disk_turns_slow(options):
+    """The rules want more than 100 ms of flushes in a second, and an average latency above 100 ms."""
+    server = servers.tested(options, {"4lw.commands.whitelist": "*", "forceSync": "yes"})
+    disk = machine.Machine(server)
+    if not options.zookeeper:
+        web.with_admin(server)
+    try:
+        client = protocol.opened(server.start().port)
+        disk.set_sync_delay(0.4)
+        started, before = time.monotonic(), scrape(server)["fsynctime_sum"]
+        for number in range(10):
+            same(client.create(f"/{number}").error, 0, "a create")
+        waiting.until(lambda: scrape(server)["fsynctime_sum"] >= before + 4000, 60, "ten flushes add up to 4,000 ms")
+        found = scrape(server)
+        flushed_ms, passed_ms = found["fsynctime_sum"] - before, (time.monotonic() - started) * 1000
+        check(flushed_ms < 2 * passed_ms, f"{flushed_ms} ms of flushes within {passed_ms:.0f} ms")
+        check(100 < found["avg_latency"] < passed_ms, f"the average latency is {found['avg_latency']}")
+    finally:
+        server.destroy()
 
 
 def memory_fills(options):
@@ -109,6 +140,7 @@ def main():
     options = servers.arguments(__doc__).parse_args()
     report = cases.Report(options.only)
     cluster = Cluster(options, 4, {"4lw.commands.whitelist": "*", "maxClientCnxns": "0"}, observers=(OBSERVER,))
+    report.run("the_disk_turns_slow", the_disk_turns_slow, options)
     if not options.zookeeper:
         report.run("memory_fills", memory_fills, options)
         for member in cluster:

@@ -154,6 +154,7 @@ void list_summaries(const Metrics& metrics, List& list) {
   list.histogram("fsynctime", Kind::summary, metrics.log.flush_us, milliseconds);
   list.histogram("snapshottime", Kind::summary, metrics.snapshots.took_us, milliseconds);
   list.histogram("election_time", Kind::summary, metrics.node.election_us, milliseconds);
+  list.histogram("leader_unavailable_time", Kind::summary, metrics.node.takeover_us, milliseconds);
   list.histogram("dbinittime", Kind::summary, metrics.startup_us, milliseconds);
   list.histogram("startup_snap_load_time", Kind::summary, metrics.startup_snapshot_load_us, milliseconds);
   list.histogram("startup_txns_load_time", Kind::summary, metrics.startup_log_load_us, milliseconds);

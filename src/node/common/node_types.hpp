@@ -61,6 +61,7 @@ struct NodeStats {
   std::int64_t proposal_bytes_max = -1;
   std::uint64_t elections = 0;  // Times at which nobody led, as far as this server knew, the start included,
   Histogram election_us;        // and how long each lasted.
+  Histogram takeover_us;        // The same for those that made this server the leader.
   // behind this entry no majority of the voters has the same state. Writes are refused; somebody has to look.
   std::optional<Index> disputed_at;
 };

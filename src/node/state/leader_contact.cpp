@@ -76,7 +76,11 @@ void LeaderContact::on_new_leader(NodeId previous, NodeStats& stats) {
     leaderless_since_ = since;
   } else if (leaderless_since_ || previous != core_.leader()) {
     ++stats.elections;
-    stats.election_us.record(static_cast<std::uint64_t>(elapsed_us(since, clock_.now())));
+    const auto took_us = static_cast<std::uint64_t>(elapsed_us(since, clock_.now()));
+    stats.election_us.record(took_us);
+    if (core_.leader() == core_.self()) {
+      stats.takeover_us.record(took_us);
+    }
     leaderless_since_.reset();
   }
 }

@@ -310,6 +310,7 @@ std::unique_ptr<admin::Metrics> AdminDesk::gather_metrics(const replica::FrontSt
     // A standalone ZooKeeper counts no election.
     metrics->node.elections = 0;
     metrics->node.election_us.reset();
+    metrics->node.takeover_us.reset();
   }
   metrics->startup_us = once(sources_.start.whole_us);
   metrics->startup_snapshot_load_us = once(sources_.start.snapshot_us);
