@@ -323,6 +323,7 @@ def main():
     if not options.inside:
         os.execvp("unshare", ["unshare", "--mount", "--propagation", "private", sys.executable, *sys.argv, "--inside"])
     os.umask(0o022)
+    cases.STUCK_SECONDS = 7200  # Three of the cases are whole builds.
     report = cases.Report(options.only)
     with tempfile.TemporaryDirectory(prefix="quorate-portable-", dir="/tmp") as name:  # Other users must reach it.
         os.chmod(name, 0o755)

@@ -161,6 +161,7 @@ const std::map<std::string_view, std::string_view> constant = {
     {"sequence_number_max", "no counter is high here; test/doctor.py moves it"},
     {"looking_count", "a server alone has no election"},
     {"election_time", "a server alone has no election"},
+    {"leader_unavailable_time", "a server alone has no election"},
     {"feature_level", "only an upgrade raises it"},
     {"term", "a server alone begins a new one only when it starts"},
     {"snap_count", "there is nobody to send a snapshot to"},
