@@ -278,6 +278,7 @@ def main():
             else:
                 report.not_tested(case, "needs root, a mount namespace and overlayfs")
                 report.run("deb: unpacked, it serves kazoo", up_serves_kazoo, home / "unpacked/usr/bin/quorate", home)
+        cases.STUCK_SECONDS = 3600  # A whole build follows.
         report.run("clone: builds without test libraries, installs and serves kazoo", install_from_clone, home)
     report.finish()
 
