@@ -14,7 +14,8 @@ PROGRAMS = [
     ("address", "int main() { int* p = new int(0); delete p; return *p; }", "heap-use-after-free"),
     ("address,undefined", "int main(int n, char**) { return 2147483647 + n; }", "signed integer overflow"),
     # ThreadSanitizer can miss two accesses at the same instant. A relaxed flag puts them in order, and leaves the race.
-    ("thread", "#include <pthread.h>\nint n, done;\n"
+    # It records accesses for each 8 bytes, so polling a flag in the same 8 bytes could erase the record of the write.
+    ("thread", "#include <pthread.h>\nalignas(8) long n, done;\n"
      "void* f(void*) { ++n; __atomic_store_n(&done, 1, __ATOMIC_RELAXED); return 0; }\n"
      "int main() { pthread_t t; pthread_create(&t, 0, f, 0); while (!__atomic_load_n(&done, __ATOMIC_RELAXED)) {}\n"
      "f(0); pthread_join(t, 0); }", "data race"),
