@@ -58,7 +58,7 @@ set(QUORATE_SECOND
   admin/metrics cli/up/probe client/load/preparation paxos/decree_search paxos/founding_test raft/roles_test
   replica/tests/cluster_sessions_test replica/tests/cluster_test
   sim/history/proposed_order sim/plan/scenes sim/storage_tests/storage_member_test sim/testing/random_histories sim/zookeeper/witness
-  storage/data_directory storage/snapshot_files storage/snapshot_writer tree/quota_test tree/tree_test wire/disk/snapshot_items
+  storage/directory/data_directory storage/snapshot/snapshot_files storage/snapshot/snapshot_writer tree/quota_test tree/tree_test wire/disk/snapshot_items
   wire/entry/command_test formats/peer/peer_hello formats/peer/peer_hello_test formats/peer/peer_payload)
 set(QUORATE_THIRD
   paxos/describe node/writes/stream_intake_test sim/history/register_steps sim/storage_tests/storage_snapshots_test

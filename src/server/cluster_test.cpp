@@ -25,7 +25,7 @@
 #include "server/startup/stored_state.hpp"
 #include "server/testing/faulty_disk.hpp"
 #include "server/testing/raw_client.hpp"
-#include "storage/snapshots.hpp"
+#include "storage/snapshot/snapshots.hpp"
 #include "wire/disk/content_format.hpp"
 #include "wire/disk/snapshot_items.hpp"
 

@@ -22,9 +22,9 @@
 #include "server/process/signals.hpp"
 #include "server/startup/start.hpp"
 #include "server/testing/raw_client.hpp"
-#include "storage/data_directory.hpp"
-#include "storage/recovery.hpp"
-#include "storage/wal.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/log/wal.hpp"
+#include "storage/recovery/recovery.hpp"
 #include "wire/disk/content_format.hpp"
 #include "wire/entry/command.hpp"
 

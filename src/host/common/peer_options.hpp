@@ -11,7 +11,7 @@
 #include "host/common/cluster_options.hpp"
 #include "host/common/logger.hpp"
 #include "paxos/founding.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::host {
 

@@ -18,9 +18,9 @@
 #include "host/disk/storage_parts.hpp"
 #include "node/node.hpp"
 #include "raft/common/types.hpp"
-#include "storage/data_directory.hpp"
-#include "storage/snapshot_transfer.hpp"
-#include "storage/wal.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/log/wal.hpp"
+#include "storage/snapshot/snapshot_transfer.hpp"
 
 namespace quorate::host {
 

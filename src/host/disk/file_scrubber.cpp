@@ -6,7 +6,7 @@
 #include <ranges>
 #include <utility>
 
-#include "storage/founding_file.hpp"
+#include "storage/directory/founding_file.hpp"
 
 namespace quorate::host {
 

@@ -18,7 +18,7 @@
 #include "node/common/node_types.hpp"
 #include "node/common/pump.hpp"
 #include "raft/common/types.hpp"
-#include "storage/wal.hpp"
+#include "storage/log/wal.hpp"
 
 namespace quorate::host {
 

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "host/common/split_risk.hpp"
-#include "storage/damage/log_cut.hpp"
+#include "storage/recovery/log_cut.hpp"
 
 namespace quorate::host {
 

@@ -16,7 +16,7 @@
 #include "host/disk/loss_files.hpp"
 #include "host/disk/storage_options.hpp"
 #include "raft/core.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::host {
 

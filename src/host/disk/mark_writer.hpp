@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "host/disk/disk_environment.hpp"
-#include "storage/wal.hpp"
+#include "storage/log/wal.hpp"
 
 namespace quorate::host {
 

@@ -7,7 +7,7 @@
 #include "host/disk/loss_watch.hpp"
 #include "host/disk/storage_options.hpp"
 #include "raft/core.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::host {
 

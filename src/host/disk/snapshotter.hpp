@@ -17,8 +17,8 @@
 #include "host/disk/storage_options.hpp"
 #include "node/node.hpp"
 #include "raft/common/types.hpp"
-#include "storage/data_directory.hpp"
-#include "storage/snapshots.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/snapshot/snapshots.hpp"
 
 namespace quorate::host {
 

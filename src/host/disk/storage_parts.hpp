@@ -3,8 +3,8 @@
 #include "host/disk/log_writer.hpp"
 #include "host/disk/snapshotter.hpp"
 #include "node/node.hpp"
-#include "storage/data_directory.hpp"
-#include "storage/wal.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/log/wal.hpp"
 
 namespace quorate::host {
 

@@ -13,7 +13,7 @@
 #include "host/startup/founding_desk.hpp"
 #include "host/startup/leader_survey.hpp"
 #include "paxos/founding.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::host {
 

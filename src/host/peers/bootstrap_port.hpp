@@ -5,7 +5,7 @@
 #include "base/ids.hpp"
 #include "host/common/peer_options.hpp"
 #include "host/peers/peer_port.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::host {
 

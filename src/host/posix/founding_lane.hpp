@@ -9,7 +9,7 @@
 #include "net/listener.hpp"
 #include "net/poller.hpp"
 #include "paxos/founding.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::host {
 

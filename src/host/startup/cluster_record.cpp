@@ -1,6 +1,6 @@
 #include "host/startup/cluster_record.hpp"
 
-#include "storage/founding_file.hpp"
+#include "storage/directory/founding_file.hpp"
 
 namespace quorate::host {
 

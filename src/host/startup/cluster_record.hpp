@@ -5,7 +5,7 @@
 #include "host/common/cluster_options.hpp"
 #include "paxos/founding.hpp"
 #include "raft/common/configuration.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::host {
 

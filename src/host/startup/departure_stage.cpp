@@ -8,8 +8,8 @@
 
 #include "base/checksum.hpp"
 #include "host/startup/restored_directory.hpp"
-#include "storage/damage/loss_review.hpp"
-#include "storage/founding_file.hpp"
+#include "storage/directory/founding_file.hpp"
+#include "storage/recovery/loss_review.hpp"
 #include "storage/whole_file.hpp"
 
 namespace quorate::host {

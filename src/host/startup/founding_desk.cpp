@@ -6,7 +6,7 @@
 
 #include "formats/server_line.hpp"
 #include "host/disk/loss_files.hpp"
-#include "storage/founding_file.hpp"
+#include "storage/directory/founding_file.hpp"
 
 namespace quorate::host {
 

@@ -10,7 +10,7 @@
 
 #include "host/common/cluster_options.hpp"
 #include "paxos/founding.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::host {
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "host/startup/divergence_mark.hpp"
-#include "storage/damage/salvage.hpp"
-#include "storage/founding_file.hpp"
+#include "storage/directory/founding_file.hpp"
+#include "storage/recovery/salvage.hpp"
 
 namespace quorate::host {
 

@@ -8,7 +8,7 @@
 
 #include "host/disk/storage_options.hpp"
 #include "host/startup/start_options.hpp"
-#include "storage/damage/log_cut.hpp"
+#include "storage/recovery/log_cut.hpp"
 
 namespace quorate::host {
 

@@ -5,8 +5,8 @@
 #include "host/disk/storage_options.hpp"
 #include "node/common/node_types.hpp"
 #include "paxos/cluster.hpp"
-#include "storage/data_directory.hpp"
-#include "storage/wal.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/log/wal.hpp"
 
 namespace quorate::host {
 

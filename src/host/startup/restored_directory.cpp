@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "base/checksum.hpp"
-#include "storage/founding_file.hpp"
-#include "storage/snapshots.hpp"
+#include "storage/directory/founding_file.hpp"
+#include "storage/snapshot/snapshots.hpp"
 
 namespace quorate::host {
 

@@ -8,7 +8,7 @@
 
 #include "host/startup/start_options.hpp"
 #include "paxos/founding.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::host {
 

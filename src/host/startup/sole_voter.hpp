@@ -6,7 +6,7 @@
 #include "base/result.hpp"
 #include "host/startup/start_options.hpp"
 #include "raft/common/configuration.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::host {
 

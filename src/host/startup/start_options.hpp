@@ -10,7 +10,7 @@
 #include "host/startup/start_failure.hpp"
 #include "node/rescue.hpp"
 #include "paxos/founding.hpp"
-#include "storage/recovery.hpp"
+#include "storage/recovery/recovery.hpp"
 
 namespace quorate::host {
 

@@ -14,8 +14,8 @@
 #include "rsm/member/application_claim.hpp"
 #include "rsm/member/threaded_host.hpp"
 #include "rsm/member/wording.hpp"
-#include "storage/damage/loss_review.hpp"
 #include "storage/posix_disk.hpp"
+#include "storage/recovery/loss_review.hpp"
 
 namespace quorate::rsm {
 

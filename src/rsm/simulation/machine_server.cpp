@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "sim/cluster/machine_start.hpp"
-#include "storage/install.hpp"
+#include "storage/snapshot/install.hpp"
 
 namespace quorate::rsm {
 

@@ -1,6 +1,6 @@
 // Attached files on a simulated disk: a crash at every step of saving, sending and installing them.
 
-#include "storage/attachments.hpp"
+#include "storage/directory/attachments.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,8 +11,8 @@
 #include "rsm/machine/stored_form.hpp"
 #include "sim/kernel/disk.hpp"
 #include "storage/damage/attachment_scan.hpp"
-#include "storage/install.hpp"
-#include "storage/snapshot_transfer.hpp"
+#include "storage/snapshot/install.hpp"
+#include "storage/snapshot/snapshot_transfer.hpp"
 
 namespace quorate::rsm {
 namespace {

@@ -9,7 +9,7 @@
 #include "replica/front/front.hpp"
 #include "replica/replica.hpp"
 #include "server/config/config.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::server {
 

@@ -16,7 +16,7 @@
 #include "replica/replica.hpp"
 #include "server/config/config.hpp"
 #include "server/disk/history_files.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::server {
 

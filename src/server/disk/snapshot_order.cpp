@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "storage/install.hpp"
+#include "storage/snapshot/install.hpp"
 
 namespace quorate::server {
 

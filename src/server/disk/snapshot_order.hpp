@@ -13,7 +13,7 @@
 #include "base/result.hpp"
 #include "host/disk/snapshotter.hpp"
 #include "replica/replica.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::server {
 

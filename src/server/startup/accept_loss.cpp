@@ -13,8 +13,8 @@
 #include "host/startup/restored_directory.hpp"
 #include "replica/survivor.hpp"
 #include "server/startup/stored_state.hpp"
-#include "storage/damage/log_cut.hpp"
-#include "storage/damage/loss_review.hpp"
+#include "storage/recovery/log_cut.hpp"
+#include "storage/recovery/loss_review.hpp"
 #include "wire/disk/content_format.hpp"
 
 namespace quorate::server {

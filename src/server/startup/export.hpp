@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/result.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/disk.hpp"
 
 namespace quorate::server {

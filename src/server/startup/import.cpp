@@ -18,7 +18,7 @@
 #include "server/startup/import_report.hpp"
 #include "server/startup/stored_state.hpp"
 #include "storage/posix_disk.hpp"
-#include "storage/snapshots.hpp"
+#include "storage/snapshot/snapshots.hpp"
 #include "storage/whole_file.hpp"
 #include "wire/disk/content_format.hpp"
 #include "wire/disk/snapshot_items.hpp"

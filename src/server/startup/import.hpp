@@ -13,7 +13,7 @@
 #include "base/result.hpp"
 #include "migrate/record.hpp"
 #include "server/config/config.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/disk.hpp"
 
 namespace quorate::server {

@@ -9,7 +9,7 @@
 #include "server/process/signals.hpp"
 #include "server/startup/doorkeeper.hpp"
 #include "server/startup/start.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/disk.hpp"
 
 namespace quorate::server {

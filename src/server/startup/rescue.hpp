@@ -12,7 +12,7 @@
 #include "base/result.hpp"
 #include "replica/common/replica_types.hpp"
 #include "server/startup/point_in_time.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/disk.hpp"
 
 namespace quorate::server {

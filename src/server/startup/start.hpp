@@ -20,9 +20,9 @@
 #include "server/process/exit_codes.hpp"
 #include "server/process/signals.hpp"
 #include "server/startup/doorkeeper.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/disk.hpp"
-#include "storage/wal.hpp"
+#include "storage/log/wal.hpp"
 
 namespace quorate::server {
 

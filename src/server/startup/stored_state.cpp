@@ -7,7 +7,7 @@
 #include "server/process/logging.hpp"
 #include "server/process/worker.hpp"
 #include "storage/posix_disk.hpp"
-#include "storage/snapshots.hpp"
+#include "storage/snapshot/snapshots.hpp"
 #include "wire/disk/snapshot_items.hpp"
 
 namespace quorate::server {

@@ -11,8 +11,8 @@
 #include "replica/replica.hpp"
 #include "server/config/config.hpp"
 #include "server/process/signals.hpp"
-#include "storage/data_directory.hpp"
-#include "storage/recovery.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/recovery/recovery.hpp"
 #include "tree/tree.hpp"
 
 namespace quorate::server {

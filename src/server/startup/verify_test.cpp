@@ -9,8 +9,8 @@
 
 #include "server/startup/rescue.hpp"
 #include "server/testing/opened_replica.hpp"
-#include "storage/install.hpp"
 #include "storage/posix_disk.hpp"
+#include "storage/snapshot/install.hpp"
 #include "wire/disk/content_format.hpp"
 #include "wire/disk/snapshot_items.hpp"
 

@@ -1,6 +1,6 @@
 #include "sim/cluster/machine_start.hpp"
 
-#include "storage/founding_file.hpp"
+#include "storage/directory/founding_file.hpp"
 
 namespace quorate::sim {
 

@@ -31,7 +31,7 @@
 #include "sim/damage/wear.hpp"
 #include "sim/kernel/clock.hpp"
 #include "sim/kernel/disk.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::sim {
 

@@ -5,7 +5,7 @@
 
 #include "host/member/start_stages.hpp"
 #include "sim/cluster/stage_process.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::sim {
 

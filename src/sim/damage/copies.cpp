@@ -9,8 +9,8 @@
 #include "formats/disk/log_format.hpp"
 #include "formats/entry/batch.hpp"
 #include "sim/damage/file_damage.hpp"
-#include "storage/segment.hpp"
-#include "storage/snapshots.hpp"
+#include "storage/segment/segment.hpp"
+#include "storage/snapshot/snapshots.hpp"
 
 namespace quorate::sim {
 

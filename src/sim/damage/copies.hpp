@@ -7,7 +7,7 @@
 #include "formats/entry/content_format.hpp"
 #include "raft/common/types.hpp"
 #include "sim/kernel/disk.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::sim {
 

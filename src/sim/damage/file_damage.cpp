@@ -5,7 +5,7 @@
 #include <span>
 #include <vector>
 
-#include "storage/old_sectors.hpp"
+#include "storage/segment/old_sectors.hpp"
 
 namespace quorate::sim {
 

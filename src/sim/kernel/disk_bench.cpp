@@ -6,8 +6,8 @@
 
 #include "base/ensure.hpp"
 #include "sim/kernel/disk.hpp"
-#include "storage/recovery.hpp"
-#include "storage/wal.hpp"
+#include "storage/log/wal.hpp"
+#include "storage/recovery/recovery.hpp"
 #include "wire/disk/content_format.hpp"
 
 namespace quorate::sim {

@@ -10,7 +10,7 @@
 #include "sim/checkers/majority.hpp"
 #include "sim/cluster/machine_start.hpp"
 #include "sim/damage/copies.hpp"
-#include "storage/founding_file.hpp"
+#include "storage/directory/founding_file.hpp"
 
 namespace quorate::sim {
 

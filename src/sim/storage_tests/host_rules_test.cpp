@@ -19,8 +19,8 @@
 #include "sim/cluster/place.hpp"
 #include "sim/kernel/disk.hpp"
 #include "sim/registers/register_store.hpp"
-#include "storage/install.hpp"
-#include "storage/segment.hpp"
+#include "storage/segment/segment.hpp"
+#include "storage/snapshot/install.hpp"
 
 namespace quorate::sim {
 namespace {

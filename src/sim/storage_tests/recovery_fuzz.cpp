@@ -13,7 +13,7 @@
 #include "formats/packing.hpp"
 #include "sim/kernel/disk.hpp"
 #include "storage/damage/verify.hpp"
-#include "storage/recovery.hpp"
+#include "storage/recovery/recovery.hpp"
 #include "tree/tree.hpp"
 #include "wire/disk/content_format.hpp"
 #include "wire/disk/snapshot_items.hpp"

@@ -5,9 +5,9 @@
 
 #include "sim/testing/storage_life.hpp"
 #include "storage/damage/file_scan.hpp"
-#include "storage/damage/log_cut.hpp"
 #include "storage/damage/verify.hpp"
 #include "storage/disk_error.hpp"
+#include "storage/recovery/log_cut.hpp"
 
 namespace quorate::sim {
 namespace {

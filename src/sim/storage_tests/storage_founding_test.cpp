@@ -7,8 +7,8 @@
 
 #include "host/startup/cluster_record.hpp"
 #include "sim/kernel/disk.hpp"
-#include "storage/data_directory.hpp"
-#include "storage/founding_file.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/directory/founding_file.hpp"
 #include "wire/disk/content_format.hpp"
 
 namespace quorate::sim {

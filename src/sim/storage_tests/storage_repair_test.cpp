@@ -7,7 +7,7 @@
 #include "sim/testing/storage_life.hpp"
 #include "storage/damage/repair.hpp"
 #include "storage/damage/verify.hpp"
-#include "storage/founding_file.hpp"
+#include "storage/directory/founding_file.hpp"
 
 namespace quorate::sim {
 namespace {

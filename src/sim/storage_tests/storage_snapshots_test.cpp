@@ -5,7 +5,7 @@
 
 #include "formats/disk/snapshot_format.hpp"
 #include "sim/testing/storage_life.hpp"
-#include "storage/install.hpp"
+#include "storage/snapshot/install.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "sim/testing/storage_life.hpp"
-#include "storage/old_sectors.hpp"
+#include "storage/segment/old_sectors.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -14,7 +14,7 @@
 
 #include "base/prng.hpp"
 #include "sim/testing/storage_life.hpp"
-#include "storage/snapshot_transfer.hpp"
+#include "storage/snapshot/snapshot_transfer.hpp"
 
 namespace quorate::sim {
 

@@ -8,7 +8,7 @@
 #include "host/disk/loss_files.hpp"
 #include "raft/describe.hpp"
 #include "sim/cluster/machine_start.hpp"
-#include "storage/founding_file.hpp"
+#include "storage/directory/founding_file.hpp"
 
 namespace quorate::sim {
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "storage/disk_error.hpp"
-#include "storage/install.hpp"
+#include "storage/snapshot/install.hpp"
 
 namespace quorate::storage {
 

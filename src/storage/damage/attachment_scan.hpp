@@ -8,8 +8,8 @@
 #include <optional>
 #include <tuple>
 
-#include "storage/attachments.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/attachments.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::storage {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "storage/disk_error.hpp"
-#include "storage/install.hpp"
+#include "storage/snapshot/install.hpp"
 
 namespace quorate::storage {
 

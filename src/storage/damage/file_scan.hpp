@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "storage/damage/attachment_scan.hpp"
-#include "storage/segment_reader.hpp"
-#include "storage/snapshots.hpp"
-#include "storage/wal.hpp"
+#include "storage/log/wal.hpp"
+#include "storage/segment/segment_reader.hpp"
+#include "storage/snapshot/snapshots.hpp"
 
 namespace quorate::storage {
 

@@ -5,11 +5,11 @@
 
 #include "base/ensure.hpp"
 #include "formats/entry/configuration.hpp"
-#include "storage/damage/log_cut.hpp"
 #include "storage/damage/verify.hpp"
-#include "storage/founding_file.hpp"
-#include "storage/segment.hpp"
-#include "storage/wal.hpp"
+#include "storage/directory/founding_file.hpp"
+#include "storage/log/wal.hpp"
+#include "storage/recovery/log_cut.hpp"
+#include "storage/segment/segment.hpp"
 #include "storage/whole_file.hpp"
 
 namespace quorate::storage {

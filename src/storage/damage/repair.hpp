@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "storage/data_directory.hpp"
-#include "storage/recovery.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/recovery/recovery.hpp"
 
 namespace quorate::storage {
 

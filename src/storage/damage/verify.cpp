@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <fmt/format.h>
 
-#include "storage/damage/log_cut.hpp"
-#include "storage/damage/loss_review.hpp"
-#include "storage/flush_job.hpp"
-#include "storage/founding_file.hpp"
+#include "storage/directory/file_names.hpp"
+#include "storage/directory/founding_file.hpp"
+#include "storage/recovery/log_cut.hpp"
+#include "storage/recovery/loss_review.hpp"
 
 namespace quorate::storage {
 namespace {

@@ -12,9 +12,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "storage/recovery.hpp"
+#include "storage/log/wal.hpp"
+#include "storage/recovery/recovery.hpp"
 #include "storage/testing/opaque_format.hpp"
-#include "storage/wal.hpp"
 
 namespace {
 

@@ -7,10 +7,10 @@
 #include <string>
 
 #include "base/ensure.hpp"
+#include "storage/log/wal.hpp"
 #include "storage/posix_disk.hpp"
-#include "storage/recovery.hpp"
+#include "storage/recovery/recovery.hpp"
 #include "storage/testing/opaque_format.hpp"
-#include "storage/wal.hpp"
 
 namespace quorate::storage {
 namespace {

@@ -17,7 +17,7 @@
 #include "server/config/config.hpp"
 #include "server/disk/snapshot_order.hpp"
 #include "server/process/worker.hpp"
-#include "storage/data_directory.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace quorate::server {
 

@@ -14,7 +14,7 @@
 #include "server/process/logging.hpp"
 #include "server/process/process_facts.hpp"
 #include "server/process/version.hpp"
-#include "storage/snapshots.hpp"
+#include "storage/snapshot/snapshots.hpp"
 #include "tree/store/session_table.hpp"
 #include "tree/tree.hpp"
 

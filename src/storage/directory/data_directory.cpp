@@ -1,0 +1,518 @@
+#include "storage/directory/data_directory.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+#include <vector>
+
+#include "base/ensure.hpp"
+#include "base/text.hpp"
+#include "storage/directory/file_names.hpp"
+#include "storage/disk_error.hpp"
+#include "storage/whole_file.hpp"
+
+namespace quorate::storage {
+namespace {
+
+constexpr const char* identity_name = "identity";
+
+}  // namespace
+
+Result<DataDirectory> DataDirectory::lock(const formats::ContentFormat& format, Disk& disk, Paths paths) {
+  DataDirectory directory;
+  directory.format_ = &format;
+  directory.disk_ = &disk;
+  directory.paths_ = std::move(paths);
+  if (directory.paths_.log.empty()) {
+    directory.paths_.log = directory.paths_.data;
+  }
+  // Before anything is read: two processes must not even look at the same time.
+  auto held = disk.lock(directory.paths_.data + "/quorate.lock");
+  if (!held) {
+    return std::unexpected(held.error());
+  }
+  directory.lock_ = std::move(*held);
+  if (directory.paths_.log != directory.paths_.data) {
+    auto log_held = disk.lock(directory.paths_.log + "/quorate.lock");
+    if (!log_held) {
+      return std::unexpected(log_held.error());
+    }
+    directory.log_lock_ = std::move(*log_held);
+  }
+  return directory;
+}
+
+Result<DataDirectory> DataDirectory::open(const formats::ContentFormat& format, Disk& disk, Paths paths,
+                                          const Identity& fresh, bool of_any_node) {
+  for (const std::string* path : {&paths.data, &paths.log}) {
+    if (!path->empty()) {
+      if (auto made = disk.make_directory(*path); !made) {
+        return std::unexpected(made.error());
+      }
+    }
+  }
+  auto directory = lock(format, disk, std::move(paths));
+  if (!directory) {
+    return directory;
+  }
+  const auto known = disk.exists(directory->identity_path());
+  if (!known) {
+    return std::unexpected(known.error());
+  }
+  auto ready = *known ? directory->load() : directory->found(fresh);
+  if (!ready) {
+    return std::unexpected(ready.error());
+  }
+  if (!of_any_node && directory->identity().node != fresh.node) {
+    return directory->belongs_to_other(fresh.node);
+  }
+  return directory;
+}
+
+std::unexpected<Error> DataDirectory::belongs_to_other(NodeId configured) const {
+  return failure(ErrorCode::refused,
+                 fmt::format("{} belongs to server {}, but this server is configured as server {}: check dataDir and "
+                             "myid; servers cannot share a directory. If the servers were renumbered, give them their "
+                             "old ids again. To keep the new ids, stop all servers and run quorate rescue, which takes "
+                             "the id from the file myid",
+                             paths_.data, raw(identity().node), raw(configured)));
+}
+
+Result<std::optional<DataDirectory>> DataDirectory::peek(const formats::ContentFormat& format, Disk& disk, Paths paths,
+                                                         NodeId node) {
+  DataDirectory directory;
+  directory.format_ = &format;
+  directory.disk_ = &disk;
+  directory.paths_ = std::move(paths);
+  if (directory.paths_.log.empty()) {
+    directory.paths_.log = directory.paths_.data;
+  }
+  const auto known = disk.exists(directory.identity_path());
+  if (!known) {
+    return std::unexpected(known.error());
+  }
+  if (!*known) {
+    const auto occupied = directory.holds_data();
+    if (!occupied || *occupied) {
+      return occupied ? directory.lacks_identity() : std::unexpected(occupied.error());
+    }
+    return std::optional<DataDirectory>{};
+  }
+  if (auto loaded = directory.load(); !loaded) {
+    return std::unexpected(loaded.error());
+  }
+  if (node != NodeId{} && directory.identity().node != node) {
+    return directory.belongs_to_other(node);
+  }
+  return std::optional<DataDirectory>(std::move(directory));
+}
+
+Result<DataDirectory> DataDirectory::inspect(const formats::ContentFormat& format, Disk& disk, Paths paths) {
+  const auto known = disk.exists(paths.data + "/identity");
+  if (!known) {
+    return std::unexpected(known.error());
+  }
+  if (!*known) {
+    DataDirectory nameless;
+    nameless.format_ = &format;
+    nameless.disk_ = &disk;
+    nameless.paths_ = Paths{.data = paths.data, .log = paths.log.empty() ? paths.data : paths.log};
+    if (const auto occupied = nameless.holds_data(); !occupied || *occupied) {
+      return occupied ? nameless.lacks_identity() : std::unexpected(occupied.error());
+    }
+    return failure(ErrorCode::not_found,
+                   fmt::format("{} is not a Quorate data directory: it has no file \"identity\"", paths.data));
+  }
+  auto directory = lock(format, disk, std::move(paths));
+  if (!directory) {
+    return directory;
+  }
+  if (auto loaded = directory->load(); !loaded) {
+    return std::unexpected(loaded.error());
+  }
+  return directory;
+}
+
+Result<std::vector<std::string>> DataDirectory::names_in(const std::string& directory) const {
+  const auto present = disk_->exists(directory);
+  if (!present) {
+    return std::unexpected(present.error());
+  }
+  Result<std::vector<std::string>> names = *present ? disk_->list(directory) : std::vector<std::string>{};
+  if (names) {
+    std::erase_if(*names, [](const std::string& name) { return !is_own_file_name(name); });
+  }
+  return names;
+}
+
+Result<void> DataDirectory::still_holds(const std::string& path, File* open) const {
+  const auto is_there = open != nullptr ? open->is_at(path) : disk_->exists(path);
+  if (!is_there) {
+    return failure(is_environmental(is_there.error()) ? ErrorCode::busy : ErrorCode::io, is_there.error().message);
+  }
+  if (!*is_there) {
+    return failure(
+        ErrorCode::io,
+        fmt::format("{} is gone: the data directory was moved, deleted or mounted over while the server was running",
+                    path));
+  }
+  return {};
+}
+
+// Either file alone may have been deleted or replaced.
+Result<void> DataDirectory::check_in_place() const {
+  if (lock_ == nullptr || lock_->is_at(paths_.data + "/quorate.lock").value_or(false)) {
+    return {};
+  }
+  const std::scoped_lock held(*writing_);
+  return still_holds(identity_path(), identity_file_.get());
+}
+
+Result<bool> DataDirectory::holds_data() {
+  for (const std::string& directory : {log_directory(), snapshot_directory()}) {
+    const auto names = names_in(directory);
+    if (!names) {
+      return std::unexpected(names.error());
+    }
+    if (!names->empty()) {
+      return true;
+    }
+  }
+  return false;
+}
+
+std::unexpected<Error> DataDirectory::lacks_identity() const {
+  return failure(
+      ErrorCode::corrupt,
+      fmt::format("{} is damaged: it holds a log or snapshots but no file \"identity\". Check that dataDir is right "
+                  "and that its volume is mounted. Restore the whole directory from one backup, create a new cluster "
+                  "from it with quorate rescue, or move it away",
+                  paths_.data));
+}
+
+Result<void> DataDirectory::found(const Identity& fresh) {
+  const auto occupied = holds_data();
+  if (!occupied) {
+    return std::unexpected(occupied.error());
+  }
+  if (*occupied) {
+    return lacks_identity();
+  }
+  ensure(fresh.node != NodeId{}, "a new directory is given a server id");
+  // What a former server had decided here is not this one's: as its own it would ask nobody to be taken in.
+  const auto has_founding = disk_->exists(founding_path());
+  if (!has_founding) {
+    return std::unexpected(has_founding.error());
+  }
+  if (*has_founding) {
+    if (auto removed = disk_->remove(founding_path()); !removed) {
+      return removed;
+    }
+  }
+  for (const std::string& directory : {log_directory(), snapshot_directory()}) {
+    if (auto made = disk_->make_directory(directory); !made) {
+      return made;
+    }
+  }
+  slot_ = IdentitySlot{.number = 0, .identity = fresh, .newest_segment = 0};
+  slot_.identity.starts = 0;
+  is_new_ = true;
+
+  auto file = write_whole_file(*disk_, paths_.data, identity_name, encode_slot(slot_) + std::string(slot_bytes, '\0'));
+  if (!file) {
+    return std::unexpected(file.error());
+  }
+  identity_file_ = std::move(*file);
+  return {};
+}
+
+Result<void> DataDirectory::join_cluster(std::uint64_t high, std::uint64_t low) {
+  ensure(high != 0 || low != 0, "a cluster has an id");
+  ensure(has_begun_start_, "nothing is written before the start has begun (R-121)");
+  if (slot_.identity.cluster_high == high && slot_.identity.cluster_low == low) {
+    return {};
+  }
+  ensure(slot_.identity.cluster_high == 0 && slot_.identity.cluster_low == 0,
+         "a data directory belongs to one cluster in its life (R-805)");
+  slot_.identity.cluster_high = high;
+  slot_.identity.cluster_low = low;
+  return write_slot();
+}
+
+Result<void> DataDirectory::trade_backup_for_cluster(std::uint64_t high, std::uint64_t low) {
+  const Result<std::vector<std::string>> names = names_in(snapshot_directory());
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  Result<void> done;
+  for (const std::string& name : *names) {
+    done = done ? disk_->remove(snapshot_directory() + "/" + name) : done;
+  }
+  done = done ? disk_->sync_directory(snapshot_directory()) : done;
+  if (!done) {
+    return done;
+  }
+  slot_.identity.cluster_high = high;
+  slot_.identity.cluster_low = low;
+  return write_both_slots();
+}
+
+Result<void> DataDirectory::load() {
+  auto file = disk_->open(identity_path(), Disk::Open::existing);
+  if (!file) {
+    return std::unexpected(file.error());
+  }
+  std::optional<IdentitySlot> newest;
+  std::size_t valid = 0;
+  std::string read_error;
+  for (std::size_t offset = 0; offset < 2 * slot_bytes; offset += slot_bytes) {
+    std::string bytes(slot_bytes, '\0');
+    const Result<std::size_t> got = try_twice([&] { return (*file)->read(offset, bytes); });
+    if (!got && !is_unreadable(got.error())) {
+      return std::unexpected(got.error());
+    }
+    read_error = got ? read_error : got.error().message;
+    if (!got || *got < slot_bytes) {
+      continue;  // A bad sector takes one copy, and the other one is there for that (F-304).
+    }
+    const auto slot = decode_slot(bytes, identity_path());
+    if (!slot) {
+      return std::unexpected(slot.error());
+    }
+    if (slot->has_value()) {
+      ++valid;
+      if (!newest || (*slot)->number > newest->number) {
+        newest = **slot;
+      }
+    }
+  }
+  if (!newest && !read_error.empty()) {
+    return failure(ErrorCode::corrupt,
+                   fmt::format("{} is damaged or unreadable ({}). If the error passes, start again; otherwise restore "
+                               "the whole directory from one backup, or move it away",
+                               identity_path(), read_error));
+  }
+  if (!newest) {
+    return failure(ErrorCode::corrupt,
+                   fmt::format("{} is damaged: both copies fail their checksums, so the owner of this data is unknown. "
+                               "Restore the whole directory from one backup, or move it away and start as a new "
+                               "server. Do not restore the file \"identity\" alone: it would not match this log",
+                               identity_path()));
+  }
+  slot_ = *newest;
+  slot_lost_ = valid == 1;
+  const std::uint64_t now = birth();
+  is_copy_ = slot_.birth != 0 && now != 0 && slot_.birth != now;
+  slot_.is_in_doubt = slot_.is_in_doubt || is_copy_;
+  identity_file_ = std::move(*file);
+  return {};
+}
+
+// F-706: what no copy takes along. The directory counts too, for a backup of hard links has the very file.
+std::uint64_t DataDirectory::birth() const {
+  const std::uint64_t file = disk_->birth_of(identity_path());
+  const std::uint64_t folder = disk_->birth_of(paths_.data);
+  return file == 0 || folder == 0 ? 0 : file + folder;
+}
+
+Result<void> DataDirectory::begin_start(std::uint64_t starts_seen, std::uint64_t clock) {
+  if (auto cleaned = remove_leftovers(); !cleaned) {
+    return cleaned;
+  }
+  // If a slot was lost, the newest one may be the one that is gone, with a start counter one higher than what we read.
+  // No start counter is ever used twice, so that one is skipped.
+  // F-706: nor one of the starts that there may have been since a copy was made. A clock may have been ahead then: by
+  // less than a hundred days. Whose counter is far ahead of the clock keeps that distance, so that an image which
+  // nobody can tell from the original is behind no other one either.
+  constexpr std::uint64_t starts_since_copy = 1U << 20;
+  constexpr std::uint64_t ahead_max = std::uint64_t{1} << 33U;
+  constexpr std::uint64_t usual_step = 600'000;  // Of a clock that is put right.
+  std::uint64_t distance = 0;
+  if (clock > 0) {
+    const bool is_far = is_copy_ || slot_.identity.starts > clock + usual_step;
+    distance = is_far ? ahead_max : slot_.identity.starts > clock ? usual_step : 0;
+  }
+  slot_.identity.starts = std::max({slot_.identity.starts + (slot_lost_ ? 2 : 1) + (is_copy_ ? starts_since_copy : 0),
+                                    starts_seen + 1, clock + distance});
+  has_begun_start_ = true;
+  return write_slot();
+}
+
+Result<void> DataDirectory::replace_identity_file() {
+  slot_.birth = 0;  // The new file's is known when it is there.
+  auto own = write_whole_file(*disk_, paths_.data, identity_name, encode_slot(slot_) + encode_slot(slot_));
+  if (!own) {
+    return std::unexpected(own.error());
+  }
+  identity_file_ = std::move(*own);
+  return {};
+}
+
+Result<void> DataDirectory::write_slot() {
+  are_slots_equal_ = false;
+  if (identity_file_ == nullptr || disk_->is_shared(identity_path())) {
+    const Result<void> own = replace_identity_file();
+    if (!own && (identity_file_ == nullptr || own.error().code != ErrorCode::no_space)) {
+      return own;
+    }
+    // On a full disk the server matters more than the backup.
+  }
+  ++slot_.number;
+  slot_.birth = birth();
+  if (auto written = identity_file_->write((slot_.number % 2) * slot_bytes, encode_slot(slot_)); !written) {
+    --slot_.number;  // The next attempt goes to the same slot: the other one may now be the only intact one.
+    return written;
+  }
+  return identity_file_->sync_data();  // Founding made the whole size durable.
+}
+
+// For what a start cannot work out from the older slot, should the newer one be damaged.
+Result<void> DataDirectory::write_both_slots() {
+  Result<void> written = write_slot();
+  written = written ? write_slot() : written;
+  are_slots_equal_ = written.has_value();
+  return written;
+}
+
+// Writes the changed slot to both places. After a failure, memory says what it said before.
+template <class Change>
+Result<void> DataDirectory::record(Change change) {
+  const std::scoped_lock held(*writing_);
+  const IdentitySlot before = slot_;
+  change();
+  Result<void> written = write_both_slots();
+  if (!written) {
+    slot_.newest_segment = before.newest_segment;
+    slot_.is_in_doubt = before.is_in_doubt;
+    slot_.mark = before.mark;
+    slot_.loss = before.loss;
+  }
+  return written;
+}
+
+Result<void> DataDirectory::record_newest_segment(std::uint64_t sequence) {
+  return slot_.newest_segment == sequence ? Result<void>{} : record([&] { slot_.newest_segment = sequence; });
+}
+
+Result<void> DataDirectory::record_doubt(bool is_in_doubt) {
+  return slot_.is_in_doubt == is_in_doubt ? Result<void>{} : record([&] { slot_.is_in_doubt = is_in_doubt; });
+}
+
+Result<void> DataDirectory::record_loss(const StoredLoss& loss, const raft::HardState& hard_state) {
+  return record([&] {
+    slot_.mark = slot_.mark.value_or(LogMark{});
+    slot_.mark->hard_state = hard_state;
+    slot_.mark->is_current = true;  // The loss covers whatever followed it.
+    slot_.loss = loss;
+  });
+}
+
+Result<void> DataDirectory::record_complete() {
+  return record([this] {
+    slot_.is_in_doubt = false;
+    slot_.loss.reset();
+  });
+}
+
+std::optional<StoredLoss> DataDirectory::loss() const {
+  const std::scoped_lock held(*writing_);
+  return slot_.loss;
+}
+
+Result<std::uint64_t> DataDirectory::accepted_before() const {
+  constexpr std::string_view prefix = "accept-loss-";
+  const Result<std::vector<std::string>> names = disk_->list(salvage_directory());
+  if (!names) {
+    return names.error().code == ErrorCode::not_found ? Result<std::uint64_t>(0U) : std::unexpected(names.error());
+  }
+  std::uint64_t before = 0;
+  for (const std::string_view name : *names) {
+    if (name.starts_with(prefix)) {
+      before = std::max(before, parse_number<std::uint64_t>(name.substr(prefix.size())).value_or(0));
+    }
+  }
+  return before;
+}
+
+std::optional<LogMark> DataDirectory::mark() const {
+  const std::scoped_lock held(*writing_);
+  return slot_.mark;
+}
+
+Result<void> DataDirectory::record_mark(const LogMark& mark, bool to_both_slots) {
+  const std::scoped_lock held(*writing_);
+  slot_.mark = mark;
+  return to_both_slots ? write_both_slots() : write_slot();
+}
+
+Result<void> DataDirectory::advance_mark(const LogMark& mark) {
+  const std::scoped_lock held(*writing_);
+  ensure(slot_.mark.has_value(), "a log is marked when it is opened");
+  const bool is_news = mark.end > slot_.mark->end;
+  if (is_news) {
+    slot_.mark->end = mark.end;
+    slot_.mark->generation = mark.generation;
+    slot_.mark->last = mark.last;
+  } else if (are_slots_equal_) {
+    return {};
+  }
+  Result<void> written = write_slot();
+  are_slots_equal_ = written && !is_news;
+  return written;
+}
+
+Result<std::optional<std::string>> DataDirectory::scrub_identity() {
+  if (const Result<void> placed = check_in_place(); !placed) {
+    return std::unexpected(placed.error());
+  }
+  const std::scoped_lock held(*writing_);
+  std::optional<std::string> fault;
+  if (!identity_file_->is_at(identity_path()).value_or(true)) {
+    fault = "the file is gone, or another one has taken its place";
+  }
+  for (std::uint64_t number = slot_.number - 1; number <= slot_.number && !fault; ++number) {
+    std::string bytes(slot_bytes, '\0');
+    const Result<std::size_t> got =
+        try_twice([&] { return identity_file_->read_uncached((number % 2) * slot_bytes, bytes); });
+    if (!got && !is_unreadable(got.error())) {
+      return std::unexpected(got.error());
+    }
+    const auto slot = decode_slot(ByteView(bytes).substr(0, got.value_or(0)), identity_path());
+    if (!slot || !*slot || (*slot)->number + 1 < number) {
+      fault = got ? "one of its two copies fails its checksum or is out of date" : got.error().message;
+    }
+  }
+  if (!fault) {
+    return fault;
+  }
+  Result<void> mended = replace_identity_file();
+  mended = mended ? write_both_slots() : mended;
+  return mended ? Result<std::optional<std::string>>(identity_path() + ": " + *fault) : std::unexpected(mended.error());
+}
+
+Result<void> DataDirectory::remove_leftovers() {
+  for (const std::string& directory : {log_directory(), snapshot_directory()}) {
+    // A crash while founding may have kept the identity's name and lost theirs: nothing was in them.
+    if (auto made = disk_->make_directory(directory); !made) {
+      return made;
+    }
+    const auto names = names_in(directory);
+    if (!names) {
+      return std::unexpected(names.error());
+    }
+    for (const std::string& name : *names) {
+      if (name.ends_with(".tmp")) {
+        if (auto removed = disk_->remove((directory + "/").append(name)); !removed) {
+          return removed;
+        }
+      }
+    }
+    // A process that was killed between a renaming and its sync has left a name here that a power failure takes back.
+    if (auto synced = disk_->sync_directory(directory); !synced) {
+      return synced;
+    }
+  }
+  return attachments_->sweep(*this);
+}
+
+}  // namespace quorate::storage

@@ -1,0 +1,103 @@
+#include "storage/directory/founding_file.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <string>
+#include <utility>
+
+#include "formats/disk/founding_record.hpp"
+#include "storage/disk_error.hpp"
+#include "storage/whole_file.hpp"
+
+namespace quorate::storage {
+
+namespace {
+
+constexpr const char* record_name = "founding";
+constexpr const char* copy_name = "founding-copy";
+
+Result<std::optional<paxos::FoundingState>> read_record(const DataDirectory& directory, const char* name) {
+  const std::string path = directory.paths().data + "/" + name;
+  const auto present = directory.disk().exists(path);
+  if (!present) {
+    return std::unexpected(present.error());
+  }
+  if (!*present) {
+    return std::nullopt;
+  }
+  const auto file = directory.disk().open(path, Disk::Open::existing);
+  if (!file) {
+    return std::unexpected(file.error());
+  }
+  std::string bytes(
+      std::min<std::uint64_t>((*file)->size().value_or(UINT64_MAX), formats::founding_record_bytes_max + 1), '\0');
+  const auto got = try_twice([&] { return (*file)->read_uncached(0, bytes); });
+  if (!got) {
+    return failure(is_unreadable(got.error()) ? ErrorCode::corrupt : got.error().code,
+                   fmt::format("{}: {}", path, got.error().message));
+  }
+  bytes.resize(*got);
+  auto state = formats::decode_founding_record(bytes);
+  if (!state) {
+    return failure(state.error().code, fmt::format("{}: {}", path, state.error().message));
+  }
+  return std::move(*state);
+}
+
+Result<void> write_record(const DataDirectory& directory, const char* name, const paxos::FoundingState& state) {
+  std::string bytes;
+  formats::encode_founding_record(bytes, state);
+  const auto written = write_whole_file(directory.disk(), directory.paths().data, name, bytes);
+  return written ? Result<void>{} : std::unexpected(written.error());
+}
+
+// An earlier release leaves the copy behind when the directory begins anew.
+bool is_of_member(const Result<std::optional<paxos::FoundingState>>& read, const Identity& identity) {
+  const paxos::ClusterId own{.high = identity.cluster_high, .low = identity.cluster_low};
+  return read && *read && (*read)->cluster && (*read)->cluster->id == own;
+}
+
+}  // namespace
+
+Result<std::optional<paxos::FoundingState>> read_founding(const DataDirectory& directory) {
+  Result<std::optional<paxos::FoundingState>> record = read_record(directory, record_name);
+  if (record ? record->has_value() : record.error().code == ErrorCode::unsupported) {
+    return record;
+  }
+  Result<std::optional<paxos::FoundingState>> copy = read_record(directory, copy_name);
+  // Without either record, a member would count as a server that began alone.
+  if (!copy && (is_environmental(copy.error()) || (record && directory.identity().cluster_high != 0))) {
+    return copy;
+  }
+  const bool is_nameless = directory.identity().incarnation_high == 0 && directory.identity().incarnation_low == 0;
+  return is_of_member(copy, directory.identity()) || (is_nameless && copy && *copy) ? std::move(copy)
+                                                                                    : std::move(record);
+}
+
+Result<void> write_founding(const DataDirectory& directory, const paxos::FoundingState& state) {
+  return write_record(directory, record_name, state);
+}
+
+Result<std::optional<std::string>> scrub_founding(const DataDirectory& directory, const paxos::FoundingState& state,
+                                                  bool had_copy) {
+  std::optional<std::string> fault;
+  for (const char* const name : {record_name, copy_name}) {
+    const Result<std::optional<paxos::FoundingState>> read = read_record(directory, name);
+    if (is_of_member(read, directory.identity())) {
+      continue;
+    }
+    if (!read && is_environmental(read.error())) {
+      return std::unexpected(read.error());
+    }
+    if (!read || name == record_name || had_copy) {
+      fault = read ? fmt::format("{}/{} is gone, or is another cluster's", directory.paths().data, name)
+                   : read.error().message;
+    }
+    if (const Result<void> written = write_record(directory, name, state); !written) {
+      return std::unexpected(written.error());
+    }
+  }
+  return fault;
+}
+
+}  // namespace quorate::storage
