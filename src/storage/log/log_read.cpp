@@ -1,25 +1,24 @@
-// Reading entries back from the running log, for followers that lag.
+#include "storage/log/log_read.hpp"
 
-#include <algorithm>
 #include <fmt/format.h>
-#include <utility>
+#include <optional>
+#include <string_view>
 
 #include "base/ensure.hpp"
-#include "formats/disk/log_format.hpp"
 #include "formats/entry/batch.hpp"
-#include "storage/log/wal_state.hpp"
 #include "storage/segment/segment_reader.hpp"
 
 namespace quorate::storage {
+
 namespace {
 
-// Read at once while no record is known to be longer.
+// The size of one read from the file, unless a record is longer.
 constexpr std::size_t chunk_bytes = 64U << 10;
-// What one part may be spread over: a read needs no more than these to be as long as the others.
-constexpr std::size_t spans_max = 256;
 
-// A segment, and what makes a record of it one of this life.
-struct OpenSegment {
+}  // namespace
+
+// A segment file, with the generation that tells its records from those left over before it was recycled.
+struct LogRead::OpenSegment {
   SegmentReader reader;
   std::uint64_t generation = 0;
 
@@ -33,7 +32,7 @@ struct OpenSegment {
   }
 };
 
-Result<OpenSegment> OpenSegment::open(DataDirectory& directory, std::uint64_t sequence) {
+Result<LogRead::OpenSegment> LogRead::OpenSegment::open(DataDirectory& directory, std::uint64_t sequence) {
   auto reader = SegmentReader::open(directory.disk(), segment_path(directory, sequence), chunk_bytes);
   if (!reader) {
     return std::unexpected(reader.error());
@@ -47,7 +46,7 @@ Result<OpenSegment> OpenSegment::open(DataDirectory& directory, std::uint64_t se
   return segment;
 }
 
-Result<formats::DecodedRecord> OpenSegment::read(std::uint64_t offset) {
+Result<formats::DecodedRecord> LogRead::OpenSegment::read(std::uint64_t offset) {
   auto record = reader.record(offset, generation);
   if (!record) {
     return damaged(offset, "a flushed record fails its checksum");
@@ -55,38 +54,18 @@ Result<formats::DecodedRecord> OpenSegment::read(std::uint64_t offset) {
   return *record;
 }
 
-}  // namespace
-
-struct Wal::Read::Job {
-  DataDirectory* directory = nullptr;
-  ReadLimits limits;
-  std::vector<LogMap::Span> spans;
-  raft::LogId before;
-  Index up_to{};
-
-  std::vector<raft::Entry> entries;
-  std::size_t bytes = 0;
-
-  Result<void> read();
-  Result<void> read_span(OpenSegment& segment, const LogMap::Span& span);
-  void take(raft::Entry&& entry);
-  [[nodiscard]] Index due() const { return next(entries.empty() ? before.index : entries.back().index); }
-  [[nodiscard]] bool is_full() const { return due() > up_to || entries.size() >= limits.entries_max || is_long; }
-  bool is_long = false;  // The next entry would be too many bytes.
-};
-
-void Wal::Read::Job::take(raft::Entry&& entry) {
+void LogRead::take(raft::Entry&& entry) {
   if (entry.index != due() || is_full()) {
     return;
   }
-  bytes += sizeof(raft::Entry) + entry.command.size();
-  is_long = !entries.empty() && bytes > limits.bytes_max;
-  if (!is_long) {
-    entries.push_back(std::move(entry));
+  bytes_ += sizeof(raft::Entry) + entry.command.size();
+  is_long_ = !entries_.empty() && bytes_ > limits_.bytes_max;
+  if (!is_long_) {
+    entries_.push_back(std::move(entry));
   }
 }
 
-Result<void> Wal::Read::Job::read_span(OpenSegment& segment, const LogMap::Span& span) {
+Result<void> LogRead::read_span(OpenSegment& segment, const LogMap::Span& span) {
   std::uint64_t offset = offset_of(span.position);
   std::size_t at = span.in_payload;
   std::vector<raft::Entry> batch;
@@ -121,16 +100,16 @@ Result<void> Wal::Read::Job::read_span(OpenSegment& segment, const LogMap::Span&
   return {};
 }
 
-Result<void> Wal::Read::Job::read() {
+Result<void> LogRead::run() {
   std::optional<OpenSegment> segment;
   std::uint64_t open = 0;
-  for (const LogMap::Span& span : spans) {
+  for (const LogMap::Span& span : spans_) {
     if (is_full()) {
       break;
     }
     if (segment_of(span.position) != open) {
       open = segment_of(span.position);
-      auto opened = OpenSegment::open(*directory, open);
+      auto opened = OpenSegment::open(*directory_, open);
       if (!opened) {
         return std::unexpected(opened.error());
       }
@@ -140,58 +119,8 @@ Result<void> Wal::Read::Job::read() {
       return done;
     }
   }
-  ensure(!entries.empty(), "the first span holds the first entry");
+  ensure(!entries_.empty(), "the first span holds the first entry");
   return {};
-}
-
-Wal::Read::Read(std::unique_ptr<Job> job) : job_(std::move(job)) {}
-Wal::Read::Read(Read&&) noexcept = default;
-Wal::Read& Wal::Read::operator=(Read&&) noexcept = default;
-Wal::Read::~Read() = default;
-
-Result<void> Wal::Read::run() {
-  return job_->read();
-}
-
-raft::LogId Wal::Read::before() const {
-  return job_->before;
-}
-
-std::vector<raft::Entry> Wal::Read::take_entries() {
-  return std::move(job_->entries);
-}
-
-std::optional<Wal::Read> Wal::take_read(raft::LogId bound, Index up_to, const ReadLimits& limits) {
-  State& state = *state_;
-  const auto before = state.map.newest_up_to(bound);
-  if (!before) {
-    return std::nullopt;
-  }
-  auto spans = state.map.spans(next(before->index), up_to, spans_max);
-  if (spans.empty()) {
-    return std::nullopt;
-  }
-  auto job = std::make_unique<Read::Job>();
-  job->directory = state.directory;
-  job->limits = limits;
-  job->before = *before;
-  job->up_to = std::min(up_to, state.map.last());
-  job->spans = std::move(spans);
-  state.being_read.push_back(segment_of(job->spans.front().position));
-  return Read{std::move(job)};
-}
-
-void Wal::finish(Read&& read) {
-  ensure(read.job_ != nullptr, "a read is finished once");
-  const std::unique_ptr<Read::Job> job = std::move(read.job_);
-  auto& being_read = state_->being_read;
-  const auto own = std::ranges::find(being_read, segment_of(job->spans.front().position));
-  ensure(own != being_read.end(), "a read under way is known");
-  being_read.erase(own);
-}
-
-std::uint64_t Wal::State::oldest_being_read() const {
-  return being_read.empty() ? UINT64_MAX : *std::ranges::min_element(being_read);
 }
 
 }  // namespace quorate::storage

@@ -109,6 +109,16 @@ Result<void> prewrite(DataDirectory& directory, const std::string& path, std::ui
   return made;
 }
 
+Result<void> prewrite_if_free(DataDirectory& directory, const Spare& spare, std::uint64_t left_free) {
+  const auto free = directory.disk().free_bytes(directory.log_directory());
+  if (free && *free < spare.bytes + left_free) {
+    return failure(ErrorCode::no_space, fmt::format("{} has {} bytes free, {} are needed for the next log segment{}",
+                                                    directory.log_directory(), *free, spare.bytes + left_free,
+                                                    left_free == 0 ? "" : " and the next snapshot"));
+  }
+  return prewrite(directory, spare.path, spare.bytes);
+}
+
 Result<void> lengthen(DataDirectory& directory, const Spare& spare, std::uint64_t bytes) {
   auto file = directory.disk().open(spare.path, Disk::Open::existing);
   if (!file) {

@@ -20,6 +20,9 @@
 
 namespace quorate::storage {
 
+// The size of a segment that is created while a flush waits for it, or while space is short.
+inline constexpr std::uint64_t small_segment_bytes = 4U << 20;
+
 // A segment that is not written any more.
 struct Segment {
   std::uint64_t sequence = 0;
@@ -53,6 +56,9 @@ Result<void> sync_newest_segment(const DataDirectory& directory);
 
 // Makes a file of zeros, durable under `path` in the log directory when it returns. no_space leaves nothing behind.
 Result<void> prewrite(DataDirectory& directory, const std::string& path, std::uint64_t bytes);
+// Like prewrite(), but first checks that `left_free` bytes will remain. A failed attempt would fill the disk for a
+// moment, which could make other writes fail.
+Result<void> prewrite_if_free(DataDirectory& directory, const Spare& spare, std::uint64_t left_free);
 // Adds so many zeros to such a file, durably. no_space leaves it as it was.
 Result<void> lengthen(DataDirectory& directory, const Spare& spare, std::uint64_t bytes);
 // Overwrites a spare with zeros, durably, unless it is blank. Its beginning tells, because that is cleared last. After

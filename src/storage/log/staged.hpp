@@ -1,23 +1,18 @@
 #pragma once
 
-// What a flush and a spare job carry to the thread that runs them, and back. Private to this room.
+// The contents of one flush, as they are collected on the event loop.
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
-#include "base/ids.hpp"
 #include "base/limits.hpp"
-#include "base/result.hpp"
 #include "formats/disk/log_format.hpp"
 #include "raft/common/types.hpp"
-#include "storage/log/wal.hpp"
-#include "storage/segment/segment.hpp"
+#include "storage/directory/identity_slot.hpp"
 
 namespace quorate::storage {
 
@@ -117,59 +112,6 @@ struct Staged {
     configuration.reset();
     hard_state.reset();
   }
-};
-
-struct Wal::Flush::Job {
-  enum class Kind : std::uint8_t { append, install, housekeeping };
-  Kind kind = Kind::append;
-  DataDirectory* directory = nullptr;
-  bool force_sync = true;
-  std::optional<Error> error;
-
-  // append
-  bool syncs = true;  // This flush, whatever the others did.
-  SegmentWriter writer;
-  Staged staged;
-  std::string buffer;
-  std::optional<Spare> spare;     // For rolling over, if there is one.
-  std::string hasty_path;         // Where to make one if there is none.
-  std::uint64_t generation = 0;   // Of the segment that this flush may begin.
-  std::uint64_t start = 0;        // Where the first record stands in the writer's segment.
-  std::optional<Segment> closed;  // What rolling over left behind.
-  bool spare_used = false;
-  bool is_laid = false;  // `buffer` holds the records, and the writer already stands behind them.
-  std::function<void()> on_sync;
-
-  // install: of the above the writer, what is staged, and the spare
-  std::string staged_snapshot;
-  raft::LogId point;
-  bool follows_unwritten = false;  // An earlier flush still waits for space.
-
-  // housekeeping
-  std::uint64_t segment_bytes = 0;
-  std::size_t recycle_max = 0;
-  std::vector<Segment> released;   // Oldest first; those that are done are taken off.
-  std::uint64_t released_end = 0;  // Behind the newest of them.
-  std::optional<Spare> promoted;   // To be the reserve, where there is no room for a new one.
-  std::string reserve_path;
-  std::vector<Spare> wanted;  // To be made.
-  std::vector<Spare> made;
-  std::uint64_t name_counter = 0;
-  std::optional<std::uint64_t> snapshot_room;  // For the next one, where snapshots lie on its disk.
-  std::uint64_t growth_max = UINT64_MAX;       // See Wal::crowds_snapshot().
-
-  Result<void> append();
-  Result<void> lay_records();
-  Result<void> record_mark();
-  Result<void> take_spare(std::uint64_t bytes);
-  Result<void> roll(std::uint64_t bytes);
-  Result<void> install();
-  Result<void> housekeep();
-  Result<void> recycle();
-  Result<void> let_go(std::vector<Spare>& emptied);
-  Result<void> promote();
-  Result<void> make_wanted();
-  [[nodiscard]] std::uint64_t free_beside_snapshot() const;
 };
 
 }  // namespace quorate::storage

@@ -1,0 +1,48 @@
+#pragma once
+
+// SpareJob is the log's background work: it recycles or removes released segments, and preallocates new files. It never
+// touches the open segment, so it can run during a flush.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.hpp"
+#include "storage/segment/segment.hpp"
+
+namespace quorate::storage {
+
+// Names are unique, because they hold the start counter and a number that this start uses once.
+[[nodiscard]] std::string spare_path(const DataDirectory& directory, std::uint64_t number);
+
+struct SpareJob {
+  DataDirectory* directory = nullptr;
+  std::uint64_t segment_bytes = 0;
+  std::size_t recycle_max = 0;     // Released segments beyond this number are removed.
+  std::vector<Segment> released;   // Oldest first. The job takes each one off the list when its file is gone.
+  std::uint64_t released_end = 0;  // The number after that of the newest released segment.
+  std::optional<Spare> promoted;   // A spare that becomes the reserve, because there is no space for a new one.
+  std::string reserve_path;
+  std::vector<Spare> wanted;       // The files to create.
+  std::uint64_t name_counter = 0;  // The number for the name of the next recycled file.
+
+  // The results.
+  std::vector<Spare> made;
+  std::uint64_t growth_max = UINT64_MAX;  // See LogGrowth::set_limit().
+  std::optional<Error> error;
+
+  Result<void> run();
+
+ private:
+  Result<void> recycle();
+  Result<void> remove_released(std::vector<Spare>& emptied);
+  Result<void> promote();
+  Result<void> make_wanted();
+  [[nodiscard]] std::uint64_t free_beside_snapshot() const;
+
+  std::optional<std::uint64_t> snapshot_room_;  // Bytes to leave for the next snapshot, if it shares the log's disk.
+};
+
+}  // namespace quorate::storage

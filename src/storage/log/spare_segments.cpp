@@ -1,0 +1,273 @@
+#include "storage/log/spare_segments.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+#include "base/checksum.hpp"
+#include "formats/packing.hpp"
+#include "storage/segment/old_sectors.hpp"
+
+namespace quorate::storage {
+
+namespace {
+
+constexpr std::uint64_t first_segment_bytes = 1U << 20;  // The size of the segment that a start begins.
+constexpr std::uint64_t first_spare_bytes = 4U << 20;    // See WalConfig::segments_grow.
+constexpr std::uint64_t reserve_bytes_max = 4U << 20;
+
+}  // namespace
+
+std::string SpareSegments::reserve_path() const {
+  return directory_.log_directory() + "/" + std::string{reserve_name};
+}
+
+std::uint64_t SpareSegments::reserve_bytes() const {
+  return std::min(config_.segment_bytes, reserve_bytes_max);
+}
+
+// Spares that an earlier start left are as good as new once their old sectors are known. Those of another
+// size may be all that a start on a full disk has.
+Result<void> SpareSegments::adopt_existing() {
+  Disk& disk = directory_.disk();
+  const auto names = directory_.names_in(directory_.log_directory());
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  for (const std::string& name : *names) {
+    if (!is_kept_ready(name)) {
+      continue;
+    }
+    const std::string path = directory_.log_directory() + "/" + name;
+    const auto drop = [&] {
+      has_lost_reserve_ = has_lost_reserve_ || name == reserve_name;
+      return disk.remove(path);
+    };
+    if (disk.is_shared(path)) {
+      if (auto removed = drop(); !removed) {
+        return removed;
+      }
+      continue;
+    }
+    auto file = disk.open(path, Disk::Open::existing);
+    if (!file) {
+      return std::unexpected(file.error());
+    }
+    const auto bytes = (*file)->size();
+    if (!bytes) {
+      return std::unexpected(bytes.error());
+    }
+    // A start may shorten or lengthen the reserve, which a table of old sectors would not survive.
+    const Spare found{path, bytes_before_table(*bytes)};
+    if (auto cleared = name == reserve_name ? clear_spare(directory_, found) : recycle_spare(directory_, found);
+        !cleared) {
+      if (cleared.error().code != ErrorCode::no_space || !drop()) {
+        return cleared;
+      }
+    } else if (name == reserve_name) {
+      reserve_ = found;
+    } else {
+      spares_.push_back(found);
+    }
+  }
+  return {};
+}
+
+// The smallest file that is large enough: a larger one stays for what needs it.
+std::optional<Spare> SpareSegments::take_ready(std::uint64_t bytes, bool with_reserve) {
+  auto best = spares_.end();
+  for (auto spare = spares_.begin(); spare != spares_.end(); ++spare) {
+    if (spare->bytes >= bytes && (best == spares_.end() || spare->bytes < best->bytes)) {
+      best = spare;
+    }
+  }
+  if (with_reserve && reserve_ && reserve_->bytes >= bytes &&
+      (best == spares_.end() || reserve_->bytes < best->bytes)) {
+    return std::exchange(reserve_, std::nullopt);
+  }
+  if (best == spares_.end()) {
+    return std::nullopt;
+  }
+  Spare taken = std::move(*best);
+  spares_.erase(best);
+  return taken;
+}
+
+// A file of at least `bytes` for the segment that open() begins. It is small, so that a start is short, and the spare
+// stays for the first rolling over.
+Result<Spare> SpareSegments::take_first_file(std::uint64_t bytes) {
+  Spare made{next_spare_path(), std::max(bytes, std::min(config_.segment_bytes, first_segment_bytes))};
+  auto done = prewrite(directory_, made.path, made.bytes);
+  if (!done && done.error().code == ErrorCode::no_space) {
+    lacks_space_ = true;
+    if (std::optional<Spare> ready = take_ready(bytes, true)) {
+      return ready->path == reserve_path() ? share_reserve(std::move(*ready), bytes) : std::move(*ready);
+    }
+    made.bytes = bytes;
+    done = prewrite(directory_, made.path, made.bytes);
+  }
+  if (done) {
+    return made;
+  }
+  if (done.error().code != ErrorCode::no_space) {
+    return std::unexpected(done.error());
+  }
+  return failure(ErrorCode::no_space, fmt::format("the disk is full, and no preallocated file has the {} bytes needed "
+                                                  "to start; free that much space and restart: {}",
+                                                  bytes, done.error().message));
+}
+
+// Half of the reserve is enough for a start. The other half is the next one's, should a crash end this one before it
+// has made good what it took, or the segment before have nothing to give.
+Result<Spare> SpareSegments::share_reserve(Spare whole, std::uint64_t bytes) {
+  Spare half{next_spare_path(), whole.bytes / 2 / formats::log_block_bytes * formats::log_block_bytes};
+  if (half.bytes < bytes) {
+    return whole;
+  }
+  auto file = directory_.disk().open(whole.path, Disk::Open::existing);
+  if (!file) {
+    return std::unexpected(file.error());
+  }
+  whole.bytes -= half.bytes;
+  auto done = (*file)->truncate(whole.bytes);
+  if (done) {
+    done = (*file)->sync();
+  }
+  if (done) {
+    done = prewrite(directory_, half.path, half.bytes);
+  }
+  if (done) {
+    reserve_ = std::move(whole);
+    return half;
+  }
+  if (done.error().code != ErrorCode::no_space) {
+    return std::unexpected(done.error());
+  }
+  return whole;  // Somebody else was quicker.
+}
+
+// On a full disk each start takes one of the files that were kept ready, and gives up what the segment before held
+// beyond its records. What it took is made good from that at once, before anybody else takes it: so the next start
+// finds what this one found.
+Result<void> SpareSegments::restore_reserve() {
+  if (!lacks_space_ && !has_lost_reserve_) {
+    return {};  // The spare job makes it, beside service.
+  }
+  const std::uint64_t there = reserve_ ? reserve_->bytes : 0;
+  const auto free = directory_.disk().free_bytes(directory_.log_directory());
+  std::uint64_t more = free ? std::min(*free, reserve_bytes() - std::min(reserve_bytes(), there)) : 0;
+  // The file system keeps some of its free bytes for itself.
+  for (; more >= formats::log_block_bytes && there + more > 2 * start_room_bytes; more -= more / 8) {
+    more = more / formats::log_block_bytes * formats::log_block_bytes;
+    auto done = reserve_ ? lengthen(directory_, *reserve_, more) : prewrite(directory_, reserve_path(), more);
+    if (done) {
+      reserve_ = Spare{reserve_path(), there + more};
+      return {};
+    }
+    if (done.error().code != ErrorCode::no_space) {
+      return done;
+    }
+  }
+  return {};
+}
+
+// More files than are of use, or of a size that was configured once. While space is short all of them are of use.
+Result<void> SpareSegments::drop_surplus() {
+  std::vector<Spare> kept;
+  for (Spare& spare : spares_) {
+    const bool is_growing =
+        config_.segments_grow && spare.bytes >= first_spare_bytes && spare.bytes < config_.segment_bytes;
+    const bool has_right_size = spare.bytes == config_.segment_bytes || (is_growing && spares_.size() == 1);
+    if (lacks_space_ || (has_right_size && kept.size() <= config_.recycled_segments_max)) {
+      kept.push_back(std::move(spare));
+    } else if (auto removed = directory_.disk().remove(spare.path); !removed) {
+      return removed;
+    }
+  }
+  spares_ = std::move(kept);
+  return {};
+}
+
+std::uint64_t SpareSegments::next_generation() {
+  const Identity& identity = directory_.identity();
+  std::string unique;
+  formats::Packer packer{unique};
+  packer.write_fixed64(identity.incarnation_high);
+  packer.write_fixed64(identity.starts);
+  packer.write_fixed64(++counter_);
+  return checksum(unique, identity.incarnation_low);
+}
+
+void SpareSegments::equip(AppendJob& job, std::uint64_t bytes, bool may_use_reserve) {
+  job.generation = next_generation();
+  // A running spare job may be about to replace the reserve.
+  job.spare = take_ready(bytes, may_use_reserve && lacks_space_ && !is_job_running_);
+  job.hasty_path = next_spare_path();
+}
+
+void SpareSegments::take_back(AppendJob& job) {
+  if (job.spare) {
+    spares_.push_back(*std::exchange(job.spare, std::nullopt));
+  }
+}
+
+std::optional<SpareJob> SpareSegments::take_job(std::vector<Segment> released, std::size_t staying,
+                                                std::uint64_t largest_bytes) {
+  if (released.empty() && !lacks_files()) {
+    lacks_space_ = false;
+    return std::nullopt;
+  }
+  SpareJob job;
+  job.directory = &directory_;
+  job.segment_bytes = config_.segment_bytes;
+  job.released = std::move(released);
+  job.released_end = job.released.empty() ? 0 : job.released.back().sequence + 1;
+  if (lacks_reserve()) {
+    job.reserve_path = reserve_path();
+    // On a full disk a start leaves a shorter reserve, and may leave several spares. One of them replaces it.
+    if (lacks_space_ && spares_.size() > 1) {
+      job.promoted = take_ready(reserve_bytes(), false);
+    }
+    if (!job.promoted) {
+      job.wanted.push_back(Spare{reserve_path(), reserve_bytes()});
+    }
+  }
+  if (spares_.empty() && job.released.empty()) {
+    const std::uint64_t grown = std::min(config_.segment_bytes, std::max(first_spare_bytes, 2 * largest_bytes));
+    job.wanted.push_back(Spare{next_spare_path(), config_.segments_grow ? grown : config_.segment_bytes});
+  }
+  // The segments that stay cover one interval between snapshots. The next interval is rarely much longer.
+  const std::size_t spares_max =
+      std::max(config_.recycled_segments_max, config_.spares_follow_log ? staying * 3 / 2 : 0);
+  job.recycle_max = spares_max - std::min(spares_max, spares_.size());
+  job.name_counter = counter_ + 1;
+  counter_ += job.released.size();
+  is_job_running_ = true;
+  return job;
+}
+
+void SpareSegments::finish(SpareJob& job) {
+  is_job_running_ = false;
+  if (job.promoted) {
+    spares_.push_back(std::move(*job.promoted));  // The job failed before it renamed this file.
+  }
+  for (Spare& spare : job.made) {
+    if (spare.path == reserve_path()) {
+      reserve_ = std::move(spare);
+    } else {
+      spares_.push_back(std::move(spare));
+    }
+  }
+  // A file that could not be created does not matter if a recycled segment has taken its place.
+  lacks_space_ = lacks_files() && (lacks_space_ || (job.error && job.error->code == ErrorCode::no_space));
+}
+
+std::uint64_t SpareSegments::disk_bytes() const {
+  std::uint64_t bytes = reserve_ ? reserve_->bytes : 0;
+  for (const Spare& spare : spares_) {
+    bytes += spare.bytes;
+  }
+  return bytes;
+}
+
+}  // namespace quorate::storage
