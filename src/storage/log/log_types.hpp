@@ -48,6 +48,8 @@ struct LogPosition {
   std::vector<Segment> voided;   // Segments that an installed snapshot has replaced, and that are removed.
   std::optional<Index> install;  // The snapshot whose installation was interrupted. Opening the log completes it.
   bool may_lack_last = false;    // Opening the log records this doubt before it cuts off a torn write.
+
+  [[nodiscard]] raft::LogId last() const { return {.term = last_term, .index = last_index}; }
 };
 
 // The numbers of the oldest and the newest segment that are still needed. The newest one is open.

@@ -1,561 +1,413 @@
+#include "storage/recovery/log_reader.hpp"
+
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
 
-#include "formats/disk/log_format.hpp"
-#include "formats/entry/batch.hpp"
-#include "formats/entry/content_format.hpp"
-#include "formats/packing.hpp"
-#include "storage/recovery/log_reading.hpp"
+#include "storage/recovery/log_end.hpp"
+#include "storage/recovery/log_replay.hpp"
+#include "storage/segment/segment_reader.hpp"
 
 namespace quorate::storage {
+
 namespace {
 
 constexpr std::size_t window_bytes = 1U << 20;
-// Of an entry in the newest segment, about which nobody says how many it holds. Room that is not needed is not touched.
-constexpr std::uint64_t usual_entry_bytes = 256;
-// Of entries that are all small. What the headers say about earlier segments is believed up to this (S-601).
-constexpr std::uint64_t small_entry_bytes = 32;
-// An ask may be a system call.
-constexpr std::uint64_t ask_bytes = 4U << 20;
+// Checking for a stop request may take a system call, so it is done once in this many bytes.
+constexpr std::uint64_t stop_check_bytes = 4U << 20;
 
-}  // namespace
+// LogReader walks through the segments, and passes their records to a LogReplay until it meets the end or damage.
+// Parameters such as `start` and `at` are positions in the list of files.
+class LogReader {
+ public:
+  LogReader(DataDirectory& directory, const SegmentList& segments, const SnapshotPoint& snapshot,
+            const RecoverOptions& options)
+      : directory_(directory),
+        segments_(segments),
+        files_(segments.files()),
+        snapshot_(snapshot),
+        options_(options),
+        replay_(directory, snapshot) {}
 
-Result<SegmentFile> LogReader::open_segment(std::uint64_t sequence) {
-  SegmentFile found{
-      .sequence = sequence, .path = segment_path(directory_, sequence), .bytes = 0, .header = {}, .fault = {}};
-  auto reader = SegmentReader::open(directory_.disk(), found.path, formats::log_block_bytes);
-  if (!reader) {
-    return std::unexpected(reader.error());
-  }
-  found.bytes = reader->bytes();
-  const auto header = formats::decode_segment_header(reader->view(0, formats::log_block_bytes));
-  if (!reader->access()) {
-    return std::unexpected(reader->access().error());
-  }
-  contents_.has_unreadable = contents_.has_unreadable || !reader->read_error().empty();
-  if (!header && header.error().code == ErrorCode::unsupported) {
-    return failure(ErrorCode::unsupported, fmt::format("{}: {}", found.path, header.error().message));
-  }
-  const Identity& identity = directory_.identity();
-  if (!header) {
-    found.fault = reader->read_error().empty() ? header.error().message : reader->read_error();
-  } else if (header->sequence != sequence) {
-    found.fault = fmt::format("its header belongs to segment {}", header->sequence);
-  } else if (header->incarnation != identity.incarnation_high) {
-    found.fault = "it belongs to another server's data directory";
-  } else if (header->cluster != 0 && identity.cluster_high != 0 && header->cluster != identity.cluster_high) {
-    found.fault = "it belongs to another cluster";
-  } else if (raw(header->first_index) == 0 || found.bytes > UINT32_MAX) {
-    found.fault = "its header is invalid";
-  } else {
-    found.header = *header;
-    contents_.starts = std::max(contents_.starts, header->starts);
-  }
-  return found;
-}
+  Result<LogContents> read();
 
-Result<void> LogReader::find_segments() {
-  const auto names = directory_.names_in(directory_.log_directory());
-  if (!names) {
-    return std::unexpected(names.error());
-  }
-  for (const std::string& name : *names) {
-    if (const auto sequence = parse_segment_name(name)) {
-      auto file = open_segment(*sequence);
-      if (!file) {
-        return std::unexpected(file.error());
-      }
-      files_.push_back(std::move(*file));
-    }
-  }
+ private:
+  Result<void> read_older(std::size_t start);
+  Result<void> read_needed(std::size_t start);
+  Result<std::size_t> read_run(std::size_t start, std::size_t stop);
+  Result<void> read_segment(const SegmentFile& segment, const SegmentFile* following);
+  Result<void> read_cut_off();
+  [[nodiscard]] bool must_stop(std::uint64_t scanned);
+
+  [[nodiscard]] std::optional<Fault> check_continuation(const SegmentFile& segment) const;
+  [[nodiscard]] LogEnd examine_end(const SegmentFile& segment, SegmentReader& reader, bool is_newest) const;
+  void note_end(const SegmentFile& segment, const LogEnd& end);
+  void note_evidence(const Evidence& evidence);
+  void check_length(std::size_t end);
+  void note_absent_log();
+  Damage& report(Damage::Kind kind, Fault fault, std::string file, std::uint64_t offset = 0);
+
+  void continue_in(std::size_t newest);
+  void continue_after_snapshot();
+  void conclude();
+
+  DataDirectory& directory_;
+  const SegmentList& segments_;
+  const std::vector<SegmentFile>& files_;
+  const SnapshotPoint snapshot_;
+  const RecoverOptions& options_;
+  LogReplay replay_;
+  LogContents contents_;
+
+  std::uint64_t offset_ = 0;  // The end of the last valid record in the current segment.
+  std::uint64_t next_stop_check_ = 0;
+  bool has_met_damage_ = false;
+  bool has_torn_write_ = false;
+  Term term_after_damage_{};  // The highest term in the valid records beyond the damage.
+};
+
+Result<LogContents> LogReader::read() {
   contents_.segments = files_.size();
-  // A segment of a later start shows that the identity file is an older one, or that an earlier release has run since.
-  contents_.mark = contents_.starts <= directory_.identity().starts ? directory_.mark() : std::nullopt;
+  contents_.has_unreadable = segments_.has_unreadable();
+  // A segment of a later start shows that the identity file is an older copy, so its mark is out of date.
+  contents_.mark = segments_.starts() <= directory_.identity().starts ? directory_.mark() : std::nullopt;
+  Result<void> done;
+  if (const std::optional<std::size_t> start = segments_.first_needed(snapshot_)) {
+    done = options_.everything ? read_older(*start) : done;
+    done = done ? read_needed(*start) : done;
+  } else {
+    note_absent_log();
+    continue_after_snapshot();
+  }
+  done = done ? read_cut_off() : done;
+  if (!done) {
+    return std::unexpected(done.error());
+  }
+  conclude();
+  return std::move(contents_);
+}
+
+// The snapshot covers the segments before `start`, so damage in them loses nothing.
+Result<void> LogReader::read_older(std::size_t start) {
+  std::size_t older = 0;
+  for (; files_[older].fault; ++older) {  // The segment at `start` has a valid header, so this loop ends.
+    report(Damage::Kind::bad_header, *files_[older].fault, files_[older].path);
+  }
+  if (older < start && segments_.end_of_run(older) > start) {
+    if (const Result<std::size_t> read = read_run(older, start); !read) {
+      return std::unexpected(read.error());
+    }
+  }
+  for (Damage& damage : contents_.damage) {
+    damage.stops_start = false;
+  }
+  has_met_damage_ = false;
   return {};
 }
 
-// The newest segment that begins at or before the first entry that is needed: earlier ones hold nothing behind it.
-// While a snapshot is being installed, the entry that it ends with is needed too: only that one tells whether the log
-// is of the same history, unless the log has begun anew.
-std::optional<std::size_t> LogReader::choose_start() const {
-  std::optional<std::size_t> start;
-  for (std::size_t i = files_.size(); i > 0; --i) {
-    const auto& header = files_[i - 1].header;
-    if (!header || header->first_index > next(snapshot_.index)) {
-      continue;
-    }
-    start = start.value_or(i - 1);
-    if (!is_installing_ || header->first_index <= snapshot_.index || begins_anew(*header)) {
-      return i - 1;
-    }
+Result<void> LogReader::read_needed(std::size_t start) {
+  const std::size_t end = segments_.end_of_run(start);
+  contents_.first_segment = files_[start].sequence;
+  const Result<std::size_t> newest = read_run(start, end);
+  if (!newest) {
+    return std::unexpected(newest.error());
   }
-  return start;
-}
-
-// One past the last segment that follows `start` without a gap.
-std::size_t LogReader::end_of_run(std::size_t start) const {
-  std::size_t end = start + 1;
-  while (end < files_.size() && files_[end].sequence == files_[end - 1].sequence + 1) {
-    ++end;
+  if (!has_met_damage_) {
+    check_length(end);
   }
-  return end;
-}
-
-void LogReader::cut_off_from(std::size_t first) {
-  for (std::size_t i = first; i < files_.size(); ++i) {
-    contents_.cut_off.push_back(files_[i].sequence);
+  // A snapshot from the leader may well replace a log of another history.
+  const std::optional<Damage>& conflict = replay_.conflict();
+  if (conflict && !(conflict->kind == Damage::Kind::other_history && snapshot_.is_installing)) {
+    contents_.damage.push_back(*conflict);
   }
-}
-
-LogReader::Before LogReader::before(Index index) const {
-  if (index == next(last_)) {
-    return {.term = last_term_, .time = last_time_};
-  }
-  const auto& entries = contents_.recovered.entries;
-  if (entries.empty() || index <= entries.front().index || raw(index) - raw(entries.front().index) > entries.size()) {
-    return {};
-  }
-  const raft::Entry& entry = entries[raw(index) - raw(entries.front().index) - 1];
-  return {.term = entry.term, .time = entry.time};
-}
-
-// What a batch that checks cannot be; empty: nothing is wrong with it.
-std::string LogReader::fault_of_batch(const raft::Entry& first) const {
-  if (first.index > next(last_)) {
-    return fmt::format("it continues with entry {} where {} was expected", raw(first.index), raw(last_) + 1);
-  }
-  if (first.index <= hint_) {
-    return fmt::format("it replaces entry {}, which was committed", raw(first.index));
-  }
-  // Those of a tail that it replaces may be newer (dissertation figure 3.7).
-  const Before preceding = before(first.index);
-  if (first.term < preceding.term) {
-    return fmt::format("its term {} is older than the term {} before it", raw(first.term), raw(preceding.term));
-  }
-  if (first.time < preceding.time) {
-    return fmt::format("its timestamp {} is earlier than the preceding timestamp {}", raw(first.time),
-                       raw(preceding.time));
+  if (conflict || snapshot_.id.index > replay_.last()) {
+    continue_after_snapshot();
+  } else {
+    continue_in(*newest);
   }
   return {};
 }
 
-// What an entry behind the snapshot says beside what it does; an error if this binary cannot carry it out.
-Result<void> LogReader::note(const raft::Entry& entry) {
-  const auto facts = formats::check_entry(directory_.format(), entry);
-  if (!facts) {
-    return failure(facts.error().code, fmt::format("entry {}: {}", raw(entry.index), facts.error().message));
-  }
-  const Identity& identity = directory_.identity();
-  if (facts->feature_level != 0) {
-    levels_.push_back(Level{.index = entry.index, .level = facts->feature_level});
-  }
-  const formats::StreamId& stream = facts->command.stream;
-  if (entry.kind == raft::EntryKind::command && stream.server == identity.node &&
-      stream.incarnation == identity.incarnation_high) {
-    contents_.starts = std::max(contents_.starts, stream.start);
-  }
-  return {};
-}
-
-// Adds a batch; empty, or what is wrong with it.
-Result<std::string> LogReader::take_entries(std::vector<raft::Entry>& batch) {
-  const raft::Entry& first = batch.front();
-  if (std::string fault = fault_of_batch(first); !fault.empty()) {
-    return fault;
-  }
-  while (!levels_.empty() && levels_.back().index >= first.index) {
-    levels_.pop_back();
-  }
-  for (const raft::Entry& entry : batch) {
-    if (entry.index <= snapshot_.index) {
-      continue;
+// Reads the segments in [start, stop) up to the first damage. Returns the last segment whose records it has read.
+Result<std::size_t> LogReader::read_run(std::size_t start, std::size_t stop) {
+  const std::size_t end = segments_.end_of_run(start);
+  replay_.restart(*files_[start].header, segments_.expected_entries(start, stop, snapshot_.id.index));
+  for (std::size_t at = start;; ++at) {
+    const SegmentFile& segment = files_[at];
+    replay_.enter_segment(*segment.header);
+    if (const Result<void> read = read_segment(segment, at + 1 < end ? &files_[at + 1] : nullptr); !read) {
+      return std::unexpected(read.error());
     }
-    if (const auto noted = note(entry); !noted) {
-      if (noted.error().code == ErrorCode::unsupported) {
-        return std::unexpected(noted.error());
+    if (has_met_damage_ || at + 1 == stop) {
+      if (contents_.mark && contents_.mark->generation == segment.header->generation) {
+        replay_.prove_before(contents_.mark->end);
       }
-      return noted.error().message;
+      return at;
     }
-  }
-  auto& entries = contents_.recovered.entries;
-  while (!entries.empty() && entries.back().index >= first.index) {
-    entries.pop_back();  // A conflict was resolved: the later record replaces the tail.
-  }
-  last_ = batch.back().index;
-  last_term_ = first.term;
-  last_time_ = first.time;
-  highest_term_ = std::max(highest_term_, first.term);
-  contents_.last_seen = std::max(contents_.last_seen, last_);
-  for (raft::Entry& entry : batch) {
-    if (entry.index > snapshot_.index) {
-      entries.push_back(std::move(entry));
-    }
-  }
-  return std::string{};
-}
-
-// The entry that the log holds in the end at the snapshot's index is the one that the snapshot ends with, and what
-// follows it is not older. Only in the end: whatever a record says may be replaced by a later one.
-void LogReader::compare_with_snapshot(const SegmentFile& segment, const std::vector<raft::Entry>& batch) {
-  const raft::Entry& first = batch.front();
-  const Index last = batch.back().index;
-  if (first.index <= snapshot_.index) {
-    stranger_.reset();
-    if (last >= snapshot_.index && first.term != snapshot_.term) {
-      stranger_ = Stranger{segment.path, offset_, first.term};
-    }
-  }
-  if (first.index <= next(snapshot_.index)) {
-    early_.reset();
-    if (last > snapshot_.index && first.term < snapshot_.term) {
-      early_ = Early{segment.path, offset_,
-                     fmt::format("its term {} is older than the snapshot's {}", raw(first.term), raw(snapshot_.term))};
-    } else if (last > snapshot_.index && first.time < snapshot_time_) {
-      early_ = Early{segment.path, offset_,
-                     fmt::format("its timestamp {} is earlier than the preceding timestamp {}", raw(first.time),
-                                 raw(snapshot_time_))};
+    if (std::optional<Fault> fault = check_continuation(files_[at + 1])) {
+      report(Damage::Kind::bad_header, std::move(*fault), files_[at + 1].path);
+      has_met_damage_ = true;
+      return at;
     }
   }
 }
 
-// It is where it stays.
-void LogReader::settle(const Unproven& record) {
-  for (const PlacedBatch& batch : record.batches) {
-    map_.add(batch);
+std::optional<Fault> LogReader::check_continuation(const SegmentFile& segment) const {
+  const Index due = next(replay_.last());
+  if (segment.header && segment.header->first_index != due) {
+    return Fault{.cause = Fault::Cause::skips_entries, .found = raw(segment.header->first_index), .expected = raw(due)};
   }
-}
-
-void LogReader::settle_all() {
-  for (const Unproven& record : unproven_) {
-    settle(record);
-  }
-  unproven_.clear();
-}
-
-// The mark proves records durable as a later record does.
-void LogReader::settle_marked(std::size_t newest) {
-  const std::optional<LogMark>& mark = contents_.mark;
-  if (!mark || mark->generation != files_[newest].header->generation) {
-    return;
-  }
-  const auto first_unproven = std::ranges::lower_bound(unproven_, mark->end, {}, &Unproven::position);
-  for (auto record = unproven_.begin(); record != first_unproven; ++record) {
-    settle(*record);
-    synced_through_ = std::max(synced_through_, record->position);
-  }
-  unproven_.erase(unproven_.begin(), first_unproven);
-}
-
-// Adds a record that checks; empty, or what is wrong with what it says.
-Result<std::string> LogReader::take_record(const SegmentFile& segment, const formats::DecodedRecord& record,
-                                           const Blob& payload) {
-  const formats::RecordHeader& header = record.header;
-  if (record.has_unknown_flags) {
-    return formats::newer_than_known("log record", "a flag");
-  }
-  if (header.synced_through >= log_position(segment.sequence, offset_)) {
-    return "it marks later records as flushed";
-  }
-  if (header.hard_state) {
-    const raft::HardState& now = *header.hard_state;
-    const bool second_vote =
-        now.term == hard_state_.term && hard_state_.vote != NodeId{} && now.vote != hard_state_.vote;
-    if (now.term < hard_state_.term || second_vote) {
-      return "its term or vote goes backwards";  // I-102
-    }
-    hard_state_ = now;
-  }
-  if (auto taken = take_batches(segment, payload); !taken || !taken->empty()) {
-    return taken;
-  }
-  if (header.synced_through > synced_through_) {
-    synced_through_ = header.synced_through;
-    std::erase_if(unproven_, [this](const Unproven& one) {
-      const bool is_proven = one.position <= synced_through_;
-      if (is_proven) {
-        settle(one);
-      }
-      return is_proven;
-    });
-  }
-  hint_ = std::max(hint_, header.commit_hint);
-  return std::string{};
-}
-
-// The entries of a record; empty, or what is wrong with what it says.
-Result<std::string> LogReader::take_batches(const SegmentFile& segment, const Blob& payload) {
-  placed_.clear();
-  std::vector<raft::Entry> batch;
-  for (std::size_t at = 0; at < payload.size();) {
-    batch.clear();
-    const auto length = formats::decode_batch(payload.slice(at, payload.size() - at), batch);
-    if (!length) {
-      if (length.error().code == ErrorCode::unsupported) {
-        return std::unexpected(length.error());
-      }
-      return length.error().message;
-    }
-    compare_with_snapshot(segment, batch);
-    placed_.push_back(PlacedBatch{.first = batch.front().index,
-                                  .last = batch.back().index,
-                                  .term = batch.front().term,
-                                  .position = log_position(segment.sequence, offset_),
-                                  .in_payload = static_cast<std::uint32_t>(at)});
-    if (auto taken = take_entries(batch); !taken || !taken->empty()) {
-      return taken;
-    }
-    at += *length;
-  }
-  return std::string{};
-}
-
-// `scanned`: bytes of the log so far. An error if whoever waits for this wants it no more.
-Result<void> LogReader::go_on(std::uint64_t scanned) {
-  if (should_stop_ && scanned >= ask_after_) {
-    ask_after_ = scanned + ask_bytes;
-    if (should_stop_()) {
-      return failure(ErrorCode::refused, "shutdown was requested while reading the log");
-    }
-  }
-  return {};
-}
-
-Result<void> LogReader::read_segment(std::size_t at, std::size_t end) {
-  const SegmentFile& segment = files_[at];
-  auto reader = SegmentReader::open(directory_.disk(), segment.path, window_bytes);
-  if (!reader) {
-    return std::unexpected(reader.error());
-  }
-  const std::uint64_t bytes_before = contents_.bytes;
-  contents_.bytes += segment.bytes;
-  const formats::SegmentHeader* follower = at + 1 < end && files_[at + 1].header ? &*files_[at + 1].header : nullptr;
-  offset_ = formats::log_block_bytes;
-  for (;;) {
-    if (follower != nullptr && follower->chain == chain_ && !begins_anew(*follower)) {
-      return {};  // The log goes on there; what follows here was cut or copied by a later start.
-    }
-    if (auto wanted = go_on(bytes_before + offset_); !wanted) {
-      return wanted;
-    }
-    const std::optional<formats::DecodedRecord> record = reader->record(offset_, segment.header->generation);
-    if (!record || record->header.chain != chain_) {
-      if (at + 1 < end && (follower == nullptr || begins_anew(*follower))) {
-        // Where this one ends is unknown, for the next one does not say it: that is reported, if it matters.
-        return reader->access();
-      }
-      judge(segment, *reader, at + 1 == end);
-      contents_.has_unreadable = contents_.has_unreadable || !reader->read_error().empty();
-      return reader->access();
-    }
-    const std::uint64_t position = log_position(segment.sequence, offset_);
-    const Index last_before = last_;
-    // A copy of its own: entries share it, and the segment's memory serves the next one.
-    const Blob payload = Blob::copy(record->payload);
-    const auto fault = take_record(segment, *record, payload);
-    if (!fault) {
-      return failure(fault.error().code,
-                     fmt::format("{} at offset {}: {}", segment.path, offset_, fault.error().message));
-    }
-    if (!fault->empty()) {
-      stopped_ = true;
-      report(Damage{.kind = Damage::Kind::corrupt_record,
-                    .stops_start = true,
-                    .file = segment.path,
-                    .offset = offset_,
-                    .index = next(last_),
-                    .explanation = fmt::format("a record has a valid checksum but invalid contents: {}", *fault)});
-      return {};
-    }
-    const auto first = std::ranges::min_element(placed_, {}, &PlacedBatch::first);
-    unproven_.push_back(Unproven{position, offset_, chain_, last_before,
-                                 first == placed_.end() ? Index{} : first->first, payload, placed_});
-    chain_ = record->checksum;
-    offset_ += record->bytes;
-    ++contents_.records;
-  }
-}
-
-std::string LogReader::fault_of(std::size_t at, std::size_t start) const {
-  const SegmentFile& segment = files_[at];
-  if (segment.header && at > start && segment.header->first_index != next(last_)) {
-    return fmt::format("it continues with entry {} where {} was expected", raw(segment.header->first_index),
-                       raw(last_) + 1);
-  }
-  if (segment.header && at > start && begins_anew(*segment.header)) {
-    return fmt::format("the log starts after the snapshot at entry {}, which is unusable",
-                       raw(segment.header->first_index) - 1);
+  if (segment.restarts_log()) {
+    return Fault{.cause = Fault::Cause::restarts_after_unusable_snapshot, .found = raw(replay_.last())};
   }
   return segment.fault;
 }
 
-// How many those segments hold behind the snapshot, about.
-std::size_t LogReader::expected_entries(std::size_t start, std::size_t stop) const {
-  const auto& newest = files_[stop - 1].header;
-  const Index kept_from = std::max(files_[start].header->first_index, next(snapshot_.index));
-  if (!newest || newest->first_index < kept_from) {
-    return 0;
+// The header of the following segment holds the checksum of this one's last record. Any records after that one were
+// cut off or copied by a later start.
+Result<void> LogReader::read_segment(const SegmentFile& segment, const SegmentFile* following) {
+  auto reader = SegmentReader::open(directory_.disk(), segment.path, window_bytes);
+  if (!reader) {
+    return std::unexpected(reader.error());
   }
-  std::uint64_t bytes_before = 0;
-  for (std::size_t at = start; at + 1 < stop; ++at) {
-    bytes_before += files_[at].bytes;
-  }
-  return std::min(raw(newest->first_index) - raw(kept_from), bytes_before / small_entry_bytes) +
-         files_[stop - 1].bytes / usual_entry_bytes;
-}
-
-// Reads the segments from `start` on and before `stop`, of a run that ends before `end`.
-Result<void> LogReader::read_run(std::size_t start, std::size_t stop, std::size_t end) {
-  const formats::SegmentHeader& first = *files_[start].header;
-  chain_ = first.chain;
-  last_ = previous(first.first_index);
-  // The term of the entry before is known only of the first one and of the snapshot's (K-22).
-  map_.begin_anew(last_, raw(last_) == 0            ? std::optional{Term{}}
-                         : last_ == snapshot_.index ? std::optional{snapshot_.term}
-                                                    : std::nullopt);
-  last_term_ = Term{};
-  last_time_ = WallTime{};
-  hint_ = Index{};
-  hard_state_ = first.hard_state;
-  synced_through_ = 0;
-  contents_.recovered.entries.reserve(expected_entries(start, stop));  // A list that grows is copied again and again.
-  for (std::size_t at = start; at < stop; ++at) {
-    const SegmentFile& segment = files_[at];
-    if (const std::string fault = fault_of(at, start); !fault.empty()) {
-      stopped_ = true;
-      report_header(segment, fault);
-      cut_off_from(at);
-      continue_here(at - 1);
+  const std::uint64_t bytes_before = std::exchange(contents_.bytes, contents_.bytes + segment.bytes);
+  const bool knows_end = following != nullptr && following->header && !following->restarts_log();
+  offset_ = formats::log_block_bytes;
+  while (!knows_end || following->header->chain != replay_.chain()) {
+    if (must_stop(bytes_before + offset_)) {
+      return failure(ErrorCode::refused, "shutdown was requested while reading the log");
+    }
+    const std::optional<formats::DecodedRecord> record = reader->record(offset_, segment.header->generation);
+    if (!record || record->header.chain != replay_.chain()) {
+      // If the following segment does not continue this one, check_continuation() reports that instead.
+      if (following == nullptr || knows_end) {
+        note_end(segment, examine_end(segment, *reader, following == nullptr));
+        contents_.has_unreadable = contents_.has_unreadable || !reader->read_error().empty();
+      }
+      return reader->access();
+    }
+    const Result<std::optional<Fault>> fault = replay_.add(segment, offset_, *record);
+    if (!fault) {
+      return failure(fault.error().code,
+                     fmt::format("{} at offset {}: {}", segment.path, offset_, fault.error().message));
+    }
+    if (fault->has_value()) {
+      report(Damage::Kind::corrupt_record, **fault, segment.path, offset_);
+      has_met_damage_ = true;
       return {};
     }
-    // That a segment exists proves that all before it was synced.
-    settle_all();
-    synced_through_ = std::max(synced_through_, log_position(segment.sequence, 0));
-    if (segment.header->hard_state.term >= hard_state_.term) {
-      hard_state_ = segment.header->hard_state;
-    }
-    const auto step = read_segment(at, end);
-    if (!step) {
-      return std::unexpected(step.error());
-    }
-    if (stopped_ || at + 1 == end) {
-      cut_off_from(at + 1);
-      settle_marked(at);
-      continue_here(at);
-      return {};
-    }
+    offset_ += record->bytes;
+    ++contents_.records;
   }
   return {};
 }
 
-// What lies before `start` is read for its own sake: what is wrong there costs nothing now.
-Result<void> LogReader::read_older(std::size_t start) {
-  stops_start_ = false;
-  std::size_t older = 0;
-  for (; !files_[older].header; ++older) {  // Ends at `start`, which has one.
-    report_header(files_[older], files_[older].fault);
+bool LogReader::must_stop(std::uint64_t scanned) {
+  if (!options_.should_stop || scanned < next_stop_check_) {
+    return false;
   }
-  Result<void> done;
-  if (older < start && end_of_run(older) > start) {
-    done = read_run(older, start, end_of_run(older));
-  }
-  stops_start_ = true;
-  stopped_ = false;
-  contents_.recovered.entries.clear();
-  contents_.cut_off.clear();
-  levels_.clear();
-  unproven_.clear();
-  stranger_.reset();
-  early_.reset();
-  return done;
+  next_stop_check_ = scanned + stop_check_bytes;
+  return options_.should_stop();
 }
 
-// What lies behind damage: terms that were used are not used again, and the operator is told how far entries went.
-Result<void> LogReader::look_behind() {
+LogEnd LogReader::examine_end(const SegmentFile& segment, SegmentReader& reader, bool is_newest) const {
+  const formats::SegmentHeader& header = *segment.header;
+  const ByteView block = reader.view(offset_, formats::log_block_bytes);
+  // A block that holds the previous record's checksum was the next record.
+  const bool was_chained = replay_.chain() != 0 && block.size() >= formats::record_header_bytes &&
+                           formats::peek_chain(block) == replay_.chain();
+  const auto claim = formats::peek_record(block, header.generation);
+  const std::uint64_t written_as = was_chained ? formats::peek_generation(block) : header.generation;
+  // A valid next record of another generation shows that the header is stale. The last start's segment is exempt,
+  // because earlier releases left the records of an interrupted start in it.
+  const bool has_old_header = written_as != header.generation && header.starts < directory_.identity().starts &&
+                              reader.record(offset_, written_as).has_value();
+  const std::uint64_t generation = has_old_header ? written_as : header.generation;
+  // Releases without a mark leave old records in recycled segments. In their logs, only a block that looks like the
+  // next record counts as written.
+  Remains remains = was_chained || (claim && claim->position == offset_) ? Remains::torn_write : Remains::nothing;
+  if (contents_.mark) {
+    remains = examine(reader, offset_, generation);
+  }
+  return {.position = log_position(segment.sequence, offset_),
+          .is_newest_segment = is_newest,
+          .last = replay_.last(),
+          .commit_hint = replay_.commit_hint(),
+          .snapshot = snapshot_.is_installing ? Index{} : snapshot_.id.index,
+          .mark = contents_.mark,
+          .remains = remains,
+          .has_old_header = has_old_header,
+          .read_error = reader.read_error(),
+          .later = search(reader, offset_ + formats::log_block_bytes, generation)};
+}
+
+void LogReader::note_end(const SegmentFile& segment, const LogEnd& end) {
+  note_evidence(end.later);
+  if (const std::optional<Fault> damage = find_damage(end)) {
+    report(Damage::Kind::corrupt_record, *damage, segment.path, offset_);
+    has_met_damage_ = true;
+  } else if (const std::optional<Fault> torn = find_torn_tail(end)) {
+    report(Damage::Kind::torn_tail, *torn, segment.path, offset_).stops_start = false;
+    has_torn_write_ = torn->cause == Fault::Cause::torn_write;
+  }
+}
+
+void LogReader::note_evidence(const Evidence& evidence) {
+  contents_.last_seen = std::max(contents_.last_seen, evidence.last_index);
+  contents_.had_peers = contents_.had_peers || evidence.has_peers;
+  term_after_damage_ = std::max(term_after_damage_, evidence.term);
+}
+
+// The segments before `end` are valid. This looks for evidence that the log once went further.
+void LogReader::check_length(std::size_t end) {
+  using enum Damage::Kind;
+  using enum Fault::Cause;
+  const SegmentFile& newest = files_[end - 1];
+  const std::optional<LogMark>& mark = contents_.mark;
+  const Index last = replay_.last();
+  const std::string next_path = segment_path(directory_, newest.sequence + 1);
+  if (end < files_.size()) {
+    report(missing_segment, {.cause = inner_segment_missing, .detail = files_[end].path}, next_path);
+  } else if (newest.sequence < directory_.newest_segment()) {
+    report(missing_segment, {.cause = newest_segment_missing}, next_path);
+  } else if (newest.bytes < newest.header->file_bytes) {
+    report(cut_segment, {.cause = segment_truncated, .found = newest.bytes, .expected = newest.header->file_bytes},
+           newest.path, newest.bytes);
+  } else if (mark && segment_of(mark->end) == newest.sequence && mark->generation != newest.header->generation &&
+             newest.header->starts < directory_.identity().starts) {
+    report(bad_header, {.cause = header_outdated}, newest.path);
+  } else if (replay_.commit_hint() > last) {
+    report(beyond_log, {.cause = ends_before_commit, .found = raw(last), .expected = raw(replay_.commit_hint())},
+           newest.path, offset_);
+  } else if (snapshot_.id.index > last && !snapshot_.is_installing) {
+    report(gap, {.cause = ends_before_snapshot, .found = raw(last), .expected = raw(snapshot_.id.index)}, newest.path,
+           offset_);
+  }
+}
+
+// No segment continues the snapshot. That is damage, unless this directory has never had a log.
+void LogReader::note_absent_log() {
+  const Index due = next(snapshot_.id.index);
+  if (!files_.empty()) {
+    const Fault fault = files_.front().fault.value_or(Fault{.cause = Fault::Cause::begins_after_snapshot});
+    report(Damage::Kind::gap, fault, files_.front().path).index = due;
+  } else if (directory_.newest_segment() != 0) {
+    const std::string path = segment_path(directory_, directory_.newest_segment());
+    report(Damage::Kind::missing_segment, {.cause = Fault::Cause::all_segments_missing}, path).index = due;
+  }
+}
+
+Damage& LogReader::report(Damage::Kind kind, Fault fault, std::string file, std::uint64_t offset) {
+  return contents_.damage.emplace_back(Damage{.kind = kind,
+                                              .fault = std::move(fault),
+                                              .file = std::move(file),
+                                              .offset = offset,
+                                              .index = next(replay_.last())});
+}
+
+// The usable log ends in the segment `newest`.
+void LogReader::continue_in(std::size_t newest) {
+  contents_.feature_level = replay_.feature_level();
+  contents_.recovered.entries = replay_.take_entries();
+  contents_.position = replay_.position(offset_);
+  LogPosition& position = contents_.position;
+  position.sequence = files_[newest].sequence;
+  position.replace_newest = position.keep_bytes <= formats::log_block_bytes;
+  for (std::size_t i = 0; i <= newest; ++i) {
+    if (files_[i].restarts_log()) {
+      position.voided.insert(position.voided.end(), position.segments.begin(), position.segments.end());
+      position.segments.clear();
+    }
+    // A segment without a valid header takes the first index of the next one that has one. It gets the size 0, which
+    // keeps its file from being recycled.
+    std::size_t known = i;
+    while (!files_[known].header) {
+      ++known;
+    }
+    if (i < newest || !position.replace_newest) {
+      position.segments.push_back({.sequence = files_[i].sequence,
+                                   .first_index = files_[known].header->first_index,
+                                   .file_bytes = known == i ? files_[i].bytes : 0});
+    }
+  }
+  for (std::size_t i = newest + 1; i < files_.size(); ++i) {
+    contents_.cut_off.push_back(files_[i].sequence);
+  }
+}
+
+// No entry of the log is usable, so it has to restart after the snapshot.
+void LogReader::continue_after_snapshot() {
+  LogPosition& position = contents_.position;
+  position.sequence = directory_.newest_segment();
+  for (const SegmentFile& file : files_) {
+    contents_.cut_off.push_back(file.sequence);
+    position.sequence = std::max(position.sequence, file.sequence);
+    if (snapshot_.is_installing) {
+      position.voided.push_back({.sequence = file.sequence, .file_bytes = file.bytes});
+    }
+  }
+  position.map.begin_anew(snapshot_.id.index, snapshot_.id.term);
+  position.first_index = next(snapshot_.id.index);
+  position.last_index = snapshot_.id.index;
+}
+
+// The segments beyond the damage show which terms must not be used again, and how far the log went.
+Result<void> LogReader::read_cut_off() {
   for (const SegmentFile& segment : files_) {
-    if (!segment.header) {
-      continue;
-    }
-    if (segment.header->hard_state.term > hard_state_.term) {
-      hard_state_ = segment.header->hard_state;
-    }
-    if (std::ranges::find(contents_.cut_off, segment.sequence) == contents_.cut_off.end()) {
+    if (!segment.header || !std::ranges::binary_search(contents_.cut_off, segment.sequence)) {
       continue;
     }
     auto reader = SegmentReader::open(directory_.disk(), segment.path, window_bytes);
     if (!reader) {
       return std::unexpected(reader.error());
     }
-    const Evidence evidence = search(*reader, formats::log_block_bytes, segment.header->generation);
+    note_evidence(search(*reader, formats::log_block_bytes, segment.header->generation));
     if (!reader->access()) {
       return reader->access();
     }
-    contents_.last_seen = std::max(contents_.last_seen, evidence.last_index);
-    contents_.had_peers = contents_.had_peers || evidence.has_peers;
-    term_behind_ = std::max(term_behind_, evidence.term);
   }
   return {};
 }
 
-Result<LogContents> LogReader::read(bool everything) {
-  if (auto found = find_segments(); !found) {
-    return std::unexpected(found.error());
-  }
-  const auto start = choose_start();
-  if (!start) {
-    judge_absence();
-    continue_after_snapshot();
-  } else {
-    if (everything) {
-      if (auto done = read_older(*start); !done) {
-        return std::unexpected(done.error());
-      }
-    }
-    const std::size_t end = end_of_run(*start);
-    contents_.first_segment = files_[*start].sequence;
-    if (auto done = read_run(*start, end, end); !done) {
-      return std::unexpected(done.error());
-    }
-    if (!stopped_) {
-      judge_end(end);
-    }
-    if (stranger_ && !is_installing_) {
-      judge_stranger();
-    } else if (early_ && !stranger_) {
-      judge_early();
-    }
-    if (snapshot_.index > last_ || stranger_ || early_) {
-      continue_after_snapshot();
+// Combines the records, the headers, the snapshot and the mark into the state that the Raft core starts from.
+void LogReader::conclude() {
+  raft::HardState hard_state = replay_.hard_state();
+  for (const SegmentFile& segment : files_) {
+    if (segment.header && segment.header->hard_state.term > hard_state.term) {
+      hard_state = segment.header->hard_state;
     }
   }
-  for (const Level& level : levels_) {
-    contents_.feature_level = std::max(contents_.feature_level, level.level);
-  }
-  if (auto seen = look_behind(); !seen) {
-    return std::unexpected(seen.error());
+  const bool is_damaged = std::ranges::any_of(contents_.damage, &Damage::stops_start);
+  const Term newest_term =
+      std::max({replay_.highest_term(), snapshot_.id.term, is_damaged ? term_after_damage_ : Term{}});
+  if (hard_state.term < newest_term) {
+    hard_state = {.term = newest_term, .vote = NodeId{}};
   }
   raft::Recovered& recovered = contents_.recovered;
-  const bool is_damaged = std::ranges::any_of(contents_.damage, &Damage::stops_start);
-  const Term newest_term = std::max({highest_term_, snapshot_.term, is_damaged ? term_behind_ : Term{}});
-  if (hard_state_.term < newest_term) {
-    hard_state_ = raft::HardState{.term = newest_term, .vote = NodeId{}};
-  }
-  // Of two votes in one term, the mark has the one that was cast. The other one is in a log that was hidden.
-  recovered.hard_state = contents_.mark ? later_of(contents_.mark->hard_state, hard_state_) : hard_state_;
-  recovered.snapshot = snapshot_;
-  recovered.commit_hint = std::clamp(hint_, snapshot_.index, last_);
-  contents_.position.hard_state = recovered.hard_state;
-  contents_.position.commit_hint = recovered.commit_hint;
-  const raft::LogId last = recovered.entries.empty()
-                               ? snapshot_
-                               : raft::LogId{recovered.entries.back().term, recovered.entries.back().index};
-  contents_.position.last_term = last.term;
-  contents_.position.configuration = contents_.mark ? contents_.mark->configuration : last;
-  return std::move(contents_);
+  LogPosition& position = contents_.position;
+  // A vote is sent only once it is in the mark. So if a log that was unmounted for a while has another vote in the same
+  // term, the mark's is the one that counts.
+  recovered.hard_state = contents_.mark ? later_of(contents_.mark->hard_state, hard_state) : hard_state;
+  recovered.snapshot = snapshot_.id;
+  recovered.commit_hint = std::clamp(replay_.commit_hint(), snapshot_.id.index, position.last_index);
+  position.hard_state = recovered.hard_state;
+  position.commit_hint = recovered.commit_hint;
+  position.last_term = recovered.entries.empty() ? snapshot_.id.term : recovered.entries.back().term;
+  position.configuration = contents_.mark ? contents_.mark->configuration : position.last();
+  contents_.starts = std::max(segments_.starts(), replay_.starts());
+  contents_.last_seen = std::max(contents_.last_seen, replay_.highest_index());
+  // A torn write that an earlier start has cut off shows only in the identity file.
+  contents_.set_doubt(has_torn_write_ || directory_.is_in_doubt());
 }
 
+}  // namespace
+
 Result<LogContents> read_log(DataDirectory& directory, const SnapshotPoint& snapshot, const RecoverOptions& options) {
-  return LogReader{directory, snapshot, options.should_stop}.read(options.everything);
+  const Result<SegmentList> segments = SegmentList::read(directory);
+  if (!segments) {
+    return std::unexpected(segments.error());
+  }
+  return LogReader(directory, *segments, snapshot, options).read();
 }
 
 }  // namespace quorate::storage

@@ -1,22 +1,13 @@
 #pragma once
 
-// Reads the log's segments and judges what does not check. Private to this room.
+// Reads the log that follows a snapshot, and notes where it is damaged. It changes nothing on disk.
 
-#include "raft/common/types.hpp"
 #include "storage/recovery/recovery.hpp"
+#include "storage/recovery/segment_list.hpp"
 
 namespace quorate::storage {
 
-// Where the state that was restored stands; zero: none was.
-struct SnapshotPoint {
-  raft::LogId id;
-  WallTime time{};  // The log's time there: no later entry has an older one.
-  // It came from another server, and the log behind it may not have begun: one that does not reach it is void.
-  bool is_installing = false;
-
-  friend bool operator==(const SnapshotPoint&, const SnapshotPoint&) = default;
-};
-
+// Damage is part of the result. The errors are those of recover().
 Result<LogContents> read_log(DataDirectory& directory, const SnapshotPoint& snapshot, const RecoverOptions& options);
 
 }  // namespace quorate::storage

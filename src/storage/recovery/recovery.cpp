@@ -9,41 +9,11 @@
 #include <variant>
 #include <vector>
 
-#include "base/ensure.hpp"
 #include "storage/disk_error.hpp"
 #include "storage/recovery/log_reader.hpp"
 #include "storage/snapshot/install.hpp"
 
 namespace quorate::storage {
-
-std::string_view name_of(Damage::Kind kind) {
-  switch (kind) {
-    case Damage::Kind::torn_tail:
-      return "torn tail";
-    case Damage::Kind::corrupt_record:
-      return "corrupt record";
-    case Damage::Kind::missing_segment:
-      return "missing segment";
-    case Damage::Kind::gap:
-      return "gap";
-    case Damage::Kind::bad_header:
-      return "bad segment header";
-    case Damage::Kind::bad_snapshot:
-      return "bad snapshot";
-    case Damage::Kind::beyond_log:
-      return "commit beyond the log";
-    case Damage::Kind::cut_segment:
-      return "shortened segment";
-    case Damage::Kind::other_history:
-      return "conflicting history";
-  }
-  fail("every kind of damage has a name");
-}
-
-std::string describe(const Damage& damage) {
-  return fmt::format("{}: {} at offset {}, entry {}: {}", name_of(damage.kind), damage.file, damage.offset,
-                     raw(damage.index), damage.explanation);
-}
 
 bool lacks_whole_log(const DataDirectory& directory, const Recovery& recovery) {
   return recovery.log.segments == 0 && directory.newest_segment() != 0;
@@ -144,16 +114,14 @@ Result<void> pass_over(const DataDirectory& directory, const SnapshotFile& file,
   }
   recovery.has_unreadable = recovery.has_unreadable || is_unreadable(error);
   if (!is_salvaged(directory, file)) {
-    recovery.damage.push_back(
-        Damage{.kind = Damage::Kind::bad_snapshot,
-               // A restored directory has no log yet that could show a gap.
-               .stops_start = directory.newest_segment() == 0 && !recovery.snapshot,
-               .file = file.path,
-               .offset = 0,
-               .index = file.index,
-               .explanation = fmt::format(
-                   "the snapshot {} ({}); an older one and the log after it are used in its place, if there is one",
-                   is_unreadable(error) ? "cannot be read" : "is corrupt", error.message)});
+    const auto cause = is_unreadable(error) ? Fault::Cause::snapshot_unreadable : Fault::Cause::snapshot_corrupt;
+    // A needed snapshot usually shows as a gap before the log. A restored directory has no log yet.
+    const bool is_needed = directory.newest_segment() == 0 && !recovery.snapshot;
+    recovery.damage.push_back({.kind = Damage::Kind::bad_snapshot,
+                               .fault = {.cause = cause, .detail = error.message},
+                               .stops_start = is_needed,
+                               .file = file.path,
+                               .index = file.index});
   }
   return {};
 }
@@ -289,9 +257,6 @@ Result<Recovery> recover(DataDirectory& directory, const formats::SnapshotSink& 
   }
   recovery.log = std::move(*log);
   recovery.log.recovered.time = point.time;
-  // what an earlier start has cut off shows no more.
-  recovery.log.recovered.may_lack_last = recovery.log.recovered.may_lack_last || directory.is_in_doubt();
-  recovery.log.position.may_lack_last = recovery.log.recovered.may_lack_last;
   if (recovery.header) {
     recovery.log.recovered.configuration = recovery.header->configuration;
     recovery.log.recovered.configuration_entry = recovery.header->configuration_entry;
@@ -299,6 +264,9 @@ Result<Recovery> recover(DataDirectory& directory, const formats::SnapshotSink& 
   recovery.starts = std::max(recovery.starts, recovery.log.starts);
   recovery.feature_level = std::max(recovery.feature_level, recovery.log.feature_level);
   recovery.damage.insert(recovery.damage.end(), recovery.log.damage.begin(), recovery.log.damage.end());
+  for (Damage& damage : recovery.damage) {
+    damage.explanation = explain(damage);
+  }
   recovery.has_unreadable = recovery.has_unreadable || recovery.log.has_unreadable;
   if (recovery.obstacle &&
       (options.everything || !recovery.snapshot || !recovery.may_start() || recovery.is_incomplete)) {

@@ -14,35 +14,10 @@
 #include "raft/common/types.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/log/wal.hpp"
+#include "storage/recovery/explain_damage.hpp"
 #include "storage/snapshot/snapshots.hpp"
 
 namespace quorate::storage {
-
-// One thing found wrong, in words for the operator.
-struct Damage {
-  enum class Kind : std::uint8_t {
-    torn_tail,        // A write that a crash cut short; never acknowledged.
-    corrupt_record,   // A record that was durable does not check.
-    missing_segment,  // A file of the log is not there.
-    gap,              // Entries between the snapshot and the log are in neither.
-    bad_header,       // A segment's first block does not check, or belongs elsewhere.
-    bad_snapshot,     // A snapshot does not check.
-    beyond_log,       // The log says that more was committed than it holds.
-    cut_segment,      // The newest segment's file is shorter than it was made.
-    other_history,    // Snapshot and log hold different entries at the snapshot's point.
-  };
-  Kind kind{};
-  // Acknowledged entries may be missing: the server does not start. False: nothing is lost.
-  bool stops_start = true;
-  std::string file;
-  std::uint64_t offset = 0;
-  Index index{};              // The first entry that is affected, as far as known.
-  std::string explanation{};  // What it is, what it would cost, what to do.
-
-  friend bool operator==(const Damage&, const Damage&) = default;
-};
-[[nodiscard]] std::string_view name_of(Damage::Kind kind);
-[[nodiscard]] std::string describe(const Damage& damage);  // One line: file, offset, index, explanation.
 
 struct LogContents {
   raft::Recovered recovered;  // Entries after the snapshot's point only; what follows damage is left out.
@@ -60,6 +35,9 @@ struct LogContents {
   std::uint64_t first_segment = 0;  // Reading began there; 0: no segment reaches the snapshot.
   std::optional<LogMark> mark;      // Unless the log is newer than the identity file.
   bool has_unreadable = false;      // The device did not return some block, which may pass.
+
+  // Tells both the Raft core and Wal::open() whether the last acknowledged write may be missing.
+  void set_doubt(bool is_in_doubt) { recovered.may_lack_last = position.may_lack_last = is_in_doubt; }
 };
 
 struct RecoverOptions {
