@@ -19,7 +19,6 @@
 #include "cli/connect/terminal.hpp"
 #include "cli/input/input_file.hpp"
 #include "cli/past/point.hpp"
-#include "host/startup/divergence_mark.hpp"
 #include "net/clock.hpp"
 #include "server/process/exit_codes.hpp"
 #include "server/process/logging.hpp"
@@ -27,6 +26,7 @@
 #include "server/startup/accept_loss.hpp"
 #include "server/startup/export.hpp"
 #include "server/startup/import.hpp"
+#include "server/startup/import_stage.hpp"
 #include "server/startup/rescue.hpp"
 #include "storage/damage/repair.hpp"
 #include "storage/damage/verify.hpp"
@@ -97,14 +97,13 @@ int run_verify(const storage::Paths& paths, bool is_verbose) {
   tree::SnapshotChecker checker;
   const auto report = with_progress("verify", [&] {
     return storage::verify(wire::content_format, disk, locked_once(paths), server::run_in_parallel, is_verbose,
-                           checking_sink(checker));
+                           checking_sink(checker), server::is_import_origin);
   });
   if (!report) {
     return fail_command("verify", report.error());
   }
   std::fputs(report->text.c_str(), stdout);
-  if (const auto words = host::find_divergence(disk, paths.data)) {
-    std::printf("DIVERGED: %s\n", words->c_str());
+  if (report->has_diverged) {
     return static_cast<int>(server::ExitCode::diverged);
   }
   switch (report->verdict) {
@@ -132,7 +131,8 @@ int run_repair(const RepairOptions& options) {
     return options.accepts_loss
                ? server::accept_loss(disk, paths, options.act)
                : storage::repair(wire::content_format, disk, paths, server::run_in_parallel, options.act,
-                                 /*is_log_named=*/!options.paths.log.empty(), checking_sink(checker));
+                                 /*is_log_named=*/!options.paths.log.empty(), checking_sink(checker),
+                                 server::is_import_origin);
   });
   if (!report) {
     return fail_command("repair", report.error());

@@ -7,8 +7,8 @@
 #include <variant>
 
 #include "host/peers/host_cache.hpp"
-#include "host/startup/cluster_record.hpp"
 #include "node/members/relocation.hpp"
+#include "storage/directory/founding_file.hpp"
 
 namespace quorate::host {
 
@@ -77,8 +77,8 @@ PeerService::PeerService(PeerOptions options, StorageService& storage, const pax
                            .logger = options_.logger},
             transport),
       founding_(options_, storage.directory(), member_of(cluster)),
-      membership_(membership_settings(options_, storage.directory(), transport), founders_configuration(cluster), node,
-                  links_),
+      membership_(membership_settings(options_, storage.directory(), transport),
+                  storage::founders_configuration(cluster), node, links_),
       pace_(options_.cluster.heartbeat_ms) {
   loss_.set_listed(listed_);
 }

@@ -1,19 +1,18 @@
 #pragma once
 
-// Which cluster a data directory belongs to.
+// Reads which cluster a data directory belongs to, with the server's address from its server line.
+
+#include <string>
 
 #include "host/common/cluster_options.hpp"
-#include "paxos/founding.hpp"
-#include "raft/common/configuration.hpp"
-#include "storage/directory/data_directory.hpp"
+#include "storage/directory/founding_file.hpp"
 
 namespace quorate::host {
 
-// What the directory says of its cluster. One that began alone has no record: its identity names a cluster, whose
-// founder it is. Errors as read_founding().
-Result<paxos::FoundingState> founding_state(const ClusterOptions& listed, const storage::DataDirectory& directory);
+// Returns the value of the server line with this id, or an empty string if there is none.
+[[nodiscard]] std::string listed_address(const ClusterOptions& listed, NodeId id);
 
-// The configuration with which the cluster's log begins: every founder votes.
-[[nodiscard]] raft::Configuration founders_configuration(const paxos::Cluster& cluster);
+// See storage::founding_state().
+Result<paxos::FoundingState> founding_state(const ClusterOptions& listed, const storage::DataDirectory& directory);
 
 }  // namespace quorate::host

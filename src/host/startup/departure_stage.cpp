@@ -45,7 +45,7 @@ Result<void> set_aside(storage::DataDirectory& directory, const storage::Identit
 
 }  // namespace
 
-Result<void> DepartureStage::leave() {
+Result<bool> DepartureStage::is_due() {
   const Result<std::optional<Departure>> departure = read_departure(disk_, options_.paths.data);
   if (!departure) {
     return std::unexpected(departure.error());
@@ -55,25 +55,32 @@ Result<void> DepartureStage::leave() {
   if (!is_staged) {
     return std::unexpected(is_staged.error());
   }
-  if (*is_staged) {
-    return install();
+  is_staged_ = *is_staged;
+  if (is_staged_ || !departure_ || options_.cluster.is_alone()) {
+    return is_staged_;
   }
-  return departure_ ? review() : Result<void>();
+  const auto directory = storage::DataDirectory::peek(*options_.format, disk_, options_.paths, NodeId{});
+  if (!directory && directory.error().code != ErrorCode::corrupt) {
+    return std::unexpected(directory.error());
+  }
+  // The start table has rows of its own for an identity that is missing or damaged.
+  return directory && *directory && (*directory)->identity().incarnation_high == departure_->incarnation &&
+         (*directory)->identity().node == options_.node;
+}
+
+Result<void> DepartureStage::leave(StartEnvironment& environment) {
+  return is_staged_ ? install() : review(environment);
 }
 
 // The running member knew only what its start had read. A volume may have arrived since, or a read error passed
 //
-Result<void> DepartureStage::review() {
+Result<void> DepartureStage::review(StartEnvironment& environment) {
   auto directory = storage::DataDirectory::inspect(*options_.format, disk_, options_.paths);
   if (!directory) {
-    // The start itself deals with an identity that is missing or damaged.
-    const ErrorCode code = directory.error().code;
-    return code == ErrorCode::not_found || code == ErrorCode::corrupt ? Result<void>()
-                                                                      : std::unexpected(directory.error());
+    return std::unexpected(directory.error());
   }
-  if (directory->identity().incarnation_high != departure_->incarnation ||
-      directory->identity().node != options_.node || options_.cluster.is_alone()) {
-    return {};
+  if (directory->identity().incarnation_high != departure_->incarnation) {
+    return {};  // is_due() took no lock, and the directory has changed since.
   }
   Result<storage::Recovery> recovery = storage::recover(*directory, {}, {});
   const Result<bool> has_more = recovery ? storage::would_find_more(*directory, std::move(*recovery), departure_->last)
@@ -88,7 +95,7 @@ Result<void> DepartureStage::review() {
     return {};
   }
   options_.logger.warning(describe());
-  return set_aside(*directory, environment_.fresh_identity());
+  return set_aside(*directory, environment.fresh_identity());
 }
 
 Result<void> DepartureStage::withdraw() {
@@ -102,7 +109,7 @@ bool DepartureStage::must_found(const OpenedData& opened) const {
          departure_->incarnation == opened.directory->identity().incarnation_high;
 }
 
-Result<void> DepartureStage::found(OpenedData opened) {
+Result<void> DepartureStage::found(OpenedData opened, StartEnvironment& environment) {
   const raft::Recovered& log = opened.stored.log;
   const raft::LogId last = last_of(log);
   if (last != departure_->last || !opened.directory->loss()) {
@@ -115,13 +122,13 @@ Result<void> DepartureStage::found(OpenedData opened) {
   const paxos::Backup backup{
       .fingerprint = checksum(fmt::format("{} {}", raw(last.term), raw(last.index)), departure_->cluster.high),
       .source = departure_->cluster};
-  const storage::Identity fresh = environment_.fresh_identity();
+  const storage::Identity fresh = environment.fresh_identity();
   const node::NewCluster cluster{
       .id = paxos::successor_id(backup, fresh.incarnation_high),
       .voter = {.id = opened.directory->identity().node,
                 .incarnation = {.high = fresh.incarnation_high, .low = fresh.incarnation_low}},
-      .numbers_min = node::numbers_min_for(log, environment_.wall_time())};
-  const Result<void> written = environment_.rescue(
+      .numbers_min = node::numbers_min_for(log, environment.wall_time())};
+  const Result<void> written = environment.rescue(
       std::move(opened.stored), cluster, [&](node::Node& node, const formats::SnapshotHeader& header) {
         return write_restored(*options_.format, disk_, staging_, node, header, backup);
       });
@@ -215,10 +222,10 @@ std::string DepartureStage::describe() const {
       raw(departure_->follows), raw(departure_->last.index), aside);
 }
 
-void DepartureStage::report(OpenedData& opened) const {
+void DepartureStage::report(OpenedData& opened, WallTime now) const {
   constexpr std::int64_t recent_ms = 24LL * 60 * 60 * 1000;
   if (departure_ && paxos::is_successor(opened.cluster.id, departure_->cluster) &&
-      std::abs(raw(environment_.wall_time()) - raw(departure_->time)) < recent_ms) {
+      std::abs(raw(now) - raw(departure_->time)) < recent_ms) {
     opened.findings.repairs.accepted_loss = describe();
     opened.findings.repairs.accepted_loss_ends = WallTime{raw(departure_->time) + recent_ms};
   }

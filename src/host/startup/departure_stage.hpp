@@ -16,20 +16,22 @@ namespace quorate::host {
 
 class DepartureStage {
  public:
-  DepartureStage(const StartOptions& options, storage::Disk& disk, StartEnvironment& environment)
-      : options_(options), disk_(disk), environment_(environment), staging_(options.paths.data + "/successor") {}
+  DepartureStage(const StartOptions& options, storage::Disk& disk)
+      : options_(options), disk_(disk), staging_(options.paths.data + "/successor") {}
 
-  // Before the directory is opened: sets its data aside, if that is due. Errors here and below: the disk's.
-  Result<void> leave();
+  // Reads whether this directory has yet to leave. Call it first. All errors of this class are those of the disk.
+  Result<bool> is_due();
+  // Takes the next step of a departure that is due, or withdraws it. The directory must not be locked.
+  Result<void> leave(StartEnvironment& environment);
   // Whether `opened` is the data from which the successor is to start.
   [[nodiscard]] bool must_found(const OpenedData& opened) const;
   // Writes the successor's directory, or takes the decision back if the data has changed. The start then begins again.
-  Result<void> found(OpenedData opened);
+  Result<void> found(OpenedData opened, StartEnvironment& environment);
   // Sets RepairStats::accepted_loss.
-  void report(OpenedData& opened) const;
+  void report(OpenedData& opened, WallTime now) const;
 
  private:
-  Result<void> review();
+  Result<void> review(StartEnvironment& environment);
   Result<void> withdraw();
   Result<void> install();
   Result<void> move_in(storage::DataDirectory& directory, const storage::DataDirectory& staged,
@@ -39,9 +41,9 @@ class DepartureStage {
 
   const StartOptions& options_;
   storage::Disk& disk_;
-  StartEnvironment& environment_;
   const std::string staging_;
   std::optional<Departure> departure_;
+  bool is_staged_ = false;  // The successor's directory is complete.
 };
 
 }  // namespace quorate::host

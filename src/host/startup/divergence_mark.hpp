@@ -23,13 +23,6 @@ enum class Remedy : std::uint8_t {
 // Chooses the remedy, and records it durably. Errors: the disk's.
 Result<Remedy> mark_diverged(const storage::DataDirectory& directory, const node::Divergence& divergence, WallTime now);
 
-// What to tell the operator, if this data directory's server has to stay out.
-[[nodiscard]] std::optional<std::string> find_divergence(storage::Disk& disk, const std::string& directory);
-
-// Whether the remedy is a resync, and the directory still holds the data that diverged.
-[[nodiscard]] bool wants_resync(const storage::DataDirectory& directory);
-// Removes the mark once it does not.
-Result<void> clear_divergence(const storage::DataDirectory& directory);
 // The reason of the last healing, if that was less than a day ago.
 [[nodiscard]] std::optional<std::string> find_recent_healing(const storage::DataDirectory& directory, WallTime now);
 

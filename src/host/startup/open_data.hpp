@@ -1,15 +1,13 @@
 #pragma once
 
-// The decisions of a start: which cluster a data directory belongs to, and what becomes of one that is new, damaged,
-// copied or restored. The server and the simulator run this code, each with its own StartEnvironment.
+// Opens a data directory by following the start table (storage/recovery/decide.hpp). The server, the library and the
+// simulator run this code, each with its own StartEnvironment.
 //
 // A start never hides damage that may have cost acknowledged writes, and it writes nothing before
 // it knows that this version may continue the data.
 
 #include <cstdint>
-#include <optional>
 
-#include "base/executor.hpp"
 #include "host/startup/opened_data.hpp"
 #include "host/startup/start_options.hpp"
 #include "node/common/node_types.hpp"
@@ -21,13 +19,7 @@ namespace quorate::host {
 // diverged, it sets its data aside and begins anew, provided that the others have a leader.
 [[nodiscard]] Started<OpenedData> open_data(const StartOptions& options, storage::Disk& disk,
                                             StartEnvironment& environment);
-// How open_data() would fail, as far as the directories tell. Takes no lock and changes nothing. `reads_log`: snapshot
-// and log are read too, which is reliable only while no server writes them.
-[[nodiscard]] std::optional<StartFailure> predict_refusal(const StartOptions& options, storage::Disk& disk,
-                                                          bool reads_log, const Executor& executor);
 
-// What an error of the storage means for a start.
-[[nodiscard]] StartFailure start_failure_of(const Error& error);
 // In a cluster the time counts the starts: a data directory that was put in the place of a newer one (a machine's image
 // from yesterday) must not use a counter again with which it has written before.
 [[nodiscard]] std::uint64_t clock_for_starts(const ClusterOptions& cluster, WallTime now);

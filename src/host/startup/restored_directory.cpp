@@ -126,19 +126,17 @@ Result<void> write_restored(const formats::ContentFormat& format, storage::Disk&
                                  {.enrolled = {}, .decree = {}, .cluster = {}, .restore = {.backup = backup}});
 }
 
+bool keeps_backup_unasked(const StartOptions& options, const paxos::FoundingState& state) {
+  const auto is_other_voter = [&options](const formats::ServerLine& line) {
+    return !line.observer && node_id(line.id) != options.node;
+  };
+  return !state.cluster && std::ranges::none_of(options.cluster.servers, is_other_voter);
+}
+
 Started<void> finish_restore(const StartOptions& options, storage::DataDirectory& directory,
                              const paxos::FoundingState& state, StartEnvironment& environment) {
-  const bool has_other_voters = std::ranges::any_of(
-      options.cluster.servers,
-      [&options](const formats::ServerLine& line) { return !line.observer && node_id(line.id) != options.node; });
-  // A restored directory has no log of its own yet.
-  if (!directory.names_in(directory.log_directory()).value_or(std::vector<std::string>()).empty()) {
-    return start_failure(StartFailure::Kind::unusable,
-                         fmt::format("{} holds a log from before the restore: move it away, and start the server again",
-                                     directory.log_directory()));
-  }
   std::optional<paxos::Cluster> cluster = state.cluster;
-  if (!cluster && has_other_voters && !options.cluster.is_alone()) {
+  if (!cluster && !keeps_backup_unasked(options, state)) {
     Started<paxos::Cluster> found = environment.find_cluster(directory, state);
     if (!found) {
       return std::unexpected(found.error());

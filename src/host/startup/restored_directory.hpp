@@ -29,6 +29,9 @@ Result<void> write_new_directory(storage::Disk& disk, const std::string& path,
 Result<void> write_restored(const formats::ContentFormat& format, storage::Disk& disk, const std::string& path,
                             node::Node& node, const formats::SnapshotHeader& header, const paxos::Backup& backup);
 
+// Whether a restored server starts from its backup at once, because it lists no other voter and has joined no cluster.
+[[nodiscard]] bool keeps_backup_unasked(const StartOptions& options, const paxos::FoundingState& state);
+
 // `state` is the directory's bootstrap record, and holds a backup. Waits until the listed voters have chosen this copy,
 // or a cluster has admitted this server. Afterwards the directory is that of a new cluster's only voter, or an empty
 // one of a member. The directory's start has begun.

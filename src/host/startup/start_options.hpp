@@ -10,7 +10,8 @@
 #include "host/startup/start_failure.hpp"
 #include "node/rescue.hpp"
 #include "paxos/founding.hpp"
-#include "storage/recovery/recovery.hpp"
+#include "storage/recovery/decide.hpp"
+#include "storage/recovery/inspect.hpp"
 
 namespace quorate::host {
 
@@ -25,6 +26,8 @@ struct StartOptions {
   bool begins_anew = false;         // The cluster has removed this directory, and wants another in its place.
   std::string verify_command = {};  // How the operator learns what damage has cost.
   Logger logger = {};
+  storage::NeedsSnapshot needs_snapshot = nullptr;
+  bool is_library = false;
 };
 
 // A server waits in the calls that ask the other servers. The simulator answers them at once, or fails the start as
@@ -39,8 +42,8 @@ class StartEnvironment {
   // Calls storage::recover() with the application's sink. It may be called again, for the directory that replaces a
   // damaged one. Empty: a stop was asked for meanwhile.
   virtual std::optional<Result<storage::Recovery>> recover(storage::DataDirectory& directory) = 0;
-  // Whether the log cannot stand alone, because the cluster began with a snapshot.
-  [[nodiscard]] virtual bool needs_snapshot(const storage::DataDirectory& /*directory*/) const { return false; }
+  // Reports each plan before it is carried out, so that the simulator can compare it with a dry run.
+  virtual void note_plan(const storage::Plan& /*plan*/) {}
   // Applies `stored` to the state of the last recover(), and passes the result to `write`. Errors: those of
   // `write`; refused if no cluster can start from that state.
   virtual Result<void> rescue(node::StoredLog stored, const node::NewCluster& cluster,

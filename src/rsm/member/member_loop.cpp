@@ -8,7 +8,7 @@
 #include "host/posix/true_random.hpp"
 #include "net/clock.hpp"
 #include "rsm/member/wording.hpp"
-#include "storage/recovery/log_cut.hpp"
+#include "storage/damage/repair.hpp"
 
 namespace quorate::rsm {
 

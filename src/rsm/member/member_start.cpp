@@ -51,28 +51,6 @@ std::unexpected<Error> error_of(const host::StartFailure& failure) {
   return error(Code::unusable, in_library_words(failure.message));
 }
 
-// A member that lists no other one has nobody to repair it, and would wait for ever.
-std::optional<host::StartFailure> find_lone_damage(host::StartOptions options, storage::Disk& disk) {
-  if (options.cluster.servers.size() > 1) {
-    return std::nullopt;
-  }
-  options.cluster.servers.clear();
-  const std::optional<host::StartFailure> refusal = host::predict_refusal(options, disk, /*reads_log=*/true, {});
-  if (!refusal || refusal->kind != host::StartFailure::Kind::damaged) {
-    return std::nullopt;
-  }
-  std::string message = fmt::format(
-      "the data in {} is damaged, and no other member is listed that could repair it. Put back a copy of the damaged "
-      "file or of the directory, or keep what precedes the damage with Member::rescue().",
-      options.paths.data);
-  if (auto directory = storage::DataDirectory::peek(content_format, disk, options.paths, NodeId{});
-      directory && *directory) {
-    const quorate::Result<storage::Recovery> recovery = storage::recover(**directory, {}, {});
-    message += recovery ? name_damage(*recovery) : std::string();
-  }
-  return host::StartFailure{.kind = refusal->kind, .message = std::move(message)};
-}
-
 class MemberStart final : public host::PeerStart {
  public:
   MemberStart(const host::PeerOptions& options, const host::WaitHooks& hooks, MachineHost& host, OpenedMember& opened)
@@ -114,9 +92,6 @@ Result<OpenedMember> open_member(const Settings& settings, MachineHost& host, st
   const quorate::Result<bool> claimed = claim_directory(disk, settings.start.paths.data, settings.application);
   if (!claimed) {
     return error(Code::unusable, claimed.error().message);
-  }
-  if (std::optional<host::StartFailure> damage = find_lone_damage(settings.start, disk)) {
-    return error_of(*damage);
   }
   OpenedMember opened{.listeners = std::move(*listeners), .data = {}, .state = {}};
   MemberStart start(settings.peers, hooks, host, opened);

@@ -15,6 +15,7 @@
 #include "rsm/member/threaded_host.hpp"
 #include "rsm/member/wording.hpp"
 #include "storage/posix_disk.hpp"
+#include "storage/recovery/explain.hpp"
 #include "storage/recovery/loss_review.hpp"
 
 namespace quorate::rsm {
@@ -26,24 +27,24 @@ quorate::Result<Rescued> write_rescued(const Settings& settings, const Maker& ma
                                        const std::string& path) {
   ThreadedHost host(maker, path, [] {});
   LoadedState loaded(host);
-  quorate::Result<storage::Recovery> recovery = storage::recover(directory, loaded.sink(), {});
-  if (const auto added =
-          recovery ? storage::add_salvaged_entries(directory, *recovery) : std::unexpected(recovery.error());
+  auto inspection = storage::inspect_log(directory, storage::recover(directory, loaded.sink(), {}));
+  if (const auto added = inspection ? storage::add_salvaged_entries(directory, inspection->recovery)
+                                    : std::unexpected(inspection.error());
       !added) {
     return std::unexpected(added.error());
   }
-  const raft::Recovered& log = recovery->log.recovered;
+  const raft::Recovered& log = inspection->recovery.log.recovered;
   const raft::LogId last = host::last_of(log);
   if (last.index == Index{}) {
     return failure(ErrorCode::corrupt, directory.paths().data +
                                            " has no usable snapshot or log, so there is nothing to rescue." +
-                                           name_damage(*recovery));
+                                           storage::name_first_damage(inspection->recovery));
   }
   const Rescued rescued{.term = raw(last.term),
                         .index = raw(last.index),
                         .committed = raw(std::clamp(log.commit_hint, log.snapshot.index, last.index)),
-                        .was_damaged = !recovery->may_start() || recovery->is_incomplete};
-  node::StoredLog stored = host::stored_log(directory, paxos::Cluster{}, *recovery);
+                        .was_damaged = storage::verdict_on(inspection->findings) == storage::Verdict::stops_start};
+  node::StoredLog stored = host::stored_log(directory, paxos::Cluster{}, inspection->recovery);
   const paxos::Backup backup = host::identify_backup(stored.log, stored.header);
   const node::NewCluster cluster{
       .id = paxos::restored_cluster_id(backup, host::true_random()),
@@ -75,12 +76,6 @@ std::unexpected<Error> rescue_error(const quorate::Error& why) {
 }
 
 }  // namespace
-
-std::string name_damage(const storage::Recovery& recovery) {
-  const auto found = std::ranges::find_if(
-      recovery.damage, [](const storage::Damage& damage) { return damage.kind != storage::Damage::Kind::torn_tail; });
-  return found == recovery.damage.end() ? std::string() : " The first damage is a " + storage::describe(*found);
-}
 
 // Programs fence with Command::index, so the index itself jumps.
 quorate::Result<void> write_first_state(MachineHost& host, LoadedState& loaded, node::StoredLog stored,

@@ -10,7 +10,7 @@
 #include "migrate/snapshot_file.hpp"
 #include "replica/survivor.hpp"
 #include "server/startup/stored_state.hpp"
-#include "storage/damage/verify.hpp"
+#include "storage/recovery/explain.hpp"
 #include "storage/whole_file.hpp"
 #include "wire/disk/content_format.hpp"
 
@@ -18,14 +18,15 @@ namespace quorate::server {
 
 namespace {
 
-Result<void> refuse_to_export(const storage::DataDirectory& directory, const storage::Recovery& recovery) {
+Result<void> refuse_to_export(const storage::DataDirectory& directory, const storage::Inspection& inspection) {
+  const storage::Recovery& recovery = inspection.recovery;
   if (storage::lacks_whole_log(directory, recovery)) {
     return failure(ErrorCode::refused, fmt::format("{} holds no log, but this server had one: pass its directory "
                                                    "(dataLogDir) with --log-dir",
                                                    directory.paths().log));
   }
-  if (!recovery.may_start() || recovery.is_incomplete) {
-    return failure(ErrorCode::corrupt, storage::describe(directory, recovery) +
+  if (storage::verdict_on(inspection.findings) == storage::Verdict::stops_start) {
+    return failure(ErrorCode::corrupt, storage::describe(directory, inspection) +
                                            "export another server's data, or run quorate rescue and export its result");
   }
   if (!recovery.snapshot && recovery.log.recovered.entries.empty()) {
@@ -70,15 +71,16 @@ Result<std::string> export_for_zookeeper(storage::Disk& disk, const storage::Pat
   StopWatch stop(nullptr);
   tree::Tree tree = tree::Tree::for_loading();
   MonoTime snapshot_read{};
-  auto recovery = read_state(*directory, stop, tree, snapshot_read);
+  auto inspection = storage::inspect_log(*directory, read_state(*directory, stop, tree, snapshot_read));
   if (const Result<void> usable =
-          recovery ? refuse_to_export(*directory, *recovery) : std::unexpected(recovery.error());
+          inspection ? refuse_to_export(*directory, *inspection) : std::unexpected(inspection.error());
       !usable) {
     return std::unexpected(usable.error());
   }
-  const raft::LogId last = host::last_of(recovery->log.recovered);
-  replica::Survivor state(with_tree(host::stored_log(*directory, paxos::Cluster{}, *recovery), std::move(tree)),
-                          Prng(host::true_random()));
+  const raft::LogId last = host::last_of(inspection->recovery.log.recovered);
+  replica::Survivor state(
+      with_tree(host::stored_log(*directory, paxos::Cluster{}, inspection->recovery), std::move(tree)),
+      Prng(host::true_random()));
   const std::string name = fmt::format("snapshot.{:x}", raw(state.tree().last_zxid()));
   Result<void> done = state.check_complete();
   done = done ? disk.make_directory(to) : done;

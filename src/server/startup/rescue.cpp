@@ -14,8 +14,9 @@
 #include "paxos/restore.hpp"
 #include "replica/survivor.hpp"
 #include "server/process/worker.hpp"
+#include "server/startup/import_stage.hpp"
 #include "server/startup/stored_state.hpp"
-#include "storage/damage/verify.hpp"
+#include "storage/recovery/explain.hpp"
 #include "storage/recovery/loss_review.hpp"
 #include "storage/whole_file.hpp"
 #include "wire/disk/content_format.hpp"
@@ -41,13 +42,14 @@ struct End {
   std::string damage;    // What follows it here.
 };
 
-End end_of(const storage::Recovery& recovery) {
+End end_of(const storage::Inspection& inspection) {
+  const storage::Recovery& recovery = inspection.recovery;
   const raft::Recovered& log = recovery.log.recovered;
   End end{.zxid_base = recovery.header ? recovery.header->zxid_base : Zxid{},
           .last = host::last_of(log),
           .acknowledged = std::max(log.commit_hint, log.snapshot.index),
           .damage = {}};
-  if (!recovery.may_start() || recovery.is_incomplete) {
+  if (storage::verdict_on(inspection.findings) == storage::Verdict::stops_start) {
     end.damage = recovery.log.last_seen > end.last.index
                      ? fmt::format("at least entries {} to {}, which are damaged here, and ", raw(end.last.index) + 1,
                                    raw(recovery.log.last_seen))
@@ -140,7 +142,8 @@ Result<void> refuse_unless_empty(storage::Disk& disk, const std::string& to) {
 }
 
 // Nothing usable, or a log that lies elsewhere and would be given up unawares.
-Result<void> refuse_to_rescue(const storage::DataDirectory& directory, const storage::Recovery& recovery) {
+Result<void> refuse_to_rescue(const storage::DataDirectory& directory, const storage::Inspection& inspection) {
+  const storage::Recovery& recovery = inspection.recovery;
   if (storage::lacks_whole_log(directory, recovery) && directory.paths().log == directory.paths().data) {
     return failure(ErrorCode::refused,
                    fmt::format("{} holds no log, but this server had one: pass its directory (dataLogDir) with "
@@ -148,7 +151,7 @@ Result<void> refuse_to_rescue(const storage::DataDirectory& directory, const sto
                                directory.paths().data));
   }
   if (!recovery.snapshot && recovery.log.recovered.entries.empty()) {
-    return failure(ErrorCode::refused, storage::describe(directory, recovery) + "there is nothing to rescue");
+    return failure(ErrorCode::refused, storage::describe(directory, inspection) + "there is nothing to rescue");
   }
   return {};
 }
@@ -181,21 +184,23 @@ Result<RescueReport> rescue(storage::Disk& disk, const storage::Paths& from, std
   StopWatch stop(nullptr);
   tree::Tree tree = tree::Tree::for_loading();
   MonoTime snapshot_read{};
-  auto recovery = read_state(*directory, stop, tree, snapshot_read);
-  if (!recovery) {
-    return std::unexpected(recovery.error());
+  auto inspection =
+      storage::inspect_log(*directory, read_state(*directory, stop, tree, snapshot_read), {}, is_import_origin);
+  if (!inspection) {
+    return std::unexpected(inspection.error());
   }
-  if (const Result<void> added = storage::add_salvaged_entries(*directory, *recovery); !added) {
+  storage::Recovery& recovery = inspection->recovery;
+  if (const Result<void> added = storage::add_salvaged_entries(*directory, recovery); !added) {
     return std::unexpected(added.error());
   }
-  if (Result<void> possible = refuse_to_rescue(*directory, *recovery); !possible) {
+  if (Result<void> possible = refuse_to_rescue(*directory, *inspection); !possible) {
     return std::unexpected(possible.error());
   }
-  RescueReport report{.done = act, .text = storage::describe(*directory, *recovery)};
-  const End end = end_of(*recovery);
-  const NodeId former = number_of(directory->identity(), *recovery);
+  RescueReport report{.done = act, .text = storage::describe(*directory, *inspection)};
+  const End end = end_of(*inspection);
+  const NodeId former = number_of(directory->identity(), recovery);
   const NodeId node = id.value_or(former);
-  replica::Restored restored = with_tree(host::stored_log(*directory, paxos::Cluster{}, *recovery), std::move(tree));
+  replica::Restored restored = with_tree(host::stored_log(*directory, paxos::Cluster{}, recovery), std::move(tree));
   const paxos::Backup backup = host::identify_backup(restored.log, restored.header);
   replica::Survivor survivor(std::move(restored), Prng(host::true_random()));
   const Result<std::size_t> sessions = survivor.end_sessions();

@@ -15,8 +15,8 @@
 #include "base/ensure.hpp"
 #include "host/posix/peer_start.hpp"
 #include "host/posix/true_random.hpp"
-#include "host/startup/divergence_mark.hpp"
 #include "host/startup/open_data.hpp"
+#include "host/startup/start_plan.hpp"
 #include "net/clock.hpp"
 #include "replica/survivor.hpp"
 #include "server/config/loop_config.hpp"
@@ -33,6 +33,7 @@
 #include "tree/store/memory_advice.hpp"
 #include "tree/tree.hpp"
 #include "wire/disk/content_format.hpp"
+#include "wire/disk/snapshot_items.hpp"
 
 namespace quorate::server {
 
@@ -110,7 +111,8 @@ host::StartOptions start_options(const Config& config) {
           .reconfig_enabled = config.reconfig_enabled,
           .begins_anew = config.begins_anew,
           .verify_command = directory_command(config, "verify"),
-          .logger = {log_at}};
+          .logger = {log_at},
+          .needs_snapshot = is_import_origin};
 }
 
 StartFailure with_exit_code(host::StartFailure failure) {
@@ -134,8 +136,9 @@ StartFailure with_exit_code(host::StartFailure failure) {
 
 // It precedes the import, which would otherwise write to such a directory.
 std::optional<StartFailure> refuse_directory(const Config& config, storage::Disk& disk) {
-  if (std::optional<std::string> words = host::find_divergence(disk, config.data_directory)) {
-    return StartFailure{.code = ExitCode::diverged, .message = std::move(*words)};
+  const host::Forecast forecast = host::dry_run(start_options(config), disk, {.reads_log = false});
+  if (forecast.plan && forecast.plan->reason == storage::Reason::kept_out) {
+    return with_exit_code(*forecast.failure);
   }
   const std::optional<Error> refusal = refuse_place(config, disk);
   return refusal ? std::optional(with_exit_code(host::start_failure_of(*refusal))) : std::nullopt;
@@ -155,9 +158,6 @@ class ServerStart final : public host::PeerStart {
     Result<storage::Recovery> recovery =
         read_state(directory, stop, tree_.emplace(tree::Tree::for_loading()), snapshot_read_);
     return stop.was_asked_for() ? std::nullopt : std::optional(std::move(recovery));
-  }
-  [[nodiscard]] bool needs_snapshot(const storage::DataDirectory& directory) const override {
-    return is_import_origin(directory);
   }
   Result<void> rescue(node::StoredLog stored, const node::NewCluster& cluster,
                       const node::WriteFirstSnapshot& write) override {
@@ -212,11 +212,15 @@ class ServerStart final : public host::PeerStart {
 
 }  // namespace
 
-std::optional<StartFailure> predict_refusal(const Config& config, storage::Disk& disk, bool reads_log) {
+StartForecast dry_run(const Config& config, storage::Disk& disk, bool reads_log) {
   if (std::optional<StartFailure> refusal = refuse_directory(config, disk)) {
-    return refusal;
+    return {.failure = std::move(refusal)};
   }
-  return host::predict_refusal(start_options(config), disk, reads_log, run_in_parallel).transform(with_exit_code);
+  tree::SnapshotChecker checker;  // It makes the checks of a start, without the memory for a tree.
+  const host::Forecast forecast =
+      host::dry_run(start_options(config), disk,
+                    {.reads_log = reads_log, .sink = wire::sink_of(checker), .executor = run_in_parallel});
+  return {.failure = forecast.failure.transform(with_exit_code), .resyncs = forecast.resyncs()};
 }
 
 Started<OpenedData> open_data(const Config& config, storage::Disk& disk, std::vector<net::Listener>& peers,

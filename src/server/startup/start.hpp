@@ -61,9 +61,14 @@ struct OpenedData {
   StartFigures figures;  // Until the log was read.
 };
 
-// How open_data() would fail, as far as the directories tell. Takes no lock and changes nothing. `reads_log`: snapshot
-// and log are read too, which is reliable only while no server writes them.
-[[nodiscard]] std::optional<StartFailure> predict_refusal(const Config& config, storage::Disk& disk, bool reads_log);
+struct StartForecast {
+  std::optional<StartFailure> failure;
+  bool resyncs = false;  // The start gets past the failure if the other servers have a leader.
+};
+
+// Predicts open_data(), without taking a lock or changing anything. With `reads_log` it also reads the snapshot and the
+// log, which is reliable only while no server writes them.
+[[nodiscard]] StartForecast dry_run(const Config& config, storage::Disk& disk, bool reads_log);
 
 // A server that is to be one of several, and belongs to no cluster yet, finds one first, over `peers`, where the others
 // connect. With `signals`, a stop that is asked for meanwhile, or while snapshot or log are read, ends it: a failure

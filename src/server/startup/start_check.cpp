@@ -77,15 +77,15 @@ class StartChecker {
   }
 
   void check_data(bool is_running) {
-    const std::optional<StartFailure> failure = predict_refusal(config_, disk_, !is_running);
+    const auto [failure, resyncs] = dry_run(config_, disk_, !is_running);
     if (!failure) {
       check_import();
       return;
     }
-    if (failure->code == ExitCode::damaged_data && !config_.cluster.is_alone()) {
-      report(
-          Finding::Severity::warning, "dataDir",
-          failure->message + "; serve resyncs from the other servers if they have a leader, and exits with 21 if not");
+    if (resyncs) {
+      report(Finding::Severity::warning, "dataDir",
+             fmt::format("{}; serve resyncs from the other servers if they have a leader, and {} if not",
+                         failure->message, failure->code == ExitCode::diverged ? "waits" : "exits with 21"));
     } else {
       check_.code = failure->code;
       report(Finding::Severity::error, "dataDir", failure->message);

@@ -9,7 +9,7 @@
 #include "sim/cluster/machine_start.hpp"
 #include "sim/cluster/place.hpp"
 #include "sim/cluster/server_process.hpp"
-#include "storage/recovery/log_cut.hpp"
+#include "storage/damage/repair.hpp"
 
 namespace quorate::sim {
 namespace {

@@ -6,11 +6,11 @@
 #include <utility>
 #include <variant>
 
-#include "host/startup/log_opening.hpp"
 #include "sim/checkers/majority.hpp"
 #include "sim/cluster/machine_start.hpp"
 #include "sim/damage/copies.hpp"
 #include "storage/directory/founding_file.hpp"
+#include "storage/recovery/log_cut.hpp"
 
 namespace quorate::sim {
 
@@ -24,7 +24,8 @@ DamageGuard::Forecast DamageGuard::forecast(const Server& server, Disk& disk) {
   if (!recovery) {
     return {.keeps_identity = false};
   }
-  const std::optional<storage::LogCut> cut = host::plan_repair(**peeked, *recovery, true).value_or(std::nullopt);
+  const std::optional<storage::LogCut> cut =
+      recovery->may_start() ? std::nullopt : storage::plan_cut(**peeked, *recovery).value_or(std::nullopt);
   const raft::LogId reach =
       cut ? cut->loss.ceiling
           : std::max(raft::LogId{recovery->log.position.last_term, recovery->log.position.last_index},

@@ -1,14 +1,11 @@
 #include "storage/damage/repair.hpp"
 
-#include <algorithm>
 #include <fmt/format.h>
+#include <utility>
 
-#include "base/ensure.hpp"
-#include "formats/entry/configuration.hpp"
 #include "storage/damage/verify.hpp"
-#include "storage/directory/founding_file.hpp"
 #include "storage/log/wal.hpp"
-#include "storage/recovery/log_cut.hpp"
+#include "storage/recovery/explain.hpp"
 #include "storage/segment/segment.hpp"
 #include "storage/whole_file.hpp"
 
@@ -23,41 +20,22 @@ std::string name_of_path(const std::string& path) {
   return path.substr(path.find_last_of('/') + 1);
 }
 
-bool has_other_voter(const raft::Configuration& configuration, NodeId self) {
-  return std::ranges::any_of(configuration.members, [self](const raft::Member& member) {
-    return member.role == raft::MemberRole::voter && member.id != self;
-  });
+// Release 0.3.0 looks for the number without leading zeros. It must not find it, because it would keep the sessions.
+std::string acceptance_name(const StoredLoss& loss) {
+  return fmt::format("accept-loss-{:020}", loss.first_segment);
 }
 
-// Whether others vote with this server, as far as what is left tells: the newest configuration, or the founding.
-Result<bool> votes_with_others(const DataDirectory& directory, const Recovery& recovery) {
-  const NodeId self = directory.identity().node;
-  const raft::Recovered& log = recovery.log.recovered;
-  if (recovery.log.had_peers) {
-    return true;
-  }
-  const auto newest =
-      std::ranges::find(log.entries.rbegin(), log.entries.rend(), raft::EntryKind::configuration, &raft::Entry::kind);
-  if (newest != log.entries.rend()) {
-    const Result<raft::Configuration> configuration = formats::configuration_codec().decode(newest->command.view());
-    ensure(configuration.has_value(), "recovery hands out what can be carried out");
-    return has_other_voter(*configuration, self);
-  }
-  if (log.configuration_entry != raft::LogId{}) {
-    return has_other_voter(log.configuration, self);
-  }
-  const auto founding = read_founding(directory);
-  if (!founding) {
-    return std::unexpected(founding.error());
-  }
-  return *founding && (*founding)->cluster &&
-         std::ranges::any_of((*founding)->cluster->founders,
-                             [self](const paxos::Founder& founder) { return founder.seat.id != self; });
+// There is no configuration here, so only the data can show whether the server has peers.
+Role role_in_data(const Inspection& inspection) {
+  const bool has_peers = inspection.recovery.log.had_peers || !inspection.findings.members.other_voters.empty();
+  return has_peers ? Role::member : Role::standalone;
 }
 
+// Repair moves bad snapshots to a quarantine folder, and truncates a log that a standalone server refuses.
 class Repair {
  public:
-  Repair(DataDirectory& directory, const Recovery& recovery) : directory_(directory), recovery_(recovery) {}
+  Repair(DataDirectory& directory, const Inspection& inspection)
+      : directory_(directory), inspection_(inspection), recovery_(inspection.recovery) {}
 
   Result<void> plan();
   Result<void> act();
@@ -70,7 +48,9 @@ class Repair {
   Result<void> move_all(const std::vector<std::string>& paths);
 
   DataDirectory& directory_;
+  const Inspection& inspection_;
   const Recovery& recovery_;
+  bool truncates_ = false;
   std::string quarantine_;
   std::vector<std::string> snapshots_;  // That do not check: moved.
   std::vector<std::string> segments_;   // Behind the damage: moved, newest first.
@@ -90,16 +70,17 @@ Result<void> Repair::plan() {
                    "this server's log is being repaired from the other servers: start them all. If the missing writes "
                    "are gone for good, run this command with --accept-loss");
   }
-  if (recovery_.may_start()) {
+  const Action action = action_for_log(inspection_.findings, role_in_data(inspection_));
+  truncates_ = action == Action::refuse;
+  if (action == Action::start) {
     if (snapshots_.empty()) {
       return failure(ErrorCode::refused, "nothing to repair: a server can start from this directory");
     }
   } else {
-    const Result<bool> has_peers = votes_with_others(directory_, recovery_);
-    if (!has_peers) {
-      return std::unexpected(has_peers.error());
+    if (inspection_.findings.directory == DirectoryState::bad_record && truncates_) {
+      return failure(ErrorCode::corrupt, inspection_.file_error);  // The record may have named other voters.
     }
-    if (*has_peers) {
+    if (!truncates_) {
       return failure(
           ErrorCode::refused,
           "cannot repair a cluster member: it would vote without entries that it has acknowledged. Start "
@@ -143,7 +124,7 @@ std::string Repair::describe() const {
     text += fmt::format("copied to {}: {}, then truncated after entry {}\n", quarantine_, cut_,
                         raw(recovery_.log.position.last_index));
   }
-  if (recovery_.may_start()) {
+  if (!truncates_) {
     return text + "lost: nothing\n";
   }
   const Index good = recovery_.log.position.last_index;
@@ -193,7 +174,7 @@ Result<void> Repair::act() {
     return begun;
   }
   // Snapshots last: until the log is whole again, they are the evidence that it is not.
-  if (!recovery_.may_start()) {
+  if (truncates_) {
     // Segments behind the damage go first, the newest one first, so that the new one finds its number free. Where the
     // log begins anew, the new segment comes first and makes the old ones needless.
     if (!begins_anew_) {
@@ -224,41 +205,59 @@ Result<void> Repair::act() {
 }  // namespace
 
 Result<RepairReport> repair(const formats::ContentFormat& format, Disk& disk, const Paths& paths,
-                            const Executor& executor, bool act, bool is_log_named, const formats::SnapshotSink& sink) {
+                            const Executor& executor, bool act, bool is_log_named, const formats::SnapshotSink& sink,
+                            NeedsSnapshot needs_snapshot) {
   auto directory = DataDirectory::inspect(format, disk, paths);
   if (!directory) {
     return std::unexpected(directory.error());
   }
-  const auto recovery = recover_everything(*directory, executor, sink);
-  if (!recovery) {
-    return std::unexpected(recovery.error());
+  const auto inspect = [&]() -> Result<Inspection> {
+    Result<Inspection> small_files = inspect_directory(*directory);
+    if (!small_files) {
+      return small_files;
+    }
+    return inspect_log(*directory, recover_everything(*directory, executor, sink), std::move(*small_files),
+                       needs_snapshot);
+  };
+  const Result<Inspection> before = inspect();
+  if (!before) {
+    return std::unexpected(before.error());
   }
-  if (!is_log_named && lacks_whole_log(*directory, *recovery)) {
+  if (!is_log_named && lacks_whole_log(*directory, before->recovery)) {
     return failure(ErrorCode::refused, fmt::format("{} holds no log, but this server had one: pass its directory "
                                                    "(dataLogDir) with --log-dir, or {} itself if the log is lost",
                                                    paths.data, paths.data));
   }
-  Repair repair{*directory, *recovery};
+  Repair repair{*directory, *before};
   if (auto planned = repair.plan(); !planned) {
     return std::unexpected(planned.error());
   }
   RepairReport report{
-      .done = act, .quarantine = repair.quarantine(), .text = describe(*directory, *recovery) + repair.describe()};
+      .done = act, .quarantine = repair.quarantine(), .text = describe(*directory, *before) + repair.describe()};
   if (!act) {
     return report;
   }
   if (auto done = repair.act(); !done) {
     return std::unexpected(done.error());
   }
-  const auto after = recover_everything(*directory, executor, sink);
+  const Result<Inspection> after = inspect();
   if (!after) {
     return std::unexpected(after.error());
   }
-  if (!after->may_start()) {
+  if (verdict_on(after->findings) == Verdict::stops_start) {
     return failure(ErrorCode::corrupt, fmt::format("the repair failed; the removed data is in {}:\n{}",
                                                    repair.quarantine(), describe(*directory, *after)));
   }
   return report;
+}
+
+Result<void> write_acceptance(const DataDirectory& directory, const StoredLoss& loss) {
+  Disk& disk = directory.disk();
+  if (auto made = disk.make_directory(directory.salvage_directory()); !made) {
+    return made;
+  }
+  const auto written = write_whole_file(disk, directory.salvage_directory(), acceptance_name(loss), "accepted\n");
+  return written ? Result<void>{} : std::unexpected(written.error());
 }
 
 }  // namespace quorate::storage

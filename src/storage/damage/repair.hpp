@@ -8,7 +8,7 @@
 
 #include "base/result.hpp"
 #include "storage/directory/data_directory.hpp"
-#include "storage/recovery/recovery.hpp"
+#include "storage/recovery/inspect.hpp"
 
 namespace quorate::storage {
 
@@ -23,6 +23,9 @@ struct RepairReport {
 // leaves a directory that still does not start; repairing it again ends what was begun. `sink` is as for verify().
 Result<RepairReport> repair(const formats::ContentFormat& format, Disk& disk, const Paths& paths,
                             const Executor& executor, bool act, bool is_log_named = false,
-                            const formats::SnapshotSink& sink = {});
+                            const formats::SnapshotSink& sink = {}, NeedsSnapshot needs_snapshot = nullptr);
+
+// Records that the operator accepts this loss, but no later one. The server may be running.
+Result<void> write_acceptance(const DataDirectory& directory, const StoredLoss& loss);
 
 }  // namespace quorate::storage

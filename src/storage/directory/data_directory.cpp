@@ -7,7 +7,10 @@
 
 #include "base/ensure.hpp"
 #include "base/text.hpp"
+#include "formats/disk/log_format.hpp"
 #include "storage/directory/file_names.hpp"
+#include "storage/directory/founding_file.hpp"
+#include "storage/directory/set_aside.hpp"
 #include "storage/disk_error.hpp"
 #include "storage/whole_file.hpp"
 
@@ -18,58 +21,114 @@ constexpr const char* identity_name = "identity";
 
 }  // namespace
 
-Result<DataDirectory> DataDirectory::lock(const formats::ContentFormat& format, Disk& disk, Paths paths) {
-  DataDirectory directory;
-  directory.format_ = &format;
-  directory.disk_ = &disk;
-  directory.paths_ = std::move(paths);
-  if (directory.paths_.log.empty()) {
-    directory.paths_.log = directory.paths_.data;
+DataDirectory::DataDirectory(const formats::ContentFormat& format, Disk& disk, Paths paths)
+    : format_(&format), disk_(&disk), paths_(std::move(paths)) {
+  if (paths_.log.empty()) {
+    paths_.log = paths_.data;
   }
-  // Before anything is read: two processes must not even look at the same time.
-  auto held = disk.lock(directory.paths_.data + "/quorate.lock");
-  if (!held) {
-    return std::unexpected(held.error());
-  }
-  directory.lock_ = std::move(*held);
-  if (directory.paths_.log != directory.paths_.data) {
-    auto log_held = disk.lock(directory.paths_.log + "/quorate.lock");
-    if (!log_held) {
-      return std::unexpected(log_held.error());
-    }
-    directory.log_lock_ = std::move(*log_held);
-  }
-  return directory;
 }
 
 Result<DataDirectory> DataDirectory::open(const formats::ContentFormat& format, Disk& disk, Paths paths,
                                           const Identity& fresh, bool of_any_node) {
-  for (const std::string* path : {&paths.data, &paths.log}) {
-    if (!path->empty()) {
-      if (auto made = disk.make_directory(*path); !made) {
-        return std::unexpected(made.error());
-      }
-    }
+  DataDirectory directory(format, disk, std::move(paths));
+  const Result<void> claimed = directory.claim();
+  const Result<bool> exists = claimed ? directory.read_identity() : std::unexpected(claimed.error());
+  if (!exists) {
+    return std::unexpected(exists.error());
   }
-  auto directory = lock(format, disk, std::move(paths));
-  if (!directory) {
-    return directory;
-  }
-  const auto known = disk.exists(directory->identity_path());
-  if (!known) {
-    return std::unexpected(known.error());
-  }
-  auto ready = *known ? directory->load() : directory->found(fresh);
+  const Result<void> ready =
+      *exists ? directory.check_owner(of_any_node ? NodeId{} : fresh.node) : directory.create(fresh);
   if (!ready) {
     return std::unexpected(ready.error());
-  }
-  if (!of_any_node && directory->identity().node != fresh.node) {
-    return directory->belongs_to_other(fresh.node);
   }
   return directory;
 }
 
-std::unexpected<Error> DataDirectory::belongs_to_other(NodeId configured) const {
+Result<std::optional<DataDirectory>> DataDirectory::peek(const formats::ContentFormat& format, Disk& disk, Paths paths,
+                                                         NodeId node) {
+  DataDirectory directory(format, disk, std::move(paths));
+  const Result<bool> exists = directory.read_identity();
+  if (!exists) {
+    return std::unexpected(exists.error());
+  }
+  if (!*exists) {
+    return std::nullopt;
+  }
+  if (const Result<void> owned = directory.check_owner(node); !owned) {
+    return std::unexpected(owned.error());
+  }
+  return std::optional(std::move(directory));
+}
+
+Result<DataDirectory> DataDirectory::inspect(const formats::ContentFormat& format, Disk& disk, Paths paths) {
+  DataDirectory directory(format, disk, std::move(paths));
+  const Result<bool> exists = disk.exists(directory.identity_path());
+  if (!exists) {
+    return std::unexpected(exists.error());
+  }
+  // Locking creates a file, which must not happen in a directory that was named by mistake.
+  Result<void> done = *exists ? directory.lock() : directory.check_empty();
+  if (done && !*exists) {
+    return failure(ErrorCode::not_found, fmt::format("{} is not a Quorate data directory: it has no file \"identity\"",
+                                                     directory.paths_.data));
+  }
+  done = done ? directory.load() : done;
+  if (!done) {
+    return std::unexpected(done.error());
+  }
+  return directory;
+}
+
+Result<DataDirectory> DataDirectory::open_nameless(const formats::ContentFormat& format, Disk& disk, Paths paths,
+                                                   NodeId node) {
+  DataDirectory directory(format, disk, std::move(paths));
+  const Result<void> locked = directory.lock();
+  if (const Result<void> inferred = locked ? directory.infer_identity(node) : locked; !inferred) {
+    return std::unexpected(inferred.error());
+  }
+  return directory;
+}
+
+Result<void> DataDirectory::claim() {
+  Result<void> made = disk_->make_directory(paths_.data);
+  if (made && paths_.log != paths_.data) {
+    made = disk_->make_directory(paths_.log);
+  }
+  return made ? lock() : made;
+}
+
+Result<void> DataDirectory::lock() {
+  auto held = disk_->lock(paths_.data + "/quorate.lock");
+  if (!held) {
+    return std::unexpected(held.error());
+  }
+  lock_ = std::move(*held);
+  if (paths_.log != paths_.data) {
+    auto log_held = disk_->lock(paths_.log + "/quorate.lock");
+    if (!log_held) {
+      return std::unexpected(log_held.error());
+    }
+    log_lock_ = std::move(*log_held);
+  }
+  return {};
+}
+
+Result<bool> DataDirectory::read_identity() {
+  if (identity_file_ != nullptr) {
+    return true;
+  }
+  Result<bool> exists = disk_->exists(identity_path());
+  if (!exists) {
+    return exists;
+  }
+  const Result<void> read = *exists ? load() : check_empty();
+  return read ? exists : std::unexpected(read.error());
+}
+
+Result<void> DataDirectory::check_owner(NodeId configured) const {
+  if (configured == NodeId{} || configured == identity().node) {
+    return {};
+  }
   return failure(ErrorCode::refused,
                  fmt::format("{} belongs to server {}, but this server is configured as server {}: check dataDir and "
                              "myid; servers cannot share a directory. If the servers were renumbered, give them their "
@@ -78,59 +137,43 @@ std::unexpected<Error> DataDirectory::belongs_to_other(NodeId configured) const 
                              paths_.data, raw(identity().node), raw(configured)));
 }
 
-Result<std::optional<DataDirectory>> DataDirectory::peek(const formats::ContentFormat& format, Disk& disk, Paths paths,
-                                                         NodeId node) {
-  DataDirectory directory;
-  directory.format_ = &format;
-  directory.disk_ = &disk;
-  directory.paths_ = std::move(paths);
-  if (directory.paths_.log.empty()) {
-    directory.paths_.log = directory.paths_.data;
+Result<void> DataDirectory::infer_identity(NodeId node) {
+  const Result<std::vector<std::string>> names = names_in(log_directory());
+  if (!names) {
+    return std::unexpected(names.error());
   }
-  const auto known = disk.exists(directory.identity_path());
-  if (!known) {
-    return std::unexpected(known.error());
-  }
-  if (!*known) {
-    const auto occupied = directory.holds_data();
-    if (!occupied || *occupied) {
-      return occupied ? directory.lacks_identity() : std::unexpected(occupied.error());
+  for (const std::string& name : *names) {
+    const auto block = read_small_file(*disk_, (log_directory() + "/").append(name), formats::log_block_bytes);
+    if (!block && !is_damage(block.error())) {
+      return std::unexpected(block.error());
     }
-    return std::optional<DataDirectory>{};
+    const auto header = formats::decode_segment_header(block.value_or(std::nullopt).value_or(std::string()));
+    if (header && header->cluster != 0) {
+      slot_.identity = {
+          .cluster_high = header->cluster, .node = node, .incarnation_high = header->incarnation, .starts = 1};
+      return {};
+    }
   }
-  if (auto loaded = directory.load(); !loaded) {
-    return std::unexpected(loaded.error());
+  const auto founding = read_founding(*this);
+  if (!founding && is_environmental(founding.error())) {
+    return std::unexpected(founding.error());
   }
-  if (node != NodeId{} && directory.identity().node != node) {
-    return directory.belongs_to_other(node);
-  }
-  return std::optional<DataDirectory>(std::move(directory));
+  // Without a cluster id the server acts like an empty one, and joins whichever cluster the listed servers have.
+  const std::uint64_t cluster = founding && *founding && (*founding)->cluster ? (*founding)->cluster->id.high : 0;
+  slot_.identity = {.cluster_high = cluster, .node = node, .incarnation_high = 1, .starts = 1};
+  return {};
 }
 
-Result<DataDirectory> DataDirectory::inspect(const formats::ContentFormat& format, Disk& disk, Paths paths) {
-  const auto known = disk.exists(paths.data + "/identity");
-  if (!known) {
-    return std::unexpected(known.error());
+Result<void> DataDirectory::begin_anew(const Identity& fresh) {
+  ensure(fresh.node == slot_.identity.node, "a directory keeps its server id (R-120)");
+  if (auto moved = move_data_aside(*this); !moved) {
+    return moved;
   }
-  if (!*known) {
-    DataDirectory nameless;
-    nameless.format_ = &format;
-    nameless.disk_ = &disk;
-    nameless.paths_ = Paths{.data = paths.data, .log = paths.log.empty() ? paths.data : paths.log};
-    if (const auto occupied = nameless.holds_data(); !occupied || *occupied) {
-      return occupied ? nameless.lacks_identity() : std::unexpected(occupied.error());
-    }
-    return failure(ErrorCode::not_found,
-                   fmt::format("{} is not a Quorate data directory: it has no file \"identity\"", paths.data));
-  }
-  auto directory = lock(format, disk, std::move(paths));
-  if (!directory) {
-    return directory;
-  }
-  if (auto loaded = directory->load(); !loaded) {
-    return std::unexpected(loaded.error());
-  }
-  return directory;
+  identity_file_.reset();
+  slot_lost_ = false;
+  is_copy_ = false;
+  has_begun_start_ = false;
+  return create(fresh);
 }
 
 Result<std::vector<std::string>> DataDirectory::names_in(const std::string& directory) const {
@@ -168,35 +211,29 @@ Result<void> DataDirectory::check_in_place() const {
   return still_holds(identity_path(), identity_file_.get());
 }
 
-Result<bool> DataDirectory::holds_data() {
+// Data without an identity file is damage, and never a new server.
+Result<void> DataDirectory::check_empty() const {
   for (const std::string& directory : {log_directory(), snapshot_directory()}) {
     const auto names = names_in(directory);
     if (!names) {
       return std::unexpected(names.error());
     }
     if (!names->empty()) {
-      return true;
+      return failure(
+          ErrorCode::corrupt,
+          fmt::format(
+              "{} is damaged: it holds a log or snapshots but no file \"identity\". Check that dataDir is right "
+              "and that its volume is mounted. Restore the whole directory from one backup, create a new cluster "
+              "from it with quorate rescue, or move it away",
+              paths_.data));
     }
   }
-  return false;
+  return {};
 }
 
-std::unexpected<Error> DataDirectory::lacks_identity() const {
-  return failure(
-      ErrorCode::corrupt,
-      fmt::format("{} is damaged: it holds a log or snapshots but no file \"identity\". Check that dataDir is right "
-                  "and that its volume is mounted. Restore the whole directory from one backup, create a new cluster "
-                  "from it with quorate rescue, or move it away",
-                  paths_.data));
-}
-
-Result<void> DataDirectory::found(const Identity& fresh) {
-  const auto occupied = holds_data();
-  if (!occupied) {
-    return std::unexpected(occupied.error());
-  }
-  if (*occupied) {
-    return lacks_identity();
+Result<void> DataDirectory::create(const Identity& fresh) {
+  if (auto empty = check_empty(); !empty) {
+    return empty;
   }
   ensure(fresh.node != NodeId{}, "a new directory is given a server id");
   // What a former server had decided here is not this one's: as its own it would ask nobody to be taken in.

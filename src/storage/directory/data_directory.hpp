@@ -36,20 +36,33 @@ class DataDirectory;
 // and stays where it is meanwhile. `format` is that of the application whose entries and snapshots it holds.
 class DataDirectory {
  public:
-  // Locks, reads or founds the identity. `fresh` supplies what a new directory is given; its `starts` is ignored.
-  // Refuses a directory of another node id, unless `of_any_node`, a newer format, and one that holds
-  // data without an identity. Of an existing directory nothing changes but the lock file: what it holds may
-  // turn out to be a newer version's.
+  // Touches no file. A start goes on with the following five steps, as far as its plan needs them.
+  DataDirectory(const formats::ContentFormat& format, Disk& disk, Paths paths);
+  // Creates dataDir and dataLogDir if they are missing, and locks them. Error: busy, if they are in use.
+  Result<void> claim();
+  // Reads the identity file, unless that was done before. Returns false if the directory is empty. Errors: corrupt if
+  // the file is damaged, or is missing beside data; unsupported for a newer format.
+  Result<bool> read_identity();
+  // Error: refused, if the directory belongs to another server. NodeId{} accepts any server.
+  [[nodiscard]] Result<void> check_owner(NodeId configured) const;
+  // Writes the identity file of an empty directory. It ignores `fresh.starts`.
+  Result<void> create(const Identity& fresh);
+  // Stands in for a lost identity file, without writing. It takes the high halves of the cluster id and the incarnation
+  // from a segment header or the bootstrap record. That is enough to rescue the data or set it aside, but not to serve.
+  Result<void> infer_identity(NodeId node);
+
+  // The following four combine those steps.
+  // Claims the directory, and creates it with `fresh` if it is empty.
   static Result<DataDirectory> open(const formats::ContentFormat& format, Disk& disk, Paths paths,
                                     const Identity& fresh, bool of_any_node = false);
-
-  // The same for an existing directory of whatever node id, for the tools.
+  // Locks and reads an existing directory of any server. Error: not_found, if it is empty.
   static Result<DataDirectory> inspect(const formats::ContentFormat& format, Disk& disk, Paths paths);
-
-  // For reading only, without the lock: fails as open() would for the server `node` (none: any). nullopt: open() would
-  // create a new directory.
+  // Reads the directory without locking it. Returns nothing if it is empty.
   static Result<std::optional<DataDirectory>> peek(const formats::ContentFormat& format, Disk& disk, Paths paths,
                                                    NodeId node);
+  // Locks a directory whose identity file is lost, and infers the identity.
+  static Result<DataDirectory> open_nameless(const formats::ContentFormat& format, Disk& disk, Paths paths,
+                                             NodeId node);
 
   // Before anything else is written: removes what an interrupted write left behind under a temporary name, and raises
   // the start counter, durably. `starts_seen` is the highest one that log and snapshots show
@@ -62,11 +75,6 @@ class DataDirectory {
   // Gives up a restored backup that has never served: removes the snapshots, and makes the directory an empty one of
   // this cluster, with the same incarnation. Durable when it returns, and may be repeated after a crash.
   Result<void> trade_backup_for_cluster(std::uint64_t high, std::uint64_t low);
-  // One whose identity is lost, as the server `node`, to begin anew and nothing else. Of whom it was only that is known
-  // which the log's headers or the bootstrap record tell: the first halves of the ids of its cluster and its
-  // incarnation. If none of them can be read, it names no cluster.
-  static Result<DataDirectory> open_nameless(const formats::ContentFormat& format, Disk& disk, Paths paths,
-                                             NodeId node);
   // Everything in it is damaged, and others have it: what it holds is set aside, durably, in place of what was set
   // aside before, and the directory is a new one with the identity `fresh`, of the same server.
   Result<void> begin_anew(const Identity& fresh);
@@ -113,6 +121,7 @@ class DataDirectory {
   [[nodiscard]] bool needs_current_mark() const { return may_be_mounted_over_ || loss().has_value(); }
   // The log has begun again in an empty dataLogDir, which a late volume may hide at any time. Call it during the start.
   void expect_late_mount() { may_be_mounted_over_ = true; }
+  [[nodiscard]] bool expects_late_mount() const { return may_be_mounted_over_; }
 
   // It is missing if an earlier release ran here last. Any thread may call these four.
   [[nodiscard]] std::optional<LogMark> mark() const;
@@ -132,12 +141,8 @@ class DataDirectory {
   [[nodiscard]] std::string identity_path() const { return paths_.data + "/identity"; }
 
  private:
-  DataDirectory() = default;
-  static Result<DataDirectory> lock(const formats::ContentFormat& format, Disk& disk, Paths paths);
-  Result<void> found(const Identity& fresh);
-  Result<bool> holds_data();
-  [[nodiscard]] std::unexpected<Error> lacks_identity() const;
-  [[nodiscard]] std::unexpected<Error> belongs_to_other(NodeId configured) const;
+  Result<void> lock();
+  [[nodiscard]] Result<void> check_empty() const;
   Result<void> load();
   [[nodiscard]] std::uint64_t birth() const;
   Result<void> replace_identity_file();
@@ -146,8 +151,6 @@ class DataDirectory {
   template <class Change>
   Result<void> record(Change change);
   Result<void> remove_leftovers();
-  Result<void> remove_former_aside(const Paths& aside);
-  Result<void> declare_damaged(const std::vector<std::string>& log_names);
 
   const formats::ContentFormat* format_ = nullptr;
   Disk* disk_ = nullptr;

@@ -74,6 +74,46 @@ Result<std::optional<paxos::FoundingState>> read_founding(const DataDirectory& d
                                                                                     : std::move(record);
 }
 
+Result<paxos::FoundingState> founding_state(const DataDirectory& directory, const std::string& own_address) {
+  Result<std::optional<paxos::FoundingState>> read = read_founding(directory);
+  if (!read) {
+    return std::unexpected(read.error());
+  }
+  paxos::FoundingState state = std::move(*read).value_or(paxos::FoundingState{});
+  if (state.restore.backup) {
+    return state;  // The cluster in its identity is only a proposal.
+  }
+  const Identity& identity = directory.identity();
+  const paxos::ClusterId cluster{.high = identity.cluster_high, .low = identity.cluster_low};
+  if (state.cluster && cluster != paxos::ClusterId{} && state.cluster->id != cluster) {
+    return failure(
+        ErrorCode::corrupt,
+        directory.paths().data + " holds the bootstrap record of one cluster and the identity of " +
+            "another: files from two data directories were mixed; restore the whole directory from one backup");
+  }
+  if (!state.cluster && cluster != paxos::ClusterId{}) {
+    state = paxos::FoundingState{};
+    state.cluster = paxos::Cluster{
+        .id = cluster,
+        .founders = {{.seat = {.id = identity.node,
+                               .incarnation = {.high = identity.incarnation_high, .low = identity.incarnation_low}},
+                      .address = own_address}}};
+  }
+  return state;
+}
+
+raft::Configuration founders_configuration(const paxos::Cluster& cluster) {
+  raft::Configuration configuration;
+  for (const paxos::Founder& founder : cluster.founders) {
+    configuration.members.push_back(raft::Member{.id = founder.seat.id,
+                                                 .incarnation_high = founder.seat.incarnation.high,
+                                                 .incarnation_low = founder.seat.incarnation.low,
+                                                 .role = raft::MemberRole::voter,
+                                                 .address = founder.address});
+  }
+  return configuration;
+}
+
 Result<void> write_founding(const DataDirectory& directory, const paxos::FoundingState& state) {
   return write_record(directory, record_name, state);
 }

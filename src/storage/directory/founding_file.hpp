@@ -15,6 +15,13 @@ namespace quorate::storage {
 // io. A member's record that is damaged or missing is read from its copy.
 Result<std::optional<paxos::FoundingState>> read_founding(const DataDirectory& directory);
 
+// Combines the record with the identity file. A server that began standalone has no record, and counts as its cluster's
+// only initial member, at `own_address`. Errors: as read_founding(), and corrupt if the two name different clusters.
+Result<paxos::FoundingState> founding_state(const DataDirectory& directory, const std::string& own_address);
+
+// The configuration with which the cluster's log begins. Every initial member is a voter.
+[[nodiscard]] raft::Configuration founders_configuration(const paxos::Cluster& cluster);
+
 // Durable when it returns. An error is final, but for no_space.
 Result<void> write_founding(const DataDirectory& directory, const paxos::FoundingState& state);
 

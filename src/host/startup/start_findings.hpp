@@ -1,0 +1,19 @@
+#pragma once
+
+// Collects what the running server has to know of its start: the snapshots, and the damage for the metrics.
+
+#include "host/common/logger.hpp"
+#include "host/disk/storage_options.hpp"
+#include "storage/recovery/recovery.hpp"
+
+namespace quorate::host {
+
+// Call this after the log has been opened.
+[[nodiscard]] StartFindings find_at_start(storage::DataDirectory& directory, const storage::Recovery& recovery,
+                                          WallTime now);
+
+// Makes sure that a member has two copies of its bootstrap record before it serves. After a failure, the scrubber tries
+// again. A missing copy counts as damage only if the server `has_run` before.
+void mend_founding(const Logger& logger, const storage::DataDirectory& directory, bool has_run, RepairStats& stats);
+
+}  // namespace quorate::host

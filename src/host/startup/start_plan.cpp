@@ -1,0 +1,95 @@
+#include "host/startup/start_plan.hpp"
+
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "host/startup/cluster_record.hpp"
+#include "host/startup/departure_stage.hpp"
+#include "host/startup/restored_directory.hpp"
+#include "storage/recovery/explain.hpp"
+
+namespace quorate::host {
+
+namespace {
+
+StartFailure::Kind failure_kind(storage::Reason reason) {
+  switch (reason) {
+    case storage::Reason::kept_out:
+    case storage::Reason::diverged:
+      return StartFailure::Kind::diverged;
+    case storage::Reason::damaged_file:
+    case storage::Reason::damaged_log:
+      return StartFailure::Kind::damaged;
+    case storage::Reason::none:
+    case storage::Reason::wrong_id:
+    case storage::Reason::old_log:
+    case storage::Reason::needs_lines:
+    case storage::Reason::has_voters:
+    case storage::Reason::must_vote:
+      return StartFailure::Kind::unusable;
+  }
+  fail("every reason has a kind of failure");
+}
+
+}  // namespace
+
+storage::StartSettings settings_of(const StartOptions& options, bool is_leaving) {
+  storage::StartSettings settings{.is_standalone = options.cluster.is_alone(),
+                                  .is_library = options.is_library,
+                                  .is_leaving = is_leaving,
+                                  .is_removed = options.begins_anew};
+  for (const formats::ServerLine& line : options.cluster.servers) {
+    if (node_id(line.id) == options.node) {
+      settings.is_observer = line.observer;
+    } else {
+      settings.lists_others = true;
+    }
+    if (!line.observer) {
+      settings.listed_voters.push_back(node_id(line.id));
+    }
+  }
+  return settings;
+}
+
+Result<storage::Inspection> inspect_as(const StartOptions& options, storage::DataDirectory& directory) {
+  return storage::inspect_directory(directory, options.is_node_free ? NodeId{} : options.node,
+                                    listed_address(options.cluster, options.node));
+}
+
+StartFailure failure_of(const StartOptions& options, const storage::DataDirectory& directory,
+                        const storage::Inspection& inspection, const storage::Plan& plan, bool is_dry_run) {
+  return {.kind = failure_kind(plan.reason),
+          .message = storage::explain_reason(directory, inspection, plan, options.verify_command, is_dry_run)};
+}
+
+StartFailure start_failure_of(const Error& error) {
+  using enum StartFailure::Kind;
+  const StartFailure::Kind otherwise = error.code == ErrorCode::unsupported ? newer_format : unusable;
+  return {.kind = error.code == ErrorCode::corrupt ? damaged : otherwise, .message = error.message};
+}
+
+Forecast dry_run(const StartOptions& options, storage::Disk& disk, const DryRunOptions& how) {
+  const Result<bool> is_leaving = how.ignores_departure ? false : DepartureStage(options, disk).is_due();
+  if (!is_leaving) {
+    return {.failure = start_failure_of(is_leaving.error())};
+  }
+  const storage::StartSettings settings = settings_of(options, *is_leaving);
+  storage::DataDirectory directory(*options.format, disk, options.paths);
+  Result<storage::Inspection> inspection = inspect_as(options, directory);
+  while (inspection) {
+    const storage::Plan plan = storage::decide(inspection->findings, settings);
+    if (plan.action == storage::Action::finish_restore && keeps_backup_unasked(options, inspection->bootstrap)) {
+      inspection->findings.directory = storage::DirectoryState::in_cluster;
+    } else if (plan.action == storage::Action::read_log && how.reads_log) {
+      inspection = storage::inspect_log(directory, storage::recover(directory, how.sink, how.executor),
+                                        std::move(*inspection), options.needs_snapshot);
+    } else if (plan.reason == storage::Reason::none) {
+      return {.plan = plan};
+    } else {
+      return {.plan = plan, .failure = failure_of(options, directory, *inspection, plan, /*is_dry_run=*/true)};
+    }
+  }
+  return {.failure = start_failure_of(inspection.error())};
+}
+
+}  // namespace quorate::host

@@ -1,0 +1,182 @@
+#include "storage/recovery/decide.hpp"
+
+#include <algorithm>
+#include <array>
+#include <type_traits>
+#include <utility>
+
+#include "base/ensure.hpp"
+
+namespace quorate::storage {
+
+namespace {
+namespace start_table {
+
+using enum Order;
+using enum DirectoryState;
+using enum LogState;
+using enum Role;
+using enum Action;
+
+struct Any {};
+constexpr Any any;
+
+// A cell of the table: the values of one column that it matches.
+template <class Column>
+struct Cell {
+  constexpr Cell(Any /*any*/) : bits(UINT32_MAX) {}
+  constexpr Cell(Column value) : bits(1U << std::to_underlying(value)) {}
+  [[nodiscard]] constexpr bool has(Column value) const { return (bits & Cell(value).bits) != 0; }
+  friend constexpr Cell operator|(Cell one, Cell other) {
+    one.bits |= other.bits;
+    return one;
+  }
+
+  std::uint32_t bits;
+};
+
+template <class Column>
+  requires std::is_enum_v<Column>
+constexpr Cell<Column> operator|(Column one, Column other) {
+  return Cell<Column>(one) | other;
+}
+
+struct Row {
+  std::size_t number;
+  Cell<Order> order;
+  Cell<DirectoryState> directory;
+  Cell<LogState> log;
+  Cell<Role> role;
+  Action action;
+  Reason reason = Reason::none;
+};
+
+constexpr auto staying = rejoin | heal | none;
+constexpr auto own = bad_record | over_old_log | restored | no_cluster | in_cluster;
+constexpr auto damaged = cuttable | uncuttable;
+constexpr auto usable = intact | cuttable | incomplete | accepted;
+constexpr auto by_itself = standalone | lone;
+constexpr auto fits = sole_voter | member;
+constexpr auto no_lines = standalone | unlisted;
+constexpr auto no_peers = no_lines | lone;
+constexpr auto has_peers = fits | sole_observer;
+constexpr auto has_lines = has_peers | lone;
+
+// No two rows overlap, so their order does not matter.
+// clang-format off
+constexpr auto rows = std::to_array<Row>({
+    //   order     directory     log                role                action          reason
+    // An order to stay out or to leave holds whatever the directory contains.
+    { 1, stay_out, any,          any,               any,                refuse,         Reason::kept_out},
+    { 2, leave,    any,          any,               any,                leave_cluster},
+    // The directory has no identity of this server.
+    { 3, staying,  empty,        any,               any,                create},
+    { 4, staying,  other_server, any,               any,                refuse,         Reason::wrong_id},
+    { 5, staying,  no_identity,  any,               no_peers,           refuse,         Reason::damaged_file},
+    { 6, staying,  no_identity,  any,               has_peers,          resync,         Reason::damaged_file},
+    // The data is known to be of no use, so the log is not read.
+    { 7, rejoin,   own,          any,               any,                set_aside},
+    { 8, heal,     own,          any,               no_peers,           refuse,         Reason::diverged},
+    { 9, heal,     own,          any,               has_peers,          resync,         Reason::diverged},
+    // The directory's cluster is not settled.
+    {10, none,     bad_record,   any,               no_peers,           refuse,         Reason::damaged_file},
+    {11, none,     bad_record,   any,               has_peers,          resync,         Reason::damaged_file},
+    {12, none,     over_old_log, any,               any,                refuse,         Reason::old_log},
+    {13, none,     restored,     any,               any,                finish_restore},
+    {14, none,     no_cluster,   any,               no_lines,           refuse,         Reason::needs_lines},
+    {15, none,     no_cluster,   any,               has_lines,          find_cluster},
+    // From here on, the log decides. Only peers can make up for entries that may be missing.
+    {16, none,     in_cluster,   unread,            any,                read_log},
+    {17, none,     in_cluster,   damaged,           no_peers,           refuse,         Reason::damaged_log},
+    {18, none,     in_cluster,   uncuttable,        has_peers,          resync,         Reason::damaged_log},
+    {19, none,     in_cluster,   incomplete,        no_lines,           refuse,         Reason::damaged_log},
+    // These server lines could lead to two clusters: a standalone server commits without the other voters, and empty
+    // servers that list no member as a voter could bootstrap.
+    {20, none,     in_cluster,   intact | accepted, unlisted,           refuse,         Reason::has_voters},
+    {21, none,     in_cluster,   usable,            sole_observer,      refuse,         Reason::must_vote},
+    // The server runs.
+    {22, none,     in_cluster,   cuttable,          fits,               cut_and_fetch},
+    {23, none,     in_cluster,   incomplete,        fits | lone,        resume_repair},
+    {24, none,     in_cluster,   accepted,          fits | by_itself,   resume_repair},
+    {25, none,     in_cluster,   intact,            sole_voter,         ask_then_start},
+    {26, none,     in_cluster,   intact,            member | by_itself, start},
+});
+// clang-format on
+
+}  // namespace start_table
+
+Order order_of(const Findings& findings, const StartSettings& settings) {
+  if (findings.divergence == Divergence::stop) {
+    return Order::stay_out;
+  }
+  if (settings.is_leaving) {
+    return Order::leave;
+  }
+  if (settings.is_removed) {
+    return Order::rejoin;
+  }
+  return findings.divergence == Divergence::resync ? Order::heal : Order::none;
+}
+
+Role role_of(const Members& members, const StartSettings& settings) {
+  if (settings.is_standalone) {
+    return members.other_voters.empty() ? Role::standalone : Role::unlisted;
+  }
+  if (settings.is_library && !settings.lists_others) {
+    return Role::lone;
+  }
+  if (!members.is_self_sole_voter()) {
+    return Role::member;
+  }
+  const bool has_successor =
+      std::ranges::find_first_of(members.learners, settings.listed_voters) != members.learners.end();
+  if (settings.is_observer && !has_successor) {
+    return Role::sole_observer;
+  }
+  return settings.lists_others ? Role::sole_voter : Role::member;
+}
+
+Plan look_up(const Case& found) {
+  const std::vector<Plan> plans = matching_rows(found);
+  ensure(plans.size() == 1, "exactly one row of the start table matches (R-130)");
+  return plans.front();
+}
+
+}  // namespace
+
+std::vector<Plan> matching_rows(const Case& found) {
+  std::vector<Plan> plans;
+  for (const start_table::Row& row : start_table::rows) {
+    if (row.order.has(found.order) && row.directory.has(found.directory) && row.log.has(found.log) &&
+        row.role.has(found.role)) {
+      plans.push_back({.row = row.number, .action = row.action, .reason = row.reason, .role = found.role});
+    }
+  }
+  return plans;
+}
+
+Plan decide(const Findings& findings, const StartSettings& settings) {
+  Plan plan = look_up({.order = order_of(findings, settings),
+                       .directory = findings.directory,
+                       .log = findings.log,
+                       .role = role_of(findings.members, settings)});
+  // A lost acknowledgement or vote matters only if another server may have received it. Damage may hide such servers.
+  const bool has_others = !findings.members.other_voters.empty() || settings.lists_others;
+  plan.is_in_doubt =
+      findings.is_torn_after_ceiling || (has_others && (findings.may_lack_last || findings.may_lack_vote));
+  return plan;
+}
+
+Action action_for_log(const Findings& findings, Role role) {
+  return look_up({.order = Order::none, .directory = DirectoryState::in_cluster, .log = findings.log, .role = role})
+      .action;
+}
+
+Verdict verdict_on(const Findings& findings) {
+  if (action_for_log(findings) != Action::start) {
+    return Verdict::stops_start;
+  }
+  return findings.has_spare_damage ? Verdict::damaged_spares : Verdict::sound;
+}
+
+}  // namespace quorate::storage

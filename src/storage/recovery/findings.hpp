@@ -1,0 +1,75 @@
+#pragma once
+
+// What a data directory holds, as plain data without paths or text. A start handles its directory in four steps:
+//
+//   inspect.hpp  reads the directory, and returns these findings
+//   decide.hpp   looks them up in one table, together with the server's settings, and returns a plan
+//   apply.hpp    changes the directory as the plan says
+//   explain.hpp  puts the findings and the plan into words
+//
+// The offline commands and the library use the same steps.
+
+#include <cstdint>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "raft/common/entry.hpp"
+
+namespace quorate::storage {
+
+// What the file `diverged` says.
+enum class Divergence : std::uint8_t {
+  none,    // There is no such file.
+  stop,    // The server must not run until an operator has looked. A file that cannot be read counts as this.
+  resync,  // The data in this directory is wrong, and has to be replaced.
+  healed,  // The file is about data that has been replaced since.
+};
+
+// What the identity file and the bootstrap record say.
+enum class DirectoryState : std::uint8_t {
+  empty,         // There is no identity file, no log and no snapshot.
+  other_server,  // The identity file has another server id than the configuration.
+  no_identity,   // Both slots of the identity file are damaged, or there is data without that file.
+  bad_record,    // The bootstrap record is damaged and has no valid copy, or it names another cluster.
+  over_old_log,  // It is `restored`, but dataLogDir still has files from before the restore.
+  restored,      // A restore or a rescue has written the directory, and no cluster has started from it yet.
+  no_cluster,    // The directory was created with server lines, and has not joined a cluster yet.
+  in_cluster,    // The directory belongs to a cluster. A standalone server is a cluster of one.
+};
+
+// What the snapshots and the log say. Only damage with Damage::stops_start counts here, so a log is intact despite a
+// torn last write, or a bad snapshot that an older one and the log make up for.
+enum class LogState : std::uint8_t {
+  unread,
+  intact,
+  cuttable,    // It is damaged, but the server knows its last vote, and has a bound on how far the log went.
+  uncuttable,  // It is damaged, and plan_cut() finds no cut, or the snapshot of an import is missing.
+  incomplete,  // It has no new damage, but an earlier start has cut it, and the repair has not ended.
+  accepted,    // It is `incomplete`, and an operator has accepted the loss.
+};
+
+// The newest configuration in the intact part of the data.
+struct Members {
+  bool is_self_voter = false;
+  std::vector<NodeId> other_voters;
+  std::vector<NodeId> learners;  // Only those that have ever connected.
+
+  [[nodiscard]] bool is_self_sole_voter() const { return is_self_voter && other_voters.empty(); }
+};
+
+struct Findings {
+  Divergence divergence = Divergence::none;
+  DirectoryState directory = DirectoryState::empty;
+  LogState log = LogState::unread;
+
+  // The following fields are set once the log has been read.
+  Members members{};
+  raft::LogId ceiling{};          // If the log is cuttable or incomplete, no acknowledged entry is later than this.
+  bool has_spare_damage = false;  // A snapshot or segment that a start does not need is damaged.
+  // Reasons for doubt.
+  bool may_lack_last = false;          // The last write is torn, the directory is a copy, or an earlier doubt lasts.
+  bool may_lack_vote = false;          // One slot of the identity file is lost, and the server did not stop cleanly.
+  bool is_torn_after_ceiling = false;  // A torn write follows the ceiling.
+};
+
+}  // namespace quorate::storage

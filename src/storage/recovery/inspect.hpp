@@ -1,0 +1,44 @@
+#pragma once
+
+// Reads a data directory, and returns what it has found. Nothing here changes a file, or depends on the server's role.
+//
+// Damage is a finding. An error means that no conclusion is possible: the environment has refused a call, or a
+// newer version wrote the data. Every command then ends with that error.
+
+#include <optional>
+#include <string>
+
+#include "paxos/founding.hpp"
+#include "storage/recovery/findings.hpp"
+#include "storage/recovery/log_cut.hpp"
+#include "storage/recovery/loss_review.hpp"
+#include "storage/recovery/recovery.hpp"
+
+namespace quorate::storage {
+
+// The findings, and the details that are needed to apply or explain a plan.
+struct Inspection {
+  Findings findings;
+  std::string marker_error;  // Why the file `diverged` could not be read.
+  std::string file_error;    // What is wrong with the identity file or the bootstrap record.
+  paxos::FoundingState bootstrap;
+
+  Recovery recovery;
+  raft::Configuration configuration;  // The source of Findings::members.
+  std::optional<LogCut> cut;          // It is set if the log is cuttable.
+  std::optional<FoundEnd> found_end;  // The end of the old log, if an earlier start could not read it.
+};
+
+// Asks the application whether this directory's cluster began with a snapshot that no log can replace. It may be null.
+using NeedsSnapshot = bool (*)(const DataDirectory& directory);
+
+// Reads the small files, which is quick, and is reliable even while a server runs. `node` is the configured server id,
+// or NodeId{} to accept any. See founding_state() for `own_address`.
+Result<Inspection> inspect_directory(DataDirectory& directory, NodeId node = {}, const std::string& own_address = {});
+
+// Adds the result of recover() to `inspection`, or returns its error. Segments are read a second time only if they are
+// damaged. A command that must work without the small files passes no inspection.
+Result<Inspection> inspect_log(const DataDirectory& directory, Result<Recovery> recovery, Inspection inspection = {},
+                               NeedsSnapshot needs_snapshot = nullptr);
+
+}  // namespace quorate::storage
