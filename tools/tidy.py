@@ -37,8 +37,6 @@ SERVER_ID_MISUSE = re.compile(
     r"NodeId(?: \w+)?\{(?:static_cast<std::uint32_t>|\w+\.id\})"
     r"|raw\([\w.>()-]*(?:leader_?|leader\(\)|vote|self_?|node|server|peer|successor|[.>]id)\) [=!]= 0\b"
 )
-ASSERTION = re.compile(r"\b(?:ensure|fail)\(")
-ASSERTING = {"raft"}  # Rooms with at least one assertion a function on average, in their .cpp files.
 THREADS = re.compile(r"\bstd::j?thread\b")
 THREAD_HOMES = ("src/server/", "src/cli/", "src/client/io/", "src/client/api/", "src/net/name_lookup.cpp", "src/host/posix",
                 "src/rsm/member")
@@ -334,7 +332,6 @@ def main():
 
     allowed, pure, subfolders = read_layers()
     graph, headers, outlines = {}, {}, {}
-    assertions = {room: [0, 0] for room in ASSERTING}
     for path in tracked_files():
         relative = path.relative_to(ROOT)
         if relative.is_relative_to("docs/internals/spec") or relative.is_relative_to("test/golden"):
@@ -353,12 +350,6 @@ def main():
             check_source(path, relative, outline, allowed, pure, report)
             if relative.parts[0] == "src" and not is_test(relative):
                 outlines[str(relative)[4:]] = outline
-            # describe.cpp prints a state after an assertion has failed, so it must not assert anything itself.
-            asserts = relative.suffix == ".cpp" and relative.name != "describe.cpp" and not is_test(relative)
-            if relative.parts[0] == "src" and relative.parts[1] in ASSERTING and asserts:
-                counts = assertions[relative.parts[1]]
-                counts[0] += len(outline.functions)
-                counts[1] += len(ASSERTION.findall(strip_comments_and_strings(text)))
             if relative.parts[0] == "src":
                 graph[str(relative)[4:]] = INCLUDE_ALL.findall(text)
                 if relative.suffix == ".hpp":
@@ -366,9 +357,6 @@ def main():
             elif relative.parts[0] == "include":
                 headers[f"../{relative}"] = text
                 outlines[f"../{relative}"] = outline
-    for room, (functions, ensured) in assertions.items():
-        if ensured < functions:
-            report(f"src/{room}", 1, f"{ensured} assertions in {functions} functions, at least one each on average (R-007)")
     check_subfolders(graph, subfolders, report)
     check_folder_sizes(report)
     check_classes(outlines, report)

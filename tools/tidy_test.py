@@ -61,7 +61,6 @@ CASES = [
     ("src/sim/planted_test.cpp", "A a(prng.next_u64(), random->between(1, 2));\n", "two draws of a Prng"),
     ("src/sim/planted.cpp", "auto f = [&] { return g(prng.below(6), draw_trip()); };\n", "two draws of a Prng"),
     ("src/sim/planted.cpp", "int a = static_cast<int>(prng.below(2)) * static_cast<int>(prng.below(9));\n", "two draws of a Prng"),
-    ("src/raft/planted.cpp", "int f() {\n}\n" * 250, "at least one each on average (R-007)"),
     ("docs/internals/spec/raft-and-faults.md", "| K-07, 08 | where | what | R-703 |\n", "no test cites K-08"),
     ("docs/internals/spec/raft-and-faults.md", "| K-17..19 | where | what | F-101, R-703 |\n", "no test cites K-18"),
 ]

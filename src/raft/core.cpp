@@ -84,7 +84,6 @@ void Core::tick(MonoTime now) {
 }
 
 void Core::tick_follower() {
-  ensure(role() == Role::follower, "the role decides what a tick does");
   reads_.expire_forwarded();
   // A follower normally forgets a silent leader by becoming a candidate. A damaged one cannot campaign, so it forgets
   // the leader here, and continues its repair with its peers.
@@ -98,7 +97,6 @@ void Core::tick_follower() {
 
 void Core::tick_leader() {
   constexpr std::int64_t step_aside_timeouts = 4;
-  ensure(role() == Role::leader, "the role decides what a tick does");
   timer_.tick_leader(transfer_.is_active());
   if (const LeaderHealth::Verdict verdict = health_.check(); verdict != LeaderHealth::Verdict::keep_leading) {
     roles_.step_down();

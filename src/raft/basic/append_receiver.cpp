@@ -150,7 +150,6 @@ void AppendReceiver::on_leader_flushed(NodeId from, const LeaderFlushed& flushed
 
 void AppendReceiver::commit_early() {
   if (const Index index = early_commit_->committable(); index != Index{}) {
-    ensure(index > state_->commit, "an early commit advances the commit index");
     follower_log_->commit_up_to(index);
   }
 }

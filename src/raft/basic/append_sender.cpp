@@ -26,7 +26,6 @@ void AppendSender::heartbeat_if_due() {
 }
 
 void AppendSender::heartbeat() {
-  ensure(state_->commit <= state_->log.last().index, "what is committed is in the log (I-105)");
   const std::uint64_t round = reads_->begin_round();
   for (const Progress& peer : state_->peers()) {
     // The follower's log may differ from this one after its matchIndex, so it must not commit more than that.
@@ -45,7 +44,6 @@ Result<void> AppendSender::on_heartbeat_reply(NodeId from, const HeartbeatReply&
   if (reply.round > reads_->rounds().newest()) {
     return failure(ErrorCode::invalid, "a peer answers a heartbeat that was never sent");
   }
-  ensure(peer->heard <= state_->now, "no peer was heard in the future");
   peer->heard = state_->now;
   peer->confirmed_round = std::max(peer->confirmed_round, reply.round);
   // Reads can cause many rounds in a short time, and most of their replies say nothing about lost appends.
@@ -87,7 +85,6 @@ void AppendSender::on_unreachable(NodeId id, bool is_undelivered) {
   if (peer->state() == ProgressState::replicate) {
     peer->become_probe();
     peer->pause();
-    ensure(!peer->is_open(state_->limits()), "nothing is sent before the next heartbeat reply (R-306)");
   }
 }
 

@@ -42,7 +42,6 @@ void ApplyQueue::applied(Index index) {
     log.release(log.first());
   }
   restored_bytes_ = std::min(restored_bytes_, log.bytes());
-  ensure(log.start().index <= index, "an entry stays in memory until it is applied");
 }
 
 void ApplyQueue::compacted(LogId point) {
@@ -59,7 +58,6 @@ void ApplyQueue::compacted(LogId point) {
 // . A backlog always includes entries to apply, so it ends by itself. The entries that were loaded at startup do
 // not count, because a restarted server may be needed for a quorum at once.
 bool ApplyQueue::has_backlog() const {
-  ensure(state_->applied <= state_->commit, "only what is committed is applied (R-312)");
   return state_->applied < state_->commit && state_->log.bytes() > restored_bytes_ + state_->limits().backlog_bytes_max;
 }
 

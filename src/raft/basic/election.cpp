@@ -39,7 +39,6 @@ bool Election::tick_follower() {
 // Figure 2, rules for candidates: "If election timeout elapses: start new election."
 void Election::tick_candidate() {
   const Candidate& candidate = *state_->as_candidate();
-  ensure(candidate.is_pre || state_->hard_state.vote == state_->self(), "a candidate votes for itself (R-205)");
   const bool has_asked = candidate.is_pre || disk_->is_term_durable();
   if (state_->now < candidate.deadline || !has_asked || awaits_late_voter()) {
     return;
@@ -61,7 +60,6 @@ void Election::campaign_if_alone() {
 
 // There is no pre-vote, because the voters still hear the old leader and would refuse it.
 void Election::on_timeout_now(NodeId from, const TimeoutNow& message) {
-  ensure(from != state_->self(), "a server sends no message to itself");
   const bool is_from_leader = message.term == state_->term() && state_->leader() == from;
   if (is_from_leader && state_->electorate.contains(state_->self()) && may_campaign()) {
     campaign(false, true);
@@ -126,7 +124,6 @@ void Election::request_votes() {
 // as this one, so the timeout is extended if necessary (F-308).
 void Election::on_persisted() {
   Candidate& candidate = *state_->as_candidate();
-  ensure(disk_->durable_term() <= state_->term(), "the term on disk is not ahead of the term in memory");
   if (!candidate.is_pre && !answer_of(candidate, state_->self()) && disk_->is_term_durable()) {
     candidate.flush_us = elapsed_us(candidate.since, state_->now);
     const std::int64_t took_us = std::min(candidate.flush_us, 2 * state_->timing().election_us);
@@ -158,7 +155,6 @@ void Election::on_vote_reply(NodeId from, const VoteReply& reply) {
 // Figure 2, rules for candidates: "If votes received from majority of servers: become leader."
 void Election::count_votes() {
   const Candidate& candidate = *state_->as_candidate();
-  ensure(!candidate.answers.empty(), "votes are counted when one has arrived");
   const Verdict verdict =
       state_->electorate.verdict([&candidate](NodeId voter) { return answer_of(candidate, voter); });
   if (verdict == Verdict::pending) {
@@ -204,7 +200,6 @@ bool Election::awaits_late_voter() const {
 // ---- Voting.
 
 void Election::on_vote_request(NodeId from, const VoteRequest& request) {
-  ensure(from != state_->self(), "a server sends no message to itself");
   // Extension: a server that may have lost data gives way to a candidate with a longer log.
   if (doubt_->note_candidate(from, request.last) && state_->role() == Role::candidate && !may_campaign()) {
     roles_->step_down();

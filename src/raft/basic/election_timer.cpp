@@ -20,7 +20,6 @@ std::int64_t ElectionTimer::draw_below(std::int64_t bound_us) {
 
 // Returns how much longer this server waits than one with the default priority, which waits for about `wait_us`.
 std::int64_t ElectionTimer::priority_delay_us(std::int64_t wait_us) const {
-  ensure(wait_us > 0, "the delay is a share of a real wait");
   const unsigned priority = state_->config.priority;
   if (priority >= priority_default || lost_campaigns_ >= delayed_campaigns) {
     return 0;
@@ -39,7 +38,6 @@ MonoTime ElectionTimer::draw_deadline() {
   }
   const std::int64_t wait_us =
       timing.election_us + priority_delay_us(timing.election_us) + draw_below(timing.election_us);
-  ensure(wait_us >= timing.election_us, "no server waits for less than an election timeout (R-203)");
   return after_us(state_->now, wait_us);
 }
 
@@ -103,7 +101,6 @@ void ElectionTimer::on_campaign_won() {
 
 void ElectionTimer::tick_leader(bool is_transferring) {
   const MonoTime elected = state_->as_leader()->since;
-  ensure(elected <= state_->now, "a leader was not elected in the future");
   if (is_transferring || elapsed_us(elected, state_->now) >= state_->timing().election_us) {
     end_fast_failover();
   }

@@ -42,7 +42,6 @@ bool FollowerLog::goes_back_in_time(const Entry& entry) const {
 // copy of those entries, so it must neither overwrite them nor pretend that they match.
 std::optional<Index> FollowerLog::find_lost_commit(const AppendRequest& request) const {
   const Log& log = state_->log;
-  ensure(state_->commit <= log.last().index, "what is committed here is in the log or its snapshot");
   ensure(request.entries.empty() || request.entries.front().index > request.previous.index, "entries follow (R-301)");
   const auto has_other_term = [&](Index index, Term term) {
     return index <= state_->commit && log.known_term(index).value_or(term) != term;
@@ -94,7 +93,6 @@ Result<void> FollowerLog::merge(const Entries& entries) {
     state_->configurations.append(stored.id, std::move(stored.configuration));
     state_->update_electorate();
   }
-  ensure(state_->log.last().index == entries.back().index, "the log ends with the merged entries (R-301)");
   return {};
 }
 

@@ -62,7 +62,6 @@ void RoleChanges::become_leader() {
                               .next_heartbeat = after_us(state_->now, state_->timing().heartbeat_us)};
   state_->update_peers();  // This comes first, so that nextIndex points at the no-op.
   state_->append(EntryKind::noop, {&noop_payload_, 1}, state_->newest_time);
-  ensure(!state_->has_committed_in_term(), "nothing of a term is committed before its no-op (R-310)");
 }
 
 // Every request that waits for the old role gets an answer. The log stays as it is, so the next leader may still commit

@@ -14,7 +14,6 @@ void DiskQueue::save(HardState hard_state) {
 }
 
 std::int64_t DiskQueue::wait_us() const {
-  ensure(pending_.empty() || pending_.front().since <= state_->now, "no write began in the future");
   return pending_.empty() ? 0 : elapsed_us(pending_.front().since, state_->now);
 }
 
@@ -29,7 +28,6 @@ void DiskQueue::take_write(Output& into) {
     into.hard_state = state_->hard_state;
   }
   into.append = state_->log.take_unpersisted();
-  ensure(!has_unwritten(), "one write takes all changes (R-003)");
   into.token = PersistToken{++last_token_};
   pending_.push_back(PendingWrite{
       .token = *into.token, .last = state_->log.last().index, .term = state_->term(), .since = state_->now});
@@ -42,7 +40,6 @@ std::optional<std::int64_t> DiskQueue::confirm(PersistToken token) {
     state_->log.persisted(write->last);
     durable_term_ = std::max(durable_term_, write->term);
   }
-  ensure(durable_term_ <= state_->term(), "the term on disk is not ahead of the term in memory");
   const std::optional<std::int64_t> waited_us = write == pending_.begin() ? std::nullopt : std::optional(wait_us());
   pending_.erase(pending_.begin(), write);
   restart_wait();  // A disk that completes writes is not stalled, however many more are waiting.

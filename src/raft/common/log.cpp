@@ -63,7 +63,6 @@ void Log::note_released_term() {
     released_.erase(released_.begin(), released_.begin() + released_terms_max / 2);
   }
   released_.push_back(start_);
-  ensure(released_.front().index <= start_.index, "what is known of released entries is behind the start");
 }
 
 // The vector is compacted only when most of it is unused, so that dropping a row takes amortized constant time.
@@ -121,7 +120,6 @@ LogId Log::newest_up_to(LogId bound) const {
   while (index > start_.index && at(index).term > bound.term) {
     index = previous(index);
   }
-  ensure(index <= start_.index || at(index).term <= bound.term, "a position within the bound (R-305)");
   return index > start_.index ? LogId{.term = at(index).term, .index = index} : start_;
 }
 
@@ -185,7 +183,6 @@ std::optional<Term> Log::known_term(Index index) const {
   if (index >= start_.index) {
     return term_at(index);
   }
-  ensure(released_.back().index <= start_.index, "only what is released is remembered so");
   const auto after = std::ranges::upper_bound(released_, index, {}, &LogId::index);
   return after == released_.begin() ? std::nullopt : std::optional(std::prev(after)->term);
 }

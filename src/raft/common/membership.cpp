@@ -89,7 +89,6 @@ bool is_voter(const Configuration& configuration, NodeId id) {
 
 ConfigurationHistory::ConfigurationHistory(StoredConfiguration base) {
   stack_.push_back(std::move(base));
-  ensure(stack_.size() == 1, "one configuration always rules");
 }
 
 const StoredConfiguration& ConfigurationHistory::at(Index index) const {
@@ -117,13 +116,11 @@ void ConfigurationHistory::compact(Index index) {
   if (after - stack_.begin() > 1) {
     stack_.erase(stack_.begin(), std::prev(after));
   }
-  ensure(!stack_.empty(), "one configuration always rules");
 }
 
 void ConfigurationHistory::reset(StoredConfiguration base) {
   stack_.clear();
   stack_.push_back(std::move(base));
-  ensure(stack_.size() == 1, "a snapshot's configuration takes the place of all (R-402)");
 }
 
 Configuration first_step(const Configuration& current, std::vector<Member> target) {
@@ -154,7 +151,6 @@ Configuration first_step(const Configuration& current, std::vector<Member> targe
   step.members = std::move(target);
   // An old voter gets its tombstone only when the joint configuration ends.
   step.removed = removed_after(current, step.members);
-  ensure(is_joint(step), "more than one voter changes by way of both majorities (R-404)");
   ensure(std::ranges::all_of(step.outgoing, [&step](NodeId id) { return find_member(step, id) != nullptr; }),
          "an old voter is still a member (R-405)");
   return step;

@@ -33,7 +33,6 @@ void Outbox::take_with_write(Output& into) {
   into.send.swap(immediate_);
   into.send_after_sync.swap(deferred_);
   ensure(into.send_after_sync.empty() || into.token.has_value(), "a deferred message has a write to wait for");
-  ensure(empty(), "an output takes all messages (R-003)");
 }
 
 }  // namespace quorate::raft

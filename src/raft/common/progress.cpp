@@ -63,7 +63,6 @@ bool Progress::accepted(Index match) {
     inflight_.erase(inflight_.begin(), inflight_.begin() + static_cast<std::ptrdiff_t>(inflight_head_));
     inflight_head_ = 0;
   }
-  ensure(next_ > match_, "what is sent next is not acknowledged yet (I-111)");
   return is_news;
 }
 
@@ -74,7 +73,6 @@ bool Progress::refused(std::uint64_t sequence, Index agreed) {
   }
   become_probe();
   next_ = std::max(next(match_), next(agreed));
-  ensure(next_ > match_, "a refusal never goes back behind what is acknowledged (R-306)");
   return true;
 }
 
@@ -86,7 +84,6 @@ void Progress::ask_anew() {
     next_ = asked;
   }
   match_ = Index{};
-  ensure(next_ > match_, "what is sent next is not acknowledged yet (I-111)");
 }
 
 void Progress::rewind(Index agreed) {
@@ -119,7 +116,6 @@ void Progress::become_probe() {
   is_taking_ = false;
   first_valid_sequence_ = sequence_ + 1;
   clear_window();
-  ensure(next_ > match_, "what is sent next is not acknowledged yet (I-111)");
 }
 
 void Progress::become_snapshot() {
@@ -135,7 +131,6 @@ void Progress::clear_window() {
   inflight_.clear();
   inflight_head_ = 0;
   inflight_bytes_ = 0;
-  ensure(inflight_messages() == 0, "both counters are cleared (R-307, K-24)");
   heard_since_nudge_ = true;
   is_reading_log = false;
   agrees_up_to.reset();

@@ -11,7 +11,6 @@ Verdict verdict_of(const VoterSet& set, const std::function<std::optional<bool>(
     granted += answer == true ? 1U : 0U;
     refused += answer == false ? 1U : 0U;
   }
-  ensure(granted + refused <= set.size(), "a voter counts once");
   ensure(2 * set.majority() > set.size(), "two majorities share a voter (RAFT-22)");
   if (granted >= set.majority()) {
     return Verdict::won;

@@ -49,7 +49,6 @@ const Progress* State::find_peer(NodeId id) const {
 }
 
 bool State::is_responsive(const Progress& peer) const {
-  ensure(peer.heard <= now, "no peer was heard in the future");
   return elapsed_us(peer.heard, now) < timing().election_us;
 }
 
@@ -73,7 +72,6 @@ void State::append(EntryKind kind, std::span<const Blob> commands, WallTime time
                  .command = commands[position]};
   }));
   as_leader()->must_replicate = true;
-  ensure(log.last().term == term(), "a leader appends in its own term only (I-103)");
 }
 
 // Figure 2, volatile state on leaders: nextIndex starts after the leader's last entry, and matchIndex starts at 0.

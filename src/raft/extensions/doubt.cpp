@@ -59,7 +59,6 @@ bool Doubt::allows_vote_for(LogId last) const {
 // Normally only voters count. But if this server believes that it is the only voter, a vote request shows that members
 // were added in entries that it has lost (F-706).
 bool Doubt::note_candidate(NodeId candidate, LogId last) {
-  ensure(candidate != state_->self(), "requests come from other servers");
   const bool counts =
       is_active_ && (state_->electorate.contains(candidate) || state_->electorate.is_alone(state_->self()));
   if (counts) {

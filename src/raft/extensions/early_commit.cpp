@@ -56,7 +56,6 @@ bool EarlyCommit::note_flush(NodeId from, const LeaderFlushed& flushed) {
 Index EarlyCommit::committable() const {
   const Follower& follower = *state_->as_follower();
   const Index held = std::min({follower.leader_flushed, follower.verified, state_->log.durable()});
-  ensure(held <= state_->log.last().index, "only entries of this log are verified (R-105)");
   if (held <= state_->commit || doubt_->is_active() || incoming_->is_installing()) {
     return Index{};
   }

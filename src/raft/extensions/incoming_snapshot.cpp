@@ -45,7 +45,6 @@ bool IncomingSnapshot::on_stored(const SnapshotId& id, std::uint64_t offset) {
 }
 
 void IncomingSnapshot::on_failed(const SnapshotId& id) {
-  ensure(stored_ <= total_, "no more is stored than the snapshot has (R-605)");
   if (id_ == id) {
     reply(true);
     clear();

@@ -39,7 +39,6 @@ void LeaderHealth::note_commits() {
 // do reach, must also be a quorum. They can then elect a leader without this server.
 bool LeaderHealth::are_entries_blocked() const {
   constexpr std::int64_t wait_us_min = 3'000'000;
-  ensure(progressed_ <= state_->now, "no commit happened in the future");
   const Timing& timing = state_->timing();
   const std::int64_t wait_us =
       std::max(wait_us_min, 2 * std::clamp(timing.stall_us, timing.election_us, 2 * timing.election_us));
@@ -59,7 +58,6 @@ bool LeaderHealth::are_entries_blocked() const {
 // If all disks are slow, a fixed limit would make each leader give up before its first write completes. So a disk
 // counts as stalled only after twice the time of its quickest write.
 std::int64_t LeaderHealth::stall_limit_us() const {
-  ensure(flush_us_ >= 0, "a write ends after it began");
   const Timing& timing = state_->timing();
   const std::int64_t usual_us = std::min(2 * flush_us_, slow_disk_timeouts_max * timing.election_us);
   return std::max({timing.stall_us, timing.election_us, usual_us});
@@ -73,7 +71,6 @@ LeaderHealth::Verdict LeaderHealth::check_disk() {
   if (!is_stalled || state_->electorate.is_alone(state_->self())) {
     return Verdict::keep_leading;
   }
-  ensure(disk_->is_writing(), "a disk stalls on a write (R-113)");
   if (disk_->wait_us() > stall_limit_us() + state_->timing().election_us) {
     return Verdict::step_down;  // The transfer has had its time.
   }

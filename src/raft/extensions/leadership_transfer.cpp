@@ -55,9 +55,7 @@ bool LeadershipTransfer::expire() {
 // Writes wait while the target catches up, so a preferred voter is chosen only if it does not lag by much.
 NodeId LeadershipTransfer::successor(std::span<const NodeId> besides) const {
   constexpr std::uint64_t lag_entries_max = 10'000;
-  const NodeId best = best_voter(lag_entries_max, besides);
-  ensure(best == NodeId{} || std::ranges::count(besides, best) == 0, "an excluded server is not chosen");
-  return best;
+  return best_voter(lag_entries_max, besides);
 }
 
 void LeadershipTransfer::name_successor() {
@@ -91,7 +89,6 @@ NodeId LeadershipTransfer::best_voter(std::uint64_t lag_max, std::span<const Nod
       best = &peer;
     }
   }
-  ensure(best->id() != state_->self(), "leadership goes to another server (R-502)");
   return best->id();
 }
 

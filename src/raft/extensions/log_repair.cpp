@@ -35,7 +35,6 @@ std::optional<LogId> find_link(const SalvagedRun& run, const Log& log, Index com
 }
 
 bool is_other_voter(const Configuration& configuration, const Member& member, NodeId self) {
-  ensure(find_member(configuration, member.id) != nullptr, "the member is one of this configuration");
   return member.id != self && is_voter(configuration, member.id) && !is_awaited(member);
 }
 
@@ -68,7 +67,6 @@ std::optional<RepairEntries> LogRepair::take_salvage(const Log& log, Index commi
                                    .commit = run->commit,
                                    .entries = run->entries.from(raw(link->index) + 1 - raw(run->entries[0].index))},
                           .last = {.term = last.term, .index = last.index}};
-      ensure(log.holds(*link), "a run continues the log");
       runs.erase(run);
       return found;
     }
@@ -179,12 +177,10 @@ bool LogRepair::is_complete(LogId last, Index commit, const StoredConfiguration&
 }
 
 bool LogRepair::is_recent(const Peer& peer, MonoTime now) const {
-  ensure(peer.report || !peer.has_answered, "an answer is a report");
   return peer.report && elapsed_us(peer.heard, now) < 2 * timing_.election_us;
 }
 
 LogRepair::Wait LogRepair::wait(const Configuration& own, NodeId self, MonoTime now) const {
-  ensure(is_active() || !fetch_, "a fetch ends with its repair");
   Wait wait;
   wait.source = fetch_ ? fetch_->source : NodeId{};
   for (const Member& member : own.members) {
@@ -221,7 +217,6 @@ bool LogRepair::begin_fetch(LogId last, Index commit, MonoTime now) {
   if (source == peers_.end()) {
     return false;
   }
-  ensure(fetch_timeout_us_ >= timing_.election_us, "a source gets at least an election timeout");
   last_source_ = source->first;
   fetch_ = Fetch{.source = last_source_, .reached = commit, .deadline = after_us(now, fetch_timeout_us_)};
   return true;

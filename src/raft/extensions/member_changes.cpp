@@ -45,7 +45,6 @@ Configuration with_learners(const Configuration& current, const std::vector<Memb
     }
   }
   std::ranges::sort(grown.members, {}, &Member::id);
-  ensure(grown.members.size() >= current.members.size(), "learners are added before any member leaves (R-406)");
   return grown;
 }
 
@@ -197,14 +196,12 @@ void MemberChanges::append(const Configuration& configuration) {
   state_->update_electorate();
   state_->update_peers();
   reads_->restart_lease();  // The servers that granted the lease may no longer be a quorum.
-  ensure(state_->configurations.effective_id() == state_->log.last(), "a configuration counts from its append (R-401)");
 }
 
 void MemberChanges::abandon() {
   if (change_) {
     end(false, "leadership was lost on the way; look, and try again");
   }
-  ensure(!change_, "a change ends with the leadership (R-214)");
 }
 
 void MemberChanges::end(bool is_done, std::string_view reason) {

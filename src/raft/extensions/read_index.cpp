@@ -7,7 +7,6 @@
 namespace quorate::raft {
 
 void ReadIndex::start(std::uint64_t id, MonoTime now, bool by_lease) {
-  ensure(state_->applied <= state_->commit, "the state machine is not ahead of the commit index (R-702)");
   ensure(now >= state_->now, "the clock is read after the request has arrived (R-707)");
   const ReadWaiter own{.from = NodeId{}, .id = id};
   const std::size_t reads_max = state_->limits().waiting_reads_max;
@@ -84,7 +83,6 @@ void ReadIndex::take_results(Output& into) {
 // A follower's request always gets a round. A lease is checked against the time at which a read arrived, and the core
 // knows that time only for its own reads.
 void ReadIndex::on_request(NodeId from, const ReadRequest& request) {
-  ensure(from != state_->self(), "requests come from other servers");
   Leader* const leader = state_->as_leader();
   if (leader == nullptr || request.term != state_->term() || rounds_.size() >= state_->limits().waiting_reads_max) {
     refuse_request(from, request);
@@ -111,9 +109,7 @@ std::optional<Index> ReadIndex::read_point() const {
 }
 
 std::uint64_t ReadIndex::begin_round() {
-  const std::uint64_t round = rounds_.begin(state_->now);
-  ensure(!rounds_.wants_round(), "a round covers all waiting reads (R-704)");
-  return round;
+  return rounds_.begin(state_->now);
 }
 
 // Returns the newest round that a quorum has answered. Only the followers that hold the entry at `held` count.

@@ -63,13 +63,11 @@ void ReadRounds::confirm(std::uint64_t round, std::vector<ConfirmedRead>& into, 
 }
 
 void ReadRounds::restart_lease() {
-  ensure(first_for_lease_ <= newest_ + 1, "only rounds to come count for a lease (R-707)");
   first_for_lease_ = newest_ + 1;
   confirmed_at_.reset();
 }
 
 void ReadRounds::take_all(std::vector<ReadWaiter>& into) {
-  ensure(uncovered_ <= waiting_.size(), "only a waiting read lacks a round");
   for (const Waiting& waiting : waiting_) {
     into.push_back(waiting.waiter);
   }

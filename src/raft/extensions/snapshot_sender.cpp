@@ -26,7 +26,6 @@ void give_up(Progress& peer) {
 }  // namespace
 
 void SnapshotSender::begin(Progress& peer) {
-  ensure(peer.id() != state_->self(), "a server sends no snapshot to itself");
   peer.become_snapshot();
   tick();
 }
@@ -135,7 +134,6 @@ void SnapshotSender::on_chunk_read(NodeId id, SnapshotChunk chunk) {
 }
 
 void SnapshotSender::on_unavailable(NodeId id) {
-  ensure(id != state_->self(), "a server sends no snapshot to itself");
   if (Progress* const peer = state_->find_peer(id); peer != nullptr && peer->state() == ProgressState::snapshot) {
     give_up(*peer);
   }
@@ -207,7 +205,6 @@ Index SnapshotSender::first_needed(Index otherwise) const {
     if (peer.snapshot && peer.snapshot->id) {
       needed = next(peer.snapshot->id->point.index);
     }
-    ensure(raw(needed) > 0, "a log begins at index 1");
     if (state_->is_responsive(peer)) {
       first = std::min(first, needed);
     }

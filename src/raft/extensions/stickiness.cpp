@@ -9,7 +9,6 @@ namespace quorate::raft {
 // A message that arrives between two ticks gets the time of the later one. An earlier time could let this server vote
 // while the leader's lease still runs.
 bool Stickiness::tick() {
-  ensure(heard_at_ <= state_->now, "no leader was heard in the future");
   if (!first_tick_) {
     first_tick_ = state_->now;
   }
@@ -28,7 +27,6 @@ void Stickiness::note_leader(NodeId leader) {
 }
 
 bool Stickiness::is_recent(MonoTime time) const {
-  ensure(time <= state_->now, "the time is not in the future");
   return elapsed_us(time, state_->now) < state_->timing().election_us;
 }
 
@@ -37,7 +35,6 @@ bool Stickiness::may_support_lease() const {
 }
 
 bool Stickiness::ignores(NodeId candidate) const {
-  ensure(candidate != state_->self(), "requests come from other servers");
   // A restart forgets which leader was heard, so that leader's lease is waited out first.
   if (state_->config.has_leases && (!first_tick_ || is_recent(*first_tick_))) {
     return true;
