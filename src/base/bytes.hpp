@@ -12,7 +12,7 @@
 
 namespace quorate {
 
-// Borrowed bytes. The protocol tells null from empty: a view without a pointer is null, an empty one has a pointer.
+// Borrowed bytes. ZooKeeper's protocol distinguishes null from empty, so a view is null only if its pointer is null.
 using ByteView = std::string_view;
 
 constexpr bool is_null(ByteView view) {
@@ -21,8 +21,8 @@ constexpr bool is_null(ByteView view) {
 inline constexpr ByteView null_bytes{};
 inline constexpr ByteView empty_bytes{""};
 
-// A slice of shared, immutable bytes; copying shares them. It is the one type that is shared,
-// so the count is atomic: a slice may be handed to another thread.
+// A slice of immutable, reference-counted bytes. Copies share the bytes. The count is atomic, because a Blob may be
+// handed to another thread.
 class Blob {
  public:
   Blob() = default;
@@ -40,7 +40,7 @@ class Blob {
 
   [[nodiscard]] ByteView view() const { return view_; }
   [[nodiscard]] std::size_t size() const { return view_.size(); }
-  // A part of the same bytes. offset + length must lie inside.
+  // Returns a slice that shares these bytes. The range must lie inside this blob.
   [[nodiscard]] Blob slice(std::size_t offset, std::size_t length) const {
     ensure(offset <= view_.size(), "a slice starts inside its blob");
     ensure(length <= view_.size() - offset, "a slice ends inside its blob");

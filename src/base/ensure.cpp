@@ -19,7 +19,7 @@ void fail(std::string_view why, std::source_location at) {
   std::fprintf(stderr, "assertion failed: %.*s\n  at %s:%u in %s\n", static_cast<int>(why.size()), why.data(),
                at.file_name(), static_cast<unsigned>(at.line()), at.function_name());
   std::fflush(stderr);
-  // What is broken may break the description too: it comes last, and only once.
+  // The callback may itself fail on the broken state, so it runs last, and only once.
   if (const FailureContext context = failure_context.exchange(nullptr); context != nullptr) {
     std::fputs(context().c_str(), stderr);
     std::fflush(stderr);

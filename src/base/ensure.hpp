@@ -1,6 +1,6 @@
 #pragma once
 
-// Assertions that stay in release builds: a broken promise of our own code stops the process.
+// Assertions that stay on in release builds. A violated invariant stops the process.
 
 #include <source_location>
 #include <string>
@@ -8,14 +8,14 @@
 
 namespace quorate {
 
-// Describes the surroundings of a failed assertion (the simulator: seed and tick). Null: nothing is added.
+// Returns extra text for the report of a failed assertion, such as the simulator's seed and tick. It may be null.
 using FailureContext = std::string (*)();
 void set_failure_context(FailureContext context);
 
-// Prints why and where on stderr, then aborts.
+// Prints the reason and the source location on stderr, then aborts.
 [[noreturn]] void fail(std::string_view why, std::source_location at = std::source_location::current());
 
-// For what cannot be unless our own code is wrong. What the outside can cause is a Result, not an assertion.
+// Aborts unless `holds` is true. Use it only to detect bugs. Report errors of input or the environment as a Result.
 constexpr void ensure(bool holds, std::string_view why = {},
                       std::source_location at = std::source_location::current()) {
   if (!holds) [[unlikely]] {

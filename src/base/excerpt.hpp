@@ -6,7 +6,7 @@
 
 namespace quorate {
 
-// `text`, or if it is long, its beginning and "...". For quoting input in a message.
+// Shortens input for quoting in a message. A longer text is cut at `bytes_max`, and "..." is appended.
 [[nodiscard]] inline std::string excerpt(std::string_view text, std::size_t bytes_max = 200) {
   return std::string(text.substr(0, bytes_max)) + (text.size() > bytes_max ? "..." : "");
 }

@@ -1,6 +1,7 @@
 #pragma once
 
-// Latencies in buckets of at most 1/32 relative width: bounded memory, exact counts, percentiles within 3 per cent.
+// A latency histogram of fixed size. A bucket is at most 1/32 as wide as its values, so percentiles are accurate to 3
+// per cent. Counts are exact.
 
 #include <array>
 #include <cstddef>
@@ -12,7 +13,7 @@ class Histogram {
  public:
   void record(std::uint64_t value);
   void merge(const Histogram& other);
-  // Leaves what was recorded after the copy `earlier` was taken. The minimum and the maximum stay as they are.
+  // Removes the values of `earlier`, an older copy of this histogram. The minimum and the maximum stay as they are.
   void subtract(const Histogram& earlier);
   void reset();
 
@@ -20,7 +21,8 @@ class Histogram {
   [[nodiscard]] std::uint64_t sum() const { return sum_; }
   [[nodiscard]] std::uint64_t minimum() const { return count_ == 0 ? 0 : minimum_; }
   [[nodiscard]] std::uint64_t maximum() const { return maximum_; }
-  // The smallest recorded bucket bound that at least the given share (0 to 1) of all values do not exceed; 0 if empty.
+  // Returns the upper bound of the bucket that holds the quantile `share` (0 to 1), but at most maximum(). Returns 0 if
+  // the histogram is empty.
   [[nodiscard]] std::uint64_t percentile(double share) const;
   // How many values lie in the bucket of `value` and below.
   [[nodiscard]] std::uint64_t count_up_to(std::uint64_t value) const;

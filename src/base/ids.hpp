@@ -1,6 +1,6 @@
 #pragma once
 
-// Ids that cannot be mixed: scoped enums cost nothing, hash and order for free, and refuse arithmetic.
+// Strongly typed ids and times. Scoped enums can be hashed and compared, but cannot be mixed up or used in arithmetic.
 
 #include <bit>
 #include <compare>
@@ -10,12 +10,12 @@
 namespace quorate {
 
 enum class Term : std::uint64_t {};
-enum class Index : std::uint64_t {};     // Position in the replicated log; the first entry has 1, 0 means none.
-enum class Zxid : std::int64_t {};       // base + Index (design chapter 5); what clients see.
+enum class Index : std::uint64_t {};     // A position in the replicated log, counted from 1. 0 means none.
+enum class Zxid : std::int64_t {};       // The zxid that clients see: a base plus the Index (design chapter 5).
 enum class SessionId : std::int64_t {};  // 0 means none.
 enum class NodeId : std::uint64_t {};    // A server; NodeId{} means none. See node_id().
 enum class WallTime : std::int64_t {};   // Milliseconds since 1970, from a leader's clock; stamped into entries.
-enum class MonoTime : std::int64_t {};   // Microseconds of a clock that never goes back; never leaves its server.
+enum class MonoTime : std::int64_t {};   // Microseconds of a monotonic clock, valid only on this server.
 
 constexpr Index next(Index index) {
   return Index{std::to_underlying(index) + 1};
@@ -90,7 +90,7 @@ constexpr bool is_extended(NodeId id) {
   return encoded(id) > short_id_max;
 }
 
-// later - earlier, in microseconds.
+// Returns the microseconds from `earlier` to `later`.
 constexpr std::int64_t elapsed_us(MonoTime earlier, MonoTime later) {
   return raw(later) - raw(earlier);
 }

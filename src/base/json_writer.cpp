@@ -13,7 +13,7 @@ namespace quorate {
 
 namespace {
 
-// Of one character in UTF-8.
+// Decodes one UTF-8 character.
 unsigned code_point_of(std::string_view character) {
   unsigned point = static_cast<unsigned char>(character.front()) & (0xFFU >> character.size());
   for (const char continuation : character.substr(1)) {

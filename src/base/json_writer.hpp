@@ -47,7 +47,11 @@ class JsonWriter {
   void value(JsonWriter object);
   template <class T>
   void value(const std::optional<T>& content) {
-    content ? value(*content) : value(nullptr);
+    if (content) {
+      value(*content);
+    } else {
+      value(nullptr);
+    }
   }
   template <class Range>
     requires(!std::convertible_to<Range, std::string_view>) && requires(const Range& range) { range.begin(); }

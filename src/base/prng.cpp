@@ -40,7 +40,7 @@ std::uint64_t Prng::below(std::uint64_t bound) {
   ensure(bound > 0, "a draw needs a non-empty range");
   std::uint64_t draw = next_u64();
   if (draw < bound) {
-    const std::uint64_t threshold = (0 - bound) % bound;  // Below it, the remainder would be biased.
+    const std::uint64_t threshold = (0 - bound) % bound;  // Draws below this would bias the remainder.
     while (draw < threshold) {
       draw = next_u64();
     }

@@ -1,6 +1,7 @@
 #pragma once
 
-// A seeded random source, passed by value: chance is an input. xoshiro256** (Blackman, Vigna 2018).
+// A seeded random number generator: xoshiro256** (Blackman, Vigna 2018). Deterministic code takes it by value, as an
+// input.
 
 #include <array>
 #include <cstdint>

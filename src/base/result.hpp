@@ -1,6 +1,6 @@
 #pragma once
 
-// Result<T>: a value, or an Error that says what went wrong in the world, where, and what to do about it.
+// Result<T> holds either a value, or an Error that says what went wrong, where, and what to do about it.
 
 #include <expected>
 #include <string>
@@ -9,20 +9,20 @@
 namespace quorate {
 
 enum class ErrorCode {
-  invalid,      // The input does not make sense: configuration, arguments, a frame.
-  not_found,    // A file or name that should be there is not.
-  corrupt,      // Stored bytes do not check.
+  invalid,      // The input is invalid, such as a configuration, an argument or a frame.
+  not_found,    // An expected file or name is missing.
+  corrupt,      // Stored data fails validation.
   io,           // The operating system refused a read, write or sync.
   no_space,     // The disk is full.
-  busy,         // Someone else holds it: a port, a directory lock.
+  busy,         // A resource is in use, such as a port or a directory lock.
   unsupported,  // A newer format or a feature that this binary lacks.
   refused,      // Refused before it had any effect; may be tried again.
-  diverged,     // What this server and the others hold as committed is not the same.
+  diverged,     // This server's committed state differs from that of the others.
 };
 
 struct Error {
   ErrorCode code = ErrorCode::invalid;
-  std::string message;  // What, where and what to do, as a sentence for the operator.
+  std::string message;  // Tells the operator what failed, where, and what to do.
 };
 
 template <class T>

@@ -1,6 +1,6 @@
 #pragma once
 
-// A queue in a ring whose size is a power of two: what comes and goes in order costs no allocation once it is warm.
+// A FIFO queue in a ring buffer whose size is a power of two. It allocates only when it has to grow.
 
 #include <cstddef>
 #include <utility>
@@ -24,11 +24,11 @@ class Ring {
     ++count_;
   }
   T& operator[](std::size_t position) {
-    ensure(position < count_, "a position inside the queue");
+    ensure(position < count_, "the position lies inside the queue");
     return slots_[(head_ + position) & (slots_.size() - 1)];
   }
   const T& operator[](std::size_t position) const {
-    ensure(position < count_, "a position inside the queue");
+    ensure(position < count_, "the position lies inside the queue");
     return slots_[(head_ + position) & (slots_.size() - 1)];
   }
   T& front() { return (*this)[0]; }
@@ -39,7 +39,7 @@ class Ring {
     --count_;
     return value;
   }
-  void reset() { *this = Ring(); }  // Gives the memory back.
+  void reset() { *this = Ring(); }  // Also frees the memory.
 
  private:
   void grow() {

@@ -1,12 +1,12 @@
 #pragma once
 
-// Containers that each turn fills and empties.
+// Support for containers that are filled and emptied in each iteration of an event loop.
 
 #include <cstddef>
 
 namespace quorate {
 
-// Empties it for the next turn. What a rare large one has left is given back.
+// Empties the container. It keeps its memory for reuse, unless it has grown unusually large.
 template <class Container>
 void clear_scratch(Container& container) {
   constexpr std::size_t kept_bytes = 4U << 20;

@@ -29,7 +29,7 @@ struct SipState {
   }
 };
 
-// Of at most eight bytes, in little-endian order.
+// Reads at most eight bytes as a little-endian number.
 std::uint64_t sip_word(ByteView bytes) {
   std::uint64_t word = 0;
   for (std::size_t at = 0; at < bytes.size(); ++at) {

@@ -46,7 +46,7 @@ void append_item(std::string& list, std::string_view item, std::string_view sepa
 
 // A session id or a zxid as ZooKeeper shows it: "0x1f".
 [[nodiscard]] std::string hex_id(std::int64_t id);
-// Always sixteen digits.
+// Returns the number as exactly sixteen hexadecimal digits.
 [[nodiscard]] std::string hex_digits(std::uint64_t number);
 // Two lower-case digits for each byte.
 [[nodiscard]] std::string bytes_to_hex(std::string_view bytes);

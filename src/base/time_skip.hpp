@@ -1,6 +1,6 @@
 #pragma once
 
-// The limits and the gaps of the time that log entries carry.
+// The upper limit of the timestamps in log entries, and the gaps between them.
 
 #include <cstdint>
 
@@ -8,10 +8,10 @@
 
 namespace quorate {
 
-// No clock shows a later time. Sums of a few times and shifts therefore cannot overflow.
+// The latest time that a clock may report. It is low enough that a sum of a few times and offsets cannot overflow.
 inline constexpr WallTime wall_time_max{std::int64_t{1} << 52U};
 
-// Log time that a leader has left out by moving its time forwards. It does not count toward a TTL.
+// An interval that a leader has skipped by moving the log's clock forward. It does not count toward a TTL.
 struct TimeSkip {
   WallTime from{};
   WallTime to{};

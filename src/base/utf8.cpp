@@ -19,7 +19,7 @@ struct Range {
   std::uint8_t last = 0xBF;
 };
 
-// Where the second byte says that a form is overlong, or above U+10FFFF.
+// Returns the valid range of the byte after `lead`. It excludes overlong forms and code points above U+10FFFF.
 constexpr Range second_byte_after(std::uint8_t lead) {
   switch (lead) {
     case 0xE0:
@@ -40,7 +40,7 @@ constexpr std::size_t length_after(std::uint8_t lead) {
   return lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4;
 }
 
-// The character at the front, or as much as no character can begin with.
+// Returns the first character of `text`, or the malformed sequence with which it begins.
 Sequence first_of(std::string_view text) {
   const auto byte_at = [text](std::size_t at) { return static_cast<std::uint8_t>(text[at]); };
   const std::uint8_t lead = byte_at(0);

@@ -1,6 +1,6 @@
 #pragma once
 
-// Text as the field's servers read it: what is no UTF-8 is replaced, and not refused (protocol 1.2).
+// UTF-8 decoding as ZooKeeper does it: malformed bytes are replaced, not rejected (protocol 1.2).
 
 #include <cstddef>
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace quorate {
 
-// `text` itself if it is UTF-8. Otherwise `storage`, filled with it and with U+FFFD in place of each malformed
-// sequence, as Java's decoder divides them; an encoded surrogate is one.
+// Returns `text` itself if it is valid UTF-8. Otherwise returns a copy in `storage`, with U+FFFD in place of each
+// malformed sequence. Sequences are delimited as by Java's decoder, so an encoded surrogate counts as one.
 [[nodiscard]] std::string_view as_utf8(std::string_view text, std::string& storage);
 
 // The length of the character with which `text` begins; 0 if it is malformed. `text` must not be empty.
