@@ -18,7 +18,7 @@ void write(std::string& out, std::uint64_t number, std::size_t bytes) {
   }
 }
 
-// Sticky: after the first read beyond the end it yields zeros, and `is_good` stays false.
+// After the first read beyond the end, all reads return zero or an empty text, and is_good() stays false.
 class Reader {
  public:
   explicit Reader(ByteView bytes) : rest_(bytes) {}
@@ -75,8 +75,9 @@ const Seat* find_seat(const Seats& seats, NodeId id) {
 }
 
 Blob encode_cluster(const Cluster& cluster) {
-  ensure(!cluster.founders.empty() && cluster.founders.size() <= founders_max, "somebody founds a cluster");
-  ensure(is_ascending(cluster.founders), "founders stand in the order of their ids");
+  ensure(!cluster.founders.empty() && cluster.founders.size() <= founders_max,
+         "a cluster has 1 to 254 initial members");
+  ensure(is_ascending(cluster.founders), "the initial members are sorted by id");
   std::string out;
   const bool is_wide = std::ranges::any_of(seats_of(cluster), is_extended, &Seat::id);
   write(out, is_wide ? extended_version : short_version, 1);
@@ -84,7 +85,7 @@ Blob encode_cluster(const Cluster& cluster) {
   write(out, cluster.id.low, 8);
   write(out, cluster.founders.size(), 1);
   for (const Founder& founder : cluster.founders) {
-    ensure(founder.address.size() <= founder_address_bytes_max, "an address fits its length");
+    ensure(founder.address.size() <= founder_address_bytes_max, "an address is within the length limit");
     write(out, encoded(founder.seat.id), is_wide ? 8 : 4);
     write(out, founder.seat.incarnation.high, 8);
     write(out, founder.seat.incarnation.low, 8);
@@ -119,7 +120,7 @@ Result<Cluster> decode_cluster(ByteView bytes) {
       !is_ascending(cluster.founders)) {
     return failure(ErrorCode::corrupt, "the founders' value does not decode");
   }
-  // No id stands for no cluster: whoever took it for one would not start again.
+  // A zero id means "no cluster". A server that stored it as its cluster's id could not start again.
   const bool is_one = cluster.id != ClusterId{} && std::ranges::all_of(seats_of(cluster), is_server, &Seat::id) &&
                       std::ranges::any_of(seats_of(cluster), is_extended, &Seat::id) == (version == extended_version);
   if (!is_one) {

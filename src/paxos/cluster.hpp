@@ -1,7 +1,7 @@
 #pragma once
 
-// What the founders decide on: a cluster's id and who founds it, each with the incarnation of its data directory
-//
+// The value that a bootstrap decides: the cluster's id and its initial members, each with the incarnation of its data
+// directory.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace quorate::paxos {
 
-// 128 bits drawn at random once for a data directory: a wiped server comes back under its id with another one.
+// The random 128-bit identity of a data directory. A wiped server keeps its id, but gets a new incarnation.
 struct Incarnation {
   std::uint64_t high = 0;
   std::uint64_t low = 0;
@@ -29,13 +29,13 @@ struct ClusterId {
   friend auto operator<=>(const ClusterId&, const ClusterId&) = default;
 };
 
-// Whether who says that it belongs to `told` may mean this cluster: a server that lost its identity file knows the
-// first half (DataDirectory::open_nameless).
+// Returns whether the id `told`, which a server has reported, may refer to `cluster`. A server that has lost its
+// identity file knows only the first half of the id (DataDirectory::open_nameless).
 [[nodiscard]] constexpr bool may_be(const ClusterId& told, const ClusterId& cluster) {
   return told.high == cluster.high && (told.low == 0 || told.low == cluster.low);
 }
 
-// One server as one founding counts on it.
+// A server id together with the incarnation of that server's data directory.
 struct Seat {
   NodeId id{};
   Incarnation incarnation;
@@ -43,17 +43,18 @@ struct Seat {
   friend auto operator<=>(const Seat&, const Seat&) = default;
 };
 
-// A set of seats in ascending order of ids, each id once. It names a founding: whoever is wiped is in another one.
+// A set of servers, sorted by id and without duplicates. It identifies one bootstrap attempt, so a wiped server cannot
+// take part in the same attempt again.
 using Seats = std::vector<Seat>;
 
 struct Founder {
   Seat seat;
-  std::string address;  // As the server line gives it: routing only, opaque here. May be empty.
+  std::string address;  // The address from the server line. It is not interpreted here, and may be empty.
 
   friend bool operator==(const Founder&, const Founder&) = default;
 };
 
-// The first configuration of the replicated log is made from it: every founder a voter.
+// The result of a bootstrap. The log's first configuration has these initial members as its voters.
 struct Cluster {
   ClusterId id;
   std::vector<Founder> founders;  // Ascending by id.
@@ -68,15 +69,15 @@ inline constexpr std::size_t founder_address_bytes_max = 1024;
 [[nodiscard]] bool holds(const Seats& seats, const Seat& seat);
 [[nodiscard]] const Seat* find_seat(const Seats& seats, NodeId id);
 
-// The value of the decree: version 1, the id, the number of founders, and each one's id, incarnation and address;
-// integers big-endian. The cluster keeps the limits above.
+// Encodes the value that Paxos decides: a version, the cluster id, the number of initial members, and each one's id,
+// incarnation and address. Integers are big-endian. `cluster` must be within the limits above.
 [[nodiscard]] Blob encode_cluster(const Cluster& cluster);
-// Errors: unsupported for a newer version, corrupt for what does not decode, is not ascending, or has the id 0,0 or
-// a founder that has no valid server id.
+// Fails with ErrorCode::unsupported for an unknown version. Fails with ErrorCode::corrupt if the bytes are malformed,
+// the members are not sorted, the cluster id is zero, or a server id is invalid.
 [[nodiscard]] Result<Cluster> decode_cluster(ByteView bytes);
 
 [[nodiscard]] std::string describe(Incarnation incarnation);  // 32 hexadecimal digits.
-[[nodiscard]] std::string describe(ClusterId id);             // As well.
+[[nodiscard]] std::string describe(ClusterId id);             // 32 hexadecimal digits.
 [[nodiscard]] std::string describe(const Seats& seats);  // "1/3f02 2/9a11": ids and the incarnations' first digits.
 
 }  // namespace quorate::paxos

@@ -19,7 +19,7 @@ std::string text(const std::optional<Proposal>& proposal) {
 
 Decree::Decree(Config config, Durable recovered, Prng prng)
     : config_(std::move(config)), durable_(std::move(recovered)), prng_(prng) {
-  ensure(std::ranges::count(config_.voters, config_.self) == 1, "a server takes part in its own decree once");
+  ensure(std::ranges::count(config_.voters, config_.self) == 1, "the voters include this server exactly once");
   ensure(!durable_.accepted || durable_.accepted->ballot <= durable_.promised, "accepted ballot <= promised (L-109)");
 }
 
@@ -64,7 +64,7 @@ void Decree::tick(MonoTime now) {
   }
 }
 
-// L-107: two proposers that overtake each other come apart by chance, further with each attempt.
+// Randomized exponential backoff keeps two proposers from preempting each other for ever (L-107).
 void Decree::draw_deadline() {
   const std::int64_t patience = std::min(config_.retry_us << std::min(attempts_, 16U), config_.retry_us_max);
   deadline_ =
@@ -85,9 +85,9 @@ void Decree::begin_attempt() {
   broadcast(Prepare{.ballot = attempt_->ballot}, true);
 }
 
-// Phase 2 (L-104): the value of the highest ballot among the promises; its own only where there is none.
+// Phase 2 (L-104) proposes the highest-numbered value among the promises, or this server's own if they report none.
 void Decree::begin_phase_two() {
-  ensure(wish_.has_value(), "only who wants something asks");
+  ensure(wish_.has_value(), "only a server with a value to propose reaches phase 2");
   attempt_->is_accepting = true;
   attempt_->answers.clear();
   attempt_->value = attempt_->highest ? attempt_->highest->value : *wish_;
@@ -102,14 +102,14 @@ void Decree::broadcast(const Message& message, bool waits) {
       (waits ? promises_ : outbox_).push_back(Envelope{.to = voter, .message = message});
     }
   }
-  is_changed_ = true;  // What this server tells itself is held back by a token too.
+  is_changed_ = true;  // The message to this server itself waits for a token, so a write is needed.
 }
 
 void Decree::tell(NodeId to, Message message) {
   outbox_.push_back(Envelope{.to = to, .message = std::move(message)});
 }
 
-// An answer that rests on what this server has just stored.
+// Queues a reply that is sent only when the current state is durable.
 void Decree::answer(NodeId to, Message message) {
   if (to == config_.self) {
     to_self_.emplace_back(last_token_ + 1, std::move(message));
@@ -135,7 +135,7 @@ void Decree::on(NodeId from, const Prepare& prepare) {
     }
     return;
   }
-  durable_.promised = prepare.ballot;  // A repeated one is answered again (L-102).
+  durable_.promised = prepare.ballot;  // A repeated Prepare is answered again (L-102).
   answer(from, Promise{.ballot = prepare.ballot, .accepted = durable_.accepted});
 }
 
@@ -144,7 +144,7 @@ void Decree::on(NodeId from, const Promise& promise) {
     return;
   }
   if (promise.accepted && (!attempt_->highest || attempt_->highest->ballot < promise.accepted->ballot)) {
-    ensure(promise.accepted->ballot < attempt_->ballot, "nobody accepts above what he promises (L-103)");
+    ensure(promise.accepted->ballot < attempt_->ballot, "a promise reports only an earlier ballot (L-103)");
     attempt_->highest = promise.accepted;
   }
   if (add_answer(from)) {
@@ -158,7 +158,7 @@ void Decree::on(NodeId from, const Accept& accept) {
     return;
   }
   const Ballot ballot = accept.proposal.ballot;
-  if (ballot < durable_.promised) {  // Not "unequal": it may have missed the prepare (L-104).
+  if (ballot < durable_.promised) {  // A higher ballot is fine, as its Prepare may have been lost (L-104).
     if (from != config_.self) {
       tell(from, Refusal{.ballot = ballot, .promised = durable_.promised});
     }
@@ -169,7 +169,7 @@ void Decree::on(NodeId from, const Accept& accept) {
   answer(from, Accepted{.ballot = ballot});
 }
 
-// L-105: only acceptances of one ballot add up.
+// Only acceptances of the same ballot count toward a majority (L-105).
 void Decree::on(NodeId from, const Accepted& accepted) {
   if (!attempt_ || !attempt_->is_accepting || accepted.ballot != attempt_->ballot || durable_.chosen) {
     return;
@@ -185,7 +185,7 @@ void Decree::on(NodeId from, const Accepted& accepted) {
   }
 }
 
-// Returns whether this answer made the majority.
+// Returns whether this answer completes a majority.
 bool Decree::add_answer(NodeId from) {
   const bool is_voter = std::ranges::find(config_.voters, from) != config_.voters.end();
   if (!is_voter || std::ranges::find(attempt_->answers, from) != attempt_->answers.end()) {
@@ -195,7 +195,7 @@ bool Decree::add_answer(NodeId from) {
   return attempt_->answers.size() == config_.voters.size() / 2 + 1;
 }
 
-// Saves a round trip: the next attempt begins above what was promised to others.
+// The next attempt starts above the ballot that the acceptor has promised, which saves a round trip.
 void Decree::on(NodeId /*from*/, const Refusal& refusal) {
   if (attempt_ && refusal.ballot == attempt_->ballot) {
     durable_.counter = std::max(durable_.counter, refusal.promised.counter);
@@ -214,7 +214,7 @@ void Decree::on(NodeId /*from*/, const Chosen& chosen) {
 }
 
 void Decree::learn(const Blob& value) {
-  ensure(!durable_.chosen || *durable_.chosen == value, "one value is chosen, for ever (L-109)");
+  ensure(!durable_.chosen || *durable_.chosen == value, "the chosen value never changes (L-109)");
   if (!durable_.chosen) {
     durable_.chosen = value;
     is_changed_ = true;
@@ -245,7 +245,7 @@ void Decree::take_output(Output& into) {
   }
   into.send.swap(outbox_);
   into.send_after_sync.swap(promises_);
-  ensure(into.send_after_sync.empty() || into.token.has_value(), "a promise names what it waits for");
+  ensure(into.send_after_sync.empty() || into.token.has_value(), "a deferred message has a write to wait for");
 }
 
 bool Decree::has_output() const {

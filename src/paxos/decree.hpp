@@ -1,12 +1,11 @@
 #pragma once
 
-// One decree of Basic Paxos (Lamport 1998, 2001; L-1xx): proposer, acceptor and learner of one server in one pure state
-// machine, over a fixed set of voters. Quorate's founders choose their cluster with it (design chapter 5, R-119), and
-// it is the lab's first exhibit.
+// Single-decree Basic Paxos (Lamport 1998, 2001; L-1xx) over a fixed set of voters. One pure state machine is a
+// server's proposer, acceptor and learner. A bootstrap uses it to choose the cluster (design chapter 5, R-119), and the
+// lab demonstrates it.
 //
-// Everything that an answer rests on is durable before the answer leaves (L-102, L-104, L-106): promises and
-// acceptances are in Output::send_after_sync. Ballots are unique for each attempt because the counter is durable before
-// it is used (L-101).
+// Promises and acceptances go to Output::send_after_sync, so they are durable before they are sent (L-102, L-104,
+// L-106). Each attempt has a unique ballot, because the counter is durable before it is used (L-101).
 
 #include <compare>
 #include <cstdint>
@@ -22,7 +21,7 @@
 
 namespace quorate::paxos {
 
-// The proposal's id: totally ordered, never used twice (L-101). The zero value is below all.
+// A proposal number. Ballots are totally ordered and never reused (L-101). The zero value is the lowest.
 struct Ballot {
   std::uint64_t counter = 0;
   NodeId proposer{};
@@ -44,7 +43,7 @@ struct Prepare {
 };
 struct Promise {
   Ballot ballot;
-  std::optional<Proposal> accepted;  // The one with the highest ballot that this acceptor accepted (L-103).
+  std::optional<Proposal> accepted;  // The highest-numbered proposal that the sender has accepted (L-103).
 
   friend bool operator==(const Promise&, const Promise&) = default;
 };
@@ -58,14 +57,14 @@ struct Accepted {
 
   friend bool operator==(const Accepted&, const Accepted&) = default;
 };
-// To a prepare or accept that came too late; names the ballot that was promised.
+// Rejects a Prepare or an Accept, and names the higher ballot that the acceptor has promised.
 struct Refusal {
   Ballot ballot;
   Ballot promised;
 
   friend bool operator==(const Refusal&, const Refusal&) = default;
 };
-// Asks for the value, if it is known.
+// Asks for the chosen value. Only a server that knows it replies.
 struct Question {
   friend bool operator==(const Question&, const Question&) = default;
 };
@@ -82,9 +81,9 @@ struct Envelope {
   Message message;
 };
 
-// What survives crashes (L-106).
+// The state that must survive a crash (L-106).
 struct Durable {
-  std::uint64_t counter = 0;  // Of this server's newest own ballot.
+  std::uint64_t counter = 0;  // The counter of the newest ballot that this server has started.
   Ballot promised;
   std::optional<Proposal> accepted;
   std::optional<Blob> chosen;
@@ -94,13 +93,13 @@ struct Durable {
 
 enum class PersistToken : std::uint64_t {};
 
-// Fields stand in the order in which the shell obeys them.
+// The work that the caller has to carry out, in the order of the fields.
 template <class State, class Outgoing>
 struct Effects {
   std::optional<State> persist;
   std::optional<PersistToken> token;      // Set with `persist`.
-  std::vector<Outgoing> send;             // May leave at once.
-  std::vector<Outgoing> send_after_sync;  // Leave when `token` is durable.
+  std::vector<Outgoing> send;             // Send these now.
+  std::vector<Outgoing> send_after_sync;  // Send these only when the write of `token` is durable.
 
   void clear() {
     persist.reset();
@@ -113,9 +112,9 @@ using Output = Effects<Durable, Envelope>;
 
 struct Config {
   NodeId self{};
-  std::vector<NodeId> voters;  // All of them, this server among them.
-  std::int64_t retry_us =
-      100'000;  // The first attempt's patience; doubled with each, and drawn at random within (L-107).
+  std::vector<NodeId> voters;  // All voters, including this server.
+  // The base of an attempt's timeout, which is randomized and doubles with each attempt (L-107).
+  std::int64_t retry_us = 100'000;
   std::int64_t retry_us_max = 5'000'000;
 };
 
@@ -123,29 +122,29 @@ class Decree {
  public:
   Decree(Config config, Durable recovered, Prng prng);
 
-  // The value that this server would like to see chosen; it goes on trying until one is (L-104: perhaps another's).
+  // Proposes `value`, and retries until a value is chosen. That may be another proposer's value (L-104).
   void propose(Blob value);
-  void tick(MonoTime now);  // Never backwards.
+  void tick(MonoTime now);  // The time must not go back.
   void step(NodeId from, const Message& message);
   // `token` and everything before it is on disk.
   void persisted(PersistToken token);
   void take_output(Output& into);
   [[nodiscard]] bool has_output() const;
 
-  // Known once, the same for ever (L-109).
+  // Returns the chosen value once this server has learned it. It never changes afterwards (L-109).
   [[nodiscard]] const std::optional<Blob>& chosen() const { return durable_.chosen; }
   [[nodiscard]] const Durable& durable() const { return durable_; }
-  // All that its next step rests on, but for clock and chance: equal words, equal states.
+  // Returns the state as text, without the clock and the random generator. Equal texts mean equal states.
   [[nodiscard]] std::string describe() const;
 
  private:
-  // An attempt of this server's: phase 1 gathers promises, phase 2 acceptances of the one ballot.
+  // One ballot of this proposer. Phase 1 collects promises, and phase 2 collects acceptances.
   struct Attempt {
     Ballot ballot;
     bool is_accepting = false;
-    Blob value;                       // Of phase 2.
-    std::vector<NodeId> answers;      // Of the phase under way, each voter once.
-    std::optional<Proposal> highest;  // Accepted before, among the promises.
+    Blob value;                       // The value that phase 2 proposes.
+    std::vector<NodeId> answers;      // The voters that have answered in the current phase.
+    std::optional<Proposal> highest;  // The highest-numbered proposal that any promise has reported.
   };
 
   void begin_attempt();
@@ -178,8 +177,8 @@ class Decree {
   std::uint64_t durable_token_ = 0;
   std::vector<Envelope> outbox_;
   std::vector<Envelope> promises_;
-  // What this server has to say to itself, with the token that it waits for: an acceptor answers its own proposer too,
-  // and no sooner than anybody else's.
+  // Messages from this server to itself, each with the token of the write that it waits for. The local acceptor's
+  // answers must be durable first, just like its answers to other servers.
   std::vector<std::pair<std::uint64_t, Message>> to_self_;
 };
 

@@ -98,7 +98,7 @@ class Search {
   }
 
  private:
-  // A step that only adds packets, such as a refusal, takes no possibility away, so all such steps are taken at once.
+  // A step that only adds packets, such as a refusal, disables no other step. So all such steps are taken at once.
   void expand(State state) {
     std::vector<const Effect*> changes;
     for (Sent tried; tried != state.sent;) {
@@ -130,7 +130,7 @@ class Search {
     }
   }
 
-  // Of two states with equal servers, one whose network holds all packets of the other can do all that the other can.
+  // Skips a state if a known one has the same server states and a superset of its packets, as it can reach nothing new.
   void visit(const State& state) {
     const auto [entry, is_new] = seen_.try_emplace(state.key());
     std::vector<Sent>& networks = entry->second;
@@ -184,7 +184,7 @@ class Search {
             std::to_string(server.at) + std::to_string(raw(each.to)) + std::visit(Words{}, each.message);
         const auto [packet, is_new] = packet_numbers_.try_emplace(name, packets_.size());
         if (is_new) {
-          ensure(packets_.size() < effect.sent.size(), "the scope has no more packets than the network has bits");
+          ensure(packets_.size() < effect.sent.size(), "every distinct packet has a bit in Sent");
           packets_.push_back(Packet{.from = NodeId{server.at + 1}, .envelope = each});
         }
         effect.sent.set(packet->second);
@@ -255,7 +255,7 @@ class Search {
 }  // namespace search
 
 SearchResult search_decree(unsigned ballots) {
-  ensure(ballots == 1 || ballots == 2, "the search has a scope that ends");
+  ensure(ballots == 1 || ballots == 2, "the search is limited to one or two ballots");
   return search::Search(ballots).run();
 }
 

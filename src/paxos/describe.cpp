@@ -5,11 +5,11 @@
 namespace quorate::paxos {
 namespace {
 
-// As many digits as the incarnations of seats have.
+// Abbreviates a cluster id to four digits, like the incarnations in describe(Seats).
 std::string brief(ClusterId id) {
   return describe(id).substr(0, 4);
 }
-// Its last digits tell a round from others.
+// The last four digits of a nonce are enough to tell rounds apart.
 std::string text(std::uint64_t nonce) {
   return std::to_string(nonce % 10'000);
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-// What founders say and write, in words: for traces and the messages of tests. docs/internals/simulator.md explains the
-// notation.
+// The text notation of bootstrap messages and states, for traces and test failures. docs/internals/simulator.md
+// explains it.
 
 #include <string>
 

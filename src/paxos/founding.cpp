@@ -11,7 +11,7 @@ std::size_t majority(const Seats& seats) {
   return seats.size() / 2 + 1;
 }
 
-// A server that has had a cluster leaves itself out, so that no other one finds the lists equal and enrols.
+// A server that once had a cluster omits itself from its list. The lists then differ, so no other server enrols.
 std::vector<NodeId> possible_founders(const FoundingConfig& config) {
   std::vector<NodeId> ids;
   for (const Listed& server : config.listed) {
@@ -26,10 +26,10 @@ std::vector<NodeId> possible_founders(const FoundingConfig& config) {
 
 Founding::Founding(FoundingConfig config, FoundingState recovered, Prng prng)
     : config_(std::move(config)), state_(std::move(recovered)), prng_(prng) {
-  ensure(config_.incarnation != Incarnation{}, "a server has an incarnation before it speaks (R-118)");
+  ensure(config_.incarnation != Incarnation{}, "a server has an incarnation before it sends messages (R-118)");
   ensure(std::ranges::is_sorted(config_.listed, std::ranges::less_equal{}, &Listed::id) || config_.listed.size() < 2,
          "servers are listed in the order of their ids");
-  ensure(state_.enrolled.empty() || !state_.cluster, "a member has left its founding behind");
+  ensure(state_.enrolled.empty() || !state_.cluster, "a member is not enrolled in a bootstrap");
   for (const Listed& server : config_.listed) {
     if (server.id != config_.self) {
       peers_.push_back(Peer{.id = server.id, .heard = std::nullopt});
@@ -83,7 +83,7 @@ void Founding::persisted(PersistToken token) {
     is_cluster_durable_ = is_cluster_durable_ || write.has_cluster;
     durable_restore_ = write.restore;
     if (write.enrolments != enrolments_ || state_.enrolled.empty()) {
-      continue;  // Of a founding that this server has left.
+      continue;  // The write belongs to a bootstrap that this server has left.
     }
     if (!std::exchange(is_enrolment_durable_, true)) {
       for (const Seat& seat : state_.enrolled) {
@@ -103,7 +103,7 @@ void Founding::persisted(PersistToken token) {
 }
 
 void Founding::set_members(Seats members) {
-  ensure(state_.cluster.has_value(), "only a member knows who the members are");
+  ensure(state_.cluster.has_value(), "members are set only on a server that has a cluster");
   members_ = std::move(members);
 }
 
@@ -124,7 +124,7 @@ void Founding::take_output(FoundingOutput& into) {
   }
   into.send.swap(outbox_);
   into.send_after_sync.swap(promises_);
-  ensure(into.send_after_sync.empty() || into.token.has_value(), "a promise names what it waits for");
+  ensure(into.send_after_sync.empty() || into.token.has_value(), "a deferred message has a write to wait for");
 }
 
 const Cluster* Founding::cluster() const {
@@ -138,9 +138,9 @@ void Founding::send(NodeId to, decltype(FoundingMessage::content) content) {
 
 // Rounds of questions -------------------------------------------------------------------------------------------------
 
-// A member looks around once, so that two clusters that meet notice each other: the later one's questions name it, and
-// are asked until they are answered. Before its membership is durable they could not. Where there is another one it
-// goes on asking, until somebody has set that right.
+// Even a member asks each peer until it has answered once, so that two clusters among the listed servers notice each
+// other. The questions name the member's cluster, so they wait until its membership is durable. A member that has found
+// another cluster keeps asking until the operator has resolved the conflict.
 bool Founding::needs_answers() const {
   const bool knows_all = std::ranges::all_of(peers_, [](const Peer& peer) { return peer.heard.has_value(); });
   return !state_.cluster || (is_cluster_durable_ && (!knows_all || knows_other_cluster()));
@@ -155,8 +155,8 @@ bool Founding::is_answered(const Peer& peer) const {
   return peer.heard && peer.heard->answer.nonce == nonce_;
 }
 
-// Every question of a round has its nonce: an answer that repeats it was given after the round began. Whatever was
-// under way before counts no more.
+// Each round has a new nonce, so an answer that repeats it was given after the round began. Answers to earlier rounds
+// no longer count.
 void Founding::begin_round() {
   nonce_ = prng_.next_u64() | 1U;
   is_round_closed_ = false;
@@ -169,7 +169,8 @@ void Founding::begin_round() {
 
 void Founding::ask() {
   ask_again_ = after_us(now_, config_.ask_us);
-  // Votes travel in answers, and a round with a missing server lasts too long to wait for the next one.
+  // During a restore, all peers are asked every time, because their answers carry the votes. Waiting for the next round
+  // would take too long if a server is down.
   const bool asks_all = is_restoring();
   for (const Peer& peer : peers_) {
     if (asks_all || !is_answered(peer)) {
@@ -182,7 +183,7 @@ void Founding::ask() {
   }
 }
 
-// Only what is durable is stated.
+// An answer reports only durable state.
 Answer Founding::answer(std::uint64_t nonce) const {
   Answer answer{.nonce = nonce,
                 .listed = possible_founders(config_),
@@ -202,17 +203,18 @@ Answer Founding::answer(std::uint64_t nonce) const {
 
 void Founding::on(NodeId from, Incarnation sender, const Ask& ask) {
   const auto peer = std::ranges::find(peers_, from, &Peer::id);
-  // Half an id is that of the own cluster, or of one that others will name.
+  // A server that has lost its identity file sends only half of the cluster id. A member compares that half with its
+  // own id. A server without a cluster ignores it, and learns the full id from other peers.
   const bool is_other =
       ask.cluster && (cluster() != nullptr ? !may_be(*ask.cluster, state_.cluster->id) : ask.cluster->low != 0);
   if (peer != peers_.end() && is_other) {
-    // Until it answers: whoever only asks, as a member with damaged data does, knows of a cluster all the same, and
-    // none may be founded beside it.
+    // Remember the sender's cluster until it answers. A member with damaged data only asks and never answers, but its
+    // cluster exists all the same, so no second one may be bootstrapped.
     foreign_[from] = Foreign{.incarnation = sender, .cluster = *ask.cluster};
   }
   if (cluster() != nullptr && peer != peers_.end()) {
     if (peer->heard && peer->heard->incarnation != sender) {
-      peer->heard.reset();  // Its disk was cleared, perhaps because it belonged to another cluster: it is asked again.
+      peer->heard.reset();  // The peer has been wiped, perhaps because it was in another cluster. Ask it again.
     }
   }
   Answer reply = answer(ask.nonce);
@@ -236,7 +238,8 @@ void Founding::on(NodeId from, Incarnation sender, const Answer& answer) {
   }
   const bool is_again = is_answered(*peer);
   if (is_again && peer->heard->incarnation != sender) {
-    peer->heard.reset();  // It was wiped during this round, and which of the two lives cannot be told: ask again.
+    // The peer was wiped during this round, and it is unknown which incarnation is the newer one. Ask again.
+    peer->heard.reset();
     begin_round();
     return;
   }
@@ -244,7 +247,7 @@ void Founding::on(NodeId from, Incarnation sender, const Answer& answer) {
   const bool belongs =
       (is_again && peer->heard->answer.cluster) || (foreign != foreign_.end() && foreign->second.incarnation == sender);
   if (belongs && !answer.cluster) {
-    return;  // Older than what is known: membership ends only with the incarnation.
+    return;  // The answer is stale, because an incarnation never leaves its cluster.
   }
   peer->heard = Heard{.at = now_, .incarnation = sender, .answer = answer};
   foreign_.erase(from);
@@ -263,9 +266,9 @@ void Founding::on(NodeId from, Incarnation /*sender*/, const LossNote& /*note*/)
   send(from, answer(0));
 }
 
-// All have answered this round. They enrol on the second round in a row that finds the same servers with the same
-// incarnations: every answer of it, "I belong to no cluster" above all, was given when all of these were known to live,
-// so after the wipes that lie behind them.
+// Called when all peers have answered this round. A server enrols only after two rounds in a row have found the same
+// incarnations. Each "I belong to no cluster" of the second round was then said after all these incarnations existed,
+// and therefore after any wipe that created one of them.
 void Founding::close_round() {
   is_round_closed_ = true;
   round_ends_ = after_us(now_, config_.ask_us);
@@ -290,7 +293,7 @@ void Founding::close_round() {
     begin_round();
     return;
   }
-  // Nobody belongs to a cluster, so a candidate whose directory is gone has left none behind.
+  // The candidate's directory is gone, and no server belongs to a cluster. So the vote can safely be taken back.
   if (state_.restore.vote && !holds(seats, state_.restore.vote->candidate)) {
     state_.restore.vote.reset();
     is_changed_ = true;
@@ -305,10 +308,11 @@ void Founding::close_round() {
   }
 }
 
-// A founder that missed the decree's end, and who was admitted, learn of it here. Only fresh answers lead here: see
-// docs/internals/founding.md for why a message of the decree itself would not do once this server has enrolled in
-// another founding. Where servers of two clusters answer, as a member of one that was lost and those of its
-// successor, the one that has admitted this incarnation is meant.
+// Adopts the cluster of a peer which reports that this incarnation is a member. This is how a joining server learns of
+// its admission, and how an initial member learns a Paxos result that it missed. The admission also selects the right
+// cluster if members of both a lost cluster and its successor answer.
+// Only fresh answers count. docs/internals/founding.md explains why a Paxos message is not enough once this server has
+// enrolled in another bootstrap.
 void Founding::adopt_own_cluster() {
   const std::optional<Backup>& backup = state_.restore.backup;
   const auto own = std::ranges::find_if(peers_, [&backup](const Peer& peer) {
@@ -320,22 +324,22 @@ void Founding::adopt_own_cluster() {
   }
 }
 
-// The founding --------------------------------------------------------------------------------------------------------
+// Enrolling in a bootstrap --------------------------------------------------------------------------------------------
 
-// Whether this server may leave the founding that it enrolled in for that one.
+// Returns the reason, if any, why this server must not leave its current bootstrap for one among `seats`.
 Objection Founding::objection_to(const Seats& seats) const {
   std::size_t lost = 0;
   for (const Seat& seat : state_.enrolled) {
     if (find_seat(seats, seat.id) == nullptr) {
-      return Objection::list_shrunk;  // It may have come to an end there, and nobody asked.
+      return Objection::list_shrunk;  // The bootstrap may have completed on that server, which was not asked.
     }
     lost += holds(seats, seat) ? 0U : 1U;
   }
-  // With a majority its cluster may have served, and all that knew of it would be gone.
+  // A wiped majority may have formed the cluster and served clients, without any remaining server knowing it.
   return lost > 0 && lost >= majority(state_.enrolled) ? Objection::majority_lost : Objection::none;
 }
 
-// the explicit act speaks for those who do not answer, never for those who do.
+// Returns the reason, if any, to refuse --found. The flag overrides only servers that do not answer.
 Objection Founding::objection_to_order() const {
   if (has_heard_of_import_) {
     return Objection::import_under_way;
@@ -370,13 +374,14 @@ void Founding::obey_order() {
   }
 }
 
-// From here on this server is in this founding and in none that came before: what it promised and accepted there is
-// gone, and it takes no more part there.
+// Enrols in the bootstrap among `seats`, and leaves any earlier one, whose promises and acceptances are dropped.
 void Founding::enrol(Seats seats) {
-  ensure(!state_.cluster, "a member founds nothing (R-119)");
-  ensure(holds(seats, Seat{.id = config_.self, .incarnation = config_.incarnation}), "a founder founds for itself");
+  ensure(!state_.cluster, "a member never takes part in a bootstrap (R-119)");
+  ensure(holds(seats, Seat{.id = config_.self, .incarnation = config_.incarnation}),
+         "a server enrols only in a bootstrap that includes it");
   if (!state_.enrolled.empty()) {
-    ++config_.fresh_cluster_id.high;  // The former roster may have chosen the id, and an id names one set of members.
+    // The earlier bootstrap may have chosen this id, and two sets of initial members must not share an id.
+    ++config_.fresh_cluster_id.high;
   }
   state_.enrolled = std::move(seats);
   state_.decree = Durable{};
@@ -390,7 +395,7 @@ void Founding::enrol(Seats seats) {
   begin_round();
 }
 
-// "Has enrolled" never becomes untrue: it need not be fresh.
+// Records that a peer has enrolled in this bootstrap. That fact stays true, so even an old answer counts.
 void Founding::note_enrolment(NodeId from, Incarnation sender, const Seats& seats) {
   if (!state_.enrolled.empty() && seats == state_.enrolled && holds(seats, Seat{.id = from, .incarnation = sender}) &&
       std::ranges::find(enrolled_, from) == enrolled_.end()) {
@@ -414,7 +419,7 @@ std::vector<NodeId> Founding::missing() const {
 }
 
 void Founding::form(Cluster cluster) {
-  ensure(!state_.cluster, "a server belongs to one cluster in its life (R-805)");
+  ensure(!state_.cluster, "an incarnation joins at most one cluster (R-805)");
   state_ = FoundingState{
       .enrolled = {}, .decree = {}, .cluster = std::move(cluster), .restore = {.backup = state_.restore.backup}};
   is_enrolment_durable_ = false;
@@ -427,13 +432,13 @@ void Founding::form(Cluster cluster) {
   for (Peer& peer : peers_) {
     peer.heard.reset();
   }
-  nonce_ = 0;  // Whoever was asked before this has not heard of it.
+  nonce_ = 0;  // Ask all peers again, because the earlier questions did not name this cluster.
   round_ends_ = now_;
 }
 
 // The election among restored servers ---------------------------------------------------------------------------------
 
-// NodeId{} if no answer has shown a backup.
+// Returns a peer that has reported a backup, or NodeId{} if there is none.
 NodeId Founding::find_restored_peer() const {
   const auto found =
       std::ranges::find_if(peers_, [](const Peer& peer) { return peer.heard && peer.heard->answer.restore.backup; });
@@ -458,7 +463,7 @@ RestoreView Founding::restore_view() const {
     if (foreign != foreign_.end()) {
       view.peers.push_back({.seat = {.id = peer.id, .incarnation = foreign->second.incarnation},
                             .cluster = foreign->second.cluster,
-                            .has_created_cluster = true});  // Its question does not tell, so it keeps its votes.
+                            .has_created_cluster = true});  // An Ask does not say. Assuming so keeps the votes for it.
     } else if (peer.heard) {
       const Answer& said = peer.heard->answer;
       const Seat seat{.id = peer.id, .incarnation = peer.heard->incarnation};
@@ -489,7 +494,7 @@ void Founding::elect_restored() {
   }
 }
 
-// Its decree ----------------------------------------------------------------------------------------------------------
+// The Paxos decree that chooses the cluster ---------------------------------------------------------------------------
 
 void Founding::open_decree() {
   std::vector<NodeId> voters;
@@ -497,19 +502,19 @@ void Founding::open_decree() {
     voters.push_back(seat.id);
   }
   ensure(holds(state_.enrolled, Seat{.id = config_.self, .incarnation = config_.incarnation}),
-         "a founding's record belongs to this directory's incarnation");
+         "the stored enrolment includes this directory's incarnation");
   decree_.emplace(Config{.self = config_.self, .voters = std::move(voters)}, state_.decree, Prng(prng_.next_u64()));
   decree_->tick(now_);
   decree_token_.reset();
   propose_at_.reset();
 }
 
-// Who knows a formed cluster votes in no founding any more.
+// A server that knows of an existing cluster no longer votes in any bootstrap.
 bool Founding::can_deliberate() const {
   return decree_ && !state_.cluster && told().empty() && !state_.restore.vote;
 }
 
-// The one rule that a majority does not do: nothing is proposed before every founder is known to have enrolled.
+// Nothing is proposed until every initial member is known to have enrolled. For this step, a majority is not enough.
 void Founding::propose_in_turn() {
   if (!missing().empty()) {
     return;
@@ -530,7 +535,7 @@ void Founding::propose_in_turn() {
   decree_->propose(encode_cluster(cluster));
 }
 
-// Hands on what the decree has to say, and ends it when it has decided.
+// Forwards the decree's writes and messages, and forms the cluster once a value is chosen.
 void Founding::pump_decree() {
   if (!decree_) {
     return;
@@ -557,7 +562,8 @@ void Founding::pump_decree() {
   }
   if (decree_->chosen()) {
     Result<Cluster> cluster = decode_cluster(decree_->chosen()->view());
-    ensure(cluster.has_value() && seats_of(*cluster) == state_.enrolled, "only sound values were let in");
+    ensure(cluster.has_value() && seats_of(*cluster) == state_.enrolled,
+           "the chosen value names exactly the enrolled servers");
     form(std::move(*cluster));
   }
 }
@@ -569,7 +575,7 @@ void Founding::on(NodeId from, Incarnation sender, const Deliberation& deliberat
   }
 }
 
-// What no founder of this founding says: it is dropped before the decree, which may rely on its peers, sees it (S-301).
+// Rejects messages that no correct server would send, because Decree trusts its input (S-301).
 bool Founding::is_sound(NodeId from, const Message& message) const {
   const auto is_value = [this](const Blob& value) {
     const Result<Cluster> cluster = decode_cluster(value.view());

@@ -1,11 +1,15 @@
 #pragma once
 
-// How a cluster comes into being (design chapter 5, R-118, R-119; docs/internals/founding.md has the argument of
-// safety): one server's part in it, as a pure state machine. A server whose data directory is empty asks the servers
-// that its configuration lists. If one of them knows a formed cluster, it founds nothing and joins. Only if all of them
-// answer, list the same servers and never belonged to a cluster do they enrol, each durably, in the founding of exactly
-// these incarnations, and only if all have enrolled is one decree of Basic Paxos run over the cluster's id.
-// If a listed server holds a restored backup, the election of restore.hpp takes the place of that decree.
+// One server's part in bootstrapping a cluster, as a pure state machine (design chapter 5, R-118, R-119).
+// docs/internals/founding.md explains why it is safe.
+//
+// 1. A server with an empty data directory asks the servers that its configuration lists.
+// 2. If one of them belongs to a cluster, the server joins that cluster.
+// 3. If all answer, list the same servers and have never belonged to a cluster, each of them "enrols".
+//    That is, it durably records that it takes part in a bootstrap with exactly these incarnations.
+// 4. When all have enrolled, single-decree Paxos chooses the cluster's id.
+//
+// If a listed server holds a restored backup, the election of restore.hpp takes the place of Paxos.
 
 #include <cstdint>
 #include <deque>
@@ -26,25 +30,26 @@
 namespace quorate::paxos {
 
 struct Ask {
-  std::uint64_t nonce = 0;  // Drawn for the round of questions: only an answer that repeats it is news.
+  std::uint64_t nonce = 0;  // Random for each round of questions. An answer that repeats it is fresh.
   std::optional<ClusterId> cluster = {};
 
   friend bool operator==(const Ask&, const Ask&) = default;
 };
-// What it states is durable at the sender.
+// The reply to an Ask. It reports only state that is durable on the sender.
 struct Answer {
-  std::uint64_t nonce = 0;  // The question's. 0: the sender has just enrolled, or has had a LossNote.
+  // The nonce of the Ask. It is 0 if the sender announces its enrolment, or replies to a LossNote.
+  std::uint64_t nonce = 0;
   std::vector<NodeId> listed = {};
-  Seats enrolled = {};                  // Empty: it takes part in no founding.
-  std::optional<Cluster> cluster = {};  // It belongs to this one.
+  Seats enrolled = {};                  // The bootstrap in which the sender has enrolled, or empty.
+  std::optional<Cluster> cluster = {};  // The cluster to which the sender belongs.
   bool is_told_to_found = false;
-  bool is_admitted = false;   // The asker is a member of that cluster, with the incarnation that asked.
-  bool is_led = false;        // That cluster has a leader whom a majority follows, as far as the sender knows.
-  RestoreState restore = {};  // Told only between servers without a cluster.
+  bool is_admitted = false;   // The asking server, with its current incarnation, is a member of `cluster`.
+  bool is_led = false;        // As far as the sender knows, `cluster` has a leader that a majority follows.
+  RestoreState restore = {};  // Set only if neither server belongs to a cluster.
 
   friend bool operator==(const Answer&, const Answer&) = default;
 };
-// A message of the decree of the one founding that is named.
+// A Paxos message of the bootstrap that `seats` identifies.
 struct Deliberation {
   Seats seats;
   Message message;
@@ -60,16 +65,17 @@ struct ImportNote {
   friend bool operator==(const ImportNote&, const ImportNote&) = default;
 };
 
-// What a server without a leader says about going on after a loss. host::Succession has the rules.
+// A leaderless server's position on starting a successor cluster after entries were lost. host::Succession has
+// the rules.
 struct LossNote {
   enum class Stance : std::uint8_t {
     waits,     // It would follow a server that has all its entries.
     objects,   // Its lost entries hold a change of members, so going on could leave two clusters.
     accepts,   // The operator has accepted the loss here, but only a voter can start the successor.
-    has_left,  // Its data is ready to become the successor.
+    has_left,  // The sender has left the cluster, and the successor can start from its data.
   };
-  ClusterId cluster;  // The one that has lost entries.
-  Term last_term{};   // Of the sender's last entry in that cluster.
+  ClusterId cluster;  // The cluster that has lost entries.
+  Term last_term{};   // The term of the sender's last entry in that cluster.
   Index last_index{};
   Stance stance{};
 
@@ -88,13 +94,13 @@ struct FoundingEnvelope {
   FoundingMessage message;
 };
 
-// What survives crashes; written as one, old or new. A server that belongs to a cluster has nothing but that.
+// The state that must survive a crash. It is written atomically. Once `cluster` is set, the bootstrap state is cleared.
 struct FoundingState {
-  Seats enrolled;  // The founding that this server takes part in; it has left all that came before.
-  Durable decree;  // Of that one.
+  Seats enrolled;  // The bootstrap in which this server takes part. It has left all earlier ones.
+  Durable decree;  // The Paxos state of that bootstrap.
   std::optional<Cluster> cluster;
-  RestoreState restore =
-      {};  // Beside a cluster only the backup is left, until the caller has adopted or removed its data.
+  // Once `cluster` is set, only the backup is kept here, until the caller has adopted or removed its data.
+  RestoreState restore = {};
 
   friend bool operator==(const FoundingState&, const FoundingState&) = default;
 };
@@ -108,48 +114,52 @@ struct Listed {
 
 struct FoundingConfig {
   NodeId self{};
-  Incarnation incarnation;        // This data directory's, durable before this exists.
-  ClusterId fresh_cluster_id;     // Random: the id that this server proposes. With a backup, restored_cluster_id().
-  std::vector<Listed> listed;     // The voters of the configuration, ascending. Without `self`: it can only join.
-  bool is_told_to_found = false;  // `quorate serve --found`: the operator's word that who does not answer has nothing.
-  std::int64_t ask_us = 200'000;  // Between questions to who has not answered, and between rounds.
-  std::int64_t round_us = 3'000'000;           // Answers older than that are asked for again.
-  std::int64_t found_patience_us = 5'000'000;  // How long a server that is told to found looks for others.
-  std::int64_t restore_wait_us =
-      1'000'000;                     // How long a restored server waits for all voters before a majority will do.
-  std::int64_t stagger_us = 50'000;  // The founders propose in the order of their ids, to stay out of each other's way.
-  bool has_had_cluster = false;  // It votes for a restored server, but never helps to found an empty cluster.
+  Incarnation incarnation;  // The identity of the data directory. It must already be durable.
+  // The cluster id that this server proposes. It is random, or comes from restored_cluster_id() if there is a backup.
+  ClusterId fresh_cluster_id;
+  std::vector<Listed> listed;  // The configured voters, sorted by id. A server that is not among them can only join.
+  // Set by `quorate serve --found`, with which the operator asserts that the silent servers have no data.
+  bool is_told_to_found = false;
+  std::int64_t ask_us = 200'000;               // The interval between repeated questions, and between rounds.
+  std::int64_t round_us = 3'000'000;           // An incomplete round of questions starts over after this time.
+  std::int64_t found_patience_us = 5'000'000;  // How long a server with --found looks for other servers.
+  // How long a restored server waits for all voters before a majority is enough.
+  std::int64_t restore_wait_us = 1'000'000;
+  // The initial members propose this far apart, in the order of their ids, so that their ballots do not collide.
+  std::int64_t stagger_us = 50'000;
+  // This server once belonged to a cluster. It may vote for a backup, but never bootstraps an empty cluster.
+  bool has_had_cluster = false;
   std::vector<NodeId> observers = {};  // The other listed servers, which are asked whether a cluster exists.
 };
 
 enum class Standing : std::uint8_t {
-  asking,     // Not all that are listed have answered as one.
-  founding,   // Enrolled; the decree is under way or waits for others to enrol.
+  asking,     // The listed servers have not all answered and agreed yet.
+  founding,   // This server has enrolled. Paxos is running, or waits for the others to enrol.
   restoring,  // This server or another holds a backup, and the voters have not agreed on one copy yet.
-  member,     // Belongs to `Report::cluster`, durably.
-  joining,    // Somebody belongs to `Report::cluster`: this server asks there to be admitted.
-  refused,    // Something contradicts; `Report::objection` says what, and nothing happens until it is gone.
+  member,     // This server durably belongs to `Report::cluster`.
+  joining,    // Another server belongs to `Report::cluster`, and this one asks to be admitted.
+  refused,    // Nothing happens until the conflict in `Report::objection` is resolved.
 };
 
-// Why a server founds nothing though it could ask everybody, or does not trust what it belongs to.
+// The reason why a server refuses to bootstrap, or why a member reports a conflict.
 enum class Objection : std::uint8_t {
   none,
   two_clusters,           // Servers belong to different clusters (F-703, F-704).
-  majority_lost,          // An earlier founding may have come to an end, and most of its directories are gone (F-311).
-  list_shrunk,            // An earlier founding counted on a server that is not listed any more.
-  founding_under_way,     // Told to found, but this server or another has enrolled with others already.
-  several_told_to_found,  // As the word says.
-  doubled_id,             // Another server speaks under this one's id (F-702).
-  import_under_way,       // Told to found, but another server has imported ZooKeeper's data.
-  restore_under_way,      // Told to found, but `Report::other` holds a backup or has a vote for its backup.
-  different_backups,      // `Report::other` holds another backup than a further server.
+  majority_lost,          // An earlier bootstrap may have completed, and most of its disks are lost (F-311).
+  list_shrunk,            // An earlier bootstrap included a server that is no longer listed.
+  founding_under_way,     // --found was given, but this server or another has already enrolled.
+  several_told_to_found,  // --found was given to more than one server.
+  doubled_id,             // Another server uses this server's id (F-702).
+  import_under_way,       // --found was given, but another server has imported ZooKeeper's data.
+  restore_under_way,      // --found was given, but `Report::other` holds a backup or has received a vote.
+  different_backups,      // The backup on `Report::other` differs from that on another server.
   unrelated_cluster,      // `Report::other` belongs to a working cluster that does not continue this server's backup.
   restored_non_voter,     // This server holds a backup, and no listed voter is known to hold one.
 };
 
 struct Difference {
   NodeId server{};
-  std::vector<NodeId> only_here;  // Listed here and not there.
+  std::vector<NodeId> only_here;  // The ids that this server lists and `server` does not.
   std::vector<NodeId> only_there;
 };
 
@@ -157,15 +167,15 @@ struct Report {
   Standing standing = Standing::asking;
   Objection objection = Objection::none;
   std::optional<ClusterId> cluster;
-  std::vector<std::pair<NodeId, ClusterId>> told;  // Who belongs to which cluster, as far as heard.
-  std::vector<NodeId> silent;                      // Listed, and not heard of for two rounds.
+  std::vector<std::pair<NodeId, ClusterId>> told;  // The servers known to belong to a cluster, with its id.
+  std::vector<NodeId> silent;                      // The listed servers that have not answered for two rounds.
   std::vector<Difference> differences;
-  std::vector<NodeId> missing;  // While founding: whose enrolment is not known.
-  bool is_led = false;          // While joining: somebody knows a leader of that cluster, who can admit this server.
-  bool is_other_led = false;    // A member: somebody knows a leader of another cluster.
+  std::vector<NodeId> missing;  // During a bootstrap, the servers that are not known to have enrolled.
+  bool is_led = false;          // A peer knows a leader of its cluster, which could admit this server.
+  bool is_other_led = false;    // This server is a member, and a peer knows a leader of another cluster.
   NodeId other{};               // The server that an objection names.
   NodeId voted_for{};           // While restoring: the other server for whose backup this one has voted.
-  std::size_t voters = 0;       // As listed.
+  std::size_t voters = 0;       // The number of listed voters.
 };
 [[nodiscard]] std::string describe(const Report& report);  // One or two sentences for the operator.
 
@@ -173,14 +183,14 @@ class Founding {
  public:
   Founding(FoundingConfig config, FoundingState recovered, Prng prng);
 
-  void tick(MonoTime now);  // Never backwards.
+  void tick(MonoTime now);  // The time must not go back.
   void step(NodeId from, const FoundingMessage& message);
   // `token` and everything before it is on disk.
   void persisted(PersistToken token);
-  // Who belongs to this server's cluster now, by its committed configuration: who joins is told so and becomes a member
-  // . Until it is said the founders do.
+  // Sets the members from the committed configuration. Until the first call, they are the initial members. Answers tell
+  // a joining server when it is among them, and it then becomes a member.
   void set_members(Seats members);
-  // Whether that cluster has a leader now: who cannot take part is told so.
+  // Sets whether the cluster has a leader now. Answers pass that on to servers that cannot take part.
   void set_led(bool is_led) { is_led_ = is_led; }
   void take_output(FoundingOutput& into);
   [[nodiscard]] bool has_output() const { return is_changed_ || !outbox_.empty() || !promises_.empty(); }
@@ -206,7 +216,7 @@ class Founding {
   struct Write {
     PersistToken token{};
     std::optional<PersistToken> decree_token;
-    std::uint64_t enrolments = 0;  // How many this server had made: whether the tokens are this decree's.
+    std::uint64_t enrolments = 0;  // `enrolments_` at the time of the write, to detect writes of an earlier bootstrap.
     bool has_cluster = false;
     RestoreState restore = {};
   };
@@ -228,7 +238,7 @@ class Founding {
   [[nodiscard]] bool is_member(const Seat& seat) const;
   [[nodiscard]] std::vector<std::pair<NodeId, ClusterId>> told() const;
 
-  // The founding.
+  // Enrolling in a bootstrap.
   [[nodiscard]] Objection objection_to(const Seats& seats) const;
   [[nodiscard]] Objection objection_to_order() const;
   void obey_order();
@@ -244,7 +254,7 @@ class Founding {
   void elect_restored();
   void report_restore(Report& report) const;
 
-  // Its decree.
+  // The Paxos decree that chooses the cluster.
   void open_decree();
   [[nodiscard]] bool can_deliberate() const;
   void propose_in_turn();
@@ -266,12 +276,12 @@ class Founding {
   bool is_round_closed_ = false;
   MonoTime round_ends_{};
   MonoTime ask_again_{};
-  Seats candidate_;  // What the round before found: a round that finds the same began when all of these were known.
+  Seats candidate_;  // The servers that the previous round found. Enrolling takes two rounds that find the same.
   Objection objection_ = Objection::none;
-  Objection order_objection_ = Objection::none;  // To --found.
-  std::map<NodeId, Foreign> foreign_;            // Who spoke as a member of another cluster.
-  std::optional<Seats> members_;                 // Of the own cluster.
-  bool is_led_ = false;                          // It has a leader.
+  Objection order_objection_ = Objection::none;  // Why --found is refused.
+  std::map<NodeId, Foreign> foreign_;            // The servers whose questions named another cluster.
+  std::optional<Seats> members_;                 // The current members of this server's cluster.
+  bool is_led_ = false;                          // This server's cluster has a leader.
   bool is_doubled_ = false;
   bool has_heard_of_import_ = false;
 
@@ -280,9 +290,9 @@ class Founding {
   std::uint64_t enrolments_ = 0;
   bool is_enrolment_durable_ = false;
   bool is_cluster_durable_ = false;
-  std::vector<NodeId> enrolled_;  // Who else has enrolled in the same founding.
+  std::vector<NodeId> enrolled_;  // The other servers that have enrolled in the same bootstrap.
   std::optional<Decree> decree_;
-  std::optional<PersistToken> decree_token_;  // Of the decree's newest write in `state_`.
+  std::optional<PersistToken> decree_token_;  // The token of the decree's newest write in `state_`.
   std::optional<MonoTime> propose_at_;
   Output buffer_;
 

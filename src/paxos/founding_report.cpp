@@ -1,4 +1,4 @@
-// What a founding has to say to the operator.
+// Reports the state of a bootstrap to the operator.
 
 #include <algorithm>
 #include <map>

@@ -7,8 +7,9 @@ namespace quorate::paxos {
 namespace {
 
 constexpr std::size_t packets_max = 300;
-constexpr int heal_events_max = 200'000;                  // Time stands still while something moves.
-constexpr std::int64_t operator_patience_us = 1'000'000;  // A wipe lets the others enrol anew before the next.
+constexpr int heal_events_max = 200'000;  // Bounds heal(), as time passes only when all is idle.
+// The operator waits this long between two wipes, so that the other servers can enrol again.
+constexpr std::int64_t operator_patience_us = 1'000'000;
 
 std::size_t majority(std::size_t of) {
   return of / 2 + 1;
@@ -112,8 +113,8 @@ bool FoundingWorld::is_excused() const {
   return is_operator_in_error_ || (has_restored_ && has_lost_state_);
 }
 
-// Only a restore asks whether a cluster works. Here one does while a majority of the servers runs as its members,
-// or its only voter runs and waits for them.
+// Tells the members whether their cluster has a leader, which matters only for a restore. A cluster counts as led if a
+// majority of the servers are running members, or if its only voter runs and waits for them.
 void FoundingWorld::tell_leaders() {
   std::map<ClusterId, std::size_t> running;
   for (const auto& [id, server] : servers_) {
@@ -247,7 +248,7 @@ NodeId FoundingWorld::find_server_to_empty(NodeId id) {
   return is_excused() && is_held_up && !said.told.empty() ? said.told.back().first : NodeId{};
 }
 
-// What the reports tell an operator to do. True: something was done.
+// Takes one action that a report asks of the operator. Returns whether there was one.
 bool FoundingWorld::follow_reports() {
   for (const NodeId id : ids_) {
     if (report(id).objection == Objection::majority_lost) {
@@ -325,11 +326,11 @@ void FoundingWorld::collect(NodeId id) {
       server.writes.push_back(
           Write{.token = *output.token, .state = *output.persist, .then_send = output.send_after_sync});
     } else if (!output.send_after_sync.empty()) {
-      violated("what waits for the disk names its token");
+      violated("a deferred message has no write to wait for");
     }
   }
   if (server.founding->cluster() != nullptr && server.disk.cluster != *server.founding->cluster()) {
-    violated("membership is told before it is durable");
+    violated("membership is reported before it is durable");
   }
 }
 
@@ -342,18 +343,18 @@ void FoundingWorld::post(NodeId id, const FoundingEnvelope& envelope) {
   }
 }
 
-// R-118, L-102, L-104: what is said rests on what is on disk.
+// Checks that a message reports only state that is on the sender's disk (R-118, L-102, L-104).
 void FoundingWorld::judge_statement(NodeId id, const FoundingMessage& message) {
   const FoundingState& disk = servers_.at(id).disk;
   if (const auto* answer = std::get_if<Answer>(&message.content)) {
     if (!answer->enrolled.empty() && answer->enrolled != disk.enrolled) {
-      violated("an enrolment is told before it is durable");
+      violated("an enrolment is reported before it is durable");
     }
     if (answer->cluster && answer->cluster != disk.cluster) {
-      violated("a membership is told before it is durable");
+      violated("a membership is reported before it is durable");
     }
     if (answer->restore != RestoreState{} && answer->restore != disk.restore) {
-      violated("a vote is told before it is durable (R-421)");
+      violated("a vote is reported before it is durable (R-421)");
     }
   } else if (const auto* deliberation = std::get_if<Deliberation>(&message.content)) {
     const auto* promise = std::get_if<Promise>(&deliberation->message);
@@ -401,7 +402,8 @@ void FoundingWorld::store(NodeId id, const FoundingState& state) {
   judge_disks();
 }
 
-// a backup becomes a cluster only by a majority's durable votes, and is given up only for a cluster that has it.
+// Checks R-421: creating a cluster from a backup takes the durable votes of a majority, and a server discards its
+// backup only to join a cluster that has that data.
 void FoundingWorld::judge_restore(NodeId id, const FoundingState& before) {
   const Server& server = servers_.at(id);
   const RestoreState& restore = server.disk.restore;
@@ -432,8 +434,8 @@ void FoundingWorld::judge_restore(NodeId id, const FoundingState& before) {
   }
 }
 
-// A cluster that may have served is not replaced while a disk of its founders lives: it may be what is left of the
-// data.
+// Checks that a cluster which may have served clients is not replaced while one of its initial members still has its
+// disk. That disk may hold the last copy of the data.
 void FoundingWorld::judge_founded(const Cluster& cluster) {
   for (const auto& [id, facts] : ledger_) {
     for (const Founder& founder : facts.cluster.founders) {
@@ -450,7 +452,8 @@ void FoundingWorld::judge_founded(const Cluster& cluster) {
   ledger_.emplace(cluster.id, Facts{.cluster = cluster, .members = seats_of(cluster)});
 }
 
-// A sole founder adds all listed voters at once, so every cluster needs a majority of them as its members.
+// A cluster serves clients only if a majority of the listed voters has joined it. That also holds if one server created
+// it, because that server adds all listed voters at once.
 bool FoundingWorld::serves(const ClusterId& id) const {
   const Facts& facts = ledger_.at(id);
   const auto has_joined = [&](const Seat& seat) {
@@ -471,8 +474,8 @@ void FoundingWorld::judge_disks() {
   if (present.size() > 1 && !is_excused()) {
     violated("two clusters exist");
   }
-  // A disk that is lost during a restore may take a vote with it, so a second cluster can come about. Only --found may
-  // let that serve.
+  // Losing a disk during a restore may lose a vote, so a second cluster can be created. But unless --found was used,
+  // only one of them may serve clients.
   if (!was_told_to_found_ && std::ranges::count_if(present, [this](const ClusterId& id) { return serves(id); }) > 1) {
     violated("two clusters serve (R-422)");
   }

@@ -1,7 +1,7 @@
 #pragma once
 
-// A few servers that found a cluster, with make-believe disks and a network that tests steer by hand or by chance.
-// Judges that trust no server watch every write and every message.
+// A simulation of a few servers that bootstrap a cluster. Tests drive its disks and its network step by step or at
+// random. Invariant checkers examine every write and every message.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,7 +20,7 @@
 
 namespace quorate::paxos {
 
-// Something that happened to a server there; of messages also the other end.
+// An event on a simulated server. For a message, `other` is the server at the other end.
 struct FoundingEvent {
   enum class Kind : std::uint8_t { start, crash, wipe, cut, mend, store, admit, send, receive, lose };
   Kind kind{};
@@ -32,29 +32,29 @@ struct FoundingEvent {
 class FoundingWorld {
  public:
   explicit FoundingWorld(unsigned servers, std::uint64_t seed = 1);
-  // Tells of everything from now on, once it has happened.
+  // Calls `watcher` after every event from now on.
   void watch(std::function<void(const FoundingEvent&)> watcher) { watcher_ = std::move(watcher); }
 
-  // What the operator does. A list counts from the next start on.
+  // The operator's actions. A new list of servers takes effect at the server's next start.
   void list(NodeId id, const std::vector<unsigned>& ids);
   void start(NodeId id, bool is_told_to_found = false);
-  void crash(NodeId id, std::size_t kept);        // So many of the writes under way reached the disk.
-  void wipe(NodeId id);                           // Down, and the disk is empty.
-  void restore(NodeId id, const Backup& backup);  // Down, and the disk holds nothing but this.
-  void cut(NodeId id, bool is_cut);               // Nothing that is under way to or from it arrives.
-  // The cluster's leader takes a joining server in, where a majority of the founders can: false where not. All members
-  // know it from then on, as they do by a committed configuration.
+  void crash(NodeId id, std::size_t kept);        // The first `kept` pending writes reach the disk.
+  void wipe(NodeId id);                           // Stops the server and empties its disk.
+  void restore(NodeId id, const Backup& backup);  // Wipes the server, and puts the backup on its disk.
+  void cut(NodeId id, bool is_cut);               // While a server is cut off, its messages are lost both ways.
+  // Admits a joining server as a leader would, and informs all members as a committed configuration would. Returns
+  // false unless the server is joining and a majority of the initial members belongs to the cluster.
   bool admit(NodeId id);
 
-  // What happens by itself.
+  // The events of the clock, the network and the disks.
   void tick(std::int64_t microseconds);
   bool deliver(std::size_t packet, bool is_repeated = false);
   void lose(std::size_t packet);
   bool finish_write(NodeId id);
-  // One event of a calm world, in a fixed order; time goes on when nothing moves.
+  // Takes one step without faults. It completes a write, or else delivers a packet, or else advances the time.
   void calm_event();
-  // Everybody up, connected, agreeing on the list, and an operator who does what the reports ask for. True: all belong
-  // to, or ask to join, one cluster within the bound; or a conflict that the operator caused is known to all.
+  // Starts and reconnects all servers with the same list, and follows the advice in their reports. Returns true if,
+  // within `bound_us`, all belong to or ask to join one cluster, or all report a conflict that the operator caused.
   bool heal(std::int64_t bound_us);
 
   [[nodiscard]] const std::vector<NodeId>& ids() const { return ids_; }
@@ -67,11 +67,11 @@ class FoundingWorld {
   [[nodiscard]] std::size_t packets() const { return network_.size(); }
   [[nodiscard]] std::size_t writes(NodeId id) const { return servers_.at(id).writes.size(); }
   [[nodiscard]] MonoTime now() const { return now_; }
-  // How many clusters were founded, one after the other's disks were gone.
+  // Returns how many clusters have been bootstrapped, including those whose disks are gone.
   [[nodiscard]] std::size_t clusters_founded() const { return ledger_.size(); }
   // Rare states that were reached, with their counts (I-505).
   [[nodiscard]] const std::map<std::string, unsigned>& marks() const { return marks_; }
-  // The first law that was broken; empty: none.
+  // Returns the first violated invariant, or an empty text.
   [[nodiscard]] const std::string& violation() const { return violation_; }
   [[nodiscard]] std::string describe() const;
 
@@ -87,7 +87,7 @@ class FoundingWorld {
     std::vector<FoundingEnvelope> then_send;
   };
   struct Server {
-    std::optional<Incarnation> incarnation;  // Durable, with `disk`.
+    std::optional<Incarnation> incarnation;  // It survives a crash, like `disk`.
     FoundingState disk;
     std::vector<Listed> listed;
     std::optional<Founding> founding;
@@ -128,12 +128,12 @@ class FoundingWorld {
   std::map<NodeId, Server> servers_;
   std::vector<Packet> network_;
   std::map<ClusterId, Facts> ledger_;
-  // A server that lost its disk was told to found: the operator's word may be wrong, and then two clusters are his.
+  // --found was given to a server that had lost its disk. A second cluster is then the operator's fault.
   bool is_operator_in_error_ = false;
   bool was_told_to_found_ = false;
   bool has_restored_ = false;
   bool has_lost_state_ = false;  // A disk was lost with a vote, an enrolment or a cluster, or --found was used.
-  std::map<RestoreVote, std::set<NodeId>> votes_;  // All that were ever durable.
+  std::map<RestoreVote, std::set<NodeId>> votes_;  // Every vote that was ever durable, with its voters.
   std::map<std::string, unsigned> marks_;
   std::string violation_;
 };

@@ -11,9 +11,9 @@
 
 namespace quorate::paxos {
 
-// What the listed observers have told an empty voter. They take no part in a bootstrap, but one that belongs to a
-// cluster prevents it. That happens when an operator lists new servers as the voters and the old ones as
-// observers, and when all voters have lost their disks. Pure.
+// Collects the answers that a voter with an empty data directory gets from the listed observers. Observers take no part
+// in a bootstrap, but one that belongs to a cluster prevents it. That happens when an operator lists new
+// servers as the voters and the old ones as observers, and when all voters have lost their disks.
 class ObserverSurvey {
  public:
   struct Reply {
@@ -22,14 +22,14 @@ class ObserverSurvey {
     bool is_led = false;
   };
 
-  // A silent observer is awaited for `wait_us`, and a reply counts for as long.
+  // `wait_us` is both how long to wait for a silent observer, and how long a reply stays valid.
   ObserverSurvey(const std::vector<NodeId>& observers, std::int64_t wait_us) : wait_us_(wait_us) {
     for (const NodeId id : observers) {
       replies_[id];
     }
   }
 
-  // False: `from` is no listed observer.
+  // Records the reply. Returns false if `from` is not a listed observer.
   bool note(NodeId from, Reply reply);
   [[nodiscard]] bool is_waiting(MonoTime started, MonoTime now) const;
   // The observers that belong to a cluster.

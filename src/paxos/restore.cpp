@@ -18,13 +18,13 @@ bool can_vote(const RestorePeer& peer) {
   return peer.is_recent && !peer.cluster;
 }
 
-// A restored server that is a candidate, or is free to become one.
+// Returns whether the server holds a backup, and has not voted for another server.
 bool is_electable(const Seat& seat, const RestoreState& state) {
   return state.backup && (!state.vote || state.vote->candidate == seat);
 }
 
-// Whether the candidate itself has said that it will not use the vote. An old answer cannot say so by mistake, because
-// it counts fewer candidacies.
+// Returns whether the candidate itself has reported that it will not use the vote. An answer from before the candidacy
+// is not mistaken for that, because its count of candidacies is lower.
 bool is_withdrawn(const RestoreVote& vote, const RestoreView& view) {
   const auto peer = std::ranges::find(view.peers, vote.candidate, &RestorePeer::seat);
   if (peer == view.peers.end()) {
@@ -74,7 +74,7 @@ const RestorePeer* preferred_peer(const RestoreState& state, const RestoreView& 
   return prefers_self ? nullptr : preferred;
 }
 
-// --found speaks for the servers that do not answer, never for those that do.
+// Applies --found, which overrides only the servers that do not answer.
 void obey_found(const RestoreView& view, RestoreStep& step) {
   const auto is_for_other = [&view](const RestoreState& state) {
     return state.vote && state.vote->candidate != view.self;

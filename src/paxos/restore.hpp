@@ -30,8 +30,9 @@ struct Backup {
 [[nodiscard]] ClusterId restored_cluster_id(const Backup& backup, std::uint64_t random);
 [[nodiscard]] bool is_restored_from(const ClusterId& cluster, const Backup& backup);
 
-// The id of a cluster that goes on after `backup.source` has accepted a loss. It is a restored_cluster_id()
-// whose first half also tells a member of that cluster, or of one of its 15 predecessors, that it has been left behind.
+// Returns the id of the cluster that replaces `backup.source` after an accepted loss. It is a
+// restored_cluster_id() whose first half is derived from the old id. A member of the old cluster, or of one of its 15
+// predecessors, can therefore tell that its cluster has been replaced.
 [[nodiscard]] ClusterId successor_id(const Backup& backup, std::uint64_t random);
 [[nodiscard]] bool is_successor(const ClusterId& cluster, const ClusterId& predecessor);
 
@@ -40,7 +41,7 @@ struct Backup {
 
 struct RestoreVote {
   Seat candidate;
-  std::uint64_t candidacy = 0;  // The candidate's count of its candidacies. A withdrawn one never returns.
+  std::uint64_t candidacy = 0;  // The candidate numbers its candidacies, and never reuses a withdrawn one.
 
   friend auto operator<=>(const RestoreVote&, const RestoreVote&) = default;
 };
@@ -59,9 +60,9 @@ struct RestorePeer {
   Seat seat;
   bool is_recent = false;
   RestoreState state = {};
-  std::optional<ClusterId> cluster = {};  // A member has no vote.
+  std::optional<ClusterId> cluster = {};  // Set if the peer belongs to a cluster. It cannot vote then.
   bool has_created_cluster = false;       // It is the only initial member of `cluster`.
-  bool knows_leader = false;              // Of `cluster`.
+  bool knows_leader = false;              // It knows a leader of `cluster`.
   bool is_told_to_found = false;
 };
 
@@ -69,15 +70,15 @@ struct RestorePeer {
 struct RestoreView {
   Seat self;
   bool is_voter = false;
-  std::size_t voters = 0;  // As listed.
+  std::size_t voters = 0;  // The number of listed voters.
   std::vector<RestorePeer> peers = {};
   bool waits_for_all = false;  // The server has just started, and gives the missing voters time to show their backups.
-  bool is_told_to_found = false;  // By --found, and the time for the others to answer is over.
+  bool is_told_to_found = false;  // --found was given, and the wait for the other servers is over.
 };
 
 enum class RestoreObstacle : std::uint8_t {
   none,
-  different_backups,      // `RestoreStep::other` holds another backup than a further server.
+  different_backups,      // The backup on `RestoreStep::other` differs from that on another server.
   unrelated_cluster,      // `other` belongs to a working cluster that does not continue this server's backup.
   cluster_exists,         // `other` belongs to a cluster that this server is to join.
   voted_for_other,        // --found is refused, because `other` has a vote and may have created the cluster.
@@ -85,13 +86,13 @@ enum class RestoreObstacle : std::uint8_t {
 };
 
 struct RestoreStep {
-  RestoreState state;            // To be stored if it differs.
-  bool creates_cluster = false;  // From this server's backup.
+  RestoreState state;            // The new state, which the caller stores if it has changed.
+  bool creates_cluster = false;  // This server now creates the cluster from its backup.
   RestoreObstacle obstacle = RestoreObstacle::none;
   NodeId other{};
 };
 
-// What a server without a cluster does next. It is called whenever the view may have changed.
+// Decides the next step of a server without a cluster. Call it whenever the view may have changed.
 [[nodiscard]] RestoreStep next_restore_step(const RestoreState& state, const RestoreView& view);
 
 }  // namespace quorate::paxos

@@ -1,4 +1,4 @@
-// restored servers form one cluster, whoever is silent.
+// Restored servers form at most one cluster, no matter which servers are unreachable.
 
 #include "paxos/restore.hpp"
 
@@ -25,7 +25,7 @@ class Restore : public ::testing::Test {
     }
   }
 
-  // Without faults, and with a leader that admits whoever asks.
+  // Runs without faults, and admits every server that asks to join.
   void run(std::int64_t seconds) {
     for (const MonoTime end = after_ms(world.now(), seconds * 1000); world.now() < end;) {
       const MonoTime before = world.now();
