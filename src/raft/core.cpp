@@ -18,7 +18,7 @@ constexpr std::uint64_t first_term_max = std::uint64_t{1} << 48;
 Core::Core(Config config, Recovered recovered, Blob noop_payload, Prng prng) : state_{.config = config} {
   ensure(config.self != NodeId{}, "a server has an id");
   ensure(config.timing.heartbeat_us > 0 && config.timing.election_us >= 2 * config.timing.heartbeat_us,
-         "several heartbeats fit into an election timeout");
+         "an election timeout is at least two heartbeat intervals");
   restore(recovered);
   state_.last_request_id = prng.next_u64() >> 1;
   timer_.set_random_source(prng);
@@ -43,7 +43,7 @@ void Core::restore(Recovered& recovered) {
     state_.newest_time = entry.time;
     if (entry.kind == EntryKind::configuration) {
       Result<Configuration> configuration = state_.config.codec.decode(entry.command.view());
-      ensure(configuration.has_value(), "storage has checked what it hands over (R-121)");
+      ensure(configuration.has_value(), "a configuration entry from storage can be decoded (R-121)");
       state_.configurations.append(LogId{.term = entry.term, .index = entry.index}, std::move(*configuration));
     }
   }
@@ -346,16 +346,16 @@ void Core::take_output(Output& into) {
 // These hold after every output, whatever the inputs were.
 void Core::check_invariants() const {
   const Log& entries = state_.log;
-  ensure(state_.commit <= entries.last().index, "what is committed is in the log (I-105)");
+  ensure(state_.commit <= entries.last().index, "the commit index lies within the log (I-105)");
   ensure(entries.start().index <= state_.applied, "an entry stays in memory until it is applied (R-604)");
   ensure(entries.last().term <= term(), "no entry is newer than the current term (I-103)");
   ensure(disk_.durable_term() <= term(), "the term on disk is not ahead of the term in memory (R-201)");
   ensure(configuration_id().index <= entries.last().index, "a configuration is deleted with its entry (R-402)");
-  ensure(role() == Role::leader || proposals_.is_empty(), "only a leader has proposals under way (R-317)");
+  ensure(role() == Role::leader || proposals_.is_empty(), "only a leader counts uncommitted proposals (R-317)");
   if (const Follower* const follower = state_.as_follower()) {
     ensure(follower->leader != self(), "a server does not follow itself");
     ensure(follower->acknowledged <= std::min(follower->verified, entries.durable()),
-           "only what is verified and durable is acknowledged (R-105)");
+           "a follower acknowledges only verified and durable entries (R-105)");
     ensure(follower->verified <= entries.last().index, "only entries of this log are verified (R-105)");
   } else if (const Candidate* const candidate = state_.as_candidate()) {
     ensure(candidate->is_pre || state_.hard_state.vote == self(), "a candidate votes for itself (R-205)");
@@ -364,7 +364,7 @@ void Core::check_invariants() const {
     ensure(state_.hard_state.vote == self(), "a leader has voted for itself (R-205)");
     ensure(state_.as_leader()->term_start <= entries.last().index, "a leader's no-op stays in its log (I-103)");
     ensure(entries.last().term == term(), "a leader's newest entry has its term (R-217)");
-    ensure(!is_receiving_snapshot(), "a leader takes no snapshot (RAFT-40)");
+    ensure(!is_receiving_snapshot(), "a leader never receives a snapshot (RAFT-40)");
   }
 }
 

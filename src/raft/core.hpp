@@ -210,7 +210,7 @@ class Core {
   [[nodiscard]] std::size_t unconfirmed_reads() const { return reads_.rounds().size(); }
 
  private:
-  Core() = default;  // It only connects the parts, for a copy.
+  Core() = default;  // Only connects the parts to each other. The copy and move constructors use it.
 
   void restore(Recovered& recovered);
   void tick_follower();

@@ -91,7 +91,7 @@ class EarlyCommit : public ::testing::Test {
       }
     } while (!sent_.empty());
   }
-  // A write of a client of `waiter`.
+  // Proposes a write for which a client of server `waiter` is waiting.
   Index propose(NodeId waiter) {
     const Blob command = Blob::copy("write");
     const Index index = leader().propose({&command, 1}, WallTime{}).value();

@@ -14,7 +14,7 @@ Result<void> AppendReceiver::on_append(NodeId from, const AppendRequest& request
     outbox_->send(from, AppendReply{.term = state_->term(), .is_accepted = false, .hint = {}});
     return {};
   }
-  ensure(request.term == state_->term(), "a newer term was adopted first");
+  ensure(request.term == state_->term(), "a newer term is adopted before its message is handled");
   if (!is_well_formed(request)) {
     return failure(ErrorCode::invalid, "a peer's append does not hold together (R-301)");
   }
@@ -75,7 +75,7 @@ Result<void> AppendReceiver::take_entries(const AppendRequest& request) {
 // The hint is the newest entry of this log that could still match the leader's. It lets the leader skip whole terms,
 // instead of going back one entry for each rejection.
 void AppendReceiver::reject(const AppendRequest& request) {
-  ensure(request.term == state_->term(), "only the current leader gets a hint");
+  ensure(request.term == state_->term(), "a rejection with a hint answers an append of the current term");
   if (request.sequence != 0) {
     outbox_->send(state_->leader(), AppendReply{.term = state_->term(),
                                                 .is_accepted = false,
@@ -94,7 +94,7 @@ Index AppendReceiver::acknowledgeable() const {
 
 void AppendReceiver::acknowledge() {
   Follower& follower = *state_->as_follower();
-  ensure(follower.leader != NodeId{}, "acknowledgements go to a leader");
+  ensure(follower.leader != NodeId{}, "a follower knows its leader before it acknowledges");
   follower.acknowledged = acknowledgeable();
   outbox_->send(follower.leader,
                 AppendReply{.term = state_->term(), .is_accepted = true, .match = follower.acknowledged, .hint = {}});
@@ -120,7 +120,7 @@ Result<void> AppendReceiver::on_heartbeat(NodeId from, const Heartbeat& heartbea
     outbox_->send(from, HeartbeatReply{.term = state_->term(), .round = 0});
     return {};
   }
-  ensure(heartbeat.term == state_->term(), "a newer term was adopted first");
+  ensure(heartbeat.term == state_->term(), "a newer term is adopted before its message is handled");
   if (heartbeat.commit > state_->log.last().index && !doubt_->is_repairing()) {
     return failure(ErrorCode::invalid, "a leader's heartbeat commits entries that this server never had (R-303)");
   }

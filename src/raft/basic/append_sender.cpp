@@ -106,7 +106,7 @@ void AppendSender::replicate() {
 void AppendSender::replicate_to(Progress& peer) {
   const Log& log = state_->log;
   const Limits& limits = state_->limits();
-  ensure(peer.match() <= log.last().index, "no follower has more than the leader (I-103)");
+  ensure(peer.match() <= log.last().index, "matchIndex lies within the leader's log (I-103)");
   while (peer.is_open(limits) && peer.next_index() <= log.last().index) {
     const Index before = previous(peer.next_index());
     ensure(before >= peer.match(), "nextIndex is above matchIndex (I-111)");
@@ -125,8 +125,10 @@ void AppendSender::replicate_to(Progress& peer) {
 
 void AppendSender::send_entries(Progress& peer, LogId before, Entries entries) {
   const Index last = entries.empty() ? before.index : entries.back().index;
-  ensure(entries.empty() || entries.front().index == next(before.index), "entries follow their previous one (R-301)");
-  ensure(before.term <= state_->term() && last <= state_->log.last().index, "a leader sends its own entries (I-103)");
+  ensure(entries.empty() || entries.front().index == next(before.index),
+         "the entries start after prevLogIndex (R-301)");
+  ensure(before.term <= state_->term() && last <= state_->log.last().index,
+         "a leader sends only entries of its own log (I-103)");
   std::size_t bytes = 0;
   for (const Entry& entry : entries) {
     bytes += sizeof(Entry) + entry.command.size();
@@ -159,7 +161,7 @@ void AppendSender::send_commit_index(Progress& peer) {
 
 // Figure 2, rules for leaders: "If successful: update nextIndex and matchIndex for follower."
 bool AppendSender::on_accepted(Progress& peer, const AppendReply& reply) {
-  ensure(reply.match <= state_->log.last().index, "no follower has more than the leader (I-103)");
+  ensure(reply.match <= state_->log.last().index, "matchIndex lies within the leader's log (I-103)");
   peer.ahead_since.reset();
   const bool has_advanced = peer.accepted(reply.match);
   // This is also how a snapshot transfer ends. The follower has installed this snapshot, or an older one from which the
@@ -231,8 +233,9 @@ void AppendSender::on_log_read(NodeId id, LogId before, Entries entries) {
   if (peer == nullptr || !std::exchange(peer->is_reading_log, false)) {
     return;  // The leadership or the follower's state has changed during the read.
   }
-  ensure(!entries.empty() && entries.front().index == next(before.index), "entries follow the position asked for");
-  ensure(entries.back().index <= state_->log.durable(), "the disk holds only durable entries");
+  ensure(!entries.empty() && entries.front().index == next(before.index),
+         "the entries that were read start directly after `before`");
+  ensure(entries.back().index <= state_->log.durable(), "entries read from disk are at or below the durable index");
   state_->as_leader()->must_replicate = true;
   peer->agrees_up_to.reset();
   // A reply may have moved nextIndex during the read. If the entries no longer fit, replicate() asks for others.

@@ -13,7 +13,7 @@ void ApplyQueue::restore() {
 }
 
 void ApplyQueue::skip_to(Index snapshot) {
-  ensure(snapshot > handed_out_, "the state machine does not go back");
+  ensure(snapshot > handed_out_, "the applied index never decreases");
   handed_out_ = snapshot;
   state_->applied = snapshot;
 }
@@ -24,14 +24,14 @@ void ApplyQueue::take_entries(Output& into) {
     ensure(into.apply.front().front().index == next(handed_out_), "each index is applied once, in order (R-312)");
     handed_out_ = applicable();
   }
-  ensure(state_->applied <= handed_out_, "only what was handed out is applied (I-110)");
-  ensure(handed_out_ <= state_->commit, "only what is committed is handed out (I-110)");
-  ensure(handed_out_ <= state_->log.durable(), "only what is durable here is handed out (R-313)");
+  ensure(state_->applied <= handed_out_, "the host applies only entries that it was given (I-110)");
+  ensure(handed_out_ <= state_->commit, "only committed entries go to the state machine (I-110)");
+  ensure(handed_out_ <= state_->log.durable(), "only durable entries go to the state machine (R-313)");
 }
 
 // A bounded tail of applied entries stays in memory, so that a follower which lags a little needs no read of the disk.
 void ApplyQueue::applied(Index index) {
-  ensure(index >= state_->applied, "the state machine does not go back");
+  ensure(index >= state_->applied, "the applied index never decreases");
   ensure(index <= handed_out_, "the state machine applies only what it was given");
   state_->applied = index;
   Log& log = state_->log;
@@ -45,7 +45,7 @@ void ApplyQueue::applied(Index index) {
 }
 
 void ApplyQueue::compacted(LogId point) {
-  ensure(point.index <= state_->applied, "a snapshot holds only what was applied (R-604)");
+  ensure(point.index <= state_->applied, "a snapshot covers only applied entries (R-604)");
   const std::optional<Term> term = state_->log.term_at(point.index);
   ensure(!term || *term == point.term, "a snapshot ends at an entry of this log");
   if (point.index > state_->log.start().index) {

@@ -32,7 +32,7 @@ ProposalRoom Committer::room() const {
 }
 
 Result<void> Committer::on_append_reply(NodeId from, const AppendReply& reply) {
-  ensure(reply.term <= state_->term(), "a newer term was adopted first");
+  ensure(reply.term <= state_->term(), "a newer term is adopted before its message is handled");
   // A reply from an earlier term is about a log that may have changed since.
   Progress* const peer = reply.term == state_->term() ? state_->find_peer(from) : nullptr;
   if (peer == nullptr) {
@@ -65,7 +65,7 @@ Index Committer::index_of_quorum() const {
     const Progress* peer = state_->find_peer(voter);
     return peer == nullptr ? Index{} : peer->match();
   });
-  ensure(reached <= state_->log.last().index, "a quorum holds no more than its leader (I-103)");
+  ensure(reached <= state_->log.last().index, "the quorum's index lies within the leader's log (I-103)");
   return reached;
 }
 

@@ -25,7 +25,7 @@ bool Election::tick_follower() {
     return false;
   }
   ensure(!stickiness_->may_support_lease() || stickiness_->is_leader_dead(),
-         "no timeout ends before a lease does (R-707)");
+         "the election timeout never ends before the leader's lease (R-707)");
   // This server does not campaign while its vote is still being written, because that vote may elect a leader (F-308).
   const bool is_voting = !disk_->is_term_durable() && state_->hard_state.vote != NodeId{};
   if (may_campaign() && !is_voting) {
@@ -134,7 +134,7 @@ void Election::on_persisted() {
 }
 
 void Election::on_vote_reply(NodeId from, const VoteReply& reply) {
-  ensure(from != state_->self(), "the own vote is counted when it is on disk (R-207)");
+  ensure(from != state_->self(), "a candidate's own vote never arrives as a message (R-207)");
   Candidate* const candidate = state_->as_candidate();
   if (candidate == nullptr) {
     return;
@@ -178,7 +178,7 @@ void Election::count_votes() {
 // for this voter for as long as the elections since then have taken.
 void Election::note_late_voter(NodeId voter, Term term) {
   Candidate& candidate = *state_->as_candidate();
-  ensure(term < state_->term() && !candidate.is_pre, "a vote is late when another election has begun");
+  ensure(term < state_->term() && !candidate.is_pre, "a late vote is from a term before the current election");
   const auto is_known = [voter](const auto& late) { return late.first == voter; };
   if (!state_->electorate.contains(voter) || std::ranges::any_of(candidate.late_voters, is_known)) {
     return;
@@ -191,7 +191,7 @@ void Election::note_late_voter(NodeId voter, Term term) {
 
 bool Election::awaits_late_voter() const {
   const Candidate& candidate = *state_->as_candidate();
-  ensure(!candidate.is_pre || candidate.late_voters.empty(), "a pre-vote waits for no disk (R-211)");
+  ensure(!candidate.is_pre || candidate.late_voters.empty(), "a pre-vote never waits for late voters (R-211)");
   return std::ranges::any_of(candidate.late_voters, [&](const auto& late) {
     return state_->now < late.second && !answer_of(candidate, late.first);
   });
@@ -229,7 +229,7 @@ void Election::answer_vote(NodeId from, const VoteRequest& request) {
     }
     return;
   }
-  ensure(request.term == state_->term(), "a newer term was adopted first");
+  ensure(request.term == state_->term(), "a newer term is adopted before its message is handled");
   // "2. If votedFor is null or candidateId, and candidate's log is at least as up-to-date as receiver's log, grant
   // vote." Neither server has to be a voter in this server's configuration, which may be out of date (R-208).
   const NodeId voted_for = state_->hard_state.vote;
@@ -253,7 +253,7 @@ void Election::answer_vote(NodeId from, const VoteRequest& request) {
 
 // A pre-vote is only a question. It changes neither the term, nor the vote, nor the timeout of this server (R-211).
 void Election::answer_pre_vote(NodeId from, const VoteRequest& request) {
-  ensure(request.is_pre, "only a pre-vote is answered without a write");
+  ensure(request.is_pre, "the request is a pre-vote");
   const bool is_granted = request.term > state_->term() && may_vote_for(request.last);
   outbox_->send(from, VoteReply{.term = is_granted ? request.term : state_->term(),
                                 .campaign = request.campaign,
@@ -271,7 +271,7 @@ bool Election::may_vote_for(LogId last) const {
 // Extension (R-205). A server that may have lost a vote must not vote again in the same term, so it jumps to a term
 // that it cannot have reached. The jump would depose a working leader, so it is made only when a vote is needed.
 void Election::skip_forgotten_terms(Term asked) {
-  ensure(state_->role() != Role::leader, "a leader knows its term (R-123)");
+  ensure(state_->role() != Role::leader, "a leader never skips terms (R-123)");
   if (doubt_->may_have_voted() && may_vote_for(std::max(state_->log.last(), doubt_->longest_candidate_log()))) {
     roles_->become_follower(doubt_->skip_terms_after(std::max(state_->term(), asked)), NodeId{});
   }

@@ -14,7 +14,7 @@ constexpr unsigned delayed_campaigns = 3;
 }  // namespace
 
 std::int64_t ElectionTimer::draw_below(std::int64_t bound_us) {
-  ensure(bound_us > 0, "a timeout has a range to be drawn from");
+  ensure(bound_us > 0, "the range of a random timeout is not empty");
   return static_cast<std::int64_t>(prng_.below(static_cast<std::uint64_t>(bound_us)));
 }
 
@@ -72,7 +72,7 @@ void ElectionTimer::on_leader_heard(NodeId leader) {
 // With leases there is no fast failover. A wrong proof of death would then allow stale reads, and not only cost an
 // election.
 void ElectionTimer::on_process_gone(NodeId peer) {
-  ensure(peer != state_->self(), "this process is alive (R-221)");
+  ensure(peer != state_->self(), "the process that has ended is another server's (R-221)");
   Follower* const follower = state_->as_follower();
   if (follower == nullptr || follower->leader != peer || peer == NodeId{} || state_->config.has_leases) {
     return;

@@ -47,7 +47,7 @@ class ElectionTimer {
   PartRef<State> state_;
   PartRef<Stickiness> stickiness_;
   Prng prng_{0};
-  unsigned lost_campaigns_ = 0;  // In a row.
+  unsigned lost_campaigns_ = 0;  // The number of campaigns lost in a row.
   unsigned doublings_ = 0;       // How often the timeout of a fast failover has doubled.
 };
 

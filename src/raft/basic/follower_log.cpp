@@ -33,7 +33,7 @@ Entries FollowerLog::new_part_of(const Entries& entries) const {
 
 bool FollowerLog::goes_back_in_time(const Entry& entry) const {
   const Index before = previous(entry.index);
-  ensure(before <= state_->log.last().index, "entries follow each other (R-301)");
+  ensure(before <= state_->log.last().index, "a new entry leaves no gap in the log (R-301)");
   return before > state_->log.start().index && entry.time < state_->log.at(before).time;
 }
 
@@ -42,7 +42,8 @@ bool FollowerLog::goes_back_in_time(const Entry& entry) const {
 // copy of those entries, so it must neither overwrite them nor pretend that they match.
 std::optional<Index> FollowerLog::find_lost_commit(const AppendRequest& request) const {
   const Log& log = state_->log;
-  ensure(request.entries.empty() || request.entries.front().index > request.previous.index, "entries follow (R-301)");
+  ensure(request.entries.empty() || request.entries.front().index > request.previous.index,
+         "the entries start after prevLogIndex (R-301)");
   const auto has_other_term = [&](Index index, Term term) {
     return index <= state_->commit && log.known_term(index).value_or(term) != term;
   };
@@ -63,7 +64,7 @@ std::optional<Index> FollowerLog::find_lost_commit(const AppendRequest& request)
 }
 
 std::unexpected<Error> FollowerLog::lost_commit_error(Index index) const {
-  ensure(index <= state_->commit, "only a committed entry can be lost");
+  ensure(index <= state_->commit, "a lost commit is at or below the commit index");
   return failure(ErrorCode::diverged, "entry " + std::to_string(raw(index)) +
                                           " was committed here, and the leader of term " +
                                           std::to_string(raw(state_->term())) +
@@ -118,10 +119,10 @@ Result<std::vector<StoredConfiguration>> FollowerLog::configurations_in(const En
 // An entry that a newer leader does not have was never committed, so it is safe to delete.
 void FollowerLog::truncate(Index first) {
   ensure(first > state_->commit, "a committed entry is never truncated (I-105)");
-  ensure(first > state_->as_follower()->verified, "a leader never changes its own log (I-103)");
+  ensure(first > state_->as_follower()->verified, "entries that match the leader's are never truncated (I-103)");
   state_->log.truncate(first);
   ensure(state_->log.last().index >= state_->commit && state_->log.durable() <= state_->log.last().index,
-         "truncation lowers the durable index (R-106)");
+         "the commit index and the durable index lie within the truncated log (R-106)");
   disk_->forget_entries_after(state_->log.last().index);
   // If a configuration entry has been deleted, the one before it is in force again.
   if (state_->configurations.truncate(first)) {

@@ -7,7 +7,7 @@ namespace quorate::raft {
 // Figure 2, rules for all servers: "If RPC request or response contains term T > currentTerm: set currentTerm = T,
 // convert to follower." Core::step() applies that rule to every message.
 void RoleChanges::become_follower(Term term, NodeId leader) {
-  ensure(term >= state_->term(), "terms never fall (R-201)");
+  ensure(term >= state_->term(), "the term never decreases (R-201)");
   ensure(leader != state_->self(), "a server does not follow itself");
   // A follower keeps its deadline. Otherwise a candidate that cannot win could delay the servers that can, by raising
   // the term again and again (R-203).
@@ -79,9 +79,9 @@ Result<void> RoleChanges::follow(NodeId leader) {
   // Two members that lead in one term would be a bug, and stop the process. A non-member must not be able to do that.
   const bool is_second = state_->leader() != NodeId{} && state_->leader() != leader;
   if (is_second && find_member(state_->configuration(), leader) == nullptr) {
-    return failure(ErrorCode::invalid, "somebody who is no member speaks as the leader of a term that has one");
+    return failure(ErrorCode::invalid, "a non-member claims to lead a term that already has a leader");
   }
-  ensure(!is_second, "two servers lead in one term (R-215)");
+  ensure(!is_second, "at most one server leads in a term (R-215)");
   if (state_->role() == Role::candidate) {
     become_follower(state_->term(), leader);
   }

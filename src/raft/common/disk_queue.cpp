@@ -8,7 +8,7 @@
 namespace quorate::raft {
 
 void DiskQueue::save(HardState hard_state) {
-  ensure(hard_state.term >= state_->term(), "terms never fall (R-201)");
+  ensure(hard_state.term >= state_->term(), "the term never decreases (R-201)");
   state_->hard_state = hard_state;
   hard_state_changed_ = true;
 }
@@ -47,7 +47,7 @@ std::optional<std::int64_t> DiskQueue::confirm(PersistToken token) {
 }
 
 void DiskQueue::forget_entries_after(Index last) {
-  ensure(last == state_->log.last().index, "the log ends where it was cut");
+  ensure(last == state_->log.last().index, "the log has already been truncated to this index");
   for (PendingWrite& write : pending_) {
     write.last = std::min(write.last, last);
   }

@@ -22,7 +22,7 @@ std::size_t bytes_of(const Entry& entry) {
 void Log::append(Entries entries) {
   for (const Entry& entry : entries) {
     ensure(entry.index == next(last_.index), "entries are contiguous");
-    ensure(entry.term >= last_.term, "terms never fall along the log");
+    ensure(entry.term >= last_.term, "terms never decrease along the log");
     bytes_ += bytes_of(entry);
     last_ = LogId{.term = entry.term, .index = entry.index};
   }
@@ -32,7 +32,7 @@ void Log::append(Entries entries) {
 }
 
 void Log::restore(std::vector<Entry> entries) {
-  ensure(!has_unpersisted(), "what is on disk comes before what is not");
+  ensure(!has_unpersisted(), "the log is restored before new entries are appended");
   for (auto rest = entries.begin(); rest != entries.end();) {
     const auto end = rest + std::min<std::ptrdiff_t>(entries.end() - rest, restored_row_entries);
     append(std::vector<Entry>(std::make_move_iterator(rest), std::make_move_iterator(end)));
@@ -43,7 +43,7 @@ void Log::restore(std::vector<Entry> entries) {
 }
 
 void Log::release(Index index) {
-  ensure(index <= durable_, "only the disk's copy makes the one in memory superfluous");
+  ensure(index <= durable_, "an entry in memory is superfluous only once it is durable");
   while (start_.index < index) {
     const Entries& row = rows_[dropped_];
     const Entry& oldest = row[raw(first()) - raw(row.front().index)];
@@ -67,7 +67,7 @@ void Log::note_released_term() {
 
 // The vector is compacted only when most of it is unused, so that dropping a row takes amortized constant time.
 void Log::drop_oldest_row() {
-  ensure(rows_[dropped_].back().index <= start_.index, "what is not released stays in memory");
+  ensure(rows_[dropped_].back().index <= start_.index, "a row is dropped only after all its entries are released");
   rows_[dropped_] = {};
   ++dropped_;
   if (dropped_ * 2 > rows_.size()) {
@@ -77,7 +77,7 @@ void Log::drop_oldest_row() {
 }
 
 void Log::truncate(Index first) {
-  ensure(first > start_.index, "what is compacted is never cut");
+  ensure(first > start_.index, "compacted entries are never truncated");
   last_ = LogId{.term = *term_at(previous(first)), .index = previous(first)};
   while (rows_.size() > dropped_ && rows_.back().back().index >= first) {
     const Entries& row = rows_.back();
@@ -97,7 +97,7 @@ void Log::truncate(Index first) {
 }
 
 void Log::reset(LogId start) {
-  ensure(start.index > start_.index, "a snapshot leads forward");
+  ensure(start.index > start_.index, "a snapshot moves the start of the log forward");
   rows_.clear();
   dropped_ = 0;
   bytes_ = 0;
@@ -124,7 +124,7 @@ LogId Log::newest_up_to(LogId bound) const {
 }
 
 void Log::rows(Index first, Index last, std::vector<Entries>& into) const {
-  ensure(last <= last_.index, "only what is here is handed out");
+  ensure(last <= last_.index, "the requested range ends within the log");
   while (first <= last) {
     const Entries& row = row_of(first);
     const std::size_t offset = raw(first) - raw(row.front().index);
@@ -152,7 +152,7 @@ Entries Log::range(Index first, Index last) const {
 }
 
 Entries Log::range_within(Index from, std::size_t entries_max, std::size_t bytes_max) const {
-  ensure(from > start_.index, "what is handed out is in memory");
+  ensure(from > start_.index, "the requested entries are still in memory");
   std::size_t bytes = 0;
   Index end = from;
   for (; end <= last_.index && raw(end) - raw(from) < entries_max; end = next(end)) {

@@ -43,7 +43,7 @@ bool same_incarnation(const Member& member, const RemovedMember& removed) {
 constexpr std::ptrdiff_t tombstones_a_server = 16;
 
 void bury(std::vector<RemovedMember>& removed, const RemovedMember& tombstone) {
-  ensure(std::ranges::find(removed, tombstone) == removed.end(), "only a member is removed (R-413)");
+  ensure(std::ranges::find(removed, tombstone) == removed.end(), "a data directory gets only one tombstone (R-413)");
   if (std::ranges::count(removed, tombstone.id, &RemovedMember::id) >= tombstones_a_server) {
     removed.erase(std::ranges::find(removed, tombstone.id, &RemovedMember::id));
   }
@@ -63,13 +63,13 @@ std::vector<RemovedMember> removed_after(const Configuration& current, const std
     }
   }
   std::ranges::sort(removed);
-  ensure(removed.size() >= current.removed.size(), "tombstones stay, or make room for newer ones (R-413)");
+  ensure(removed.size() >= current.removed.size(), "the number of tombstones never decreases (R-413)");
   return removed;
 }
 
 // A change that was given up may have left two learners with one address. That must not block all later changes.
 bool shares_address(const Configuration& current, const Member& member, const Member& other) {
-  ensure(member.id != other.id, "a duplicate id was refused before");
+  ensure(member.id != other.id, "the two members have different ids");
   const Member* one = find_member(current, member.id);
   const Member* another = find_member(current, other.id);
   return one != nullptr && another != nullptr && one->address == member.address && another->address == member.address;
@@ -93,12 +93,12 @@ ConfigurationHistory::ConfigurationHistory(StoredConfiguration base) {
 
 const StoredConfiguration& ConfigurationHistory::at(Index index) const {
   const auto after = std::ranges::upper_bound(stack_, index, {}, [](const auto& stored) { return stored.id.index; });
-  ensure(after != stack_.begin(), "no one asks behind what was compacted");
+  ensure(after != stack_.begin(), "the configuration at this index has not been compacted");
   return *std::prev(after);
 }
 
 void ConfigurationHistory::append(LogId id, Configuration configuration) {
-  ensure(id.index > effective_id().index, "configurations come in the log's order");
+  ensure(id.index > effective_id().index, "configurations are appended in index order");
   stack_.push_back(StoredConfiguration{.id = id, .configuration = std::move(configuration)});
 }
 
@@ -107,7 +107,7 @@ bool ConfigurationHistory::truncate(Index first) {
   while (stack_.size() > 1 && stack_.back().id.index >= first) {
     stack_.pop_back();
   }
-  ensure(stack_.back().id.index < first, "the oldest configuration is committed and stays");
+  ensure(stack_.back().id.index < first, "the oldest configuration is never truncated");
   return stack_.size() != before;
 }
 
@@ -124,7 +124,8 @@ void ConfigurationHistory::reset(StoredConfiguration base) {
 }
 
 Configuration first_step(const Configuration& current, std::vector<Member> target) {
-  ensure(!is_joint(current) && can_decide(current), "one change at a time (R-403), from a sound configuration");
+  ensure(!is_joint(current) && can_decide(current),
+         "a change starts from a valid configuration that is not joint (R-403)");
   std::ranges::sort(target, {}, &Member::id);
   const std::vector<NodeId> before = voters_of(current.members);
   Configuration step;
@@ -157,7 +158,7 @@ Configuration first_step(const Configuration& current, std::vector<Member> targe
 }
 
 Configuration after_joint(const Configuration& joint) {
-  ensure(is_joint(joint), "only a joint configuration is left");
+  ensure(is_joint(joint), "the configuration to be ended is a joint one");
   Configuration after;
   for (const Member& member : joint.members) {
     if (member.role == MemberRole::leaving) {
@@ -187,7 +188,7 @@ Result<void> check_target(const Configuration& current, const std::vector<Member
   if (voters.size() > voters_max) {
     return refuse("a cluster has at most 7 voters; make the others observers");
   }
-  // While the change is under way, the configuration holds the members of before and after.
+  // While the change is under way, the configuration holds both the old and the new members.
   const auto joining =
       std::ranges::count_if(target, [&](const Member& each) { return find_member(current, each.id) == nullptr; });
   if (current.members.size() + static_cast<std::size_t>(joining) > limits::servers_max) {

@@ -26,7 +26,7 @@ bool Progress::is_open(const Limits& limits) const {
     case ProgressState::snapshot:
       return false;
   }
-  fail("every flow is named");
+  fail("the switch covers every ProgressState");
 }
 
 std::uint64_t Progress::sent(Index last, std::size_t bytes) {
@@ -34,7 +34,7 @@ std::uint64_t Progress::sent(Index last, std::size_t bytes) {
   if (state_ == ProgressState::probe) {
     probe_is_out_ = true;
   } else if (bytes > 0) {
-    ensure(last >= next_, "a pipeline goes forward");
+    ensure(last >= next_, "a pipelined append ends at or after nextIndex");
     inflight_.push_back(InFlight{.last = last, .bytes = bytes});
     inflight_bytes_ += bytes;
     next_ = next(last);
@@ -55,7 +55,8 @@ bool Progress::accepted(Index match) {
   }
   next_ = std::max(next_, next(match_));
   while (inflight_head_ < inflight_.size() && inflight_[inflight_head_].last <= match_) {
-    ensure(inflight_bytes_ >= inflight_[inflight_head_].bytes, "what was sent was counted (R-307)");
+    ensure(inflight_bytes_ >= inflight_[inflight_head_].bytes,
+           "the byte count includes every append in flight (R-307)");
     inflight_bytes_ -= inflight_[inflight_head_].bytes;
     ++inflight_head_;
   }
@@ -87,13 +88,12 @@ void Progress::ask_anew() {
 }
 
 void Progress::rewind(Index agreed) {
-  ensure(state_ == ProgressState::probe && agreed >= match_,
-         "only a probe looks for the common part, above what is known of it");
+  ensure(state_ == ProgressState::probe && agreed >= match_, "only a probe rewinds, and never below matchIndex");
   next_ = next(agreed);
 }
 
 bool Progress::nudge(Index last) {
-  ensure(match_ <= last, "no follower has more than the leader (I-103)");
+  ensure(match_ <= last, "matchIndex lies within the leader's log (I-103)");
   if (state_ == ProgressState::probe) {
     probe_is_out_ = false;  // A follower that lacks nothing is probed too, or it would stay in this state.
     return true;
@@ -120,7 +120,7 @@ void Progress::become_probe() {
 
 void Progress::become_snapshot() {
   state_ = ProgressState::snapshot;
-  ensure(!snapshot.has_value(), "one transfer at a time (R-605)");
+  ensure(!snapshot.has_value(), "a follower gets one snapshot at a time (R-605)");
   snapshot = SnapshotTransfer{};
   first_valid_sequence_ = sequence_ + 1;
   clear_window();

@@ -21,8 +21,8 @@ Verdict verdict_of(const VoterSet& set, const std::function<std::optional<bool>(
 }  // namespace
 
 void VoterSet::add(NodeId id) {
-  ensure(count_ < voters_max, "no set has more voters (R-414)");
-  ensure(!contains(id), "a voter stands in a set once");
+  ensure(count_ < voters_max, "a set has at most voters_max voters (R-414)");
+  ensure(!contains(id), "a set has no duplicate voters");
   ids_[count_++] = id;
 }
 
@@ -39,7 +39,7 @@ Electorate::Electorate(const Configuration& configuration) {
   for (const NodeId id : configuration.outgoing) {
     outgoing_.add(id);
   }
-  ensure(configuration.members.empty() || incoming_.size() > 0, "somebody votes (R-414)");
+  ensure(configuration.members.empty() || incoming_.size() > 0, "a configuration with members has a voter (R-414)");
 }
 
 bool Electorate::is_alone(NodeId id) const {

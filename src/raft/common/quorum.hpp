@@ -61,7 +61,7 @@ class Electorate {
  private:
   template <class Value, class Reached>
   static Value majority_value(const VoterSet& set, const Reached& reached) {
-    ensure(set.size() > 0, "somebody votes");
+    ensure(set.size() > 0, "the set has at least one voter");
     std::array<Value, voters_max> values{};  // An insertion sort keeps them in descending order.
     std::size_t count = 0;
     for (const NodeId id : set.ids()) {

@@ -59,7 +59,7 @@ std::optional<std::string_view> CatchUp::update(const State& state) {
 
 // A learner that crashes again and again receives the same bytes each time, which must not count as progress for ever.
 void CatchUp::note_progress(const Progress& peer, MonoTime now) {
-  ensure(peer.id() == id, "the progress is this learner's");
+  ensure(peer.id() == id, "the Progress belongs to this learner");
   const std::uint64_t received = peer.snapshot ? peer.snapshot->offset : 0;
   if (peer.match() > match) {
     match = peer.match();

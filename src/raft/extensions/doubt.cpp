@@ -68,12 +68,12 @@ bool Doubt::note_candidate(NodeId candidate, LogId last) {
 }
 
 Term Doubt::skip_terms_after(Term known) {
-  ensure(may_have_voted() && known >= state_->term(), "terms are skipped once, and forward (R-205)");
+  ensure(may_have_voted() && known >= state_->term(), "terms are skipped only once, and only forward (R-205)");
   may_have_voted_ = false;
   return Term{raw(known) + terms_forgotten_max};
 }
 
-// Vouching has the same effect as a vote, so a timed doubt delays it just as long.
+// Telling a damaged peer that this log is complete acts like a vote, so a timed doubt delays it just as long.
 bool Doubt::may_vouch() const {
   ensure(state_->role() != Role::leader, "a leader does not answer a survey (R-125)");
   return !is_active_ || !is_timed_ || waited_us_ >= abstain_timeouts * state_->timing().election_us;
@@ -82,7 +82,8 @@ bool Doubt::may_vouch() const {
 // The server lacks nothing once it holds everything that is committed now. It asks for that index as it would for a
 // linearizable read. The commit index in an append would not do, because that message may be older than the restart.
 void Doubt::on_leader_heard(bool is_new_leader) {
-  ensure(state_->leader() != NodeId{} && state_->leader() != state_->self(), "another server leads");
+  ensure(state_->leader() != NodeId{} && state_->leader() != state_->self(),
+         "the leader is known, and is another server");
   if (!is_active_) {
     return;
   }

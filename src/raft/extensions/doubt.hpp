@@ -70,7 +70,7 @@ class Doubt {
   bool may_have_voted_ = false;
   std::int64_t waited_us_ = 0;  // How long there has been no leader, without the pauses of this process.
   LogId longest_;
-  std::uint64_t request_id_ = 0;  // Of the newest question to a leader.
+  std::uint64_t request_id_ = 0;  // The id of the newest ReadRequest to a leader.
   MonoTime ask_again_{};
   std::optional<Index> needed_;  // The leader's answer.
 };

@@ -7,7 +7,7 @@
 namespace quorate::raft {
 
 void EarlyCommit::await_commit(NodeId peer) {
-  ensure(peer != state_->self(), "a leader needs no announcement from itself");
+  ensure(peer != state_->self(), "the waiting server is a peer");
   if (Progress* progress = state_->find_peer(peer)) {
     progress->awaited = state_->log.last().index;
   }
@@ -34,7 +34,7 @@ void EarlyCommit::announce_flush() {
   }
   for (const Progress& peer : leader.peers) {
     if (peer.awaited > known && state_->electorate.contains(peer.id()) && may_announce()) {
-      ensure(state_->log.term_at(flushed) == state_->term(), "only an entry of the own term is announced (R-310)");
+      ensure(state_->log.term_at(flushed) == state_->term(), "only an entry of the current term is announced (R-310)");
       leader.announced = flushed;
       outbox_->send(peer.id(), LeaderFlushed{.term = state_->term(), .index = flushed});
     }
@@ -43,7 +43,7 @@ void EarlyCommit::announce_flush() {
 
 // The announcement uses another connection than the entries, so it may arrive before them, and has to be remembered.
 bool EarlyCommit::note_flush(NodeId from, const LeaderFlushed& flushed) {
-  ensure(flushed.term <= state_->term(), "a newer term was adopted first");
+  ensure(flushed.term <= state_->term(), "a newer term is adopted before its message is handled");
   Follower* const follower = state_->as_follower();
   if (follower == nullptr || flushed.term != state_->term() || follower->leader != from) {
     return false;

@@ -9,7 +9,7 @@ namespace quorate::raft {
 // A chunk of an older snapshot is usually just delayed. But the leader may also have lost its newer snapshot, so the
 // older one is accepted once the newer one has been silent for an election timeout.
 bool IncomingSnapshot::supersedes(const SnapshotId& other) const {
-  ensure(id_ || !is_installing_, "an installation has a snapshot");
+  ensure(id_ || !is_installing_, "a snapshot that is being installed has an id");
   const bool is_delayed = id_ && other < *id_ && elapsed_us(heard_, state_->now) < state_->timing().election_us;
   return is_delayed || is_installing_;
 }
@@ -37,7 +37,7 @@ bool IncomingSnapshot::on_stored(const SnapshotId& id, std::uint64_t offset) {
   if (id_ != id || writing_.empty() || writing_.front() != offset) {
     return false;
   }
-  ensure(offset > stored_ && offset <= total_, "a write adds a chunk");
+  ensure(offset > stored_ && offset <= total_, "a stored chunk advances the offset within the snapshot");
   stored_ = offset;
   writing_.erase(writing_.begin());
   reply(false);
@@ -52,7 +52,7 @@ void IncomingSnapshot::on_failed(const SnapshotId& id) {
 }
 
 void IncomingSnapshot::reply(bool is_refused) {
-  ensure(id_ && stored_ <= total_, "a reply is about the incoming snapshot");
+  ensure(id_ && stored_ <= total_, "a reply is sent only while a snapshot is being received");
   const Follower* const follower = state_->as_follower();
   if (follower != nullptr && follower->leader != NodeId{}) {
     outbox_->send(follower->leader,
@@ -62,13 +62,13 @@ void IncomingSnapshot::reply(bool is_refused) {
 
 void IncomingSnapshot::begin_install() {
   ensure(is_complete(), "only a complete snapshot is installed");
-  ensure(id_->point.index > state_->commit, "a snapshot never takes back what is committed here (R-607)");
+  ensure(id_->point.index > state_->commit, "an installed snapshot is ahead of the commit index (R-607)");
   is_installing_ = true;
   install_ = id_;
 }
 
 void IncomingSnapshot::end_install() {
-  ensure(is_installing_, "the host installs only what it was asked to");
+  ensure(is_installing_, "the host installs only the snapshot that the core requested");
   clear();
 }
 

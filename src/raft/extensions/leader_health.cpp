@@ -5,7 +5,7 @@
 namespace quorate::raft {
 
 void LeaderHealth::begin(std::int64_t flush_us) {
-  ensure(flush_us >= 0, "a write ends after it began");
+  ensure(flush_us >= 0, "the duration of a flush is not negative");
   flush_us_ = flush_us;
   progressed_ = MonoTime{};
   committed_ = Index{};
@@ -72,7 +72,7 @@ LeaderHealth::Verdict LeaderHealth::check_disk() {
     return Verdict::keep_leading;
   }
   if (disk_->wait_us() > stall_limit_us() + state_->timing().election_us) {
-    return Verdict::step_down;  // The transfer has had its time.
+    return Verdict::step_down;  // The leadership transfer has not succeeded in time.
   }
   if (transfer_->is_active() || transfer_->start(transfer_->successor({}))) {
     return Verdict::keep_leading;

@@ -59,7 +59,8 @@ NodeId LeadershipTransfer::successor(std::span<const NodeId> besides) const {
 }
 
 void LeadershipTransfer::name_successor() {
-  ensure(!state_->electorate.contains(state_->self()), "a leader that is still a voter goes on leading (R-409)");
+  ensure(!state_->electorate.contains(state_->self()),
+         "only a leader that is no longer a voter names a successor (R-409)");
   if (const NodeId best = best_voter(0, {}); best != NodeId{}) {
     outbox_->send(best, TimeoutNow{.term = state_->term()});
   }

@@ -10,12 +10,12 @@ namespace quorate::raft {
 
 namespace {
 
-constexpr std::size_t surveyed_max = 64;         // No more non-members are added to the survey.
+constexpr std::size_t surveyed_max = 64;         // A survey of this many servers takes no more non-members.
 constexpr std::int64_t fetch_timeouts_max = 16;  // A fetch waits at most this many election timeouts for a message.
 
 // Returns a position in `log` that an entry of `run` is known to follow.
 std::optional<LogId> find_link(const SalvagedRun& run, const Log& log, Index commit) {
-  ensure(!run.entries.empty() && run.entries.back().index > commit, "a run has something to add");
+  ensure(!run.entries.empty() && run.entries.back().index > commit, "a salvaged run ends after the commit index");
   const Entry& first = run.entries.front();
   // By the log matching property, one entry in common makes all earlier ones equal.
   for (Index index = std::min(log.last().index, run.entries.back().index); index >= std::max(first.index, commit);
@@ -41,8 +41,8 @@ bool is_other_voter(const Configuration& configuration, const Member& member, No
 }  // namespace
 
 void LogRepair::begin(Loss loss, std::uint64_t attempt) {
-  ensure(!is_active(), "a start finds one loss at most");
-  ensure(peers_.empty() && !fetch_, "a repair begins with nothing known of the others");
+  ensure(!is_active(), "only one repair runs at a time");
+  ensure(peers_.empty() && !fetch_, "a repair begins without reports and without a fetch");
   loss_ = std::move(loss);
   attempt_ = attempt;
   fetch_timeout_us_ = timing_.election_us;
@@ -55,7 +55,7 @@ void LogRepair::end() {
 }
 
 std::optional<RepairEntries> LogRepair::take_salvage(const Log& log, Index commit) {
-  ensure(commit <= log.last().index, "what is committed is in the log");
+  ensure(commit <= log.last().index, "the commit index lies within the log");
   std::vector<SalvagedRun>& runs = loss_->salvage;
   std::erase_if(runs,
                 [commit](const SalvagedRun& run) { return run.entries.empty() || run.entries.back().index <= commit; });
@@ -75,7 +75,7 @@ std::optional<RepairEntries> LogRepair::take_salvage(const Log& log, Index commi
 }
 
 void LogRepair::next_attempt() {
-  ensure(is_active(), "only a server that has lost entries asks");
+  ensure(is_active(), "a survey runs only during a repair");
   ++attempt_;
   for (auto& [id, peer] : peers_) {
     peer.has_answered = false;
@@ -83,7 +83,7 @@ void LogRepair::next_attempt() {
 }
 
 std::vector<NodeId> LogRepair::take_due(const StoredConfiguration& own, NodeId self, MonoTime now) {
-  ensure(is_active(), "only a server that has lost entries asks");
+  ensure(is_active(), "a survey runs only during a repair");
   std::vector<NodeId> due;
   if (now < ask_again_) {
     return due;
@@ -132,7 +132,7 @@ void LogRepair::note(NodeId from, const LogReport& report, const StoredConfigura
 
 // A server with another incarnation has lost its disk, so its answer says nothing about what the member once had.
 const LogReport* LogRepair::answer_of(const Member& member) const {
-  ensure(is_active(), "answers are kept as long as the repair");
+  ensure(is_active(), "survey answers are read only during a repair");
   const auto found = peers_.find(member.id);
   const bool counts = found != peers_.end() && found->second.has_answered &&
                       found->second.report->incarnation == (member.incarnation_high ^ member.incarnation_low);
@@ -140,7 +140,7 @@ const LogReport* LogRepair::answer_of(const Member& member) const {
 }
 
 bool LogRepair::have_all_answered(const Configuration& own, NodeId self) const {
-  ensure(!peers_.contains(self), "a server does not ask itself");
+  ensure(!peers_.contains(self), "the survey does not include this server");
   return std::ranges::all_of(own.members, [&](const Member& member) {
     return !is_other_voter(own, member, self) || answer_of(member) != nullptr;
   });
@@ -153,7 +153,7 @@ bool LogRepair::have_all_answered(const Configuration& own, NodeId self) const {
 // The count needs the right set of voters. So this log's newest configuration must be committed, and no voter may have
 // stored a later one.
 bool LogRepair::is_complete(LogId last, Index commit, const StoredConfiguration& own, NodeId self) const {
-  ensure(commit <= last.index, "what is committed is in the log");
+  ensure(commit <= last.index, "the commit index lies within the log");
   if (last >= loss_->ceiling) {
     return true;
   }
@@ -162,7 +162,7 @@ bool LogRepair::is_complete(LogId last, Index commit, const StoredConfiguration&
       !is_voter(configuration, self)) {
     return false;
   }
-  ensure(own.id.index <= last.index, "the configuration stands in this log");
+  ensure(own.id.index <= last.index, "the configuration entry lies within the log");
   const auto has_no_more = [&](const Member& member) {
     const LogReport* const answer = answer_of(member);
     return !is_other_voter(configuration, member, self) ||
@@ -199,7 +199,7 @@ LogRepair::Wait LogRepair::wait(const Configuration& own, NodeId self, MonoTime 
 
 // The peers take turns, so that a peer which cannot deliver does not block the repair.
 bool LogRepair::begin_fetch(LogId last, Index commit, MonoTime now) {
-  ensure(is_active(), "only a server that has lost entries fetches");
+  ensure(is_active(), "a fetch starts only during a repair");
   if (fetch_ && now < fetch_->deadline) {
     return false;
   }
@@ -223,7 +223,7 @@ bool LogRepair::begin_fetch(LogId last, Index commit, MonoTime now) {
 }
 
 void LogRepair::note_progress(Index reached, MonoTime now) {
-  ensure(fetch_.has_value(), "progress is that of a fetch");
+  ensure(fetch_.has_value(), "progress is recorded only during a fetch");
   fetch_->reached = std::max(fetch_->reached, reached);
   fetch_->deadline = after_us(now, fetch_timeout_us_);
 }

@@ -25,7 +25,7 @@ std::vector<CatchUp> joining_voters(const Configuration& current, const std::vec
       joining.push_back(CatchUp{.id = member.id});
     }
   }
-  ensure(joining.size() <= voters_max, "the target was checked (R-414)");
+  ensure(joining.size() <= voters_max, "at most voters_max voters are joining (R-414)");
   return joining;
 }
 
@@ -143,7 +143,7 @@ void MemberChanges::advance() {
   if (!change_ || !state_->is_configuration_committed()) {
     return;
   }
-  ensure(state_->has_committed_in_term(), "a change begins after a commit in the own term (R-403)");
+  ensure(state_->has_committed_in_term(), "a change begins only after a commit in this term (R-403)");
   if (change_->is_switching) {
     if (!is_joint(state_->configuration())) {
       end(true);
@@ -166,7 +166,7 @@ void MemberChanges::advance() {
   append(first_step(state_->configuration(), change_->target));
 }
 
-// It ends the change if a learner has to be given up.
+// Also ends the change if a learner has to be given up.
 bool MemberChanges::have_learners_caught_up() {
   ensure(change_ && !change_->is_switching, "learners catch up before the switch (R-406)");
   for (CatchUp& learner : change_->joining) {
@@ -205,7 +205,7 @@ void MemberChanges::abandon() {
 }
 
 void MemberChanges::end(bool is_done, std::string_view reason) {
-  ensure(change_.has_value(), "a change ends once");
+  ensure(change_.has_value(), "only a running change can end");
   ensure(!outcome_.has_value(), "only one change runs at a time (R-403)");
   change_.reset();
   outcome_ = ChangeOutcome{.done = is_done, .reason = reason};

@@ -7,7 +7,7 @@
 namespace quorate::raft {
 
 void ProposalLimit::begin() {
-  ensure(is_empty(), "only a leader has proposals under way (R-317)");
+  ensure(is_empty(), "only a leader counts uncommitted proposals (R-317)");
   for (Index index = next(state_->commit); index <= state_->log.last().index; index = next(index)) {
     if (const Entry& entry = state_->log.at(index); entry.kind == EntryKind::command) {
       bytes_ += sizeof(Entry) + entry.command.size();
@@ -41,7 +41,7 @@ bool ProposalLimit::take(std::span<const Blob> commands) {
 void ProposalLimit::release_up_to(Index index) {
   for (Index each = next(state_->commit); each <= index; each = next(each)) {
     if (const Entry& entry = state_->log.at(each); entry.kind == EntryKind::command) {
-      ensure(entries_ > 0, "what is committed was counted before (R-317)");
+      ensure(entries_ > 0, "every committed command was counted as uncommitted (R-317)");
       bytes_ -= sizeof(Entry) + entry.command.size();
       --entries_;
     }

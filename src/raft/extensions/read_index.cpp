@@ -7,7 +7,7 @@
 namespace quorate::raft {
 
 void ReadIndex::start(std::uint64_t id, MonoTime now, bool by_lease) {
-  ensure(now >= state_->now, "the clock is read after the request has arrived (R-707)");
+  ensure(now >= state_->now, "a read's time is not before the last tick (R-707)");
   const ReadWaiter own{.from = NodeId{}, .id = id};
   const std::size_t reads_max = state_->limits().waiting_reads_max;
   if (indexed_.size() < reads_max && by_lease && holds_lease(now)) {
@@ -73,7 +73,8 @@ void ReadIndex::abandon() {
 }
 
 void ReadIndex::take_results(Output& into) {
-  ensure(indexed_.empty() || indexed_.front().index > state_->applied, "no read waits for an applied index (R-702)");
+  ensure(indexed_.empty() || indexed_.front().index > state_->applied,
+         "a read stops waiting once its index is applied (R-702)");
   into.reads.swap(ready_);
   into.refused_reads.swap(refused_);
 }
@@ -133,7 +134,7 @@ void ReadIndex::confirm_rounds() {
   const std::uint64_t leased = state_->config.has_leases ? round_of_quorum(state_->as_leader()->term_start) : 0;
   confirmed_.clear();
   rounds_.confirm(round, confirmed_, leased, state_->commit);
-  ensure(confirmed_.empty() || state_->has_committed_in_term(), "no index before a commit in the own term (R-702)");
+  ensure(confirmed_.empty() || state_->has_committed_in_term(), "reads wait for the term's first commit (R-702)");
   for (const ConfirmedRead& read : confirmed_) {
     ensure(read.index <= state_->commit, "a read's index is committed (R-702)");
     answer(read.waiter, read.index);
@@ -141,7 +142,7 @@ void ReadIndex::confirm_rounds() {
 }
 
 void ReadIndex::on_commit(bool is_first) {
-  ensure(state_->role() == Role::leader, "only a leader has rounds");
+  ensure(state_->role() == Role::leader, "only a leader confirms reads");
   if (is_first) {
     rounds_.fix(state_->commit);
   } else if (rounds_.size() > 0) {
@@ -191,7 +192,7 @@ void ReadIndex::on_reply(const ReadReply& reply) {
 }
 
 void ReadIndex::on_connected(NodeId peer) {
-  ensure(forwarded_.empty() || state_->leader() != NodeId{}, "a forwarded read has a leader (R-705)");
+  ensure(forwarded_.empty() || state_->leader() != NodeId{}, "reads are forwarded only to a known leader (R-705)");
   if (peer != state_->leader()) {
     return;
   }
@@ -201,7 +202,7 @@ void ReadIndex::on_connected(NodeId peer) {
 }
 
 void ReadIndex::expire_forwarded() {
-  ensure(forwarded_.empty() || state_->leader() != NodeId{}, "a forwarded read has a leader (R-705)");
+  ensure(forwarded_.empty() || state_->leader() != NodeId{}, "reads are forwarded only to a known leader (R-705)");
   std::erase_if(forwarded_, [this](const Forwarded& read) {
     const bool is_late = state_->now >= read.deadline;
     if (is_late) {

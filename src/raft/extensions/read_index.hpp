@@ -40,7 +40,7 @@ class ReadIndex {
 
   // Starts a read of this server. Core::read_index() describes the arguments.
   void start(std::uint64_t id, MonoTime now, bool by_lease);
-  // Passes the reads whose index has been applied.
+  // Marks the reads whose index has been applied as ready.
   void on_applied();
   // Refuses the reads that depend on the current role or leader. Call this before the role or the term changes.
   void abandon();

@@ -11,7 +11,8 @@ constexpr std::size_t sent_rounds_max = 64;
 }  // namespace
 
 void ReadRounds::add(ReadWaiter waiter, std::optional<Index> commit) {
-  ensure(waiting_.empty() || waiting_.back().index.has_value() <= commit.has_value(), "once fixed, always fixed");
+  ensure(waiting_.empty() || waiting_.back().index.has_value() <= commit.has_value(),
+         "once a read has an index, all later reads have one");
   waiting_.push_back(Waiting{.waiter = waiter, .index = commit});
   uncovered_ += commit ? 1U : 0U;
 }
@@ -30,12 +31,12 @@ std::uint64_t ReadRounds::begin(MonoTime now) {
   ++newest_;
   for (Waiting& waiting : waiting_) {
     if (waiting.index && waiting.round == 0) {
-      ensure(uncovered_ > 0, "what has no round yet was counted");
+      ensure(uncovered_ > 0, "uncovered_ counts every indexed read without a round");
       waiting.round = newest_;
       --uncovered_;
     }
   }
-  ensure(uncovered_ == 0, "a round covers all that wait with an index");
+  ensure(uncovered_ == 0, "a new round covers every waiting read that has an index");
   if (sent_.size() < sent_rounds_max) {
     sent_.push_back(Sent{.round = newest_, .at = now});
   }
@@ -53,7 +54,7 @@ void ReadRounds::confirm(std::uint64_t round, std::vector<ConfirmedRead>& into, 
   sent_.erase(sent_.begin(), sent);
   auto waiting = waiting_.begin();
   for (; waiting != waiting_.end() && waiting->round != 0 && waiting->round <= round; ++waiting) {
-    ensure(waiting->index.has_value(), "what a round covers has an index (R-702)");
+    ensure(waiting->index.has_value(), "every read that a round covers has an index (R-702)");
     if (*waiting->index > commit) {
       break;
     }

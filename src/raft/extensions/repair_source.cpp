@@ -8,7 +8,7 @@
 namespace quorate::raft {
 
 void RepairSource::on_request(NodeId from, const RepairRequest& request) {
-  ensure(request.term <= state_->term(), "a newer term was adopted first");
+  ensure(request.term <= state_->term(), "a newer term is adopted before its message is handled");
   if (state_->role() == Role::leader || is_reading_for(from)) {
     return;
   }
@@ -28,7 +28,7 @@ void RepairSource::on_request(NodeId from, const RepairRequest& request) {
 }
 
 bool RepairSource::is_reading_for(NodeId peer) const {
-  ensure(reading_for_.empty() || state_->role() != Role::leader, "a leader serves no repair (R-126)");
+  ensure(reading_for_.empty() || state_->role() != Role::leader, "a leader does not answer repair requests (R-126)");
   return std::ranges::find(reading_for_, peer) != reading_for_.end();
 }
 
@@ -57,7 +57,8 @@ void RepairSource::end_read(NodeId peer) {
 }
 
 void RepairSource::send_entries(NodeId to, LogId before, Entries entries) {
-  ensure(entries.empty() || entries.front().index == next(before.index), "entries follow their previous one (R-301)");
+  ensure(entries.empty() || entries.front().index == next(before.index),
+         "the entries start after prevLogIndex (R-301)");
   AppendRequest part{
       .term = state_->term(), .previous = before, .commit = state_->commit, .entries = std::move(entries)};
   outbox_->send(to, RepairEntries{.part = std::move(part), .last = state_->log.last()});

@@ -67,7 +67,7 @@ void Repairer::end_if_complete() {
 // A leader does not answer, because it may still count an acknowledgement that the asking server gave before the
 // damage. A follower that hears a leader does not answer either, as that leader will repair the asking server.
 void Repairer::on_report(NodeId from, const LogReport& report) {
-  ensure(report.term <= state_->term(), "a newer term was adopted first");
+  ensure(report.term <= state_->term(), "a newer term is adopted before its message is handled");
   if (report.is_inquiry && state_->role() != Role::leader && !stickiness_->ignores(from)) {
     outbox_->send(from, own_report(report.attempt, false));
   }
@@ -98,7 +98,7 @@ LogReport Repairer::own_report(std::uint64_t attempt, bool is_inquiry) const {
 // ---- Taking entries.
 
 void Repairer::take_salvage() {
-  ensure(repair_->is_active(), "salvaged entries are kept as long as the repair runs");
+  ensure(repair_->is_active(), "salvaged entries are used only during a repair");
   while (const std::optional<RepairEntries> found = repair_->take_salvage(state_->log, state_->commit)) {
     if (found->last.term <= state_->term()) {
       (void)merge(*found);  // Entries that do not fit were replaced by a later leader, and are dropped.
@@ -133,7 +133,7 @@ Result<bool> Repairer::merge(const RepairEntries& found) {
 }
 
 void Repairer::request(LogId after) {
-  ensure(repair_->fetch().has_value(), "a request belongs to a fetch");
+  ensure(repair_->fetch().has_value(), "a repair request is sent only during a fetch");
   outbox_->send(
       repair_->fetch()->source,
       RepairRequest{
@@ -142,7 +142,7 @@ void Repairer::request(LogId after) {
 
 Result<void> Repairer::on_entries(NodeId from, const RepairEntries& found) {
   const AppendRequest& part = found.part;
-  ensure(part.term <= state_->term(), "a newer term was adopted first");
+  ensure(part.term <= state_->term(), "a newer term is adopted before its message is handled");
   if (!is_well_formed(part)) {
     return failure(ErrorCode::invalid, "a peer's entries for a repair are inconsistent (R-301)");
   }

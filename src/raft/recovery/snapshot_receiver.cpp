@@ -25,7 +25,7 @@ Result<void> SnapshotReceiver::on_chunk(NodeId from, SnapshotChunk& chunk) {
     outbox_->send(from, SnapshotReply{.term = state_->term(), .id = chunk.id, .offset = 0, .is_refused = true});
     return {};
   }
-  ensure(chunk.term == state_->term(), "a newer term was adopted first");
+  ensure(chunk.term == state_->term(), "a newer term is adopted before its message is handled");
   if (Result<void> valid = check_bounds(chunk); !valid) {
     return valid;
   }
@@ -37,7 +37,7 @@ Result<void> SnapshotReceiver::on_chunk(NodeId from, SnapshotChunk& chunk) {
 
 // A snapshot holds only committed entries, so it is as good from any server as from a leader.
 Result<void> SnapshotReceiver::on_repair_chunk(NodeId from, SnapshotChunk& chunk) {
-  ensure(chunk.term <= state_->term(), "a newer term was adopted first");
+  ensure(chunk.term <= state_->term(), "a newer term is adopted before its message is handled");
   if (Result<void> valid = check_bounds(chunk); !valid) {
     return valid;
   }
@@ -56,7 +56,7 @@ Result<void> SnapshotReceiver::on_repair_chunk(NodeId from, SnapshotChunk& chunk
 }
 
 Result<void> SnapshotReceiver::take_chunk(SnapshotChunk& chunk) {
-  ensure(state_->role() == Role::follower, "only a follower takes a snapshot (RAFT-40)");
+  ensure(state_->role() == Role::follower, "only a follower receives a snapshot (RAFT-40)");
   const LogId point = chunk.id.point;
   if (point.index <= state_->commit) {
     const std::optional<Term> own = state_->log.known_term(point.index);
@@ -92,7 +92,7 @@ void SnapshotReceiver::on_stored(const SnapshotId& id, std::uint64_t offset) {
   if (!incoming_->on_stored(id, offset)) {
     return;
   }
-  ensure(state_->role() != Role::leader, "a leader takes no snapshot (RAFT-40)");
+  ensure(state_->role() != Role::leader, "a leader never receives a snapshot (RAFT-40)");
   repairer_->on_chunk_stored();
   if (!incoming_->is_complete()) {
     return;
@@ -109,8 +109,8 @@ void SnapshotReceiver::on_stored(const SnapshotId& id, std::uint64_t offset) {
 }
 
 void SnapshotReceiver::on_installed(const SnapshotId& id, Configuration configuration, WallTime time) {
-  ensure(incoming_->id() == id, "the host installs only what it was asked to");
-  ensure(id.point.index > state_->commit, "a snapshot never takes back what is committed here (R-607)");
+  ensure(incoming_->id() == id, "the host installs only the snapshot that the core requested");
+  ensure(id.point.index > state_->commit, "an installed snapshot is ahead of the commit index (R-607)");
   incoming_->end_install();
   state_->log.reset(id.point);
   disk_->forget_entries_after(id.point.index);

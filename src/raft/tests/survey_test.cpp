@@ -1,4 +1,4 @@
-// What the answers of the other voters prove to a server that does not know where its log ended.
+// Tests what the other voters' answers prove to a server that does not know where its log ended.
 
 #include <cstdint>
 #include <gtest/gtest.h>
@@ -8,8 +8,8 @@
 namespace quorate::raft {
 namespace {
 
-// Server 1 has entries 1 to 5 left. The four others are intact, and all but server 3 have the same. Among three voters,
-// a longer log would keep the doubt for another reason: with server 1 it may have been a majority.
+// Server 1 has entries 1 to 5 left. The four others are intact, and all but server 3 have the same entries. The test
+// needs five voters: among three, servers 1 and 3 could have been a majority, which alone would keep the doubt.
 bool survey_ends_doubt(LogId last_of_third) {
   const NodeId surveyor{1};
   const LogId kept{.term = Term{1}, .index = Index{5}};
