@@ -1,4 +1,4 @@
-// An invariant that nothing can violate is a green light that proves nothing.
+// Tests that every invariant can be violated. A check that can never fail proves nothing.
 
 #include <gtest/gtest.h>
 #include <set>
@@ -19,7 +19,7 @@ std::unique_ptr<Session> finished(const Protocol& protocol, const Scenario& scen
   return session;
 }
 
-// The invariants that no built-in scenario violates, and no wrong variant under random faults.
+// Returns the invariants that neither a built-in scenario nor a wrong variant under random faults violates.
 std::set<std::string> never_violated(const Protocol& protocol, std::uint64_t seeds) {
   std::set<std::string> left;
   for (const Named& invariant : protocol.invariants) {
@@ -47,7 +47,7 @@ std::set<std::string> never_violated(const Protocol& protocol, std::uint64_t see
   return left;
 }
 
-// Each as "name: reason".
+// Plays the scenario, and returns its unchecked invariants, each as "name: reason".
 Words unchecked_after(std::string_view text) {
   const Scenario scenario = parse_scenario(text).value();
   const auto session = finished(*find_protocol(scenario.protocol).value(), scenario);

@@ -18,9 +18,9 @@ struct BuiltInScenario {
 };
 
 [[nodiscard]] const std::vector<Protocol>& protocols();
-// The error lists the protocols.
+// For an unknown name, the error message lists all protocols.
 [[nodiscard]] Result<const Protocol*> find_protocol(std::string_view name);
-// Sorted by name.
+// Returns the protocol's built-in scenarios, sorted by name.
 [[nodiscard]] std::vector<BuiltInScenario> scenarios_of(const Protocol& protocol);
 
 }  // namespace quorate::lab

@@ -1,4 +1,4 @@
-// The interface that a player drives: stepping, inspecting, faults, going back and saving.
+// Tests the interface that the playground uses: stepping, inspecting, injecting faults, replaying and saving.
 
 #include "lab/framework/session.hpp"
 
@@ -21,7 +21,7 @@ std::unique_ptr<Session> open_session(std::string_view text, Listeners listeners
   return Session::open(protocol, std::move(scenario), std::move(listeners)).value();
 }
 
-// The snapshot without the number of steps, which a saved scenario need not share.
+// Returns the snapshot without `step` and `finished`, which may differ when a saved scenario is replayed.
 std::string world_of(const Session& session) {
   const Fields snapshot = session.snapshot();
   std::string world;

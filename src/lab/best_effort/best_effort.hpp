@@ -27,7 +27,7 @@ struct Query {
 };
 struct Missed {
   static constexpr std::string_view type = "missed";
-  std::vector<std::uint64_t> events;  // Those that the sender has given up.
+  std::vector<std::uint64_t> events;  // The events on which the sender has given up.
   void describe(Fields& fields) const { fields.add("events", events.size()); }
   [[nodiscard]] std::size_t bytes() const { return 8 + 8 * events.size(); }
 };

@@ -8,9 +8,9 @@
 namespace quorate::lab::compare {
 namespace {
 
-// The same timeouts and batches for all, and the same choices where the papers leave them open: followers answer
-// heartbeats, a commit is announced at once, and nobody asks before an election. Nobody takes snapshots, so all recover
-// from their logs. Zab's wait for a better vote is ZooKeeper's.
+// Returns a scenario header that makes the protocols comparable. All get the same timeouts and batch sizes. Where the
+// papers leave a choice, followers answer heartbeats, commits are announced at once, and there is no pre-vote. There
+// are no snapshots, so servers recover from the log. Zab waits for a better vote as long as ZooKeeper does.
 std::string header_of(const std::string& protocol) {
   std::string header = fmt::format("protocol {}\nservers {}\n", protocol, servers);
   if (protocol == "paxos") {
@@ -109,7 +109,7 @@ Result<void> measure_recovery(Consensus& row, std::uint64_t seed) {
   const Traffic before = run.traffic();
   const std::int64_t last = run.commit_index(servers);
   run.act("restart 1");
-  // Basic Paxos has nobody who notices a lagging server, so that server must ask for each instance.
+  // Basic Paxos has no leader to notice a lagging server, so that server must ask for each instance.
   for (std::int64_t instance = run.commit_index(1) + 1; !run.has_leaders() && instance <= last; ++instance) {
     run.act(fmt::format("ask 1 {}", instance));
   }
@@ -126,7 +126,7 @@ constexpr std::array<Id, 3> site_server{5, 3, 1};
 constexpr std::array<std::array<Time, 3>, 3> site_delay{
     {{500, ms(20), ms(40)}, {ms(20), 500, ms(30)}, {ms(40), ms(30), 500}}};
 
-// The client's own round trip to the site of the server that takes its write is added to that server's latency.
+// Returns the write latency for a client at `site`, including its round trip to the server that takes the write.
 double latency_from(Experiment& run, std::size_t site) {
   run.prefer(site_server[site]);
   run.run(ms(200));
@@ -158,7 +158,7 @@ Result<void> measure_sites(Consensus& row, std::uint64_t seed) {
   return run.result();
 }
 
-// For the protocols that measure their window themselves.
+// Measures the inconsistency window of a protocol that reports it as the fact `window_us`.
 Result<Window> measure_window(const std::string& style, const std::string& header, std::uint64_t seeds) {
   Window window{.style = style};
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {

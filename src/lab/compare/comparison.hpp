@@ -1,8 +1,7 @@
 #pragma once
 
-// One workload on Raft, Multi-Paxos, Zab and Basic Paxos (L-504), and the figures of the plots that go with it.
-// docs/lab/comparison.md describes each experiment. A figure has one value for each seed; times are simulated
-// milliseconds.
+// Compares Raft, Multi-Paxos, Zab and Basic Paxos under one workload (L-504). docs/lab/comparison.md describes each
+// experiment. Each measurement has one value for each seed. Times are simulated milliseconds.
 
 #include <array>
 #include <cstdint>
@@ -25,7 +24,7 @@ inline constexpr std::array<std::string_view, 3> site_names{"A", "B", "C"};
 struct Consensus {
   std::string protocol;
   Sample messages_per_commit{};
-  Sample notices_per_commit{};  // The messages among those that only announce the commit.
+  Sample notices_per_commit{};  // The messages that only announce a commit.
   Sample round_trips_per_commit{};
   Sample disk_writes_per_commit{};
   Sample commit_ms{};
@@ -35,13 +34,13 @@ struct Consensus {
   Sample failover_messages{};
   Sample recovery_messages{};
   Sample recovery_bytes{};
-  // A write's latency for a client at each site (HA-07). Site A is the one that is lost, so it has no second figure.
+  // The write latency for a client at each site, before and after site A is lost (HA-07). Site A has no value after.
   std::array<Sample, 3> site_ms{};
   std::array<Sample, 3> site_ms_after_loss{};
   Sample leader_in_c{};  // 100 if the server in C leads after the loss, and otherwise 0.
 };
 
-// From a write's acknowledgement until every replica has it.
+// The inconsistency window: the time from a write's acknowledgement until every replica has the write.
 struct Window {
   std::string style;
   Sample ms{};
@@ -50,7 +49,7 @@ struct Window {
 struct GossipRounds {
   unsigned members = 0;
   Sample rounds{};
-  Sample rounds_with_loss{};  // 10 % of the messages.
+  Sample rounds_with_loss{};  // The rounds needed when 10 % of the messages are lost.
 };
 
 struct Comparison {

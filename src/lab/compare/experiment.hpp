@@ -15,10 +15,10 @@ inline constexpr Time heartbeat_interval = ms(50);
 
 // What has been sent and written since a run began.
 struct Traffic {
-  double messages = 0;  // Without heartbeats and their replies, which flow whether or not anything happens.
+  double messages = 0;  // Excludes heartbeats and their replies, which are sent even when idle.
   double heartbeats = 0;
   double notices = 0;  // The messages that only announce a commit.
-  double bytes = 0;    // Without heartbeats too.
+  double bytes = 0;    // Excludes heartbeats.
   double disk_writes = 0;
 
   [[nodiscard]] Traffic since(const Traffic& before) const;
@@ -33,7 +33,7 @@ class Experiment {
 
   void act(const std::string& command);
   void run(Time duration);
-  // Waits for a random part of the heartbeat interval, so that what follows meets every phase of the heartbeats.
+  // Waits for a random part of the heartbeat interval, so that the next action is not aligned with the heartbeats.
   void idle();
   // Returns the time that passed. It is an error if the condition does not hold within a minute.
   Time run_until(const std::function<bool()>& condition);
@@ -41,17 +41,17 @@ class Experiment {
   // again every millisecond. Returns the time that passed.
   Time write();
 
-  // The leader; without leaders, the running server with the highest id. 0 if there is none.
+  // Returns the leader, or 0 if there is none. For Basic Paxos, returns the running server with the highest id.
   [[nodiscard]] Id coordinator() const;
   // From now on, a protocol without leaders gets the writes at this server.
   void prefer(Id server) { preferred_ = server; }
   // The index up to which a server knows its log to be committed.
   [[nodiscard]] std::int64_t commit_index(Id server) const;
-  // A number among Session::facts(); -1 if it is not there.
+  // Returns a number from Session::facts(), or -1 if the key is missing.
   [[nodiscard]] std::int64_t fact(std::string_view key) const;
   [[nodiscard]] Traffic traffic() const;
   [[nodiscard]] bool has_leaders() const { return protocol_ != "paxos"; }
-  // Also fails if an invariant was violated.
+  // Returns the first error, or an error if an invariant was violated.
   [[nodiscard]] Result<void> result() const;
 
  private:

@@ -29,8 +29,8 @@ std::string panel(int column, int top, std::string_view title, const std::string
       column * panel_width, top, title, content);
 }
 
-// Bars from zero to the mean, with a line from the 5th to the 95th percentile. A bar of the length `full` fills the
-// panel; the default is the longest one.
+// Draws bars from zero to the mean, with a line from the 5th to the 95th percentile. The scale ends at `full`, or at
+// the highest value if that is larger.
 std::string bar_chart(const std::vector<Bar>& bars, double full = 0) {
   for (const Bar& bar : bars) {
     full = std::max(full, bar.value.high());
@@ -64,7 +64,7 @@ std::string figure_chart(const Comparison& comparison, Sample Consensus::* figur
   return bar_chart(bars);
 }
 
-// Both charts of the sites have the same scale.
+// Draws the latency by site, before or after site A is lost. Both charts have the same scale.
 std::string site_chart(const Comparison& comparison, bool is_lost) {
   std::vector<Bar> bars;
   double full = 0;

@@ -39,7 +39,7 @@ std::string table_row(const Comparison& comparison, std::string_view label,
   return row + "\n";
 }
 
-// "359 (290-452)", or the mean alone if the seeds agree.
+// Formats the mean and the percentiles as "359 (290-452)", or the mean alone if the percentiles are equal.
 std::string with_spread(const Sample& sample, int decimals) {
   const auto rounded = [decimals](double value) { return fmt::format("{:.{}f}", value, decimals); };
   const std::string low = rounded(sample.low());

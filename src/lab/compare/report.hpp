@@ -1,6 +1,6 @@
 #pragma once
 
-// A comparison as tables, as JSON and as plots.
+// Formats a comparison as tables, as JSON or as plots.
 
 #include <string>
 

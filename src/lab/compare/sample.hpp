@@ -7,7 +7,7 @@
 
 namespace quorate::lab::compare {
 
-// One figure's values, one for each seed. Without values, everything is 0.
+// The values of one measurement, one for each seed. All statistics of an empty sample are 0.
 class Sample {
  public:
   void add(double value) { values_.insert(std::ranges::upper_bound(values_, value), value); }

@@ -20,20 +20,20 @@ namespace quorate::lab {
 // value is chosen at the moment when that becomes true, before any server does.
 class Ledger {
  public:
-  // `quorum` acceptances of one ballot choose a value.
+  // A value is chosen once `quorum` acceptors have accepted it in one ballot.
   Ledger(World& world, std::size_t quorum) : world_(world), quorum_(quorum) {}
 
-  // A value that may be chosen.
+  // Records that a value was requested. Only such values may be chosen.
   void requested(const std::string& value) { requested_.insert(value); }
   // Reporting an acceptance twice does no harm.
   void accepted(Id acceptor, std::uint64_t instance, const paxos::Ballot& ballot, const std::string& value);
-  // A server acts on this value as the chosen one.
+  // Checks that the value which a server has learned is the chosen one.
   void learned(Id learner, std::uint64_t instance, const std::string& value);
 
   [[nodiscard]] std::optional<std::string> chosen(std::uint64_t instance) const;
   [[nodiscard]] std::uint64_t chosen_count() const { return chosen_count_; }
 
-  // The invariants that it reports.
+  // Returns the invariants that this class checks.
   [[nodiscard]] static std::vector<Named> invariants();
 
  private:

@@ -46,7 +46,11 @@ void ReplyChecker::replied(std::uint64_t request, bool is_ok, std::string_view r
 
 void ReplyChecker::check() {
   for (const Operation& operation : std::exchange(answered_, {})) {
-    operation.is_read ? check_read(operation) : check_write(operation);
+    if (operation.is_read) {
+      check_read(operation);
+    } else {
+      check_write(operation);
+    }
   }
 }
 

@@ -15,24 +15,24 @@ namespace quorate::lab {
 // Checks the answers that the clients of a replicated register got. The other checkers compare servers with each other,
 // and would not notice servers that agree on a log and tell their clients something else.
 //
-// A position is a number of committed entries. Values need not be unique, so an answer is given the earliest position
-// that explains it, which never raises a false alarm.
+// Position n is the register's state after n committed entries. Values need not be unique, so each answer is matched
+// with the earliest position that explains it. That choice never raises a false alarm.
 class ReplyChecker {
  public:
   enum class Reads : std::uint8_t {
-    linearizable,  // No older than any answer that was given before the read began.
+    linearizable,  // A read is at least as new as every answer that was given before it began.
     ordered,       // The same, but only for the answers of one server.
   };
 
   // `nothing` is what a read returns before the first write.
   ReplyChecker(World& world, Reads reads, std::string nothing);
 
-  // The log's next entry is committed. It has no value if it leaves the register alone.
+  // Records the next committed entry. `value` is nullopt if the entry does not change the register.
   void committed(std::optional<std::string> value);
   [[nodiscard]] std::size_t committed_count() const { return states_.size() - 1; }
   void requested(Id server, const Request& request);
   void replied(std::uint64_t request, bool is_ok, std::string_view result);
-  // Checks the answers of a step, after committed() has been told what that step committed.
+  // Checks the answers of one step. Report that step's commits to committed() first.
   void check();
 
   [[nodiscard]] static std::vector<Named> invariants(Reads reads);
@@ -45,13 +45,13 @@ class ReplyChecker {
   struct Operation {
     Id server = 0;
     bool is_read = false;
-    std::string value;         // What it writes, or has read.
+    std::string value;         // The value written or read.
     std::size_t earliest = 0;  // The lowest position at which it can take effect.
   };
 
   void check_write(const Operation& write);
   void check_read(const Operation& read);
-  // The highest position that answers have shown to the clients of this server.
+  // Returns the highest position that this server's clients have seen. With linearizable reads, all servers share it.
   [[nodiscard]] std::size_t& shown_at(Id server) { return shown_[reads_ == Reads::ordered ? server : 0]; }
 
   World& world_;
@@ -64,7 +64,8 @@ class ReplyChecker {
 
 // The parameter `reads`. It is off by default, so that a seed gives the run that it gave in earlier releases.
 [[nodiscard]] Parameter reads_parameter();
-// For Cluster::workload() with that parameter on: every third operation is a read, at each server in turn.
+// The workload when `reads` is on. Every third operation is a read, at each server in turn. For the other operations it
+// returns an empty text, which selects the default write.
 [[nodiscard]] std::string read_or_nothing(std::uint64_t operation, Id servers);
 
 }  // namespace quorate::lab

@@ -284,14 +284,14 @@ void Commands::run_operation() {
   std::string command = simulation_.cluster().workload(++operations_);
   if (command.empty()) {
     Id target = simulation_.cluster().leader();
-    // Stray writes find leaders that have been deposed and do not know it. Without faults there are none to find.
+    // Under random faults, some writes go to a random node, to reach deposed leaders that still believe they lead.
     if (target == 0 || (nemesis_.is_running() && workload_random_.chance(1, 4))) {
       target = static_cast<Id>(workload_random_.between(1, simulation_.setup().servers));
     }
     command = fmt::format("write {} v{}", std::min(target, simulation_.size()), operations_);
   }
   is_in_workload_ = true;
-  std::ignore = execute(split_words(command));  // Such as a write to the leader while there is none.
+  std::ignore = execute(split_words(command));  // It may fail, for example if there is no leader.
   is_in_workload_ = false;
 }
 
@@ -301,7 +301,7 @@ Result<void> Commands::change_status(const Words& words) {
   if (!ids || !duration) {
     return std::unexpected(ids ? duration.error() : ids.error());
   }
-  // The nodes that the change applies to are named in one sentence, before they react.
+  // Applies a change to the affected nodes. The story names them all in one sentence first, before they react.
   const auto apply = [&](std::string_view verb, void (Simulation::*change)(Id), const auto& is_affected) {
     std::vector<Id> affected;
     std::ranges::copy_if(*ids, std::back_inserter(affected), is_affected);
@@ -375,7 +375,7 @@ Result<void> Commands::partition(const Words& words) {
   simulation_.recorder().note_fault();
   for (const std::vector<bool>& side : sides) {
     for (Id id = 1; id <= simulation_.size(); ++id) {
-      seen[id] = seen[id] && !side[id];  // Leaves the later sides.
+      seen[id] = seen[id] && !side[id];  // Only the nodes of the later sides remain in `seen`.
     }
     simulation_.network().cut(Route{.from = side, .to = seen, .is_both_ways = true, .type = {}});
   }

@@ -17,7 +17,7 @@ namespace quorate::lab {
 
 // Checks the number of words against Command::arguments.
 [[nodiscard]] Result<void> check_usage(const Command& command, const Words& words);
-// "1,2,5-9", a name, "leader" or "all"; ascending.
+// Parses "1,2,5-9", a node's name, "leader" or "all". Returns the ids in ascending order.
 [[nodiscard]] Result<std::vector<Id>> parse_nodes(const World& world, std::string_view word);
 
 class Commands {
@@ -61,7 +61,7 @@ class Commands {
   Result<void> recover(const Words& words);
   Result<void> check_liveness(const Words& words);
 
-  // "A B [TYPE]" from position `from` on; all links if the words end before.
+  // Parses "A B [TYPE]", starting at words[from]. If those words are absent, the route covers all links.
   [[nodiscard]] Result<Route> parse_route(const Words& words, std::size_t from, bool is_both_ways) const;
   [[nodiscard]] std::string names(const std::vector<Id>& ids) const;
   void tell(Id id, std::string sentence);

@@ -46,7 +46,7 @@ bool holds(const Comparison& comparison, const std::string& found) {
   return is_equal ? relation.ends_with('=') : (*left < *right) == relation.starts_with('<');
 }
 
-// What the fields have in place of the first comparison that fails; empty if all hold.
+// Describes the field that fails the first unmet comparison. Returns an empty text if all comparisons hold.
 std::string mismatch(const Fields& fields, const std::vector<Comparison>& comparisons) {
   for (const Comparison& comparison : comparisons) {
     const std::optional<std::string> found = fields.find(comparison.key);

@@ -34,7 +34,7 @@ class Fields {
   Fields& add(std::string_view key, const std::vector<unsigned>& numbers);
   Fields& add(std::string_view key, const std::vector<std::string>& texts);
   Fields& add(std::string_view key, const std::vector<Fields>& objects);
-  // A value that is already written in both forms.
+  // Adds a value that is already formatted as JSON and as text.
   Fields& add_json(std::string_view key, std::string json, std::string text);
   // Adds all fields of `other`.
   Fields& append(const Fields& other);

@@ -78,7 +78,7 @@ Id Nemesis::pick_victim() {
   return victims_[random_.below(victims_.size())];
 }
 
-// Whole milliseconds, which read better.
+// Draws a fault's duration, in whole milliseconds so that the story is easier to read.
 Time Nemesis::pick_length() {
   const Time longest = 3 * simulation_.protocol().random_run.fault_interval / ms(1);
   const Time bound = random_.chance(1, 4) ? longest / 50 : longest;
@@ -128,7 +128,7 @@ void Nemesis::inject(Kind kind) {
 
 void Nemesis::partition(Id alone) {
   const Id first = alone != 0 ? alone : static_cast<Id>(random_.between(1, simulation_.size()));
-  const Id second = first % simulation_.size() + 1;  // Neither side is empty.
+  const Id second = first % simulation_.size() + 1;  // These two go to different sides, so neither is empty.
   std::array<std::vector<Id>, 2> sides;
   for (Id id = 1; id <= simulation_.size(); ++id) {
     const bool is_with_first = id == first || (alone == 0 && id != second && random_.chance(1, 2));
@@ -137,7 +137,7 @@ void Nemesis::partition(Id alone) {
   run(fmt::format("partition {}/{}", fmt::join(sides[0], ","), fmt::join(sides[1], ",")));
 }
 
-// Just before or just after the write is durable: the moments at which a mistake about durability shows.
+// May crash the node just before or just after its write is durable, which is when durability bugs show.
 void Nemesis::crash_around_write(Id id, Time until_durable) {
   if (!simulation_.info(id).may_fail || !random_.chance(write_crashes_per_thousand_, 1000)) {
     return;
@@ -149,7 +149,7 @@ void Nemesis::crash_around_write(Id id, Time until_durable) {
 }
 
 void Nemesis::run(const std::string& command) {
-  // A protocol's own fault may be refused in the present state; then it does not happen.
+  // A protocol-specific fault may be impossible in the current state, and is then skipped.
   if (!command.empty()) {
     std::ignore = simulation_.execute(command);
   }

@@ -18,7 +18,7 @@ class Nemesis {
   explicit Nemesis(Simulation& simulation);
 
   void start();
-  // Faults that are in effect stay; `recover` ends them.
+  // Stops injecting faults. Those in effect remain until the `recover` command.
   void stop();
   [[nodiscard]] bool is_running() const { return is_running_; }
 
@@ -33,7 +33,7 @@ class Nemesis {
   [[nodiscard]] Id pick_victim();
   [[nodiscard]] Time pick_length();
   void run(const std::string& command);
-  // Unless the nemesis is stopped before.
+  // Runs the command after `delay`, unless stop() is called first.
   void run_later(Time delay, std::string command);
 
   Simulation& simulation_;

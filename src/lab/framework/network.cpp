@@ -77,7 +77,7 @@ void Network::schedule(Packet& packet) {
   used.last_due = packet.due;
   scheduler_.at(MonoTime{packet.due}, [this, id = packet.id] {
     const auto found = in_flight_.find(id);
-    // A message that was held and released has a later event of its own.
+    // Releasing a held message schedules it again, so an event for its old due time is ignored.
     if (found != in_flight_.end() && !found->second.is_held && found->second.due == raw(scheduler_.now())) {
       arrival_(id, found->second.to);
     }
@@ -158,7 +158,7 @@ void Network::cut(const Route& route) {
 
 bool Network::heal(const Route& route) {
   const bool was_cut = set_cut(route, false);
-  // A cut of one type is a single rule, and ends as a whole when any of its links is repaired.
+  // A cut for one message type is stored as one rule. Repairing any of its links removes the whole rule.
   const std::size_t rules = std::erase_if(typed_cuts_, [this, &route](const Route& rule) {
     for (Id from = 1; from <= nodes_; ++from) {
       for (Id to = 1; to <= nodes_; ++to) {

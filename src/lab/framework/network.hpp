@@ -37,7 +37,7 @@ struct Packet {
 
 // Selects messages by sender, receiver and type.
 struct Route {
-  std::vector<bool> from;  // By id.
+  std::vector<bool> from;  // Indexed by node id.
   std::vector<bool> to;
   bool is_both_ways = false;
   std::string type;  // Empty for all types.
@@ -64,24 +64,25 @@ class Network {
   Network(sim::Scheduler& scheduler, Recorder& recorder, Prng random, Id nodes, bool is_fifo, Arrival arrival);
 
   void send(Id from, Id to, std::shared_ptr<const Payload> payload);
-  // Removes a message for its receiver. Empty if it is gone, or if its link is cut, which drops it.
+  // Removes a message for delivery. Returns nothing if it is no longer in flight, or is dropped because its link is
+  // cut.
   [[nodiscard]] std::optional<Packet> take(std::uint64_t id);
   void drop(std::uint64_t id, std::string_view reason);
   // Puts a copy in flight and returns its id.
   std::uint64_t duplicate(std::uint64_t id);
 
   void cut(const Route& route);
-  // Repairs these links, for all types of message. False if none was cut.
+  // Repairs these links for all message types. Returns false if none was cut.
   bool heal(const Route& route);
   void hold(const Route& route);
   void release();
   void set_latency(const Route& route, TimeRange latency);
   [[nodiscard]] Rates& rates() { return rates_; }
-  // Some link is cut or held, for all types of message or for one.
+  // Returns whether any link is cut or held, even if only for one message type.
   [[nodiscard]] bool has_broken_links() const;
 
   [[nodiscard]] const std::map<std::uint64_t, Packet>& in_flight() const { return in_flight_; }
-  // For all types of message.
+  // Returns whether the link is cut for all message types.
   [[nodiscard]] bool is_cut(Id from, Id to) const { return link(from, to).is_cut; }
 
  private:

@@ -35,33 +35,34 @@ class Payload {
   [[nodiscard]] virtual std::string_view type() const = 0;
   // An estimate of its size on a wire, for the counters.
   [[nodiscard]] virtual std::size_t bytes() const = 0;
-  // Called only if somebody looks.
+  // Adds the message's contents. It is called only when a trace, story or snapshot needs them.
   virtual void describe(Fields& fields) const = 0;
 };
 
-// A client's operation. The client stands next to the node: no message carries the request or the reply.
+// A client's operation. The request and its reply are passed directly, and do not cross the simulated network.
 struct Request {
   std::uint64_t id = 0;
   bool is_read = false;
-  std::string value;  // What a write writes.
+  std::string value;  // The value to write.
 };
 
 struct LogEntry {
-  std::uint64_t term = 0;  // Or ballot, or epoch. Logs are drawn with this number.
+  std::uint64_t term = 0;  // The entry's term, ballot counter or epoch, as shown in drawings of the log.
   std::string value;
   bool is_hole = false;
-  Id proposer = 0;                 // Of a ballot, whose counter is `term`.
-  std::string configuration = {};  // Of an entry that changes the membership: the members, in words.
+  Id proposer = 0;                 // In Paxos, the proposer of the ballot whose counter is `term`.
+  std::string configuration = {};  // For a configuration entry, the members as text.
 };
 
-// What a node shows to stories, traces, players and a scenario's `expect`. Leave out what the protocol does not have.
+// A node's state as shown in stories, traces and the playground, and as checked by a scenario's `expect`. Leave unset
+// the fields that the protocol does not have.
 struct NodeState {
-  std::string role;  // One word. Players highlight "leader".
+  std::string role;  // One word. The playground highlights "leader".
   std::optional<std::uint64_t> term;
   std::optional<std::vector<LogEntry>> log;
   std::uint64_t log_start = 1;          // The index of the first entry in `log`.
   std::optional<std::uint64_t> commit;  // The index up to which this node knows the log to be committed.
-  Fields fields;                        // Everything else.
+  Fields fields;                        // Any protocol-specific state.
 };
 
 class Node;
@@ -79,9 +80,9 @@ class World {
   [[nodiscard]] virtual bool is_paused(Id id) const = 0;
   [[nodiscard]] bool is_running(Id id) const { return is_up(id) && !is_paused(id); }
   [[nodiscard]] virtual const std::string& name(Id id) const = 0;
-  // Of a node that is down: a new object, built from its disk and not started.
+  // For a node that is down, returns an object that was built from its disk but not started.
   [[nodiscard]] virtual Node& node(Id id) const = 0;
-  // A number, a node's name, or "leader".
+  // Parses a node's number, its name, or "leader".
   [[nodiscard]] virtual Result<Id> parse_node(std::string_view word) const = 0;
 
   // Reports that an invariant is violated. The first report of each invariant is kept.
@@ -90,14 +91,14 @@ class World {
   virtual void count(std::string_view counter, std::int64_t amount) = 0;
   // Runs a scenario command that takes no time, such as "crash 2" or "write leader x", at once. Not for use by nodes.
   virtual Result<void> execute(std::string_view command) = 0;
-  // Builds a node again from its durable state, which a command has changed. It is no crash, and no part of the story.
+  // Rebuilds a node after a command has changed its durable state. This is not counted or reported as a crash.
   virtual void reload(Id id) = 0;
   // Calls `action` after `delay`, whatever happens to the nodes.
   virtual void after(Time delay, std::function<void()> action) = 0;
   // Ends a client's operation. A successful write counts as a commit. Only the first reply counts.
   virtual void reply(Id id, std::uint64_t request, bool is_ok, std::string_view result) = 0;
 
-  // Adds a sentence to the story, such as "2 becomes leader of term 3." It is formatted only if somebody listens.
+  // Adds a sentence to the story, such as "2 becomes leader of term 3." It is formatted only if a story or trace is on.
   template <class... Arguments>
   void say(fmt::format_string<Arguments...> format, Arguments&&... arguments) {
     if (is_narrating()) {
@@ -108,7 +109,7 @@ class World {
   virtual void narrate(Id id, std::string sentence) = 0;
   virtual void narrate_detail(Id id, std::string sentence) = 0;
 
-  // What Node's functions of the same names call.
+  // These implement the clock, messages, timers and disk that Node offers to a protocol.
   [[nodiscard]] virtual Time clock(Id id) const = 0;
   virtual void send(Id from, Id to, std::shared_ptr<const Payload> payload) = 0;
   virtual void set_timer(Id id, std::string_view name, std::uint64_t key, Time delay) = 0;

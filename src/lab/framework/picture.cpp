@@ -18,12 +18,12 @@ std::string shortened(const std::string& text, std::size_t length) {
   }
   std::size_t end = length - 2;
   while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U) {
-    --end;  // Not within a UTF-8 sequence.
+    --end;  // Do not cut inside a UTF-8 sequence.
   }
   return text.substr(0, end) + "..";
 }
 
-// "[2 x]" is committed, "(2 x)" is not known to be.
+// Draws an entry as "[2 x]" if it is known to be committed, and as "(2 x)" otherwise.
 std::string entry_cell(const NodeState& state, std::uint64_t index) {
   if (!state.log || index >= state.log_start + state.log->size()) {
     return "";

@@ -7,8 +7,8 @@
 
 namespace quorate::lab {
 
-// The nodes' states as a table, one row a node, with the logs drawn so that equal indexes stand in one column. Long
-// logs show their ends, and of many nodes only the first ones are listed.
+// Draws the nodes' states as a table, with one row for each node and one column for each log index. It shows only the
+// end of a long log, and only the first nodes of a large cluster.
 [[nodiscard]] std::vector<std::string> draw(const Simulation& simulation);
 
 }  // namespace quorate::lab

@@ -1,7 +1,7 @@
 #pragma once
 
-// What a protocol gives to the lab: its description (Protocol), and for each run an object that owns the disks and the
-// invariant checkers and builds the nodes (Cluster). cmake/lab.cmake lists the protocols.
+// The interface that a protocol implements for the lab. Protocol describes it. A Cluster is created for each run, owns
+// the disks and the invariant checkers, and builds the nodes. cmake/lab.cmake lists the protocols.
 
 #include <cstdint>
 #include <map>
@@ -20,10 +20,10 @@ struct Setup {
   std::uint64_t seed = 1;
   Id servers = 0;
   std::string variant;                                         // Empty for the correct protocol.
-  std::map<std::string, std::string, std::less<>> parameters;  // A Cluster gets all of them, with valid values.
+  std::map<std::string, std::string, std::less<>> parameters;  // Complete and valid by the time a Cluster gets them.
 
   [[nodiscard]] const std::string& text(std::string_view parameter) const;
-  // Of a duration: microseconds.
+  // Returns a numeric parameter. A duration is returned in microseconds.
   [[nodiscard]] std::int64_t number(std::string_view parameter) const;
   [[nodiscard]] bool is_on(std::string_view parameter) const { return text(parameter) == "on"; }
 };
@@ -33,8 +33,8 @@ struct Faults {
   bool loss = false;
   bool duplication = false;
   bool delay = false;      // Some messages take up to 30 times the link's latency.
-  bool partition = false;  // Cut links too.
-  bool crash = false;      // With a later restart. Any number of nodes may be down at once.
+  bool partition = false;  // Includes cutting single links.
+  bool crash = false;      // A crashed node restarts later. Any number of nodes may be down at once.
   bool pause = false;
   bool clock_jump = false;
 };
@@ -62,7 +62,7 @@ class Cluster {
  public:
   virtual ~Cluster() = default;
 
-  // The first one has id 1. Asked once, before the first boot().
+  // Lists the nodes, starting with id 1. It is called once, before the first boot().
   [[nodiscard]] virtual std::vector<NodeInfo> nodes() const = 0;
   // Builds a node from its durable state: at the start, at a crash (to show what is left) and at a restart.
   [[nodiscard]] virtual std::unique_ptr<Node> boot(Id id) = 0;
@@ -74,10 +74,11 @@ class Cluster {
   virtual void check_liveness() {}
   // The invariants that do not apply with this run's parameters, each with the reason as its summary.
   [[nodiscard]] virtual std::vector<Named> inapplicable() const { return {}; }
-  // A client sends a request to this node, or gets its answer. An answer comes before the check() of its step.
+  // Called when a client sends a request, and when it gets the answer. replied() runs before that step's check().
   virtual void requested(Id /*id*/, const Request& /*request*/) {}
   virtual void replied(std::uint64_t /*request*/, bool /*is_ok*/, std::string_view /*result*/) {}
-  // Whom the word "leader" means in a scenario, and where the workload sends most writes; 0 if there is none.
+  // Returns the node that "leader" refers to in a scenario, or 0 if there is none. The workload sends most writes
+  // there.
   [[nodiscard]] virtual Id leader() const { return 0; }
   // The scenario command for the workload's operation with this number, counted from 1. If it is empty, the workload
   // writes "v<number>" to the leader, or now and then to a random node.
@@ -86,13 +87,14 @@ class Cluster {
   [[nodiscard]] virtual std::string value_in_story(std::string_view value) const { return std::string(value); }
   // Runs one of Protocol::commands. words[0] is its name, and the number of words is within its limits.
   virtual Result<void> command(const Words& /*words*/) { return {}; }
-  // A command that random faults should run now, in addition to their own; empty for none.
+  // Returns a protocol-specific fault command for the random fault injector to run now, or an empty text for none.
   [[nodiscard]] virtual std::string random_fault(Prng& /*random*/) { return {}; }
   // Facts about the whole run. They are printed at its end, and `expect KEY=VALUE` reads them.
   virtual void describe(Fields& /*fields*/) const {}
 };
 
-// For Cluster::leader(): of the nodes 1 to `last` that believe they lead, the one with the highest term; 0 if none.
+// A helper for Cluster::leader(). Among the nodes 1 to `last` that believe they lead, returns the one with the highest
+// term, or 0 if there is none.
 template <class Leads, class TermOf>
 [[nodiscard]] Id newest_leader(Id last, Leads leads, TermOf term_of) {
   Id newest = 0;
@@ -115,17 +117,18 @@ struct Parameter {
 // A scenario command of one protocol.
 struct Command {
   std::string name;
-  std::string
-      arguments;  // "NODE [VALUE]": words in brackets are optional, and "..." allows any number of further ones.
+  // The usage, such as "NODE [VALUE]". Words in brackets are optional, and "..." allows any number of further ones.
+  std::string arguments;
   std::string summary;
 };
 
-// A run without a scenario: faults and the workload for `busy`, then repairs, then `quiet` without either.
+// The schedule of a run without a scenario. Faults and the workload run for `busy`. Then all faults are repaired, and
+// the cluster runs undisturbed for `quiet`.
 struct RandomRun {
   Time busy = seconds(10);
   Time quiet = seconds(5);
   Time request_interval = ms(200);  // 0 for no workload.
-  Time fault_interval = ms(600);    // On average. A fault lasts up to three times as long.
+  Time fault_interval = ms(600);    // The mean time between faults. A fault lasts up to three times as long.
 };
 
 struct Protocol {
@@ -134,7 +137,7 @@ struct Protocol {
   std::vector<std::string> promises;  // Sentences, for `lab explain`.
   std::vector<std::string> limits;    // What it does not promise.
   std::vector<Named> invariants;      // Every name that World::violate() gets.
-  std::string liveness;               // The one of them that only Cluster::check_liveness() checks.
+  std::string liveness;               // The invariant that only Cluster::check_liveness() checks.
   std::vector<Named> variants;
   std::vector<std::string_view> message_types;  // Every Payload::type(). A scenario that names another is refused.
   std::vector<std::string_view> counters;       // Every name that World::count() gets.
@@ -146,8 +149,8 @@ struct Protocol {
   Faults survives;
   bool has_fifo_links = false;  // Messages on a link never overtake each other, though they may be lost.
   RandomRun random_run;
-  // The world has no nodes yet: keep the reference, and use it from boot() on. Fails if the parameters do not fit
-  // together.
+  // Creates the cluster for one run, or fails if the parameters conflict. `world` has no nodes yet, so the cluster must
+  // not use it before boot().
   Result<std::unique_ptr<Cluster>> (*create)(World& world, const Setup& setup) = nullptr;
 };
 

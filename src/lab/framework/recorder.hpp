@@ -1,6 +1,6 @@
 #pragma once
 
-// What a run leaves behind: its story, its trace (docs/internals/formats/trace.md), its counters and its violations.
+// Records a run's story (its narration in sentences), trace (docs/internals/formats/trace.md), counters and violations.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,16 +16,16 @@
 
 namespace quorate::lab {
 
-// Who listens. Nothing is described unless somebody does, and listening never changes a run.
+// Selects the outputs of a run. Only those are formatted, and the selection never changes the run itself.
 struct Listeners {
   bool wants_story = false;
   bool wants_messages = false;                       // The story also names each message that arrives or is lost.
-  std::function<void(std::string_view line)> trace;  // Gets each line, without its end.
+  std::function<void(std::string_view line)> trace;  // Called with each trace line, without the newline.
 };
 
 struct StoryLine {
   enum class Kind : std::uint8_t {
-    event,      // Told by a node or by the protocol's checkers.
+    event,      // An event that a node or a checker reports.
     detail,     // A routine event.
     fault,      // A fault, a repair or another command.
     narration,  // A scenario's `say`.
@@ -55,9 +55,9 @@ struct Counters {
   std::uint64_t reads = 0;     // Reads that were answered.
   std::uint64_t refusals = 0;  // Requests that failed.
   std::vector<Time> commit_latencies;
-  // From each crash, pause or partition to the first commit of a write that began after it.
+  // The time from each crash, pause or partition to the first commit of a write that began after it.
   std::vector<Time> recoveries;
-  std::map<std::string, std::int64_t, std::less<>> own;  // World::count().
+  std::map<std::string, std::int64_t, std::less<>> own;  // The protocol's own counters. See World::count().
 };
 
 class Recorder {
@@ -78,14 +78,14 @@ class Recorder {
   void violate(std::string_view invariant, std::string details);
 
   void note_liveness_check(std::string_view invariant);
-  // A command has changed a node without a line in the story.
+  // Invalidates an earlier liveness check. Call it for commands that change a node without reporting a fault.
   void note_disturbance() { is_liveness_checked_ = false; }
   // Liveness was checked, and no fault, request or other disturbance has come since.
   [[nodiscard]] bool is_liveness_checked() const { return is_liveness_checked_; }
 
   // Returns the request's id.
   std::uint64_t begin_request(bool is_read);
-  // Returns false if the request has ended before.
+  // Returns false if the request has already ended.
   bool end_request(std::uint64_t id, bool is_ok);
   // Starts measuring a recovery.
   void note_fault();
@@ -111,8 +111,8 @@ class Recorder {
   std::vector<StoryLine> story_;
   std::vector<Violation> violations_;
   bool is_liveness_checked_ = false;
-  std::vector<Operation> operations_;  // By id - 1.
-  std::vector<Time> open_faults_;      // Ascending.
+  std::vector<Operation> operations_;  // Indexed by request id - 1.
+  std::vector<Time> open_faults_;      // The times of the faults not yet recovered from, ascending.
 };
 
 }  // namespace quorate::lab

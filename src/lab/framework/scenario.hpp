@@ -15,7 +15,7 @@ inline constexpr std::size_t scenario_bytes_max = 1U << 20;
 
 struct Scenario {
   struct Line {
-    std::size_t number = 0;  // In the file, from 1; 0 if it comes from no file.
+    std::size_t number = 0;  // The line number, counted from 1. It is 0 for a generated line.
     Words words;             // Not empty.
   };
 

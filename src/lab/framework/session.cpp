@@ -8,7 +8,7 @@
 namespace quorate::lab {
 namespace {
 
-constexpr Time usual_wait = seconds(60);  // For `run until` and `settle`.
+constexpr Time usual_wait = seconds(60);  // The default time limit of `run until` and `settle`.
 
 bool is_wait(const Words& words) {
   return words[0] == "run" || words[0] == "step" || words[0] == "settle";
@@ -263,7 +263,8 @@ void Session::note_failure(const Scenario::Line& line, const std::string& found)
   }
 }
 
-// A duration reads better, but only a count of events can name a place between two events of the same microsecond.
+// Records the wait since the last command. `run DURATION` is easier to read, but only `step COUNT` can stop between two
+// events of the same microsecond.
 void Session::add_elapsed(Scenario& journal) const {
   if (is_drained_ && (now() > journal_time_ || journal_events_ > 0)) {
     journal.add("run " + format_duration(now() - journal_time_));

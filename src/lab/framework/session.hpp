@@ -1,6 +1,6 @@
 #pragma once
 
-// A run that can be stepped, inspected, given faults and saved: what `quorate lab run` and the playground drive.
+// A run that can be stepped, inspected, given faults and saved. `quorate lab run` and the playground use it.
 //
 // A step is one scenario command that takes no time, one event of the simulation, or one action of the user.
 
@@ -20,7 +20,7 @@ namespace quorate::lab {
 
 class Session {
  public:
-  // Beyond these, a run ends with an error.
+  // A run that exceeds one of these limits ends with an error.
   static constexpr std::uint64_t steps_max = 20'000'000;
   static constexpr std::uint64_t requests_max = 100'000;
   static constexpr std::size_t in_flight_max = 200'000;
@@ -29,14 +29,14 @@ class Session {
   [[nodiscard]] static Result<std::unique_ptr<Session>> open(const Protocol& protocol, Scenario scenario,
                                                              Listeners listeners);
 
-  // These fail if the scenario has a mistake, such as a node that does not exist; the message names its line.
+  // The following functions fail if the scenario has a mistake, such as an unknown node. The error names the line.
 
   // Plays the scenario to its end, or to the first violation unless the scenario expects one.
   Result<void> finish();
-  // Takes one step, unless none is due at or before `limit`: then time moves to `limit` and the result is false. After
-  // the scenario's last line, the simulation simply goes on.
+  // Takes the next step if it is due at or before `limit`. Otherwise moves the time to `limit` and returns false. The
+  // simulation continues after the scenario's last line.
   Result<bool> step(Time limit = time_max);
-  // Like step(), but the result is also false at the scenario's end, beyond which time does not move.
+  // Like step(), but at the end of the scenario it returns false and does not advance the time.
   Result<bool> step_in_scenario(Time limit);
   // Takes all steps up to this time.
   Result<void> advance_to(Time time);
@@ -58,7 +58,7 @@ class Session {
   [[nodiscard]] const Simulation& simulation() const { return simulation_; }
   [[nodiscard]] Fields state(Id id) const { return simulation().state(id); }
   [[nodiscard]] Fields facts() const { return simulation().facts(); }
-  // Everything that a player draws, as one object (docs/internals/formats/trace.md).
+  // Returns everything that the playground draws, as one object (docs/internals/formats/trace.md).
   [[nodiscard]] Fields snapshot() const;
   [[nodiscard]] const Counters& counters() const { return simulation().recorder().counters(); }
   [[nodiscard]] const std::vector<StoryLine>& story() const { return simulation().recorder().story(); }
@@ -72,8 +72,8 @@ class Session {
   struct Wait {
     const Scenario::Line* line = nullptr;
     Time end = time_max;
-    std::optional<std::uint64_t> events;  // step: how many are left.
-    Words condition;                      // run until.
+    std::optional<std::uint64_t> events;  // For `step`, the number of events left.
+    Words condition;                      // For `run until`, the condition to wait for.
     bool is_settle = false;
   };
 
@@ -100,7 +100,8 @@ class Session {
   bool is_drained_ = false;  // Every event up to the present time has run.
   std::size_t expectations_met_ = 0;
   std::vector<std::string> failures_;
-  // The commands so far with the waits between them, and what has passed since the last one.
+  // The commands and waits so far, for save(). The other two hold the time of the last command, and the number of
+  // events since then.
   Scenario journal_;
   Time journal_time_ = 0;
   std::uint64_t journal_events_ = 0;

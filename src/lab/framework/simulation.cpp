@@ -166,7 +166,11 @@ void Simulation::restart(Id id) {
 void Simulation::reload(Id id) {
   const bool was_up = is_up(id);
   take_down(id);
-  was_up ? bring_up(id) : end_step(id);
+  if (was_up) {
+    bring_up(id);
+  } else {
+    end_step(id);
+  }
 }
 
 void Simulation::take_down(Id id) {

@@ -43,18 +43,18 @@ class Simulation final : public World {
   void set_disk_latency(Id id, TimeRange latency) { host(id).disk_latency = latency; }
   void set_timers_run(bool do_run);
 
-  // These act at once, ahead of the schedule. A paused node gets to them when it resumes.
+  // These trigger an event now, ahead of its schedule. A paused node handles it when it resumes.
   void deliver(std::uint64_t message, Id to);
   void finish_writes(Id id);
-  // The earliest timer of this name, or of any name if it is empty. False if there is none.
+  // Fires the earliest timer with this name, or with any name if `name` is empty. Returns false if there is none.
   bool fire_timer(Id id, std::string_view name);
-  // `is_told`: the story reports the reply.
+  // Sends a client's request to the node. If `is_told`, the story reports the reply.
   void request(Id id, bool is_read, const std::string& value, bool is_told);
 
   // Called after each step in which a node began a disk write, with the time until that write is finished.
   void on_write(std::function<void(Id, Time)> observer) { write_observer_ = std::move(observer); }
 
-  // The keys are listed in docs/internals/formats/trace.md.
+  // Returns the node's state. docs/internals/formats/trace.md lists the keys.
   [[nodiscard]] Fields state(Id id) const;
   // The counters, and what the protocol says about the whole run.
   [[nodiscard]] Fields facts() const;
@@ -116,13 +116,13 @@ class Simulation final : public World {
     std::vector<Timer> timers;
     std::deque<Write> writes;
     bool has_new_write = false;
-    std::deque<std::function<void()>> deferred;  // What came during a pause, in order.
+    std::deque<std::function<void()>> deferred;  // The events that arrived during a pause, in order.
     std::string traced_state;
   };
 
   [[nodiscard]] Host& host(Id id) { return hosts_.at(id - 1); }
   [[nodiscard]] const Host& host(Id id) const { return hosts_.at(id - 1); }
-  // Runs an event of this node now, or after its pause and the events that came before.
+  // Runs the event now, or queues it if the node is paused or still has earlier events queued.
   void dispatch(Id id, std::function<void()> event);
   void catch_up(Id id);
   void take_down(Id id);
@@ -145,7 +145,7 @@ class Simulation final : public World {
   std::function<void(Id, Time)> write_observer_;
   std::map<std::uint64_t, std::string> told_requests_;
   std::uint64_t last_ticket_ = 0;
-  std::uint64_t local_messages_ = 0;  // From nodes to themselves, not yet delivered.
+  std::uint64_t local_messages_ = 0;  // The undelivered messages from nodes to themselves.
   bool do_timers_run_ = true;
   bool has_stepped_ = false;
 };

@@ -5,7 +5,7 @@
 namespace quorate::lab {
 namespace {
 
-// Empty if it was checked.
+// Returns an empty text if liveness was checked.
 std::string why_liveness_is_unchecked(const Simulation& simulation) {
   if (simulation.recorder().is_liveness_checked()) {
     return {};

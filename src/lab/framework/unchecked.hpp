@@ -8,13 +8,15 @@
 
 namespace quorate::lab {
 
-// The faults that are still in place, each as a clause.
+// Describes each fault that is still in effect, such as "links are cut or held".
 [[nodiscard]] Words present_faults(const Simulation& simulation);
-// Those that do not apply, those about reads in a run without any, and liveness unless `check-liveness` has run without
-// faults and nothing has disturbed the nodes since. Each summary is the reason, as a clause without a full stop. An
-// invariant that was violated is not among them.
+// Returns the invariants that this run has not checked:
+// - those that do not apply to its parameters,
+// - those about reads, if no read was answered,
+// - liveness, unless it was violated, or `check-liveness` ran without faults and nothing has disturbed the nodes since.
+// Each summary gives the reason, as a clause without a full stop.
 [[nodiscard]] std::vector<Named> unchecked_invariants(const Simulation& simulation);
-// As objects with `invariant` and `why`.
+// Converts them to objects with the keys `invariant` and `why`.
 [[nodiscard]] std::vector<Fields> unchecked_fields(const std::vector<Named>& unchecked);
 
 }  // namespace quorate::lab

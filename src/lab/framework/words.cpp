@@ -11,7 +11,8 @@
 namespace quorate::lab {
 namespace {
 
-// "1.5" times `unit`, a power of ten, if that is a whole number.
+// Parses a decimal such as "1.5" and multiplies it by `unit`, a power of ten. Returns nothing unless the result is
+// whole.
 std::optional<std::int64_t> scaled_decimal(std::string_view word, std::int64_t unit) {
   const std::size_t dot = std::min(word.find('.'), word.size());
   const auto whole = parse_number<std::uint32_t>(word.substr(0, dot));

@@ -1,6 +1,6 @@
 #pragma once
 
-// Times, and the words that scenario files and command-line flags are made of.
+// The lab's time type, and the parsing of words in scenario files and command-line flags.
 
 #include <cstdint>
 #include <string>
@@ -20,7 +20,7 @@ constexpr Time ms(std::int64_t count) {
 constexpr Time seconds(std::int64_t count) {
   return count * 1'000'000;
 }
-// No run is longer, and no duration in a scenario.
+// The limit for the length of a run, and for any duration in a scenario.
 inline constexpr Time time_max = seconds(3600);
 
 using Words = std::vector<std::string>;
@@ -29,21 +29,21 @@ using Words = std::vector<std::string>;
 [[nodiscard]] Words split_words(std::string_view line);
 // Splits at every separator and keeps empty parts.
 [[nodiscard]] Words split_at(std::string_view text, char separator);
-// The words from position `from` on.
+// Joins the words from position `from` on.
 [[nodiscard]] std::string join(const Words& words, std::size_t from = 0, std::string_view separator = " ");
-// `text` after `head`, in whole lines of 100 columns. Further lines begin below the first word of `text`.
+// Appends `text` to `head`, wrapped at 100 columns. Continuation lines are indented by the width of `head`.
 [[nodiscard]] std::string wrap_words(const std::string& head, const std::string& text);
 
 // The errors quote the word and say what was expected.
 [[nodiscard]] Result<std::int64_t> parse_in_range(std::string_view word, std::int64_t low, std::int64_t high);
 [[nodiscard]] Result<std::uint64_t> parse_seed(std::string_view word);
-// "250us", "20ms", "1.5s" or "0"; at most time_max.
+// Parses "250us", "20ms", "1.5s" or "0". The limit is time_max.
 [[nodiscard]] Result<Time> parse_duration(std::string_view word);
 // A duration if the word ends in "s", and otherwise any integer.
 [[nodiscard]] Result<std::int64_t> parse_quantity(std::string_view word);
-// "0.2", from 0 to 1, in parts per million.
+// Parses a probability from 0 to 1, such as "0.2", and returns it in parts per million.
 [[nodiscard]] Result<std::int64_t> parse_probability(std::string_view word);
-// Exact, and in the form that parse_duration() reads.
+// Formats a duration without rounding, in the form that parse_duration() reads.
 [[nodiscard]] std::string format_duration(Time duration);
 
 // An error in a scenario or a flag.

@@ -28,7 +28,8 @@ bool is_newer(const Record& record, const Record& than) {
   return false;
 }
 
-// The later timestamp wins, and the higher writer breaks a tie. A writer whose clock went back can repeat both.
+// The later timestamp wins, then the higher writer id. The text decides last, because a writer whose clock went back
+// can repeat a timestamp.
 bool is_newer(const Value& value, const Value& than) {
   return std::tie(value.written, value.writer, value.text) > std::tie(than.written, than.writer, than.text);
 }
@@ -137,7 +138,7 @@ void Checker::adopted(Id member, const Value& value) {
 }
 
 std::optional<std::string> Checker::find_divergence() const {
-  std::vector<Record> truth(options_.members + 1);  // Unknown for those that are down or have left.
+  std::vector<Record> truth(options_.members + 1);  // Members that are down or have left stay `unknown`.
   for (Id id = 1; id <= options_.members; ++id) {
     if (world_.is_up(id) && member_of(id).view()[id].status == Status::alive) {
       truth[id] = member_of(id).view()[id];

@@ -29,11 +29,11 @@ class Checker final : public Monitor {
   void describe(Fields& fields) const;
 
  private:
-  // About one subject, in one member's present life.
+  // What one member has seen of another since its own last start.
   struct Seen {
     Record newest;
     unsigned sends = 0;
-    unsigned probed_at = 0;  // In the member's count of probes.
+    unsigned probed_at = 0;  // The value of Life::probes when the subject was last probed.
   };
   struct Life {
     std::vector<Seen> seen;

@@ -7,7 +7,7 @@
 namespace quorate::lab::gossip {
 namespace {
 
-// L-402, written out case by case.
+// The precedence rules of L-402, written out case by case.
 bool overrides(const Record& news, const Record& held) {
   const bool is_gone = held.status == Status::dead || held.status == Status::left;
   if (news.incarnation != held.incarnation) {

@@ -48,7 +48,7 @@ Member::Member(World& world, Id id, const Options& options, Monitor& monitor, Va
 }
 
 void Member::start() {
-  // The incarnation starts from the clock, so that it usually exceeds those of the member's earlier lives (L-403).
+  // The incarnation starts from the clock, so that it usually exceeds those from before a restart (L-403).
   const auto base = static_cast<std::uint64_t>(std::max<Time>(now(), 0) / options_.period);
   const Record self{std::min(base, Limits::incarnation_jump_max / 2), Status::alive};
   if (self != view_[id()]) {
@@ -78,7 +78,7 @@ void Member::on_message(Id from, const Message& message) {
   std::visit([this, from](const auto& one) { this->on(from, one); }, message);
 }
 
-// Up to `count` different members, at random.
+// Picks up to `count` different members at random.
 template <class Predicate>
 std::vector<Id> Member::pick(std::size_t count, Predicate is_wanted) {
   std::vector<Id> found;
@@ -213,7 +213,7 @@ void Member::hear(const Update& update) {
     return;
   }
   if (update.record.incarnation > known.incarnation + Limits::incarnation_jump_max) {
-    // Near the end of the counter, the subject could not raise its incarnation to refute (K-129).
+    // If an incarnation near the counter's maximum were accepted, the subject could not exceed it to refute (K-129).
     say("{} ignores {} about {}: the incarnation is implausible.", id(), text_of(update.record), update.subject);
     return;
   }
@@ -318,7 +318,7 @@ void Member::exchange_state() {
   if (has_joined_ && !options_.has_anti_entropy) {
     return;
   }
-  // Nobody probes the dead, so this is the only contact between the sides of a partition that has healed.
+  // Also contact one dead member. Dead members are not probed, so only this reunites the sides of a healed partition.
   for (const bool is_dead : {false, true}) {
     const auto is_wanted = [&](Id other) {
       return is_dead ? view_[other].status == Status::dead : view_[other].is_probed();
@@ -334,7 +334,8 @@ void Member::on(Id from, const PushPull& state) {
   for (Id subject = 1; subject <= options_.members; ++subject) {
     Record theirs = state.view[subject];
     if (theirs.status == Status::dead && subject != id()) {
-      theirs.status = Status::suspect;  // The other side of a partition may be wrong: leave time to refute.
+      // The sender may only have been partitioned from the subject, so give the subject time to refute.
+      theirs.status = Status::suspect;
     }
     if (theirs != view_[subject]) {
       hear({subject, theirs});
@@ -348,7 +349,7 @@ void Member::on(Id from, const PushPull& state) {
   }
 }
 
-// Clients: any member answers at once, without asking another.
+// Client requests. Every member answers on its own, without contacting another.
 
 void Member::on_request(const Request& request) {
   if (request.is_read) {

@@ -13,10 +13,11 @@
 
 namespace quorate::lab::gossip {
 
-// What rides on every message of the failure detector (SWIM section 4.1).
+// The updates that are piggybacked on every message of the failure detector (SWIM section 4.1).
 struct News {
   Record sender;
-  Record receiver;  // The sender's opinion of it: an accused member learns of the accusation from any contact (L-403).
+  // The sender's record of the receiver. A suspected member thus learns of the suspicion from any message (L-403).
+  Record receiver;
   std::vector<Update> updates;
   std::optional<Value> value;
 };
@@ -48,13 +49,13 @@ using Message = std::variant<Ping, PingReq, Ack, PushPull>;
 struct Options {
   Id members = 0;
   Time period = 0;
-  unsigned relays = 0;  // SWIM's k.
+  unsigned relays = 0;  // The number of members that are asked to probe indirectly (SWIM's k).
   unsigned lambda = 0;  // An update is sent lambda x Limits::scale times.
   bool has_anti_entropy = true;
   std::string variant;
 };
 
-// Is told what a member does, so that invariants can be checked without scanning whole views after every step.
+// Observes the members' actions, so that invariants can be checked without scanning whole views after every step.
 class Monitor {
  public:
   virtual ~Monitor() = default;
@@ -69,8 +70,8 @@ class Monitor {
 
 class Member final : public TypedNode<Message> {
  public:
-  // `stored` is the member's own last write, its only durable state. A member that does not know everybody knows the
-  // contacts 1 and 2, and joins through them.
+  // `stored` is the member's own last write, which is its only durable state. Unless `knows_everybody` is set, the
+  // member knows only members 1 and 2, and joins through them.
   Member(World& world, Id id, const Options& options, Monitor& monitor, Value& stored, bool knows_everybody);
 
   void start() override;
@@ -129,8 +130,9 @@ class Member final : public TypedNode<Message> {
   std::vector<Id> probe_order_;  // All known members but this one.
   std::size_t probe_next_ = 0;
   std::uint64_t probe_number_ = 0;
-  Id unanswered_ = 0;      // The target of this period's probe, until its ack arrives.
-  unsigned slowness_ = 0;  // Lifeguard's local health multiplier: the trouble may be this member's own.
+  Id unanswered_ = 0;  // The target of this period's probe, until its ack arrives.
+  // Lifeguard's local health multiplier. It lengthens the probe timeouts when this member itself seems to be slow.
+  unsigned slowness_ = 0;
 };
 
 }  // namespace quorate::lab::gossip

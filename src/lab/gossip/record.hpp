@@ -12,11 +12,11 @@
 
 namespace quorate::lab::gossip {
 
-// In the order of precedence at equal incarnations.
+// At equal incarnations, a later status in this list overrides an earlier one.
 enum class Status : std::uint8_t { unknown, alive, suspect, dead, left };
 
-// The greater record wins (SWIM section 4.2, L-402). Only its subject raises the incarnation, so a member can overrule
-// any accusation, and nobody else can.
+// The state of one member. The greater record wins (SWIM section 4.2, L-402). Only the member itself raises its
+// incarnation, so only it can refute an accusation.
 struct Record {
   std::uint64_t incarnation = 0;
   Status status = Status::unknown;
@@ -28,12 +28,12 @@ struct Record {
 struct Update {
   Id subject = 0;
   Record record;
-  Id accuser = 0;  // Of a suspicion: the member whose probe failed, or 0 if that is not known.
+  Id accuser = 0;  // For a suspicion, the member whose probe failed, or 0 if that is unknown.
 };
 
 // A last-writer-wins register.
 struct Value {
-  Time written = 0;  // By the writer's clock; 0 before the first write.
+  Time written = 0;  // The time of the write by the writer's clock, or 0 before the first write.
   Id writer = 0;
   std::string text;
 
@@ -72,7 +72,7 @@ struct Limits {
   return "unknown";
 }
 
-// Such as "suspect(3)".
+// Formats a record, such as "suspect(3)".
 [[nodiscard]] inline std::string text_of(const Record& record) {
   return fmt::format("{}({})", name_of(record.status), record.incarnation);
 }

@@ -25,16 +25,16 @@ struct SpreadOptions {
 };
 
 struct Spread {
-  std::map<unsigned, std::uint64_t> runs;  // By the number of periods that they took, rounded up.
+  std::map<unsigned, std::uint64_t> runs;  // Maps a number of periods, rounded up, to how many runs took that long.
   double mean_rounds = 0;
-  double messages_per_period = 0;  // Sent by one member.
+  double messages_per_period = 0;  // The mean for one member.
 
   [[nodiscard]] unsigned percentile(unsigned percent) const;
 };
 
 // Errors: invalid options, a violated invariant, or a write that has not spread after 1,000 periods.
 [[nodiscard]] Result<Spread> measure_spread(const SpreadOptions& options);
-// The limit of the 99th percentile, in periods. It is stated for a loss of up to bounded_loss_percent_max.
+// Returns the promised bound on the 99th percentile, in periods. It holds for a loss up to bounded_loss_percent_max.
 [[nodiscard]] double spread_bound(Id members, unsigned loss_percent);
 // A histogram, one line for each number of periods.
 [[nodiscard]] std::string draw(const Spread& spread);

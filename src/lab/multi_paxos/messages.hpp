@@ -33,13 +33,13 @@ struct Disk {
   Values checkpoint;        // The state machine, which is the list of the values that it has applied.
 };
 
-// What a read returns; empty before the first write.
+// Returns the last applied value that is not a no-op, or an empty text if there is none.
 inline std::string last_write(const Values& applied) {
   const auto last = std::find_if(applied.rbegin(), applied.rend(), [](const std::string& one) { return one != no_op; });
   return last == applied.rend() ? "" : *last;
 }
 
-// Sizes are estimated as for Raft: 32 bytes a message, and 16 bytes more than its value for an entry.
+// Sizes are estimated as for Raft: 32 bytes per message, plus 16 bytes and the value for each entry.
 inline std::size_t size_of(const Values& values) {
   std::size_t size = 32;
   for (const std::string& value : values) {
@@ -122,7 +122,7 @@ struct Heartbeat {
   static std::size_t bytes() { return 32; }
 };
 
-// It changes nothing here. A leader with leases, or one that steps down without a majority, would need it.
+// The leader ignores this reply. Only a leader with leases, or one that steps down without a majority, would need it.
 struct HeartbeatReply {
   static constexpr std::string_view type = "heartbeat-reply";
 
@@ -130,7 +130,7 @@ struct HeartbeatReply {
   static std::size_t bytes() { return 32; }
 };
 
-// Tells the learners at once what the next accept or heartbeat would tell them.
+// Announces chosen instances at once, instead of with the next accept or heartbeat.
 struct Commit {
   static constexpr std::string_view type = "commit";
   Ballot ballot;
@@ -149,7 +149,7 @@ struct Question {
   static std::size_t bytes() { return 32; }
 };
 
-// The answer: a batch of values, or a checkpoint, which is all values from instance 1 on.
+// The answer to a Question. It carries a batch of values, or a checkpoint with all values from instance 1 on.
 struct Chosen {
   static constexpr std::string_view type = "chosen";
   Instance from = 0;

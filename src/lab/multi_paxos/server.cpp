@@ -131,7 +131,7 @@ void Server::on_request(const Request& request) {
   propose(instance, value);
 }
 
-// Phase 2 is the only cost of a command while the leader stays.
+// Under a stable leader, a command needs only phase 2.
 void Server::propose(Instance instance, const std::string& value) {
   world().count("phase-2", 1);
   open_[instance] = Open{.value = value, .acceptors = {}};
@@ -287,8 +287,8 @@ void Server::answer(Id from, const Question& question) {
                     .has_more = last < applied_.size()});
 }
 
-// A leader ignores a late answer: it may hold the values of a higher ballot, and the leader's followers would take
-// its word for their own votes.
+// A leader ignores a late answer, because it may hold values that a higher ballot chose. If the leader announced those
+// instances as chosen, its followers would apply their own votes, which may have other values.
 void Server::on(Id from, const Chosen& chosen) {
   const Instance last = chosen.from + chosen.values.size() - 1;
   if (role_ == Role::leader || chosen.from > first_unapplied() || last < first_unapplied()) {
@@ -332,8 +332,8 @@ void Server::apply(const std::string& value) {
   }
 }
 
-// The log starts behind the checkpoint. An entry's number is the counter of the ballot in which this server voted, or 0
-// if it learned the value without voting for it.
+// The log that is shown starts after the checkpoint. An entry's `term` is the counter of the ballot in which this
+// server voted, or 0 if it learned the value without voting for it.
 void Server::describe(NodeState& state) const {
   state.role = role_ == Role::leader ? "leader" : role_ == Role::candidate ? "candidate" : "follower";
   state.term = promised_.counter;

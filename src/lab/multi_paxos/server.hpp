@@ -101,7 +101,7 @@ class Server : public TypedNode<Message> {
   Ballot promised_;
   std::map<Instance, Vote> votes_;
 
-  std::map<Instance, std::string> chosen_;  // Chosen, but behind a hole.
+  std::map<Instance, std::string> chosen_;  // Chosen values that wait for an earlier instance.
   Values applied_;
   Instance checkpoint_ = 0;
 };

@@ -87,7 +87,11 @@ class EmptyFiller final : public Checked {
   using Checked::Checked;
 
   void complete(Instance instance) override {
-    reported_.contains(instance) ? Checked::complete(instance) : propose(instance, "null");
+    if (reported_.contains(instance)) {
+      Checked::complete(instance);
+    } else {
+      propose(instance, "null");
+    }
   }
 };
 
@@ -127,7 +131,7 @@ class ReplyEarly final : public Checked {
   void on_request(const Request& request) override {
     Checked::on_request(request);
     if (!request.is_read) {
-      reply(request.id, true);  // Without effect if it was refused.
+      reply(request.id, true);  // This has no effect if the request was already refused.
     }
   }
 };

@@ -23,7 +23,7 @@ class Checker {
 
   void sent(Id from, Id to, std::uint64_t decree, const paxos::Message& message);
   void stored(Id id, std::uint64_t decree, const paxos::Durable& before, const paxos::Durable& after);
-  // A server has crashed, and this is what it has left.
+  // Checks that the disk of a crashed server has every promise and acceptance that the server sent.
   void crashed(Id id, const Disk& disk);
 
   [[nodiscard]] Ledger& ledger() { return ledger_; }

@@ -49,7 +49,8 @@ class Synod final : public Cluster {
     return fmt::format("write {} {}:v{}", 1 + world_.random().below(options_.servers), (number + 3) / 4, number);
   }
 
-  // The rules of phase 1 matter when accepts reach only some acceptors, and when nobody hears of a choice.
+  // These faults exercise the rules of phase 1. They let accepts reach only some acceptors, or hide that a value is
+  // chosen.
   [[nodiscard]] std::string random_fault(Prng& random) override {
     const std::uint64_t server = 1 + random.below(options_.servers);
     const Words faults{"cut all all chosen", "cut all all accepted", fmt::format("cut {} > all accept", server),

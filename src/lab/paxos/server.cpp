@@ -11,10 +11,10 @@ constexpr Time retry_max = seconds(1);
 // Without back-off, a proposer tries again this long after it has seen a higher ballot.
 constexpr Time eager_retry = ms(2);
 constexpr std::size_t proposals_max = 1000;
-// A state shows this many instances, counted back from the highest.
+// describe() shows only this many of the highest instances.
 constexpr std::uint64_t instances_shown = 200;
 
-// A duel has thousands of ballots. The story tells the first ones.
+// Duelling proposers can use thousands of ballots, so the story reports only the first few.
 bool is_worth_telling(const paxos::Ballot& ballot) {
   return ballot.counter <= 4;
 }
@@ -27,10 +27,10 @@ Server::Server(const Surroundings& surroundings, Id id)
       disk_(surroundings.disk),
       checker_(surroundings.checker) {}
 
-// Flexible quorums (Howard, Malkhi and Spiegelman 2016). The core always waits for a majority of its voters, so it gets
-// 2q - 1 of them, where q is the larger quorum. Voters beyond the real servers are stand-ins, and in the phase with the
-// smaller quorum enough of them answer to make up the difference. There are enough stand-ins for that exactly if the
-// two quorums intersect.
+// Emulates flexible quorums (Howard, Malkhi and Spiegelman 2016) with a core that always waits for a majority. The core
+// is given 2q - 1 voters, so that its majority is q, the larger of the two quorums. The voters beyond the real servers
+// are fake "stand-ins". In the phase with the smaller quorum, some of them answer to make up the difference. There are
+// enough stand-ins for that if and only if the two quorums intersect.
 paxos::Decree Server::make_core(paxos::Durable durable) const {
   paxos::Config config{.self = NodeId{id()}, .voters = {}, .retry_us = options_.retry, .retry_us_max = retry_max};
   for (Id voter = 1; voter < 2 * std::max(options_.prepare_quorum, options_.accept_quorum); ++voter) {
@@ -111,7 +111,7 @@ void Server::on_payload(Id from, const Payload& payload) {
   const auto& packet = static_cast<const Packet&>(payload);
   Instance& instance = open(packet.decree);
   if (instance.is_learned && std::holds_alternative<paxos::Chosen>(packet.message)) {
-    return;  // After a wrong variant has chosen two values, the core would end the process here.
+    return;  // A wrong variant can choose a second value, which would fail an assertion in the core.
   }
   note_rival(instance, packet.message);
   deliver(instance, from, packet.message);
@@ -136,7 +136,7 @@ void Server::note_rival(Instance& instance, const paxos::Message& message) {
 
 void Server::on_timer(std::string_view name, std::uint64_t key) {
   if (name == "retry") {
-    advance_clock(open(key), 2 * retry_max);  // Beyond any deadline that the core can have drawn.
+    advance_clock(open(key), 2 * retry_max);  // This exceeds any timeout, so the core retries now.
     return;
   }
   for (const std::uint64_t number : std::set(proposing_)) {
@@ -206,7 +206,7 @@ void Server::learn(Instance& instance) {
   }
 }
 
-// Also counts the phases, which it recognises by their first message.
+// Adds an outgoing message to the story. It also counts each phase when it sees that phase's first message.
 void Server::narrate(Instance& instance, Id to, const paxos::Message& message) {
   const auto tells = [&](const paxos::Ballot& ballot) { return options_.is_detailed && is_worth_telling(ballot); };
   if (const auto* prepare = std::get_if<paxos::Prepare>(&message)) {

@@ -16,7 +16,7 @@ namespace quorate::lab::basic_paxos {
 
 struct Options {
   Id servers = 0;
-  Id prepare_quorum = 0;  // Together with accept_quorum, more than `servers`.
+  Id prepare_quorum = 0;  // The sum of the two quorums must exceed `servers`.
   Id accept_quorum = 0;
   Time retry = 0;  // The first timeout of an attempt.
   bool backs_off = true;
@@ -40,7 +40,7 @@ class Server : public Node {
 
   void on_payload(Id from, const Payload& payload) override;
   void on_timer(std::string_view name, std::uint64_t key) override;
-  // Proposes "x" in the first instance that is free here, and "3:x" in instance 3.
+  // The value "x" is proposed in this server's first free instance. The value "3:x" proposes x in instance 3.
   void on_request(const Request& request) override;
   void describe(NodeState& state) const override;
 
@@ -54,13 +54,13 @@ class Server : public Node {
     paxos::Decree core;
     Time clock = 0;  // The core's time, which advances only while it proposes.
     std::optional<Request> request{};
-    paxos::Ballot prepared{};   // The ballot of this server's latest prepare,
-    paxos::Ballot proposed{};   // of its latest accept,
-    paxos::Ballot overtaken{};  // and of its latest attempt that met a higher ballot.
+    paxos::Ballot prepared{};   // The ballot of this server's latest prepare.
+    paxos::Ballot proposed{};   // The ballot of its latest accept.
+    paxos::Ballot overtaken{};  // Its latest ballot that a higher one has preempted.
     bool is_learned = false;
   };
 
-  // What the core of an instance starts with.
+  // Returns the durable state with which the core of an instance starts.
   [[nodiscard]] virtual paxos::Durable recover(std::uint64_t number) const;
   // Gives a message to the core.
   virtual void deliver(Instance& instance, Id from, const paxos::Message& message);

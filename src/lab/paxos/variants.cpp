@@ -1,5 +1,5 @@
-// The wrong variants of Basic Paxos (L-110). The production core has no switches, so each variant is a server that
-// misleads the correct core in the way that has the same effect as the mistake.
+// The wrong variants of Basic Paxos (L-110). The production core cannot be configured to be wrong. So each variant
+// alters the core's inputs or outputs to get the effect of one mistake.
 
 #include <algorithm>
 
@@ -16,7 +16,7 @@ class ReplyBeforePersist final : public Server {
   }
 };
 
-// The counter is a timestamp in seconds. As it is never stored, a prepare has nothing to wait for.
+// Uses the time in seconds as the ballot counter. It does not rely on a stored counter, so prepares skip the disk wait.
 class BallotFromClock final : public Server {
   using Server::Server;
 
@@ -29,7 +29,7 @@ class BallotFromClock final : public Server {
     return !std::holds_alternative<paxos::Prepare>(message);
   }
   void deliver(Instance& instance, Id from, const paxos::Message& message) override {
-    // The core would end the process at a promise that reports the very ballot that it is preparing.
+    // Drop a promise that reports the ballot being prepared as accepted. It would fail an assertion in the core.
     const auto* promise = std::get_if<paxos::Promise>(&message);
     if (promise == nullptr || !promise->accepted || promise->accepted->ballot < promise->ballot) {
       Server::deliver(instance, from, message);
@@ -37,8 +37,8 @@ class BallotFromClock final : public Server {
   }
 };
 
-// Picks a value from the promises by another rule than the highest ballot. The core sees only the reports that this
-// rule prefers, each under a ballot above those before it.
+// Picks a value from the promises by a wrong rule, instead of by the highest ballot. It hides the accepted values that
+// the rule rejects from the core, and gives each preferred one a higher ballot than the last.
 class WrongValueRule final : public Server {
  public:
   using Prefers = bool (*)(std::string_view reported, std::string_view best);

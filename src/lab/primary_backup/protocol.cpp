@@ -122,12 +122,12 @@ class Replicas final : public Cluster, public Monitor {
 
   World& world_;
   Options options_;
-  std::vector<Disk> disks_;  // By id.
+  std::vector<Disk> disks_;  // Indexed by node id.
   std::uint64_t epoch_ = 1;
-  std::vector<Write> writes_;  // Those that were acknowledged.
+  std::vector<Write> writes_;  // The acknowledged writes.
   std::uint64_t checked_epoch_ = 0;
   std::size_t checked_writes_ = 0;
-  std::optional<Time> window_;  // From the last acknowledgement until every replica had that write.
+  std::optional<Time> window_;  // The time from the last acknowledgement until every replica had that write.
 };
 
 }  // namespace

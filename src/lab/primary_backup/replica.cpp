@@ -38,7 +38,7 @@ void Replica::on_request(const Request& request) {
   });
 }
 
-// Sends each backup what it has not acknowledged, and keeps doing so.
+// Sends each backup the entries that it has not acknowledged, and sets a timer to resend them.
 void Replica::replicate() {
   for (Id backup = 1; disk_.is_primary && backup <= world().size(); ++backup) {
     const auto known = lengths_.find(backup);
@@ -53,7 +53,7 @@ void Replica::replicate() {
   }
 }
 
-// The two modes differ only here.
+// Acknowledges the writes that have enough copies. Synchronous and asynchronous mode differ only here.
 void Replica::answer_writes() {
   for (; !waiting_.empty(); waiting_.pop_front()) {
     const std::size_t position = waiting_.front().position;
@@ -101,7 +101,7 @@ void Replica::store(Id from, const Append& append) {
       disk_.log.push_back(append.entries[i]);
     }
   }
-  send(from, Ack{disk_.epoch, disk_.log.size()});  // To an old primary, the epoch says that it is deposed.
+  send(from, Ack{disk_.epoch, disk_.log.size()});  // The epoch tells an old primary that it is deposed.
 }
 
 void Replica::on_ack(Id from, const Ack& ack) {

@@ -48,7 +48,7 @@ struct Options {
   std::string variant;
 };
 
-// Is told what clients are told.
+// Observes the answers that clients get, for the invariant checks.
 class Monitor {
  public:
   virtual ~Monitor() = default;

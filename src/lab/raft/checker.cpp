@@ -19,8 +19,8 @@ void Checker::observe(Id id, const raft::Core& core, Index commit) {
   replies_.check();
 }
 
-// By induction: if equal (term, index) always means the same command and the same term before it, logs that share an
-// entry are equal up to it.
+// Checks that entries with the same term and index have the same command and the same preceding term. By induction,
+// logs that share an entry are then equal up to it.
 void Checker::check_log(Id id, const raft::Log& log) {
   Seen& seen = seen_[id];
   const Index first = log.holds(seen.last) ? next(seen.last.index) : log.first();

@@ -20,7 +20,8 @@ class Checker {
  public:
   static constexpr std::string_view nothing_written = "nothing is written yet";
 
-  // `commits_outside_core`: a wrong variant keeps a commit index of its own, so the cores never see its mistake.
+  // Set `commits_outside_core` for the wrong variant that keeps its own commit index. Its mistake does not corrupt the
+  // cores, so they can keep running.
   Checker(World& world, bool commits_outside_core)
       : world_(world),
         commits_outside_core_(commits_outside_core),
@@ -28,18 +29,18 @@ class Checker {
 
   [[nodiscard]] ReplyChecker& replies() { return replies_; }
 
-  // After each step of a running server. `commit` is the index up to which it treats its log as committed.
+  // Call this after each step of a running server. `commit` is the index up to which it treats its log as committed.
   void observe(Id id, const raft::Core& core, Index commit);
-  // With the core that a crashed server would restart with.
+  // Call this after a crash. `recovered` is the core with which the server would restart.
   void observe_crash(Id id, const raft::Core& recovered);
   void observe_message(Id from, Id to, const raft::Message& message);
-  // A read that began when `needed` entries were committed is answered from the state at `applied`.
+  // Checks a read that began at the commit index `needed`, and was answered from the state at `applied`.
   void observe_read(Id id, Index needed, Index applied);
 
-  // Entries whose writes were acknowledged to clients, or that any server has committed.
+  // Returns the highest index that any server has committed.
   [[nodiscard]] Index committed() const { return Index{committed_.size()}; }
-  // The servers' states contradict each other. The production core stops its process when it notices that, so the
-  // servers must take no more messages. A second vote is no contradiction yet.
+  // Returns whether the servers' states contradict each other. The production core aborts when it notices that, so the
+  // servers must get no more messages. A double vote alone does not count as a contradiction.
   [[nodiscard]] bool is_broken() const { return is_broken_; }
 
  private:
@@ -49,7 +50,7 @@ class Checker {
     std::string command;
   };
   struct Seen {
-    raft::LogId last;  // Of its log, when it was last checked.
+    raft::LogId last;  // The last entry of the server's log at the previous check.
     Index commit{};
     Term led{};
     raft::LogId acknowledged;  // The term of its latest acknowledgement, and the highest index in that term.

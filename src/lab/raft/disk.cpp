@@ -8,7 +8,7 @@
 namespace quorate::lab::raft_lab {
 namespace {
 
-constexpr std::string_view snapshot_header = "snapshot ";  // With it, there are enough bytes for all parts.
+constexpr std::string_view snapshot_header = "snapshot ";  // Pads a snapshot so that no chunk is empty.
 
 }  // namespace
 

@@ -17,7 +17,7 @@ struct Snapshot {
 
   // `bytes` are all parts of the snapshot `id`.
   [[nodiscard]] static Snapshot decode(const raft::SnapshotId& id, std::string_view bytes);
-  // The part that was asked for, or the first one if that was a part of an older snapshot.
+  // Returns the requested chunk, or the first chunk if the request is for an older snapshot.
   [[nodiscard]] raft::SnapshotChunk chunk(const raft::SnapshotRead& read) const;
 
   raft::LogId point;                        // Zero until the first snapshot is taken.
@@ -29,12 +29,13 @@ struct Snapshot {
 struct Disk {
   // Replaces the log from the first of these entries on.
   void append(const raft::Entries& more);
-  // Deletes the entries that the snapshot covers, and those that do not follow from it. An older one has no effect.
+  // Stores the snapshot and deletes the entries that it covers. If the log lacks the snapshot's last entry, the whole
+  // log is deleted. An older snapshot is ignored.
   void store(const Snapshot& newer);
 
   raft::HardState hard_state;
   Snapshot snapshot;
-  std::vector<raft::Entry> entries;  // Those after the snapshot.
+  std::vector<raft::Entry> entries;  // The entries after the snapshot.
 };
 
 }  // namespace quorate::lab::raft_lab

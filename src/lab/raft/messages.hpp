@@ -19,7 +19,7 @@ struct RaftPayload final : Payload {
   void describe(Fields& fields) const override;
 
   raft::Message message;
-  std::string why;  // Of a refusal: its reason. It is for the reader, and no server sees it.
+  std::string why;  // The reason for a refusal. It is only displayed, and no server reads it.
 };
 
 }  // namespace quorate::lab::raft_lab

@@ -51,10 +51,11 @@ class RaftCluster final : public Cluster {
     config_.has_check_quorum = setup.is_on("check-quorum");
     config_.has_stickiness = setup.is_on("stickiness");
     config_.has_leases = setup.is_on("leases");
-    // With larger messages an old entry rarely travels without the new leader's no-op, which hides that mistake.
+    // commit-old-terms sends one entry per message. Otherwise the new leader's no-op would usually arrive together with
+    // the old entries, and hide the mistake.
     config_.limits.message_entries_max =
         options_.variant == Variant::commit_old_terms ? 1 : static_cast<std::size_t>(setup.number("batch"));
-    config_.limits.snapshot_parts_max = 1;  // A viewer follows one part and its answer at a time.
+    config_.limits.snapshot_parts_max = 1;  // One chunk at a time is easier to follow on screen.
     config_.limits.tail_entries_max = SIZE_MAX;
     config_.limits.tail_bytes_max = SIZE_MAX;
     config_.codec = raft::testing::test_codec();
@@ -116,7 +117,7 @@ class RaftCluster final : public Cluster {
     switch (random.below(5)) {
       case 0:
         return fmt::format("transfer leader {}", one);
-      case 1:  // A timer that fires early is a clock that runs fast, which leases do not claim to survive.
+      case 1:  // Firing a timer early acts like a fast clock, which leases do not tolerate.
         return config_.has_leases ? "read leader" : fmt::format("campaign {},{}", one, other);
       case 2:
         return "unseat";
@@ -149,17 +150,21 @@ class RaftCluster final : public Cluster {
     if (!world_.is_running(*id) || checker_.is_broken()) {
       return invalid(fmt::format("server {} is not running", *id));
     }
-    words[0] == "transfer" ? server(*id).transfer_leadership(targets->front()) : server(*id).change_members(*targets);
+    if (words[0] == "transfer") {
+      server(*id).transfer_leadership(targets->front());
+    } else {
+      server(*id).change_members(*targets);
+    }
     check(*id);
     return {};
   }
 
  private:
-  // A series of short reigns leaves conflicting entries of several terms in the logs, as in figure 8. Faults at random
-  // moments almost never do that.
+  // The state of the `unseat` command, which cuts off several leaders in a row. That leaves conflicting entries of
+  // several terms in the logs, as in figure 8 of the Raft paper. Faults at random moments almost never do that.
   struct Unseating {
     Time until = 0;
-    Term term{};  // Of the last leader that was cut off.
+    Term term{};  // The term of the last leader that was cut off.
     bool waits_for_commit = false;
   };
 
@@ -202,7 +207,7 @@ class RaftCluster final : public Cluster {
     return world_.execute(fmt::format("write {} lonely", id));
   }
 
-  // New leaders are cut off in turn at their election, and at their first commit.
+  // During `unseat`, cuts off each new leader, alternately right after its election and at its first commit.
   void watch_leader(Id id) {
     const raft::Core& core = server(id).core();
     if (world_.now() >= unseating_.until || core.role() != raft::Role::leader || core.term() <= unseating_.term) {

@@ -10,8 +10,8 @@
 
 namespace quorate::lab::raft_lab {
 
-// A clause about the receiver, such as "it has voted for 3". Empty if the message is neither a request for a vote nor
-// an append, or if the receiver's term, vote and log give no reason to refuse it.
+// Returns why the receiver would refuse the message, such as "it has voted for 3". The text is empty if the message is
+// neither a vote request nor an append, or if the receiver's term, vote and log give no reason to refuse it.
 [[nodiscard]] std::string reason_to_refuse(const raft::Core& core, Id from, const raft::Message& message);
 [[nodiscard]] bool is_refusal(const raft::Message& message);
 

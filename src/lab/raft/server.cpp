@@ -96,12 +96,12 @@ void Server::start() {
   run_core();
 }
 
-// Only leases rest on a clock, so only they get one that a scenario can falsify.
+// Only leases depend on a clock for safety, so a scenario's clock jumps apply only when leases are on.
 Time Server::read_clock() const {
   return core_.config().has_leases ? now() : world().now();
 }
 
-// In small ticks, as the server's event loop makes them: the core takes a long gap between ticks for a pause.
+// Advances the core's clock in small ticks, like the real event loop, because the core treats a long gap as a pause.
 void Server::advance_clock(bool is_timeout) {
   const Time read = read_clock();
   const Time elapsed = read - std::exchange(clock_read_, read);
@@ -170,7 +170,7 @@ void Server::on_payload(Id from, const Payload& payload) {
 }
 
 void Server::on_request(const Request& request) {
-  // A leader of a broken cluster still appends to its own log, which needs no message.
+  // After a safety violation no messages are delivered, but a leader can still append writes to its own log.
   if (checker_.is_broken() && (request.is_read || core_.role() != raft::Role::leader)) {
     return;
   }
@@ -178,7 +178,11 @@ void Server::on_request(const Request& request) {
   const Blob command = Blob::copy(request.value);
   if (request.is_read) {
     reads_[request.id] = checker_.committed();
-    variant_ == Variant::local_reads ? answer_read(request.id) : begin_read(request.id);
+    if (variant_ == Variant::local_reads) {
+      answer_read(request.id);
+    } else {
+      begin_read(request.id);
+    }
   } else if (const Result<Index> index = core_.propose({&command, 1}, WallTime{})) {
     writes_[*index] = {core_.term(), request.id};
     if (variant_ == Variant::reply_early) {
@@ -307,10 +311,10 @@ void Server::take_snapshot() {
   });
 }
 
-// InstallSnapshot, on both sides.
+// Does the disk work of InstallSnapshot, for both the sender and the receiver.
 void Server::move_snapshots(const raft::Output& output) {
   for (const raft::LogRead& read : output.log_reads) {
-    core_.log_unavailable(read.peer);  // What has left the memory has left the disk too.
+    core_.log_unavailable(read.peer);  // In the lab, entries leave the memory and the disk together.
   }
   for (const raft::SnapshotRead& read : output.snapshot_reads) {
     if (!read.id) {

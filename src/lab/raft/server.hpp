@@ -1,8 +1,8 @@
 #pragma once
 
-// The production raft::Core as a node of the lab. This shell does what the server's does: it feeds the core, writes
-// what the core hands out, and sends its messages. The wrong variants are mistakes of this shell; the core has no
-// switches for them. The state machine is one register.
+// Runs the production raft::Core as a node of the lab. Like the real server, this wrapper feeds the core, stores its
+// writes and sends its messages. The wrong variants are implemented in the wrapper, and the core is unchanged. The
+// state machine is a single register.
 
 #include <algorithm>
 #include <cstdint>
@@ -32,7 +32,7 @@ enum class Variant : std::uint8_t {
 
 struct ShellOptions {
   Variant variant = Variant::none;
-  std::uint64_t snapshot_interval = 0;  // In applied entries; 0 for no snapshots but those that a command asks for.
+  std::uint64_t snapshot_interval = 0;  // The applied entries between snapshots. 0 turns automatic snapshots off.
 };
 
 class Server final : public Node {
@@ -45,17 +45,17 @@ class Server final : public Node {
   void on_request(const Request& request) override;
   void describe(NodeState& state) const override;
 
-  // A refusal by the core is part of the story, not an error.
+  // If the core refuses one of these requests, the story reports that. It is not an error.
   void change_members(const std::vector<Id>& voters);
   void transfer_leadership(Id target);
-  // Of what is applied now. Once it is on disk, the log up to there is deleted.
+  // Takes a snapshot of the applied state. Once it is on disk, the entries that it covers are deleted.
   void take_snapshot();
 
   [[nodiscard]] const raft::Core& core() const { return core_; }
   [[nodiscard]] Index commit() const { return std::max(core_.commit_index(), early_commit_); }
 
  private:
-  // What the story has told so far.
+  // The state that the story last reported.
   struct Told {
     raft::Role role = raft::Role::follower;
     Term term{};
@@ -66,7 +66,7 @@ class Server final : public Node {
 
   [[nodiscard]] Time read_clock() const;
   void advance_clock(bool is_timeout);
-  // `why` explains the refusal that the core may send. Returns whether it sent any answer to a request for a vote.
+  // Carries out the core's output. `why` is attached to any refusal that it sends. Returns whether it sent a VoteReply.
   bool run_core(const std::string& why = {});
   void set_wake_up();
   void send_all(const std::vector<raft::Envelope>& envelopes, const std::string& why);
@@ -92,11 +92,11 @@ class Server final : public Node {
   std::string_view timer_;
   std::string value_;
   Index snapshot_begun_;            // The point of the latest snapshot, which may not be on disk yet.
-  std::string staged_;              // The parts of the leader's snapshot that have arrived,
-  std::uint64_t staged_total_ = 0;  // and the size of all of them.
+  std::string staged_;              // The chunks of the leader's snapshot that have arrived.
+  std::uint64_t staged_total_ = 0;  // The full size of that snapshot.
   std::map<Index, std::pair<Term, std::uint64_t>> writes_;  // The requests that wait for these entries.
-  std::map<std::uint64_t, Index> reads_;                    // What was committed when each began.
-  Index early_commit_{};                                    // Variant::commit_old_terms.
+  std::map<std::uint64_t, Index> reads_;                    // The commit index at the start of each read.
+  Index early_commit_{};                                    // The wrong commit index of commit-old-terms.
   Told told_;
 };
 

@@ -6,7 +6,7 @@ namespace quorate::lab {
 namespace redlock {
 namespace {
 
-// The stores, then the clients A and B, then the resource.
+// The nodes are numbered in this order: the stores, the clients A and B, and the resource.
 class Deployment final : public Cluster {
  public:
   Deployment(World& world, const Setup& setup) : world_(world) {
@@ -37,7 +37,8 @@ class Deployment final : public Cluster {
   // Every write increments the counter, whatever its value is.
   std::string value_in_story(std::string_view /*value*/) const override { return "the counter's next number"; }
 
-  // The fenced lock also claims to survive pauses and clock jumps. RedLock's stores may lose power together.
+  // For RedLock, restarts several stores at once. For the fenced lock, injects the pauses and clock jumps that it
+  // tolerates.
   std::string random_fault(Prng& random) override {
     if (!options_.is_fenced) {
       return fmt::format("restart 1-{}", random.between(1, options_.stores));

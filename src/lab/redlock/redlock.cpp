@@ -5,7 +5,7 @@
 namespace quorate::lab::redlock {
 namespace {
 
-// How long a client waits for an answer. It is small beside the lock's time, so that a dead store costs little.
+// How long a client waits for an answer. It is much shorter than the lock's TTL, so that a dead store costs little.
 constexpr Time answer_timeout = ms(50);
 
 const About& about_of(const Message& message) {
@@ -14,10 +14,10 @@ const About& about_of(const Message& message) {
 
 }  // namespace
 
-// A store.
+// ---- The store.
 
 void Store::start() {
-  // A restarted store has forgotten its lease, so it stays away until any lease that it granted has expired.
+  // A restarted store has forgotten its lease, so it ignores requests until any lease that it granted has expired.
   is_waiting_ = is_waiting_ && !options_.is_fenced && options_.variant != "no-restart-delay";
   if (is_waiting_) {
     set_timer("restart-delay", options_.ttl);
@@ -25,8 +25,8 @@ void Store::start() {
   watch_lease();
 }
 
-// The timer decides nothing. It makes the expiry a step of the run, so that a trace shows the store as free from then
-// on.
+// Sets a timer for the lease's expiry. The protocol does not need it, but it lets the trace show when the store is
+// free.
 void Store::watch_lease() {
   if (is_locked() && options_.variant != "no-expiry") {
     set_timer("lease", lease_.expires - now());
@@ -57,7 +57,7 @@ void Store::handle(Id from, const Message& message) {
     }
     return;
   }
-  if (!is_locked()) {  // SET key owner NX PX ttl
+  if (!is_locked()) {  // This is Redis's `SET key owner NX PX ttl`.
     lease_ = {owner, now() + (options_.variant == "no-expiry" ? time_max : options_.ttl),
               options_.is_fenced ? lease_.token + 1 : 0, from};
     watch_lease();
@@ -74,7 +74,7 @@ void Store::describe(NodeState& state) const {
   }
 }
 
-// A client.
+// ---- The client.
 
 void Client::on_request(const Request& request) {
   if (request.is_read || stage_ != Stage::idle) {
@@ -124,8 +124,8 @@ void Client::end_attempt() {
   call_resource();
 }
 
-// The client looks at its clock before each call, and leaves a quarter of the lock's time for the call to arrive. The
-// work begins with such a check too, but no check can be the last thing that happens before a write takes effect.
+// Calls the resource only if at least a quarter of the lock's TTL is left for the call to arrive. The same check
+// precedes the work. It cannot make the lock safe, because a pause can always come between the check and the write.
 void Client::call_resource() {
   if (valid_until_ - now() > options_.ttl / 4 + (stage_ == Stage::reading ? options_.work : 0)) {
     send(options_.resource,
@@ -165,7 +165,7 @@ void Client::on_timer(std::string_view name, std::uint64_t /*key*/) {
   } else if (stage_ == Stage::locking) {
     end_attempt();
   } else if (stage_ == Stage::working) {
-    // A pause between the last look at the clock and this line goes unnoticed.
+    // The client does not notice if it was paused since it last checked the lock's validity.
     stage_ = Stage::writing;
     send(options_.resource, Write{{attempt_, counter_ + 1}});
     set_timer("step", answer_timeout);
@@ -174,7 +174,7 @@ void Client::on_timer(std::string_view name, std::uint64_t /*key*/) {
   }
 }
 
-// Also at the stores that seemed to refuse or did not answer: a grant may have been lost on its way.
+// Unlocks every store, even those that refused or did not answer, because a grant may have been lost in transit.
 void Client::unlock() {
   for (Id store = 1; store <= options_.stores; ++store) {
     send(store, Unlock{attempt_});

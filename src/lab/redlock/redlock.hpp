@@ -1,7 +1,8 @@
 #pragma once
 
-// RedLock, the lock on N independent stores that Redis documents, beside a lock with fencing tokens. Under the lock, a
-// client reads a counter from a resource, works for a while, and writes the counter plus one.
+// Two locks for comparison: RedLock, which Redis documents for N independent stores, and a lock with fencing tokens.
+// While it holds the lock, a client reads a counter from a resource, works for a while, and writes the counter plus
+// one.
 
 #include <map>
 #include <optional>
@@ -38,7 +39,7 @@ using Refused = Tagged<"refused", About>;
 using Message = std::variant<Lock, Granted, Taken, Unlock, Read, Value, Write, Written, Refused>;
 
 struct Options {
-  Id stores = 0;  // They are the nodes 1 to `stores`.
+  Id stores = 0;  // The stores are the nodes 1 to `stores`.
   Id resource = 0;
   Time ttl = 0;
   Time work = 0;
@@ -50,11 +51,11 @@ struct Lease {
   std::uint64_t owner = 0;
   Time expires = 0;  // By the store's clock.
   std::uint64_t token = 0;
-  Id client = 0;  // For drawings; the store itself knows only the owner value.
+  Id client = 0;  // Only for display. The store itself uses only `owner`.
 };
 
-// A store of RedLock keeps its lease in memory. The fenced lock's only store stands for a replicated service such as
-// Quorate: its lease is durable, and each one has a greater token than the one before.
+// A RedLock store keeps its lease in memory. The fenced lock has a single store, which models a replicated service such
+// as Quorate. Its leases are durable, and each has a greater token than the one before.
 class Store final : public TypedNode<Message> {
  public:
   Store(World& world, Id id, const Options& options, Lease& disk, bool has_restarted)
@@ -89,7 +90,7 @@ class Client final : public TypedNode<Message> {
   void describe(NodeState& state) const override;
 
   [[nodiscard]] bool is_idle() const { return stage_ == Stage::idle; }
-  // What the client believes.
+  // Returns whether the client believes that it holds the lock.
   [[nodiscard]] bool is_holder() const { return stage_ >= Stage::reading; }
 
  private:

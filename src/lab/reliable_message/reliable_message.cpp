@@ -40,7 +40,7 @@ void Producer::on_message(Id /*from*/, const Message& message) {
   } else if (std::holds_alternative<CheckBack>(message)) {
     persist([this, number] {
       if (database_.outcome_of(number) == Outcome::none && options_.variant != "unrecorded-roll-back") {
-        // The transaction may yet run. This record makes it fail, so that the answer stays true.
+        // The transaction may still run later. This record makes it fail, so that the reported roll-back stays true.
         database_.outcomes[number] = Outcome::rolled_back;
       }
       report(number);
@@ -135,7 +135,8 @@ void Broker::on_timer(std::string_view /*name*/, std::uint64_t number) {
   pursue(number);
 }
 
-// Does what the message's stage calls for, again and again until the stage changes.
+// Sends the check-back, delivery or compensation that the message's stage needs, and repeats it until the stage
+// changes.
 void Broker::pursue(std::uint64_t number) {
   const Stage stage = queue_[number];
   if (stage == Stage::prepared && options_.variant != "no-check-back") {

@@ -74,7 +74,7 @@ class Producer final : public TypedNode<Message> {
 
   const Options& options_;
   Database& database_;
-  std::map<std::uint64_t, unsigned> prepares_;  // How often each unanswered one was sent.
+  std::map<std::uint64_t, unsigned> prepares_;  // How often each unanswered Prepare has been sent.
 };
 
 class Broker final : public TypedNode<Message> {
@@ -109,7 +109,7 @@ class Consumer final : public TypedNode<Message> {
   void describe(NodeState& state) const override;
 
   std::int64_t failures = 0;    // How many of the next transactions fail, and may be tried again.
-  std::int64_t rejections = 0;  // How many of the next messages it can never process.
+  std::int64_t rejections = 0;  // How many of the next messages are rejected permanently.
 
  private:
   void consume(std::uint64_t number);

@@ -78,8 +78,8 @@ class Shop final : public Cluster {
   World& world_;
   Options options_;
   Journal journal_;
-  std::array<Ledger, 5> ledgers_;             // By id.
-  std::map<std::uint64_t, Branch> outcomes_;  // At the first service that finished the order.
+  std::array<Ledger, 5> ledgers_;             // Indexed by node id.
+  std::map<std::uint64_t, Branch> outcomes_;  // Each order's outcome at the first service that finished it.
 };
 
 }  // namespace

@@ -112,7 +112,7 @@ void Service::on_message(Id from, const Message& message) {
 Message Service::reserve(std::uint64_t order) {
   Branch& branch = ledger_.branches[order];
   if (branch == Branch::cancelled) {
-    // Nobody would ever release a reservation that is made after its cancel.
+    // A reservation made after its cancel would never be released.
     say("{} refuses the late try of order {}.", name(), order);
     return Failed{{order}};
   }

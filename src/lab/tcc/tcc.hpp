@@ -58,7 +58,7 @@ class Coordinator final : public TypedNode<Message> {
 
   const Options& options_;
   Journal& journal_;
-  std::map<std::uint64_t, Round> rounds_;  // An order has none while its next phase is being written.
+  std::map<std::uint64_t, Round> rounds_;  // An order has no round while its next phase is being written.
 };
 
 enum class Branch : std::uint8_t { none, tried, confirmed, cancelled };

@@ -82,7 +82,7 @@ class Databases final : public Cluster {
 
   World& world_;
   Options options_;
-  std::vector<Log> logs_;  // By id.
+  std::vector<Log> logs_;  // Indexed by node id.
 };
 
 }  // namespace

@@ -55,7 +55,7 @@ void Coordinator::on_timer(std::string_view name, std::uint64_t transaction) {
 void Coordinator::count_vote(Id from, std::uint64_t transaction) {
   std::set<Id>& votes = votes_[transaction];
   votes.insert(from);
-  // Every participant has a veto, because each holds different data. This is what separates it from replication.
+  // Unlike in replication, a majority is not enough, because each participant holds different data.
   if (votes.size() >= (options_.variant == "majority-commits" ? participants() / 2 + 1 : participants())) {
     commit(transaction);
   }
@@ -145,7 +145,7 @@ void Participant::on_message(Id from, const Message& message) {
 void Participant::prepare(const Prepare& request) {
   const std::uint64_t transaction = request.transaction;
   if (state_of(transaction) != State::unknown) {
-    return;  // A duplicate, or the abort has overtaken it.
+    return;  // This prepare is a duplicate, or arrived after the abort.
   }
   if (locked_by_ != 0 || std::exchange(refuses_next_, false)) {
     say_detail("{} votes no on T{}{}.", name(), transaction,
@@ -188,8 +188,8 @@ void Participant::finish(std::uint64_t transaction, State outcome) {
   });
 }
 
-// Cooperative termination: an uncertain participant asks everybody. If all that answer are uncertain too, it is
-// blocked.
+// Cooperative termination: a participant without a decision asks all other nodes. It stays blocked if none of those
+// that answer knows the decision.
 void Participant::on_timer(std::string_view /*name*/, std::uint64_t transaction) {
   if (options_.variant == "abort-on-timeout") {
     finish(transaction, State::aborted);

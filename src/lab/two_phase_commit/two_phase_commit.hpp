@@ -47,8 +47,8 @@ struct Log {
   std::map<std::uint64_t, State> states;
   std::uint64_t last_written = 0;
   std::set<std::uint64_t> unacknowledged;  // The coordinator's commits that some participant may not know.
-  std::string prepared_value;              // A participant's redo record,
-  std::string value = "none";              // and its row.
+  std::string prepared_value;              // A participant's redo record.
+  std::string value = "none";              // A participant's row.
 };
 
 struct Options {
@@ -77,9 +77,9 @@ class Coordinator final : public TypedNode<Message> {
 
   const Options& options_;
   Log& log_;
-  std::map<std::uint64_t, std::set<Id>> votes_;  // Of the transactions in phase 1.
-  std::set<std::uint64_t> committing_;           // Their commit record is being written.
-  std::map<std::uint64_t, std::set<Id>> acks_;   // Of the transactions in phase 2.
+  std::map<std::uint64_t, std::set<Id>> votes_;  // The yes votes of each transaction in phase 1.
+  std::set<std::uint64_t> committing_;           // The transactions whose commit record is being written.
+  std::map<std::uint64_t, std::set<Id>> acks_;   // The acknowledgements of each transaction in phase 2.
 };
 
 class Participant final : public TypedNode<Message> {
@@ -92,7 +92,7 @@ class Participant final : public TypedNode<Message> {
   void describe(NodeState& state) const override;
 
   void refuse_next() { refuses_next_ = true; }
-  // Includes what is still being written.
+  // Returns the state in memory, which may not be durable yet.
   [[nodiscard]] State state_of(std::uint64_t transaction) const;
 
  private:

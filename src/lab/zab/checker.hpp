@@ -20,9 +20,9 @@ class Checker {
 
   void requested(const Request& request) { requested_[request.id] = request.value; }
   void notified(const Server& server, Id from, const Notification& notification);
-  // The server has a new process.
+  // Call this whenever a server is built from its disk.
   void booted(Id id);
-  // After each step of a server.
+  // Call this after each step of a server.
   void check(const Server& server);
 
   [[nodiscard]] const History& committed() const { return committed_; }
@@ -36,8 +36,8 @@ class Checker {
     Phase phase = Phase::election;
     std::size_t delivered = 0;
     Epoch durable_epoch = 0;
-    std::map<Id, std::set<Id>> voters;  // Of its current election, by candidate.
-    std::set<Id> confirmed;             // Those that told it that they lead.
+    std::map<Id, std::set<Id>> voters;  // The voters for each candidate in its current election.
+    std::set<Id> confirmed;             // The servers that have notified it that they lead.
   };
 
   void check_election(const Server& server, Seen& seen);

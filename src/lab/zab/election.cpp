@@ -16,7 +16,7 @@ Election::Rule Election::receive(Id from, const Notification& notification) {
   if (notification.state != State::looking) {
     reports_[from] = notification;
     if (notification.round == round_) {
-      votes_[from] = theirs;  // It finished this very round a little earlier.
+      votes_[from] = theirs;  // The sender has just finished this same round, so its vote counts.
     }
     return Rule::report;
   }

@@ -16,9 +16,9 @@ class Election {
  public:
   // Which rule a notification fell under, and what the server must do.
   enum class Rule {
-    higher_round,  // The round was adopted and the collected votes forgotten: tell everybody.
+    higher_round,  // This server adopted the round and dropped its collected votes. Notify all voters.
     lower_round,   // The vote was ignored: answer the sender.
-    better_vote,   // This server changed its vote: tell everybody.
+    better_vote,   // This server changed its vote. Notify all voters.
     worse_vote,    // Answer the sender.
     same_vote,
     report,  // The sender has left the election and names its leader.
@@ -31,7 +31,7 @@ class Election {
   void begin(Epoch current_epoch, Zxid last);
   // Takes a voter's notification.
   Rule receive(Id from, const Notification& notification);
-  // Whether a quorum has this server's vote in this round.
+  // Returns whether a quorum votes for the same candidate as this server in this round.
   [[nodiscard]] bool has_quorum() const;
   // If the reports show an active leader, adopts it as the result and returns true.
   bool join_active_leader();
@@ -51,8 +51,8 @@ class Election {
   std::uint64_t round_ = 0;
   Vote own_;
   Vote vote_;
-  std::map<Id, Vote> votes_;            // Of the others, in this round.
-  std::map<Id, Notification> reports_;  // Of servers that are following or leading.
+  std::map<Id, Vote> votes_;            // The other servers' votes in this round.
+  std::map<Id, Notification> reports_;  // The notifications from servers that are following or leading.
 };
 
 }  // namespace quorate::lab::zab

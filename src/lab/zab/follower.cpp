@@ -28,7 +28,7 @@ void Follower::on(const Close& /*close*/) {
 
 // ---- Phase 1, discovery (L-303)
 
-// Step f.1.1.
+// Step f.1.1: send the last accepted epoch to the prospective leader.
 void Follower::start() {
   channel_.id = peer_.random().next_u64();
   send(FollowerInfo{.accepted_epoch = peer_.accepted_epoch});
@@ -63,17 +63,18 @@ void Follower::on(const Diff& diff) {
   staged_.insert(staged_.end(), diff.transactions.begin(), diff.transactions.end());
 }
 
-// Step f.2.1.
+// Step f.2.1: adopt the leader's epoch and history.
 void Follower::on(const NewLeader& announcement) {
   peer_.history = std::move(staged_);
-  peer_.delivered = std::min(peer_.delivered, peer_.history.size());  // Only a wrong variant cuts so far.
+  // Only a wrong variant truncates transactions that were delivered.
+  peer_.delivered = std::min(peer_.delivered, peer_.history.size());
   peer_.current_epoch = announcement.epoch;
   synchronised_ = last_zxid(peer_.history);
   store_synchronised_state();
 }
 
-// The paper takes this step atomically. With two writes, the history must come first: currentEpoch wins elections, and
-// a server that had the new epoch without its history would win with too little.
+// The paper stores both atomically. With two writes, the history must come first. Elections compare currentEpoch first,
+// so a server that had the new epoch without its history could win although it lacks committed transactions.
 void Follower::store_synchronised_state() {
   store_history();
   store_current_epoch([this] { acknowledge_leader(); });
@@ -91,7 +92,7 @@ void Follower::acknowledge_leader() {
   send(AckNewLeader{.last = synchronised_});
 }
 
-// Step f.2.2.
+// Step f.2.2: deliver the synchronised history.
 void Follower::on(const UpToDate& up_to_date) {
   phase_ = Phase::broadcast;
   peer_.deliver(up_to_date.committed);
@@ -102,7 +103,7 @@ void Follower::on(const UpToDate& up_to_date) {
 
 // ---- Phase 3, broadcast (L-306)
 
-// Step f.3.1.
+// Step f.3.1: log the proposal, and then acknowledge it.
 void Follower::on(const Proposal& proposal) {
   peer_.append(proposal.transaction, [this, zxid = proposal.transaction.zxid] {
     if (peer_.options.is_detailed) {
@@ -112,7 +113,7 @@ void Follower::on(const Proposal& proposal) {
   });
 }
 
-// Step f.3.2.
+// Step f.3.2: deliver the committed transaction.
 void Follower::on(const Commit& commit) {
   peer_.deliver(commit.zxid);
 }

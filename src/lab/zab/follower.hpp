@@ -47,7 +47,7 @@ class Follower : public Role {
   Id leader_;
   Channel channel_;
   History staged_;     // The history that synchronisation is building.
-  Zxid synchronised_;  // Its end, when NEWLEADER arrived.
+  Zxid synchronised_;  // The last zxid of that history when NEWLEADER arrived.
 };
 
 }  // namespace quorate::lab::zab

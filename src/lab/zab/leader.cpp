@@ -37,7 +37,7 @@ void Leader::advance() {
   if (epoch_ == 0 && has_quorum([](const Learner&) { return true; })) {
     propose_epoch();
   }
-  // A voter acknowledges an epoch for the first time only once, so only one leader can pass this point with it.
+  // Only a voter's first acknowledgement of an epoch counts, so at most one leader gets a quorum for that epoch.
   if (phase_ == Phase::discovery &&
       has_quorum([](const Learner& each) { return each.stage >= Stage::ack_epoch && each.is_first_ack; })) {
     begin_synchronisation();
@@ -80,7 +80,7 @@ void Leader::on(Id from, const FollowerInfo& info) {
   advance();
 }
 
-// Step l.1.1. Attempts that fail leave gaps between the epochs that have transactions.
+// Step l.1.1: propose an epoch above all that the quorum has accepted. A failed attempt leaves its epoch unused.
 void Leader::propose_epoch() {
   for (const auto& [id, learner] : learners_) {
     epoch_ = std::max(epoch_, learner.accepted_epoch + 1);
@@ -98,7 +98,7 @@ bool Leader::is_ahead(const AckEpoch& ack) const {
   return std::pair(ack.current_epoch, ack.last) > std::pair(peer_.current_epoch, last_zxid(peer_.history));
 }
 
-// Step l.1.2. The paper's leader fetches the best history of the quorum. ZooKeeper's has it already, or steps down.
+// Step l.1.2. In the paper, the leader fetches the quorum's best history. In ZooKeeper, it steps down unless it has it.
 void Leader::on(Id from, const AckEpoch& ack) {
   if (phase_ == Phase::discovery && is_ahead(ack)) {
     leave(fmt::format("{} has a more recent history", from));
@@ -169,7 +169,7 @@ void Leader::establish() {
 
 // ---- Phase 3, broadcast (L-306)
 
-// Step l.3.1.
+// Step l.3.1: give the request the next zxid, and propose it.
 void Leader::submit(const Request& request) {
   const Zxid last = std::max(last_zxid(peer_.history), Zxid{.epoch = epoch_, .counter = 0});
   if (last.counter >= peer_.options.counter_max) {

@@ -59,7 +59,8 @@ class Leader : public Role {
 
   Epoch epoch_ = 0;  // e' in the paper; 0 until a quorum has connected.
   std::map<Id, Learner> learners_;
-  std::map<Id, std::uint64_t> last_channel_;  // So that a repeated FOLLOWERINFO does not open a closed channel.
+  // Each learner's latest channel id. It keeps a duplicate FOLLOWERINFO from reopening a closed channel.
+  std::map<Id, std::uint64_t> last_channel_;
 };
 
 }  // namespace quorate::lab::zab

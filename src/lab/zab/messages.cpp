@@ -61,7 +61,7 @@ std::string_view Packet::type() const {
   return types[message.index()];
 }
 
-// Estimated as for Raft: 32 bytes a message, and 16 bytes more than its value for a transaction.
+// Sizes are estimated as for Raft: 32 bytes per message, plus 16 bytes and the value for each transaction.
 std::size_t Packet::bytes() const {
   const auto* forward = std::get_if<Forward>(&message);
   std::size_t size = 32 + (forward == nullptr ? 0 : forward->request.value.size());

@@ -32,7 +32,7 @@ struct Zxid {
 struct Transaction {
   Zxid zxid;
   std::string value;
-  std::uint64_t request = 0;  // Lets the server that has the client answer it.
+  std::uint64_t request = 0;  // The request's id, with which the client's server answers it.
 
   friend bool operator==(const Transaction&, const Transaction&) = default;
 };
@@ -42,10 +42,10 @@ inline Zxid last_zxid(const History& history) {
   return history.empty() ? Zxid{} : history.back().zxid;
 }
 
-// L-301.
+// A server's durable state (L-301).
 struct Disk {
-  Epoch accepted_epoch = 0;  // Of the last NEWEPOCH that this server acknowledged; f.p in the paper.
-  Epoch current_epoch = 0;   // Of the last NEWLEADER that it acknowledged; f.a in the paper.
+  Epoch accepted_epoch = 0;  // The epoch of the last NEWEPOCH that this server acknowledged (f.p in the paper).
+  Epoch current_epoch = 0;   // The epoch of the last NEWLEADER that it acknowledged (f.a in the paper).
   History history;
 };
 
@@ -69,13 +69,13 @@ struct Notification {
 };
 
 // ---- Phase 1, discovery.
-struct FollowerInfo {  // CEPOCH. It opens a channel.
+struct FollowerInfo {  // CEPOCH in the paper. It opens a channel.
   Epoch accepted_epoch = 0;
 };
 struct NewEpoch {
   Epoch epoch = 0;
 };
-struct AckEpoch {  // ACK-E.
+struct AckEpoch {  // ACK-E in the paper.
   Epoch current_epoch = 0;
   Zxid last;
   bool is_first = true;  // The sender had not accepted this epoch before, from this leader or another.
@@ -94,10 +94,10 @@ struct Snap {
 struct NewLeader {
   Epoch epoch = 0;
 };
-struct AckNewLeader {  // ACK-LD.
+struct AckNewLeader {  // ACK-LD in the paper.
   Zxid last;
 };
-struct UpToDate {  // COMMIT-LD.
+struct UpToDate {  // COMMIT-LD in the paper.
   Zxid committed;
 };
 
@@ -126,7 +126,7 @@ using Message = std::variant<Notification, FollowerInfo, NewEpoch, AckEpoch, Tru
 // One end of the FIFO channel between a leader and a follower (L-306). Messages are numbered, so that a lost one closes
 // the channel instead of leaving a gap.
 struct Channel {
-  std::uint64_t id = 0;  // Drawn by the follower.
+  std::uint64_t id = 0;  // The follower chooses it at random.
   std::uint64_t sent = 0;
   std::uint64_t received = 0;
 };

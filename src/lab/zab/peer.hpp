@@ -28,8 +28,8 @@ struct Options {
 
 enum class Phase { election, discovery, synchronisation, broadcast };
 
-// What a server keeps when its role changes, and what it offers to its role: epochs, history, clients, disk and
-// network.
+// The part of a server that outlasts changes of role. It gives the current Role access to the epochs, the history, the
+// clients, the disk and the network.
 class Peer : public Node {
  public:
   Peer(World& world, Id id, const Options& settings, Disk& durable);
@@ -54,17 +54,19 @@ class Peer : public Node {
   using Node::world;
 
   const Options& options;
-  // The disk's state, with the writes that are under way.
+  // The in-memory copy of the durable state. It includes writes that have not finished.
   Epoch accepted_epoch;
   Epoch current_epoch;
   History history;
-  std::size_t delivered = 0;  // A prefix of the history. After a restart, the leader says again what is committed.
+  // How many transactions of the history are delivered. After a restart it is 0 until the leader says what is
+  // committed.
+  std::size_t delivered = 0;
 
  protected:
   static constexpr std::size_t requests_max = 1000;
 
   std::uint64_t roles_ended_ = 0;
-  std::set<std::uint64_t> requests_;  // Of this server's clients, not yet answered.
+  std::set<std::uint64_t> requests_;  // The unanswered requests of this server's clients.
 
  private:
   Disk& disk_;
@@ -86,7 +88,7 @@ class Role {
   [[nodiscard]] virtual std::size_t readable() const { return peer_.delivered; }
 
   [[nodiscard]] Phase phase() const { return phase_; }
-  // Not empty once the server must return to the election.
+  // Returns why the server must go back to the election, or an empty text while the role continues.
   [[nodiscard]] const std::string& reason_to_leave() const { return reason_to_leave_; }
 
  protected:

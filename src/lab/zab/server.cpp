@@ -71,7 +71,7 @@ void Server::on(Id from, const Notification& notification) {
     return;
   }
   if (!options.is_voter(from)) {
-    return;  // An observer only asks who leads.
+    return;  // An observer has no vote. It only wants to find the leader.
   }
   const Election::Rule rule = election_->receive(from, notification);
   narrate(from, notification, rule);

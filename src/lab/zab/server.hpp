@@ -54,7 +54,7 @@ class Server : public Peer {
   std::unique_ptr<Election> election_;
   bool is_finalizing_ = false;
   std::unique_ptr<Role> role_;
-  std::map<Id, Packet> early_followers_;  // They finished the election before this server did.
+  std::map<Id, Packet> early_followers_;  // FOLLOWERINFO from servers that finished the election before this one.
 };
 
 }  // namespace quorate::lab::zab

@@ -40,7 +40,8 @@ class IdFirst final : public Election {
   }
 };
 
-// Goes with IdFirst. A correct leader would notice the better history and step down, again and again.
+// The leader for the IdFirst variant. A correct leader would notice a follower's better history, and keep stepping
+// down.
 class TrustsElection final : public Leader {
   using Leader::Leader;
 

@@ -21,7 +21,8 @@ void Client::connect() {
   send(ensemble_id, Connect{{.connection = connection_.id, .session = session_}});
 }
 
-// As ZooKeeper's clients do, it pings after a third of the timeout, and gives up a silent connection after two thirds.
+// Like ZooKeeper's clients, this one pings after a third of the session timeout, and reconnects after two thirds of
+// silence.
 void Client::ask(Message message) {
   if (is_connected_) {
     Frame& frame = *part_of<Frame>(message);
@@ -38,7 +39,8 @@ void Client::on_timer(std::string_view name, std::uint64_t /*key*/) {
   } else if (name == "connection") {
     connect();
   } else {
-    stage_ = stage_ == Stage::working ? Stage::writing : stage_;  // A pause just before this line goes unnoticed.
+    // The client does not notice if it was paused during its work, so it may write after it has lost the lock.
+    stage_ = stage_ == Stage::working ? Stage::writing : stage_;
     call_resource();
   }
 }
@@ -78,8 +80,12 @@ void Client::on_frame(const Message& message, const Frame& frame) {
     on_reply(frame);
   } else if (std::holds_alternative<Event>(message) && frame.path.starts_with(lock_prefix) &&
              stage_ == Stage::waiting) {
-    // The predecessor may have died while it waited, so the client must look again.
-    options_.variant == "no-second-look" ? acquire() : ask(List{{.path = "/lock"}});
+    // The predecessor may have died without ever holding the lock, so the client must list the children again.
+    if (options_.variant == "no-second-look") {
+      acquire();
+    } else {
+      ask(List{{.path = "/lock"}});
+    }
   }
 }
 

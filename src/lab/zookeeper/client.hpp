@@ -25,7 +25,7 @@ class Client final : public TypedNode<Message> {
   [[nodiscard]] bool is_connected() const { return is_connected_; }
   [[nodiscard]] std::uint64_t session() const { return session_; }
   [[nodiscard]] bool is_idle() const { return stage_ == Stage::idle; }
-  // What the client believes.
+  // Returns whether the client believes that it holds the lock.
   [[nodiscard]] bool is_holder() const { return stage_ >= Stage::reading; }
 
  private:
@@ -41,7 +41,7 @@ class Client final : public TypedNode<Message> {
   void acquire();
   void call_resource();
   void release(bool is_ok, std::string_view result);
-  // The client can tell its own znode by this, even if the reply to its create was lost.
+  // The client recognises its own znode by this prefix, even if the reply to its create was lost.
   [[nodiscard]] std::string own_prefix() const { return fmt::format("{}{}{}-", lock_prefix, name(), session_); }
 
   const Options& options_;
@@ -53,7 +53,7 @@ class Client final : public TypedNode<Message> {
   Child own_;  // Its znode below the lock, if it knows of one. The czxid is its fencing token.
   std::uint64_t counter_ = 0;
   std::string last_read_;
-  std::set<std::string> watched_;  // Outside the lock recipe.
+  std::set<std::string> watched_;  // The watched paths, except those of the lock recipe.
 };
 
 }  // namespace quorate::lab::zookeeper

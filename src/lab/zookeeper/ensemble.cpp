@@ -10,7 +10,7 @@ constexpr std::size_t znodes_max = 100;
 
 }  // namespace
 
-// Nobody could reach the ensemble while it was down, so every session gets its whole timeout again.
+// No client could reach the ensemble while it was down, so every session gets its whole timeout again.
 void Ensemble::start() {
   for (const auto& [session, client] : database_.sessions) {
     set_timer("session", options_.session_timeout, session);
@@ -150,7 +150,7 @@ void Ensemble::tell(Id client, Message message) {
   send(client, std::move(message));
 }
 
-// Each item of a list but `znodes` has the form KEY@VALUE.
+// In all lists except `znodes`, each item has the form KEY@VALUE.
 void Ensemble::describe(NodeState& state) const {
   std::vector<std::pair<std::uint64_t, std::string>> by_age;
   Words data;

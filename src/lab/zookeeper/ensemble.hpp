@@ -15,10 +15,10 @@ struct Znode {
   std::uint64_t czxid = 0;
 };
 
-// What the ensemble replicates, and so keeps when it is down.
+// The ensemble's replicated state, which survives a crash.
 struct Database {
   std::map<std::string, Znode, std::less<>> znodes{{"/lock", Znode{}}};
-  std::map<std::uint64_t, Id> sessions;  // With their clients.
+  std::map<std::uint64_t, Id> sessions;  // Maps each session to its client.
   std::uint64_t last_session = 0;
   std::uint64_t last_sequence = 0;
   std::uint64_t zxid = 0;
@@ -36,7 +36,7 @@ class Ensemble final : public TypedNode<Message> {
   void on_timer(std::string_view name, std::uint64_t session) override;
   void describe(NodeState& state) const override;
 
-  // The most clients that the deletion of one of the lock's znodes has woken.
+  // Returns the largest number of clients that were woken by deleting one lock znode.
   [[nodiscard]] std::size_t largest_herd() const { return largest_herd_; }
 
  private:

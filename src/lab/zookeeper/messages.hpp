@@ -28,7 +28,7 @@ struct Options {
 
 // One end of a TCP connection. Its messages are numbered, so that a lost one breaks it instead of leaving a gap.
 struct Connection {
-  std::uint64_t id = 0;  // Drawn by the client.
+  std::uint64_t id = 0;  // The client chooses it at random.
   std::uint64_t sent = 0;
   std::uint64_t received = 0;
 };
@@ -43,7 +43,7 @@ struct Frame {
   std::uint64_t connection = 0;
   std::uint64_t sequence = 0;
   std::uint64_t session = 0;
-  std::string_view about{};  // Of a reply: the type of its request. Of an event: what has happened.
+  std::string_view about{};  // In a reply, the type of the request. In a watch event, the kind of change.
   std::string path{};
   std::string data{};
   bool is_ephemeral = false;
@@ -76,7 +76,7 @@ using Reset = Tagged<"reset", Frame>;  // The ensemble does not have this connec
 using Ping = Tagged<"ping", Frame>;
 using PingReply = Tagged<"ping-reply", Frame>;
 using Create = Tagged<"create", Frame>;  // Below the lock, the ensemble appends a sequence number to the path.
-using List = Tagged<"list", Frame>;      // The children of the lock.
+using List = Tagged<"list", Frame>;      // Lists the children of /lock.
 using Get = Tagged<"get", Frame>;
 using Set = Tagged<"set", Frame>;
 using Delete = Tagged<"delete", Frame>;
@@ -99,7 +99,7 @@ using Refused = Tagged<"refused", Access>;
 using Message = std::variant<Connect, Connected, Expired, Reset, Ping, PingReply, Create, List, Get, Set, Delete, Reply,
                              Event, Read, Value, Write, Written, Refused>;
 
-// The part that all messages of its kind share; null for a message of the other kind.
+// Returns the message's base class `Part`, which is Frame or Access. Returns null if it has the other base class.
 template <class Part, class Any>
 [[nodiscard]] Part* part_of(Any& message) {
   return std::visit(

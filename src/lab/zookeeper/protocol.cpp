@@ -18,7 +18,7 @@ struct Register {
   std::set<std::uint64_t> writers;  // The tokens of the writes that it accepted.
 };
 
-// What the lock protects. It refuses a token below one that it has seen.
+// The resource that the lock protects. It refuses a token lower than one that it has seen.
 class Resource final : public TypedNode<Message> {
  public:
   Resource(World& world, const Options& options, Register& disk)
@@ -83,7 +83,7 @@ Result<Message> parse_request(const Words& words) {
                   : Message{Get{{.path = path, .sets_watch = has_flag}}};
 }
 
-// The ensemble, then the clients, then the resource.
+// The nodes are numbered in this order: the ensemble, the clients, and the resource.
 class Installation final : public Cluster {
  public:
   Installation(World& world, const Setup& setup)
